@@ -273,9 +273,79 @@ pub fn split_at(line: &str, separator: char) -> Vec<String> {
 }
 
 #[cfg(test)]
-#[path = "report_tests.rs"]
-mod tests;
+mod tests {
+    use super::*;
+    use rumormill_node::chain::BlockId;
+    use rumormill_scenario::expectations::TipStatus;
+    use rumormill_scenario::model::ExpectationLine;
+    use serde_json::json;
+    use std::time::Duration;
 
-#[cfg(test)]
-#[path = "csv_tests.rs"]
-mod csv_tests;
+    #[test]
+    fn disagreement_after_met_expectations_is_explained() {
+        let groups = vec![(BlockId([1; 32]), 24, vec![1, 2]), (BlockId([2; 32]), 25, vec![0])];
+        let lines = |verdict, count| vec![ExpectationLine { verdict, ..ExpectationLine::default() }; count];
+        let outcome = |(met, missed, pending), has_verdict| Outcome {
+            elapsed: Duration::from_secs(20),
+            has_verdict,
+            decided: Vec::new(),
+            lines: [lines(Verdict::Met, met), lines(Verdict::Missed, missed), lines(Verdict::Pending, pending)].concat(),
+            tips: TipStatus { groups: groups.clone(), missing: Vec::new() },
+            min_height: 1,
+            trace_hash: None,
+        };
+        assert!(disagreement_note(&outcome((3, 0, 0), true)).contains("no expectation depends on it"));
+        for (counts, has_verdict) in [((0, 0, 0), true), ((3, 1, 0), true), ((3, 0, 1), true), ((3, 0, 0), false)] {
+            assert_eq!(disagreement_note(&outcome(counts, has_verdict)), "", "{counts:?}");
+        }
+        let agreed = TipStatus { groups: vec![(BlockId([1; 32]), 24, vec![0, 1, 2])], missing: Vec::new() };
+        assert_eq!(disagreement_note(&Outcome { tips: agreed, ..outcome((3, 0, 0), true) }), "");
+    }
+
+    #[test]
+    fn each_run_is_a_line() {
+        let run = |seed: u64, events: Value| {
+            json!({
+                "title": "A \"ring\", small", "seed": seed, "set": ["a = 1", "b = 2"], "trace_hash": null,
+                "figures": { "blocks": { "p95_us": 12 }, "stale_rate": 0.5, "events": events },
+                "heights": [1, 2],
+            })
+        };
+        let text = csv(&[run(1, json!({ "block-mined": 3 })), run(2, json!({ "block-mined": 4, "reorg": 1 }))]);
+        assert_eq!(
+            text,
+            "title,seed,set,trace_hash,blocks_p95_us,stale_rate,events_block_mined,events_reorg\n\
+             \"A \"\"ring\"\", small\",1,a = 1; b = 2,,12,0.5,3,0\n\
+             \"A \"\"ring\"\", small\",2,a = 1; b = 2,,12,0.5,4,1\n"
+        );
+    }
+
+    #[test]
+    fn text_stays_text_and_numbers_stay_numbers() {
+        for (text, cell) in [
+            ("=1+1", "'=1+1"),
+            ("+a", "'+a"),
+            ("-5m", "'-5m"),
+            ("@SUM(A1)", "'@SUM(A1)"),
+            ("\t=1", "'\t=1"),
+            ("=A1,\"b\"", "\"'=A1,\"\"b\"\"\""),
+            ("-0.5", "-0.5"),
+            ("+5", "+5"),
+            ("-inf", "'-inf"),
+            ("a=b", "a=b"),
+            ("two\r\nlines", "two  lines"),
+        ] {
+            assert_eq!(text_cell(text), cell, "{text:?}");
+        }
+        let text = csv(&[json!({ "title": "=cmd", "change": -0.5, "count": -3 })]);
+        assert_eq!(text, "title,change,count\n'=cmd,-0.5,-3\n");
+    }
+
+    #[test]
+    fn line_has_the_cells_that_were_written() {
+        let texts = ["", "a", "b,c", "say \"d\"", "\"", "e;f", ""];
+        let line = texts.map(text_cell).join(",");
+        assert_eq!(split(&line), texts);
+        assert_eq!(split(""), [""]);
+    }
+}

@@ -258,9 +258,272 @@ pub fn next_difficulty(parent: u64, parent_time: u64, grandparent_time: u64, blo
 }
 
 #[cfg(test)]
-#[path = "seal_tests.rs"]
-mod tests;
+mod tests {
+    use super::*;
+    use crate::chain::testing::*;
+    use crate::chain::{HeaderError, HeaderRule, Ledger, MiningJob, Stream, Template};
+    use rand::rngs::ChaCha8Rng;
+    use rand::{RngExt, SeedableRng};
+    use std::sync::Arc;
 
-#[cfg(test)]
-#[path = "difficulty_tests.rs"]
-mod difficulty_tests;
+    fn spec(seal: SealKind, weights: &[u64]) -> Arc<ChainSpec> {
+        let mut weights: Vec<_> = (0..).zip(weights).map(|(miner, weight)| (keys(miner).account_id(), *weight)).collect();
+        weights.sort_unstable();
+        let total = weights.iter().map(|(_, weight)| weight).sum::<u64>().max(1);
+        Arc::new(ChainSpec { seal, weights, initial_difficulty: total, constant_difficulty: true, ..(*easy_spec()).clone() })
+    }
+
+    /// The next block of each miner and its time; without a plot, `None` for proofs of space.
+    fn next_block(ledger: &Ledger, miner: u8, plot: Option<&Plot>) -> Option<(u64, crate::chain::Block)> {
+        let job: MiningJob = ledger.mining_job(keys(miner).account_id());
+        let template: Template = job.build(0);
+        template.wait(plot.map(|plot| plot as _)).unwrap()
+    }
+
+    #[test]
+    fn codes_and_numbers_identify_a_seal() {
+        for seal in [Seal::Work { nonce: 7 }, Seal::Space { index: u64::MAX }, Seal::Clock] {
+            assert_eq!(Seal::from_code(seal.kind() as u32, seal.number()), Some(seal));
+        }
+        assert_eq!((Seal::from_code(2, 1), Seal::from_code(3, 0)), (None, None));
+    }
+
+    /// A miner gains nothing from a time in which it did not know the parent. Otherwise a new chain would get thousands of blocks at
+    /// once: its genesis block is months old.
+    #[test]
+    fn wait_begins_when_the_miner_learns_of_the_parent() {
+        let ledger = Ledger::new(spec(SealKind::Clock, &[1, 1]));
+        let job = ledger.mining_job(keys(1).account_id());
+        let turn = |now| {
+            let (turn, block) = job.build(now).wait(None).unwrap().unwrap();
+            assert_eq!(block.header.time, turn);
+            turn
+        };
+        let genesis = ledger.tip().time;
+        let wait = turn(0) - genesis;
+        assert!(wait > 0);
+        // The parent's miner may have a faster clock.
+        assert_eq!(turn(genesis - 1), genesis + wait);
+        assert_eq!(turn(genesis + 1_000_000), genesis + 1_000_000 + wait);
+        let ahead = MiningJob { clock_skew: 500, ..job.clone() }.build(genesis).wait(None).unwrap().unwrap();
+        assert_eq!((ahead.0, ahead.1.header.time), (genesis + wait, genesis + wait + 500));
+    }
+
+    #[test]
+    fn waits_are_exponentially_distributed() {
+        let mean = 1u128 << 64;
+        assert_eq!(exponential(u64::MAX) >> 34, 0);
+        // ln 2 for one half, and 64 ln 2 for the lowest number.
+        assert!(exponential(1 << 63).abs_diff(mean * 693_147 / 1_000_000) < mean / 1_000_000);
+        assert!(exponential(0).abs_diff(mean * 44_361_420 / 1_000_000) < mean / 1_000);
+        let steps = 10_000;
+        let sum: u128 = (0..steps).map(|step| exponential(u64::MAX / steps * step + u64::MAX / steps / 2)).sum();
+        assert!((sum / u128::from(steps)).abs_diff(mean) < mean / 1_000);
+    }
+
+    #[test]
+    fn closest_entry_wraps_around() {
+        let plot = Plot::new(AccountId([1; 32]), 10..200);
+        assert_eq!(plot.entries().len(), 190);
+        let [first, second, ..] = plot.entries() else { panic!("a plot without entries") };
+        let last = plot.entries().last().unwrap();
+        assert_eq!(plot.closest(first.value).unwrap(), Some(*first));
+        assert_eq!(plot.closest(first.value + 1).unwrap(), Some(*second));
+        assert_eq!(plot.closest(last.value + 1).unwrap(), Some(*first));
+        assert_eq!(Plot::new(AccountId([1; 32]), 0..0).closest(1).unwrap(), None);
+        assert_eq!(first.value, plot_entry(&AccountId([1; 32]), first.index));
+    }
+
+    /// Shares of blocks after 2,000 blocks, in percent, and the mean block time in milliseconds.
+    fn mine(spec: &Arc<ChainSpec>, plots: &[Plot]) -> (Vec<usize>, u64) {
+        let mut ledger = Ledger::new(Arc::clone(spec));
+        let begin = ledger.tip().time;
+        let miners = plots.len().max(spec.weights.len());
+        let mut blocks = vec![0; miners];
+        for _ in 0..2_000 {
+            let next = (0..miners).filter_map(|miner| Some((next_block(&ledger, miner as u8, plots.get(miner))?, miner)));
+            let ((time, block), miner) = next.min_by_key(|((time, _), _)| *time).unwrap();
+            let early = crate::chain::Header { time: block.header.time - 1, ..block.header };
+            let error = ledger.insert_header(&early, time).unwrap_err();
+            assert!(matches!(error, HeaderError::Invalid(HeaderRule::Seal | HeaderRule::MedianTime)), "{error}");
+            ledger.insert_header(&block.header, time).unwrap();
+            let id = block.id();
+            assert!(ledger.insert_body(id, Arc::new(block)));
+            let crate::chain::Need::Validate(job) = ledger.next_need() else { panic!("nothing to validate") };
+            ledger.connect(&job.run());
+            ledger.stored(&id);
+            blocks[miner] += 1;
+        }
+        assert_eq!(ledger.tip().height, 2_000);
+        (blocks.into_iter().map(|count| count / 20).collect(), (ledger.tip().time - begin) / 2_000)
+    }
+
+    #[test]
+    fn blocks_are_shared_by_weight() {
+        let (shares, block_time) = mine(&spec(SealKind::Clock, &[10, 30, 60]), &[]);
+        assert!(shares[0].abs_diff(10) <= 3 && shares[1].abs_diff(30) <= 4 && shares[2].abs_diff(60) <= 4, "{shares:?}");
+        assert!(block_time.abs_diff(BLOCK_TIME) < BLOCK_TIME / 10, "{block_time}");
+    }
+
+    #[test]
+    fn blocks_are_shared_by_space() {
+        let plots = [(0, 250), (1, 750)].map(|(miner, entries)| Plot::new(keys(miner).account_id(), 0..entries));
+        let spec = ChainSpec { initial_difficulty: 1_000, ..(*spec(SealKind::Space, &[])).clone() };
+        let (shares, block_time) = mine(&Arc::new(spec), &plots);
+        assert!(shares[0].abs_diff(25) <= 4, "{shares:?}");
+        assert!(block_time.abs_diff(BLOCK_TIME) < BLOCK_TIME / 10, "{block_time}");
+    }
+
+    #[test]
+    fn accounts_without_weight_or_plot_have_no_turn() {
+        let ledger = Ledger::new(spec(SealKind::Clock, &[5, 0]));
+        assert!(next_block(&ledger, 0, None).is_some());
+        assert!(next_block(&ledger, 1, None).is_none() && next_block(&ledger, 2, None).is_none());
+        let ledger = Ledger::new(spec(SealKind::Space, &[]));
+        let plot = Plot::new(keys(0).account_id(), 0..10);
+        assert!(next_block(&ledger, 0, Some(&plot)).is_some());
+        assert!(next_block(&ledger, 0, None).is_none() && next_block(&ledger, 1, Some(&plot)).is_none());
+    }
+
+    #[test]
+    fn header_needs_the_seal_of_its_stream() {
+        let mut ledger = Ledger::new(spec(SealKind::Clock, &[5]));
+        let (time, block) = next_block(&ledger, 0, None).unwrap();
+        let error = |ledger: &mut Ledger, change: &dyn Fn(&mut Header)| {
+            let mut header = block.header;
+            change(&mut header);
+            ledger.insert_header(&header, time).unwrap_err()
+        };
+        let seal = Err::<(), _>(HeaderError::Invalid(HeaderRule::Seal));
+        assert_eq!(Err::<(), _>(error(&mut ledger, &|header| header.seal = Seal::Work { nonce: 0 })), seal);
+        assert_eq!(Err::<(), _>(error(&mut ledger, &|header| header.miner = AccountId([9; 32]))), seal);
+        // A miner with a fast clock gains at most a block time.
+        let late = error(&mut ledger, &|header| header.time = time + BLOCK_TIME + 1);
+        assert!(matches!(late, HeaderError::FromTheFuture { allowed: BLOCK_TIME, .. }), "{late}");
+    }
+
+    #[test]
+    fn streams_have_their_own_difficulty_limits_and_rewards() {
+        let more_streams = vec![
+            Stream { seal: SealKind::Work, block_time_ms: 1_000, initial_difficulty: 3, reward: 25, max_transactions: 1 },
+            Stream { seal: SealKind::Clock, block_time_ms: 100, initial_difficulty: 1, reward: 0, max_transactions: 0 },
+        ];
+        let spec = Arc::new(ChainSpec { more_streams, ..(*easy_spec()).clone() });
+        assert_ne!(spec.genesis_id(), easy_spec().genesis_id());
+        let mut ledger = Ledger::new(Arc::clone(&spec));
+        let miner = keys(1).account_id();
+        let mut stream_1 = Vec::new();
+        for height in 1..=30u64 {
+            let mut job = ledger.mining_job(miner);
+            job.transactions = vec![pay(0, height / 3 * 3, 1, 1), pay(0, height / 3 * 3 + 1, 1, 1)];
+            let templates = job.build_all(ledger.tip().time + 1_000);
+            assert_eq!(templates.iter().map(|template| template.block.header.stream).collect::<Vec<_>>(), [0, 1, 2]);
+            let template = &templates[height as usize % 3];
+            let block = match template.needs_work() {
+                true => template.search(0, u64::MAX).unwrap(),
+                false => template.wait(None).unwrap().unwrap().1,
+            };
+            let (id, header, transactions) = (block.id(), block.header, block.transactions.len());
+            if header.stream == 1 {
+                stream_1.push(header.difficulty);
+            }
+            let before = ledger.state().get(&miner).unwrap_or_default().balance;
+            ledger.insert_header(&header, header.time).unwrap();
+            ledger.insert_body(id, Arc::new(block));
+            let crate::chain::Need::Validate(validation) = ledger.next_need() else { panic!("nothing to validate") };
+            assert!(validation.run().result.is_ok());
+            ledger.connect(&validation.run());
+            ledger.stored(&id);
+            let reward = [50, 25, 0][usize::from(header.stream)] + transactions as u64;
+            let received = if transactions > 0 { transactions as u64 } else { 0 };
+            // The first account pays miner 1.
+            assert_eq!(ledger.state().get(&miner).unwrap().balance - before, reward + received);
+            assert!(transactions <= [2, 1, 0][usize::from(header.stream)]);
+        }
+        // Blocks of the second stream are 3 s apart, so its difficulty falls to the lowest.
+        assert_eq!((stream_1[0], stream_1.last()), (3, Some(&1)));
+    }
+
+    const BLOCK_TIME: u64 = 4_000;
+
+    /// The difficulties of a number of blocks with exponentially distributed solve times.
+    fn simulate(start: u64, tries_per_ms: f64, blocks: usize, seed: u64) -> Vec<u64> {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let (mut difficulty, mut time, mut before) = (start, 1_000_000u64, 996_000u64);
+        (0..blocks)
+            .map(|_| {
+                difficulty = next_difficulty(difficulty, time, before, BLOCK_TIME);
+                let uniform: f64 = rng.random_range(f64::MIN_POSITIVE..1.0);
+                before = time;
+                time += (-uniform.ln() * difficulty as f64 / tries_per_ms) as u64;
+                difficulty
+            })
+            .collect()
+    }
+
+    fn mean(values: &[u64]) -> f64 {
+        values.iter().map(|value| *value as f64).sum::<f64>() / values.len() as f64
+    }
+
+    #[test]
+    fn difficulty_converges_to_the_hash_rate() {
+        for seed in 0..20 {
+            for start in [800, 80_000] {
+                // With 2 tries per millisecond and 4 s per block the difficulty should be 8,000.
+                let run = simulate(start, 2.0, 1_100, seed);
+                let settled = mean(&run[100..]);
+                assert!((6_800.0..9_200.0).contains(&settled), "seed {seed}, from {start}: mean {settled}");
+                let early = mean(&run[60..90]);
+                assert!((4_500.0..13_000.0).contains(&early), "seed {seed}, from {start}: {early} after 60 blocks");
+            }
+        }
+    }
+
+    #[test]
+    fn small_difficulties_change() {
+        let run = simulate(1, 2.0, 300, 7);
+        assert!(mean(&run[200..]) > 5_000.0, "{run:?}");
+        let down = simulate(50, 1.0 / 8_000.0, 300, 7);
+        assert!(*down.last().unwrap() < 10, "{down:?}");
+    }
+
+    #[test]
+    fn blocks_on_time_keep_the_difficulty() {
+        for difficulty in [1, 2, 3, 15, 16, 8_000, u64::MAX] {
+            assert_eq!(next_difficulty(difficulty, 14_000, 10_000, BLOCK_TIME), difficulty);
+        }
+    }
+
+    #[test]
+    fn change_of_one_block_is_limited() {
+        for (time, before) in [(0, u64::MAX), (u64::MAX, 0), (0, 0), (u64::MAX, u64::MAX), (5, 1)] {
+            for block_time in [0, 1, BLOCK_TIME, u64::MAX] {
+                for difficulty in [0, 1, 1_000_000, u64::MAX / 2, u64::MAX] {
+                    let next = next_difficulty(difficulty, time, before, block_time);
+                    let (low, high) = (u128::from(difficulty) * 16 / 21, u128::from(difficulty) * 16 / 9 + 2);
+                    assert!(next >= 1 && u128::from(next) + 2 >= low && u128::from(next) <= high, "{difficulty} → {next}");
+                }
+            }
+        }
+        assert_eq!(next_difficulty(u64::MAX, 0, u64::MAX, BLOCK_TIME), u64::MAX);
+    }
+
+    #[test]
+    fn negative_solve_time_raises_the_difficulty() {
+        let ahead = next_difficulty(1_000_000, 10_000 + 6 * BLOCK_TIME, 10_000, BLOCK_TIME);
+        let back = next_difficulty(ahead, 10_000 + 2 * BLOCK_TIME, 10_000 + 6 * BLOCK_TIME, BLOCK_TIME);
+        assert!(ahead < 800_000 && back > 1_000_000, "{ahead} {back}");
+    }
+
+    #[test]
+    fn target_is_inversely_proportional_to_the_difficulty() {
+        let mut id = BlockId([0xff; 32]);
+        assert!(meets(&id, 1) && meets(&id, 0) && !meets(&id, 2));
+        id.0[0] = 0x7f;
+        assert!(meets(&id, 2) && !meets(&id, 3));
+        assert!(meets(&BlockId([0; 32]), u64::MAX));
+        id = BlockId([0; 32]);
+        id.0[7] = 2;
+        assert!(!meets(&id, u64::MAX) && meets(&id, u64::MAX / 2));
+    }
+}

@@ -77,5 +77,91 @@ impl Clock {
 }
 
 #[cfg(test)]
-#[path = "clock_tests.rs"]
-mod tests;
+mod tests {
+    use super::*;
+    use tokio::time::advance;
+
+    const HOUR: Duration = Duration::from_secs(3_600);
+    const SECOND: Duration = Duration::from_secs(1);
+
+    /// A clock whose system time is set by the test, in microseconds.
+    fn clock() -> (Arc<AtomicU64>, Clock) {
+        let system = Arc::new(AtomicU64::new(1_800_000_000_000_000));
+        let read = Arc::clone(&system);
+        let clock = Clock::with_system(Arc::new(move || Duration::from_micros(read.load(Ordering::Relaxed))));
+        (system, clock)
+    }
+
+    fn pass(system: &AtomicU64, time: Duration) {
+        system.fetch_add(time.as_micros() as u64, Ordering::Relaxed);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clock_catches_up_after_the_machine_was_suspended() {
+        let (system, clock) = clock();
+        let begin = clock.now();
+        advance(10 * SECOND).await;
+        pass(&system, 10 * SECOND);
+        assert_eq!(clock.now(), begin + 10 * SECOND);
+        // While the machine is suspended, only the system time advances.
+        pass(&system, 8 * HOUR);
+        let other = clock.clone();
+        assert_eq!(clock.now(), begin + 8 * HOUR + 10 * SECOND);
+        assert_eq!(other.now(), clock.now(), "clones share one clock");
+        advance(SECOND).await;
+        pass(&system, SECOND);
+        assert_eq!(clock.now(), begin + 8 * HOUR + 11 * SECOND);
+        let soon = clock.now() + 5 * SECOND;
+        assert_eq!(clock.instant(soon), Instant::now() + 5 * SECOND);
+        assert_eq!(clock.instant(Time::MAX), Instant::now() + MAX_TIMER);
+        pass(&system, 8 * HOUR);
+        assert_eq!(clock.now(), begin + 16 * HOUR + 11 * SECOND, "a second time");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clock_never_goes_back_or_stops() {
+        let (system, clock) = clock();
+        let begin = clock.now();
+        pass(&system, HOUR);
+        assert_eq!(clock.now(), begin + HOUR);
+        system.fetch_sub(2 * HOUR.as_micros() as u64, Ordering::Relaxed);
+        assert_eq!(clock.now(), begin + HOUR);
+        advance(5 * SECOND).await;
+        assert_eq!(clock.now(), begin + HOUR + 5 * SECOND);
+        system.store(u64::MAX, Ordering::Relaxed);
+        assert!(clock.now() > begin, "the largest system time saturates");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn small_corrections_of_the_system_time_are_ignored() {
+        let (system, clock) = clock();
+        let begin = clock.now();
+        pass(&system, CLOCK_TOLERANCE);
+        assert_eq!(clock.now(), begin);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clock_leads_after_the_system_time_was_set_back() {
+        let (system, clock) = clock();
+        assert_eq!(clock.lead(), Duration::ZERO);
+        system.fetch_sub(HOUR.as_micros() as u64, Ordering::Relaxed);
+        assert_eq!(clock.lead(), HOUR);
+        advance(5 * SECOND).await;
+        pass(&system, 5 * SECOND);
+        assert_eq!(clock.lead(), HOUR);
+        pass(&system, HOUR);
+        assert_eq!(clock.lead(), Duration::ZERO);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clock_that_starts_after_the_system_time_was_set_back_catches_up() {
+        let (system, first) = clock();
+        system.fetch_sub(HOUR.as_micros() as u64, Ordering::Relaxed);
+        let second = Clock::with_system(Arc::clone(&first.system));
+        assert_eq!(first.now().since(second.now()), HOUR);
+        second.catch_up(first.now());
+        assert_eq!((second.now(), second.lead()), (first.now(), HOUR));
+        second.catch_up(Time::default());
+        assert_eq!(second.now(), first.now(), "it does not go back");
+    }
+}

@@ -188,5 +188,157 @@ impl Drop for AddressSlot {
 }
 
 #[cfg(test)]
-#[path = "listener_tests.rs"]
-mod tests;
+mod tests {
+    use super::super::limits::{PENDING_GRACE, PENDING_INBOUND};
+    use super::*;
+    use std::collections::VecDeque;
+    use tokio::time::timeout;
+
+    const LONG: Duration = Duration::from_secs(1_000);
+
+    /// Returns these results, then waits forever.
+    struct Script(VecDeque<io::Result<u32>>);
+
+    impl Source for Script {
+        type Stream = u32;
+
+        fn refuse(&mut self, stream: u32, _: Option<Refusal>) {
+            panic!("connection {stream} was refused");
+        }
+
+        async fn accept(&mut self) -> io::Result<(u32, SocketAddr)> {
+            match self.0.pop_front() {
+                Some(Ok(stream)) => Ok((stream, "[::ffff:10.0.0.1]:7".parse().unwrap())),
+                Some(Err(error)) => Err(error),
+                None => std::future::pending().await,
+            }
+        }
+    }
+
+    /// `EMFILE` on Linux and macOS: the process has no free file descriptor.
+    fn no_descriptors() -> io::Result<u32> {
+        Err(io::Error::from_raw_os_error(24))
+    }
+
+    fn start(script: VecDeque<io::Result<u32>>) -> (mpsc::Receiver<Accepted<u32>>, tokio::task::JoinHandle<()>) {
+        start_with(script, |_| {})
+    }
+
+    fn start_with(
+        script: VecDeque<io::Result<u32>>,
+        report: impl Fn(Option<String>) + Send + Sync + 'static,
+    ) -> (mpsc::Receiver<Accepted<u32>>, tokio::task::JoinHandle<()>) {
+        let (sender, accepted) = mpsc::channel(2 * PENDING_INBOUND);
+        (accepted, tokio::spawn(accept_connections(Script(script), Arc::default(), Arc::default(), sender, LONG, report)))
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn failure_to_accept_is_reported_until_it_is_over() {
+        let (sender, mut reports) = mpsc::unbounded_channel();
+        let script = [no_descriptors(), no_descriptors(), Ok(1), no_descriptors()].into();
+        let began = Instant::now();
+        let (_accepted, task) = start_with(script, move |report| sender.send((began.elapsed(), report)).unwrap());
+        let (at, error) = reports.recv().await.unwrap();
+        assert!(
+            at.is_zero() && error.as_ref().is_some_and(|error| error.starts_with("cannot accept connections: ")),
+            "{error:?}"
+        );
+        // A minute after the last of three errors.
+        let (at, error) = reports.recv().await.unwrap();
+        assert_eq!((at.as_secs(), error), (60, None));
+        task.abort();
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn accept_errors_are_retried_with_growing_pauses() {
+        let errors = |count| (0..count).map(|_| no_descriptors());
+        let (mut accepted, task) = start(errors(7).chain([Ok(1)]).chain(errors(1)).chain([Ok(2)]).collect());
+        let began = Instant::now();
+        let first = accepted.recv().await.unwrap();
+        // 50 + 100 + 200 + 400 + 800 + 1,000 + 1,000.
+        assert_eq!((first.stream, began.elapsed().as_millis()), (1, 3_550));
+        assert_eq!(first.address, "10.0.0.1:7".parse().unwrap());
+        // After a success, pauses start with the shortest again.
+        let second = accepted.recv().await.unwrap();
+        assert_eq!((second.stream, began.elapsed().as_millis()), (2, 3_600));
+        task.abort();
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn pending_connections_are_limited_and_failed_ones_do_not_count() {
+        let failures = (0..PENDING_INBOUND).map(|_| no_descriptors());
+        let aborted = (0..PENDING_INBOUND).map(|_| Err(io::ErrorKind::ConnectionAborted.into()));
+        let connections = (0..PENDING_INBOUND as u32 + 2).map(Ok);
+        let (mut accepted, task) = start(failures.chain(aborted).chain(connections).collect());
+        let mut pending = Vec::new();
+        for _ in 0..PENDING_INBOUND {
+            pending.push(accepted.recv().await.unwrap());
+        }
+        assert!(timeout(PENDING_GRACE / 2, accepted.recv()).await.is_err(), "one too many");
+        pending.pop();
+        let last = accepted.recv().await.unwrap();
+        assert_eq!(last.stream, PENDING_INBOUND as u32);
+        // The next one waits until the oldest can be evicted.
+        assert!(timeout(PENDING_GRACE / 4, accepted.recv()).await.is_err(), "one too many");
+        pending[0].pending_slot.evicted().await;
+        assert_eq!(accepted.recv().await.unwrap().stream, PENDING_INBOUND as u32 + 1);
+        task.abort();
+    }
+
+    fn ip(text: &str) -> IpAddr {
+        text.parse().unwrap()
+    }
+
+    fn accept(filter: &Arc<ConnectionFilter>, from: &str) -> Option<AddressSlot> {
+        filter.check(ip(from), Time::default()).ok()
+    }
+
+    #[test]
+    fn connections_per_address_are_limited() {
+        let filter = Arc::new(ConnectionFilter::default());
+        let mut slots: Vec<_> = (0..5).map(|_| accept(&filter, "10.0.0.1").unwrap()).collect();
+        // Open connections stay, and count.
+        filter.set_admission(Admission { per_ip: Some(3), ..Admission::default() });
+        assert!(accept(&filter, "10.0.0.1").is_none() && accept(&filter, "10.0.0.2").is_some());
+        slots.truncate(3);
+        assert!(matches!(filter.check(ip("10.0.0.1"), Time::default()), Err(None)));
+        slots.truncate(2);
+        assert!(accept(&filter, "10.0.0.1").is_some());
+        slots.clear();
+        assert!(lock(&filter.state).connections.is_empty(), "closed connections take no memory");
+    }
+
+    #[test]
+    fn banned_addresses_get_no_answer_even_if_the_node_is_full() {
+        let filter = Arc::new(ConnectionFilter::default());
+        let banned: Arc<[IpAddr]> = [ip("10.0.0.1"), ip("10.0.0.7"), ip("2001:db8::")].into();
+        filter.set_admission(Admission { full: true, banned: Arc::clone(&banned), per_ip: None });
+        for banned in banned.iter() {
+            assert!(matches!(filter.check(*banned, Time::default()), Err(None)));
+        }
+        // Some are accepted, so that the node can name others to them.
+        let accepted = (0..1_000).filter(|_| accept(&filter, "10.0.0.2").is_some()).count();
+        assert_eq!(accepted as u64, REFERRALS.burst);
+        assert!(matches!(filter.check(ip("10.0.0.2"), Time::default()), Err(Some(Refusal::Full))));
+        assert!(lock(&filter.state).connections.is_empty());
+        filter.set_admission(Admission { banned, ..Admission::default() });
+        assert!(accept(&filter, "10.0.0.2").is_some() && accept(&filter, "10.0.0.7").is_none());
+    }
+
+    /// A host with an IPv6 address usually has a whole /64.
+    #[test]
+    fn ipv6_addresses_of_one_host_count_together() {
+        let filter = Arc::new(ConnectionFilter::default());
+        filter.set_admission(Admission { per_ip: Some(2), ..Admission::default() });
+        let mut slots = vec![accept(&filter, "2001:db8:1:2::1").unwrap(), accept(&filter, "2001:db8:1:2:ffff::9").unwrap()];
+        assert!(accept(&filter, "2001:db8:1:2::3").is_none() && accept(&filter, "2001:db8:1:3::1").is_some());
+        slots.pop();
+        slots.push(accept(&filter, "2001:db8:1:2::3").unwrap());
+        // Unique local addresses count separately: the nodes of a lab may share a /64.
+        slots.extend((1..5).map(|n| accept(&filter, &format!("fd00::{n}")).unwrap()));
+        slots.clear();
+        assert!(lock(&filter.state).connections.is_empty());
+        filter.set_admission(Admission { banned: [ip("2001:db8:1:2::")].into(), ..Admission::default() });
+        assert!(matches!(filter.check(ip("2001:db8:1:2::1"), Time::default()), Err(None)));
+    }
+}

@@ -167,5 +167,181 @@ impl Queue {
 }
 
 #[cfg(test)]
-#[path = "store_thread_tests.rs"]
-mod tests;
+mod tests {
+    use super::*;
+    use crate::chain::Stored;
+    use crate::chain::{AccountId, ChainSpec, Ledger, State};
+    use crate::store::StoreError;
+    use crate::store::disk_fixture::SimulatedDisk;
+    use crate::store::fixture::{Chain, check};
+    use std::collections::HashMap;
+    use std::sync::Mutex;
+    use std::sync::mpsc::{RecvTimeoutError, channel};
+    use std::time::Duration;
+
+    const TIMEOUT: Duration = Duration::from_secs(20);
+
+    #[derive(Default)]
+    struct Log {
+        blocks: HashMap<BlockId, Arc<Block>>,
+        commits: Vec<(usize, BlockId)>,
+        failures: usize,
+        /// Includes commits that wait for the lock.
+        started: usize,
+    }
+
+    /// A store in memory whose commits wait while the test holds `lock`.
+    struct PausedStore {
+        log: Arc<Mutex<Log>>,
+        lock: Arc<Mutex<()>>,
+    }
+
+    impl Store for PausedStore {
+        fn load(&mut self) -> Result<Option<Stored>, StoreError> {
+            Ok(None)
+        }
+        fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {
+            Ok(self.log.lock().unwrap().blocks.get(id).cloned())
+        }
+        fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {
+            self.log.lock().unwrap().started += 1;
+            let _held = self.lock.lock().unwrap();
+            let mut log = self.log.lock().unwrap();
+            if log.failures > 0 {
+                log.failures -= 1;
+                return Err(StoreError::Io("no space left".to_owned()));
+            }
+            log.blocks.extend(batch.blocks.iter().map(|block| (block.id(), Arc::clone(block))));
+            log.commits.push((batch.blocks.len(), batch.tip));
+            Ok(())
+        }
+    }
+
+    fn blocks(count: u8) -> Vec<Arc<Block>> {
+        let ledger = Ledger::new(Arc::new(ChainSpec::lab()));
+        (0..count).map(|number| Arc::new(ledger.mining_job(AccountId([number; 32])).build(u64::from(number)).block)).collect()
+    }
+
+    fn batch(block: &Arc<Block>) -> Batch {
+        Batch::new(vec![Arc::clone(block)], block.id(), State::from_accounts([]))
+    }
+
+    fn storage(store: Box<dyn Store>) -> Storage {
+        Storage { store, addresses: None, directory: None }
+    }
+
+    struct Fixture {
+        thread: StoreThread,
+        log: Arc<Mutex<Log>>,
+        lock: Arc<Mutex<()>>,
+        results: Receiver<Input>,
+    }
+
+    fn fixture() -> Fixture {
+        let (log, lock) = (Arc::<Mutex<Log>>::default(), Arc::<Mutex<()>>::default());
+        let (sender, results) = channel();
+        let store = Box::new(PausedStore { log: Arc::clone(&log), lock: Arc::clone(&lock) });
+        let send = move |input| {
+            let _ = sender.send(input);
+        };
+        Fixture { thread: StoreThread::start(storage(store), send).unwrap(), log, lock, results }
+    }
+
+    #[tokio::test]
+    async fn queued_blocks_are_committed_together_before_the_thread_ends() {
+        let Fixture { thread, log, lock, results } = fixture();
+        let blocks = blocks(20);
+        let held = lock.lock().unwrap();
+        for block in &blocks {
+            thread.request(StoreRequest::Store(batch(block)));
+        }
+        drop(held);
+        thread.finish().await.unwrap();
+        let log = log.lock().unwrap();
+        assert_eq!(log.blocks.len(), 20);
+        assert!(log.commits.len() < 20, "{} commits", log.commits.len());
+        assert_eq!(log.commits.last().unwrap().1, blocks[19].id());
+        let stored: Vec<_> = results.iter().flat_map(|input| if let Input::Stored(ids) = input { ids } else { vec![] }).collect();
+        assert_eq!(stored, blocks.iter().map(|block| block.id()).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn loads_see_blocks_stored_before_them() {
+        let Fixture { thread, results, .. } = fixture();
+        let blocks = blocks(2);
+        thread.request(StoreRequest::Store(batch(&blocks[0])));
+        thread.request(StoreRequest::Load(5, vec![blocks[1].id(), blocks[0].id()]));
+        assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::Stored(_))));
+        let Ok(Input::Loaded { request: 5, blocks: loaded }) = results.recv_timeout(TIMEOUT) else { panic!("not loaded") };
+        assert!(loaded[0].1.is_none() && loaded[1].1.as_ref() == Some(&blocks[0]));
+        // The thread ends without `finish`, too.
+        drop(thread);
+        assert!(matches!(results.recv_timeout(TIMEOUT), Err(RecvTimeoutError::Disconnected)));
+    }
+
+    #[test]
+    fn failed_commit_is_reported_and_repeated_with_the_next() {
+        let Fixture { thread, log, results, .. } = fixture();
+        log.lock().unwrap().failures = 1;
+        let blocks = blocks(2);
+        thread.request(StoreRequest::Store(batch(&blocks[0])));
+        assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space")));
+        thread.request(StoreRequest::Store(batch(&blocks[1])));
+        let Ok(Input::Stored(ids)) = results.recv_timeout(TIMEOUT) else { panic!("not stored") };
+        assert_eq!(ids, [blocks[0].id(), blocks[1].id()]);
+    }
+
+    /// Like a node, the test sends all unacknowledged blocks again with each new one, and loads a block in between.
+    #[tokio::test]
+    async fn everything_is_stored_once_a_full_disk_has_room_again() {
+        let disk = SimulatedDisk::default();
+        let mut store = disk.store().unwrap();
+        store.load().unwrap();
+        let (sender, results) = channel();
+        let thread = StoreThread::start(storage(Box::new(store)), move |input| sender.send(input).unwrap_or_default()).unwrap();
+        let mut chain = Chain::new();
+        let mut all = chain.batch_of(30);
+        disk.lock().full_at = Some(0);
+        for _ in 0..60 {
+            thread.request(StoreRequest::Store(all.clone()));
+            assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space")));
+            // A load does not repeat the commit. It fails too, because reopening the file takes room.
+            thread.request(StoreRequest::Load(1, vec![all.tip]));
+            assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::ReadFailed(_))));
+            assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::Loaded { blocks, .. }) if blocks[0].1.is_none()));
+            let next = chain.batch();
+            all = Batch { blocks: all.blocks.into_iter().chain(next.blocks).collect(), ..next };
+        }
+        disk.lock().full_at = None;
+        // Sent before the node learns of the last failure. Its parent is still in the queue.
+        let last = chain.batch();
+        thread.request(StoreRequest::Store(Batch {
+            blocks: vec![Arc::clone(all.blocks.last().unwrap()), Arc::clone(&last.blocks[0])],
+            ..last
+        }));
+        let Ok(Input::Stored(ids)) = results.recv_timeout(TIMEOUT) else { panic!("not stored") };
+        assert_eq!(ids, chain.ids[1..], "each once, parents first");
+        assert_eq!(thread.finish().await, Ok(()));
+        assert_eq!(check(&mut disk.store().unwrap()), Some((chain.ids[91], 91)));
+    }
+
+    #[tokio::test]
+    async fn abandoned_queue_is_discarded() {
+        let Fixture { thread, log, lock, results } = fixture();
+        let blocks = blocks(3);
+        let held = lock.lock().unwrap();
+        thread.request(StoreRequest::Store(batch(&blocks[0])));
+        while log.lock().unwrap().started == 0 {
+            std::thread::yield_now();
+        }
+        thread.request(StoreRequest::Store(batch(&blocks[1])));
+        thread.request(StoreRequest::Store(batch(&blocks[2])));
+        // As in `abandon`, but before the lock is released.
+        thread.abandoned.store(true, Ordering::Release);
+        drop(held);
+        thread.abandon().await;
+        assert_eq!(log.lock().unwrap().commits, [(1, blocks[0].id())], "only the commit in progress completes");
+        assert_eq!(Arc::strong_count(&log), 1, "the store is closed");
+        drop(results);
+    }
+}

@@ -73,5 +73,77 @@ pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 }
 
 #[cfg(test)]
-#[path = "condition_tests.rs"]
-mod tests;
+mod tests {
+    use super::*;
+    use crate::diagnosis::{diagnose, health};
+    use crate::model::{Clock, NodeState, Peer};
+
+    const NOW: u64 = 1_000;
+
+    fn node(index: u32) -> Node {
+        let peer = Peer { is_ready: true, ..Peer::default() };
+        Node { index, name: format!("n{index}"), state: NodeState::Ok, peers: vec![peer], ..Node::default() }
+    }
+
+    fn snapshot(nodes: Vec<Node>) -> Snapshot {
+        let clock = Clock { elapsed: Duration::from_secs(NOW), ..Clock::default() };
+        // So that nobody misses a miner.
+        let external_peers = vec![Default::default()];
+        Snapshot { clock, nodes, external_peers, ..Snapshot::default() }
+    }
+
+    #[test]
+    fn only_the_first_node_of_a_network_needs_no_peers() {
+        let alone = |is_first| Node { is_first, peers: Vec::new(), ..node(0) };
+        let first = snapshot(vec![alone(true)]);
+        let problems = diagnose(&first);
+        assert_eq!((problems.len(), &problems[0].kind, problems[0].severity), (1, &ProblemKind::NoPeers, Severity::Notice));
+        assert_eq!((health(&first).0, unready(&first)), (None, None));
+        for snapshot in [snapshot(vec![alone(false)]), snapshot(vec![alone(true), node(1)])] {
+            assert_eq!(diagnose(&snapshot)[0].severity, Severity::Warning);
+            assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
+        }
+    }
+
+    #[test]
+    fn node_that_is_not_connected_yet_is_starting() {
+        let mut snapshot = snapshot(vec![Node { peers: Vec::new(), ..node(0) }]);
+        snapshot.clock.elapsed = Duration::from_secs(2);
+        assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING 1 of 1".to_owned()));
+        assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
+    }
+
+    #[test]
+    fn failures_are_warnings_and_a_failing_store_is_not_ready() {
+        let failing = |part: &str| Node { failures: vec![(part.to_owned(), "it fails".to_owned())], ..node(0) };
+        for (part, reason) in [("store", Some("n0: it fails")), ("mining", None)] {
+            let snapshot = snapshot(vec![failing(part)]);
+            let problems = diagnose(&snapshot);
+            assert_eq!((problems.len(), problems[0].text.as_str(), problems[0].severity), (1, "n0: it fails", Severity::Warning));
+            assert_eq!(unready(&snapshot).as_deref(), reason);
+        }
+    }
+
+    #[test]
+    fn harmless_failures_do_not_affect_the_health() {
+        let failures = vec![(RPC_PORT.to_owned(), "it is elsewhere".to_owned())];
+        let snapshot = snapshot(vec![Node { failures, ..node(0) }]);
+        let problems = diagnose(&snapshot);
+        assert_eq!(
+            (problems.len(), problems[0].text.as_str(), problems[0].severity),
+            (1, "n0: it is elsewhere", Severity::Notice)
+        );
+        assert_eq!((health(&snapshot).0, unready(&snapshot)), (None, None));
+    }
+
+    #[test]
+    fn recent_warnings_are_listed_once_and_do_not_affect_the_health() {
+        let warned = |index, at, text: &str| Node { warnings: vec![(Duration::from_secs(at), text.to_owned())], ..node(index) };
+        let snapshot =
+            snapshot(vec![warned(0, NOW - 42, "wrong clock"), warned(1, NOW - 40, "wrong clock"), warned(2, 1, "old")]);
+        let problems = diagnose(&snapshot);
+        let texts: Vec<_> = problems.iter().map(|problem| problem.text.as_str()).collect();
+        assert_eq!(texts, ["n0 and 1 more, 42 s ago: wrong clock"]);
+        assert_eq!(health(&snapshot), (None, "HEALTHY".to_owned()));
+    }
+}

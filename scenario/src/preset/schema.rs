@@ -145,5 +145,159 @@ pub fn names(schema: &Value) -> Option<Vec<&str>> {
 }
 
 #[cfg(test)]
-#[path = "schema_tests.rs"]
-pub(super) mod tests;
+pub(super) mod tests {
+    use super::*;
+    use crate::renamed::{current_key, current_value};
+    use crate::{BUILT_IN, Preset};
+    use regex_lite::Regex;
+    use std::collections::{BTreeMap, BTreeSet};
+    use std::sync::Mutex;
+
+    /// Validates a value as editors do: by the standard keywords that the schema uses.
+    pub(crate) fn violations(schema: &Value, value: &Value) -> Vec<String> {
+        let mut found = Vec::new();
+        check(schema, value, "", &mut found);
+        found
+    }
+
+    /// Compiles each pattern once, which takes longer than everything else here.
+    fn matches(pattern: &str, text: &str) -> bool {
+        static COMPILED: Mutex<BTreeMap<String, Regex>> = Mutex::new(BTreeMap::new());
+        let mut compiled = COMPILED.lock().unwrap();
+        compiled.entry(pattern.to_owned()).or_insert_with(|| Regex::new(pattern).unwrap()).is_match(text)
+    }
+
+    fn check(schema: &Value, value: &Value, at: &str, found: &mut Vec<String>) {
+        let is = |schema: &Value| violations(schema, value).is_empty();
+        let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
+        for (keyword, rule) in schema.as_object().unwrap() {
+            let holds = match keyword.as_str() {
+                "$schema" | "title" | "description" | "default" | "additionalProperties" => true,
+                custom if custom.starts_with("x-") => true,
+                "type" => {
+                    let kinds = if rule.is_array() { list(rule) } else { vec![rule.clone()] };
+                    kinds.iter().any(|kind| match kind.as_str().unwrap() {
+                        "object" => value.is_object(),
+                        "array" => value.is_array(),
+                        "string" => value.is_string(),
+                        "boolean" => value.is_boolean(),
+                        "integer" => value.is_i64() || value.is_u64(),
+                        "number" => value.is_number(),
+                        other => panic!("unknown type: {other}"),
+                    })
+                }
+                "properties" => {
+                    for (key, value) in value.as_object().into_iter().flatten() {
+                        match rule.get(key) {
+                            Some(schema) => check(schema, value, &format!("{at}/{key}"), found),
+                            None if schema.get("additionalProperties") == Some(&json!(false)) => {
+                                found.push(format!("{at}: unknown {key}"))
+                            }
+                            None => {}
+                        }
+                    }
+                    continue;
+                }
+                "required" => list(rule).iter().all(|key| value.get(key.as_str().unwrap()).is_some()),
+                "items" => {
+                    for (place, item) in value.as_array().into_iter().flatten().enumerate() {
+                        check(rule, item, &format!("{at}/{place}"), found);
+                    }
+                    continue;
+                }
+                "enum" => list(rule).contains(value),
+                "const" => rule == value,
+                "minimum" => value.as_f64().is_none_or(|number| number >= rule.as_f64().unwrap()),
+                "maximum" => value.as_f64().is_none_or(|number| number <= rule.as_f64().unwrap()),
+                "minLength" => value.as_str().is_none_or(|text| text.chars().count() as u64 >= rule.as_u64().unwrap()),
+                "minItems" => value.as_array().is_none_or(|items| items.len() as u64 >= rule.as_u64().unwrap()),
+                "maxItems" => value.as_array().is_none_or(|items| items.len() as u64 <= rule.as_u64().unwrap()),
+                "oneOf" => list(rule).iter().filter(|schema| is(schema)).count() == 1,
+                "pattern" => value.as_str().is_none_or(|text| matches(rule.as_str().unwrap(), text)),
+                other => panic!("unknown keyword: {other}"),
+            };
+            if !holds {
+                found.push(format!("{at}: {value} against {keyword} {rule}"));
+            }
+        }
+    }
+
+    fn check_text(text: &str) -> Vec<String> {
+        violations(schema(), &serde_json::to_value(text.parse::<toml::Table>().unwrap()).unwrap())
+    }
+
+    #[test]
+    fn built_in_presets_match_the_schema() {
+        for (name, text) in BUILT_IN {
+            assert_eq!(check_text(text), Vec::<String>::new(), "{name}");
+        }
+    }
+
+    #[test]
+    fn schema_and_parser_reject_the_same_mistakes() {
+        let good = BUILT_IN.iter().find(|(name, _)| *name == "partition-heal").unwrap().1;
+        assert_eq!(check_text(good), Vec::<String>::new());
+        for (from, to) in [
+            ("seed = 7", "seed = -1"),
+            ("seed = 7", ""),
+            ("seed = 7", "seed = 7\nspeed = 3"),
+            ("\"simulation\"", "\"sim\""),
+            ("\"3m\"", "\"3\""),
+            ("count = 12", "count = 12.5"),
+            ("\"work\"", "\"spice\""),
+            ("kind = \"small-world\"", "kind = \"ring\""),
+            ("degree = 4", ""),
+            ("profile = \"home\"", "profile = \"hom\""),
+            ("profile = \"home\"", "loss = 2"),
+            ("profile = \"home\"", "loss = \"2\u{2030}\""),
+            ("profile = \"home\"", "bandwidth = \"10 MB\""),
+            ("for = \"60s\"", "for = 60"),
+            ("for = \"60s\"", "for = \"60s\", kill = \"n3\""),
+            ("for = \"60s\"", "for = \"60s\", latency = \"3s\""),
+            ("[[\"n0..n5\"], [\"n6..n11\"]]", "\"n0\""),
+            ("\"reorg-depth\"", "\"reorgs\""),
+            ("transactions_per_second = 5", "transactions_per_second = 5000"),
+        ] {
+            assert!(good.contains(from), "{from}");
+            let text = good.replacen(from, to, 1);
+            assert!(!check_text(&text).is_empty(), "the schema accepts {to}");
+            assert!(Preset::parse("mine", &text).is_err(), "the parser accepts {to}");
+        }
+    }
+
+    /// All keys of a table as `nodes.count`, and their values as `nodes.timing = lab`.
+    fn list_names(table: &Value, path: &str, found: &mut BTreeSet<String>) {
+        for (key, schema) in Variant::all(table).iter().flat_map(|variant| variant.properties()) {
+            let key = if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
+            let values = names(schema).unwrap_or_default().into_iter().chain(schema["const"].as_str());
+            found.extend(values.map(|value| format!("{key} = {value}")));
+            let table = if schema["type"] == "array" { &schema["items"] } else { schema };
+            if table.get("properties").is_some() || names(table).is_none() && table.get("oneOf").is_some() {
+                list_names(table, &key, found);
+            }
+            found.insert(key);
+        }
+    }
+
+    /// If this fails, a name is missing that an earlier release accepted: add it to `scenario/src/renamed.rs`.
+    #[test]
+    fn names_of_earlier_releases_are_known() {
+        let mut known = BTreeSet::new();
+        list_names(schema(), "", &mut known);
+        let released = [
+            include_str!("../../../tests/fixtures/released/18bfe24/preset-names.txt"),
+            include_str!("../../../tests/fixtures/released/113ffc67/preset-names.txt"),
+        ];
+        for line in released.into_iter().flat_map(str::lines) {
+            let (path, value) = line.split_once(" = ").map_or((line, None), |(path, value)| (path, Some(value)));
+            let tables = std::iter::once("").chain(path.split('.'));
+            let path = tables.zip(path.split('.')).map(|(table, key)| current_key(table, key)).collect::<Vec<_>>().join(".");
+            let is_any_text = !known.iter().any(|name| name.starts_with(&format!("{path} = ")));
+            let is_known = match value {
+                Some(value) => is_any_text || known.contains(&format!("{path} = {}", current_value(value))),
+                None => known.contains(&path),
+            };
+            assert!(is_known, "{line}");
+        }
+    }
+}

@@ -108,5 +108,432 @@ fn inline(schema: &Value, value: &Value) -> Option<String> {
 }
 
 #[cfg(test)]
-#[path = "write_tests.rs"]
-mod tests;
+mod tests {
+    use super::*;
+    use crate::preset::file_format::{Distribution, Stream, Uploads};
+    use crate::preset::topology::{AdditionalLinks, DegreeShare, RegionLatency};
+    use crate::preset::{BUILT_IN, tuning};
+    use crate::timeline::{EngineKind, Fault, FaultRate, LinkChange, RandomFault, TimedFault, TimelineEntry};
+    use crate::{
+        Adversaries, AttackKind, Chain, Expectation, Group, LinkRule, Links, Mining, Moment, NetworkProfile, Nodes, Profile,
+        Region, Relay, Scene, Seal, Selection, Settings, SyncMode, Topology, TrafficRate, TransactionRelay, What,
+    };
+    use proptest::option;
+    use proptest::prelude::*;
+    use proptest::sample::select;
+    use std::time::Duration;
+
+    /// Nodes besides those in the group.
+    const PLAIN: u32 = 9;
+    /// Nodes in the group.
+    const GROUPED: u32 = 3;
+    /// All nodes.
+    const COUNT: u32 = PLAIN + GROUPED;
+    /// Length of the run in milliseconds.
+    const RUN: u64 = 600_000;
+
+    fn text() -> impl Strategy<Value = String> {
+        prop_oneof!["[ -~]{0,20}", any::<String>()]
+    }
+
+    fn time(least: u64, most: u64) -> impl Strategy<Value = Duration> {
+        (least..=most).prop_map(Duration::from_millis)
+    }
+
+    fn selection() -> impl Strategy<Value = Selection> {
+        prop_oneof![
+            Just(Selection::All),
+            proptest::collection::vec(0..COUNT, 1..5).prop_map(Selection::of_nodes),
+            (0..COUNT).prop_map(|first| Selection::of([first..=COUNT - 1])),
+        ]
+    }
+
+    /// With latency and jitter below `seconds`.
+    fn change(seconds: u64) -> impl Strategy<Value = LinkChange> {
+        let share = || option::of(0_u32..=1_000_000);
+        let latency = move || option::of((0..seconds * 1_000_000).prop_map(Duration::from_micros));
+        (latency(), latency(), share(), option::of(125_u64..12_500_000_000), share(), share(), share()).prop_map(
+            |(latency, jitter, loss, bandwidth, reorder, duplicate, corrupt)| LinkChange {
+                latency,
+                jitter,
+                loss,
+                bandwidth,
+                reorder,
+                duplicate,
+                corrupt,
+                cut: None,
+            },
+        )
+    }
+
+    /// A change that is not empty.
+    fn cutting(seconds: u64) -> impl Strategy<Value = LinkChange> {
+        (change(seconds), any::<bool>()).prop_map(|(change, cut)| LinkChange { cut: Some(cut), ..change })
+    }
+
+    fn profiles() -> impl Strategy<Value = Option<Profile>> {
+        option::of(select(vec![Profile::Lab, Profile::Home, Profile::Laggy, Profile::Constrained, Profile::Bad]))
+    }
+
+    fn topology() -> impl Strategy<Value = Topology> {
+        let even = || select(vec![2_u32, 4, 6]);
+        prop_oneof![
+            Just(Topology::Line),
+            Just(Topology::Ring),
+            Just(Topology::Star),
+            option::of(2_u32..COUNT).prop_map(|degree| Topology::Mesh { degree }),
+            (1_u32..9).prop_map(|arity| Topology::Tree { arity }),
+            option::of(1_u32..9).prop_map(|width| Topology::Grid { width }),
+            (2_u32..COUNT).prop_map(|degree| Topology::Random { degree }),
+            (even(), 0_u32..=1_000_000).prop_map(|(degree, rewire)| Topology::SmallWorld { degree, rewire }),
+            (1_u32..COUNT).prop_map(|degree| Topology::ScaleFree { degree }),
+            (1..COUNT, 1_u32..9, 1_u32..9).prop_map(|(first, degree, bridges)| {
+                let region = |name: &str, nodes| Region { name: name.to_owned(), nodes: Selection::of([nodes]) };
+                let regions = vec![region("europe", 0..=first - 1), region("moon", first..=COUNT - 1)];
+                let entry = |other: &str, millis| RegionLatency {
+                    between: vec!["moon".to_owned(), other.to_owned()],
+                    latency: Duration::from_millis(millis),
+                };
+                Topology::Regions { regions, degree, bridges, latency: vec![entry("europe", 1_300), entry("moon", 3)] }
+            }),
+            (1_u32..9, 0_u32..=1_000_000).prop_map(|(degree, share)| {
+                let degrees = vec![DegreeShare { degree, share }, DegreeShare { degree: 3, share: 1_000_000 - share }];
+                Topology::Degrees { degrees }
+            }),
+            (1..COUNT).prop_map(|last| {
+                let mut edges: Vec<_> = (1..COUNT).map(|node| (node - 1, node)).chain([(0, last)]).collect();
+                edges.sort_unstable();
+                edges.dedup();
+                Topology::Edges { edges }
+            }),
+        ]
+    }
+
+    /// `late` nodes do not run from the start. Returns whether the fault can be undone.
+    fn fault(late: Selection) -> impl Strategy<Value = (Fault, bool)> {
+        let undone = prop_oneof![
+            (selection(), selection(), any::<bool>(), cutting(60)).prop_map(|(from, to, one_way, change)| Fault::Link {
+                from,
+                to,
+                one_way,
+                change
+            }),
+            (1..COUNT).prop_map(|cut| Fault::Partition {
+                groups: vec![Selection::of([0..=cut - 1]), Selection::of([cut..=COUNT - 1])]
+            }),
+            selection().prop_map(Fault::Pause),
+            selection().prop_map(Fault::Kill),
+            selection().prop_map(Fault::Leave),
+            selection().prop_map(Fault::DiskFull),
+            (selection(), 1_i64..86_400_000, any::<bool>())
+                .prop_map(|(nodes, millis, behind)| Fault::ClockSkew { nodes, millis: if behind { -millis } else { millis } }),
+        ];
+        prop_oneof![
+            7 => undone.prop_map(|fault| (fault, true)),
+            1 => selection().prop_map(|who| (Fault::Restart(who), false)),
+            1 => Just((Fault::Join(late), false)),
+        ]
+    }
+
+    fn timeline() -> impl Strategy<Value = Vec<TimelineEntry>> {
+        let late = Selection::of([PLAIN..=COUNT - 1]);
+        let entry = (time(0, RUN / 2), fault(late), option::of(time(1, RUN / 2))).prop_map(|(at, (fault, undone), duration)| {
+            TimelineEntry { at, fault: TimedFault { kind: fault, duration: duration.filter(|_| undone) } }
+        });
+        proptest::collection::vec(entry, 0..6).prop_map(|mut entries| {
+            entries.sort_by_key(|entry| entry.at);
+            entries
+        })
+    }
+
+    fn random_fault() -> impl Strategy<Value = RandomFault> {
+        let rate = (any::<bool>(), time(1_000, 7 * 86_400_000)).prop_map(|(session, mean)| {
+            if session { FaultRate::Session { session: mean } } else { FaultRate::Every { every: mean } }
+        });
+        let kind = prop_oneof![
+            selection().prop_map(Fault::Leave),
+            cutting(60).prop_map(|change| Fault::Link { change, from: Selection::All, to: Selection::All, one_way: false }),
+        ];
+        (time(0, RUN / 2), rate, option::of(time(RUN / 2 + 1, RUN)), kind, option::of(time(1, RUN)))
+            .prop_map(|(at, rate, until, kind, duration)| RandomFault { at, rate, until, fault: TimedFault { kind, duration } })
+    }
+
+    fn additional_links() -> impl Strategy<Value = AdditionalLinks> {
+        (selection(), selection(), option::of(1_u32..9)).prop_map(|(from, to, degree)| AdditionalLinks { from, to, degree })
+    }
+
+    fn traffic() -> impl Strategy<Value = TrafficRate> {
+        let rate = |most| prop_oneof![Just(0.0), 0.0..most];
+        (rate(1_000.0), rate(125.0), 1_u64..1_024, selection()).prop_map(
+            |(transactions_per_second, messages_per_second, message_size, nodes)| {
+                // A table without traffic is not written.
+                let has_traffic = transactions_per_second + messages_per_second > 0.0;
+                let message_size = if messages_per_second > 0.0 { message_size } else { TrafficRate::default().message_size };
+                let nodes = if has_traffic { nodes } else { Selection::All };
+                TrafficRate { transactions_per_second, messages_per_second, message_size, nodes }
+            },
+        )
+    }
+
+    fn attack() -> impl Strategy<Value = AttackKind> {
+        prop_oneof![
+            time(1, 60_000).prop_map(|delay| AttackKind::Slow { delay }),
+            (1_u32..100_000).prop_map(|messages_per_second| AttackKind::Spam { messages_per_second }),
+            select(vec![
+                AttackKind::Silent,
+                AttackKind::InvalidBlocks,
+                AttackKind::InvalidTransactions,
+                AttackKind::HeaderFlood,
+                AttackKind::WithheldBodies,
+                AttackKind::SelfishMining {
+                    followers: None,
+                    operator: Some("red".to_owned()),
+                    strategy: vec!["* a".to_owned(), "w *mw w".to_owned()],
+                },
+                AttackKind::Equivocation,
+                AttackKind::StaleAnnouncer,
+                AttackKind::SlowLoris,
+                AttackKind::BanBaiting,
+            ]),
+        ]
+    }
+
+    fn expectation() -> impl Strategy<Value = Expectation> {
+        let what = select(vec![
+            What::SameTip,
+            What::Height,
+            What::Synced,
+            What::Bans,
+            What::Reputation,
+            What::BlockPropagationP50,
+            What::TransactionPropagationP95,
+            What::DuplicatesPerDelivery,
+            What::BytesPerBlock,
+            What::Memory,
+            What::Events { kind: "reorg".to_owned() },
+            What::TransactionsMined,
+        ]);
+        let when = prop_oneof![
+            Just((None, None)),
+            time(1, RUN).prop_map(|by| (Some(by), None)),
+            time(0, RUN).prop_map(|from| (None, Some(from)))
+        ];
+        (what, selection(), 0_u64..1 << 28, option::of(0_u64..1 << 28), when).prop_map(
+            |(what, nodes, least, more, (by, from))| {
+                let number = |number: u64| match what.unit()? {
+                    Unit::Number => Some(number as f64 / 64.0 - 9.5),
+                    Unit::Seconds => Some(Duration::from_millis(number).as_secs_f64()),
+                    _ => Some(number as f64),
+                };
+                let (at_least, at_most) = (number(least), more.and_then(|more| number(least + more)));
+                let selectable = !what.is_global() && !matches!(what, What::SameTip | What::Synced);
+                let nodes = if selectable { nodes } else { Selection::All };
+                Expectation { what, nodes, at_least, at_most, by, from }
+            },
+        )
+    }
+
+    prop_compose! {
+        fn settings()(max_inbound in option::of(0_u32..1_000), max_outbound in option::of(0_u32..1_000), peer_exchange: Option<bool>, kademlia: Option<bool>, public: Option<bool>, networks in option::of(1_u32..1_000), bandwidth in option::of(32_000_u64..1_000_000)) -> Settings {
+            let profile = public.map(|public| if public { NetworkProfile::Public } else { NetworkProfile::Lab });
+            Settings { max_inbound, max_outbound, peer_exchange, kademlia, profile, networks, sync: bandwidth.map(|_| SyncMode::Full), bandwidth, download: bandwidth.map(|rate| rate * 2), uploads: bandwidth.map(|_| Uploads::Sequential) }
+        }
+    }
+
+    prop_compose! {
+        fn nodes_of_all_kinds()(
+            mining in option::of((selection(), 1_u64..10_000_000, time(100, 3_600_000))),
+            settings in settings(),
+            own in settings(),
+            name in "[a-m][a-z0-9_-]{0,9}",
+            starts in prop_oneof![Just(Selection::of([0..=PLAIN - 1])), Just(Selection::of([2..=PLAIN - 1])), Just(Selection::Some(Vec::new()))],
+        ) -> Nodes {
+            // Not the name of a region.
+            let name = format!("g-{name}");
+            Nodes {
+                count: COUNT,
+                mining: mining.map(|(nodes, tries_per_second, block_time)| Mining { nodes, seal: Seal::Work, tries_per_second, block_time }),
+                starts,
+                settings,
+                groups: vec![Group { name, count: GROUPED, first: PLAIN, mining: None, hash_power: None, joins: None, settings: own }],
+            }
+        }
+    }
+
+    prop_compose! {
+        fn preset()(
+            (title, about, seed, simulated) in (text(), text(), any::<u64>(), any::<bool>()),
+            nodes in nodes_of_all_kinds(),
+            (blocks, holders, constant_difficulty, max_transactions) in (0_u32..1_000_000, selection(), any::<bool>(), 1_u32..=10_000),
+            topology in topology(),
+            links in (profiles(), change(5)),
+            between in proptest::collection::vec((selection(), selection(), any::<bool>(), profiles(), cutting(5)), 0..3),
+            (fan_out, push, delay) in (0_u32..=1_000, any::<bool>(), option::of(time(0, 60_000))),
+            traffic in traffic(),
+            timeline in timeline(),
+            (measure_from, random_faults, additional_links) in (
+                option::of(time(0, RUN - 1)),
+                proptest::collection::vec(random_fault(), 0..3),
+                proptest::collection::vec(additional_links(), 0..3),
+            ),
+            adversary in option::of(((0..COUNT).prop_map(|node| Selection::of_nodes([node])), attack())),
+            expectations in proptest::collection::vec(expectation(), 0..5),
+        ) -> Preset {
+            let rule = |(from, to, one_way, profile, change)| LinkRule { from, to, one_way, profile, change };
+            let chain = Chain {
+                    blocks,
+                    nodes: holders,
+                    constant_difficulty,
+                    max_transactions,
+                    reward: max_transactions / 2,
+                    padding: (push && simulated).then_some(1_500_000),
+                    validation_time: (push && simulated).then_some(Duration::from_millis(30)),
+                    streams: nodes.mining.iter().map(|mining| Stream {
+                        seal: if push { Seal::Clock } else { Seal::Work },
+                        block_time: mining.block_time,
+                        max_transactions: blocks % 100_000,
+                        reward: blocks,
+                    }).collect(),
+                };
+            let mut preset = Preset {
+                changes: Vec::new(),
+                warnings: Vec::new(),
+                name: "mine".to_owned(),
+                title,
+                about,
+                seed,
+                engine: if simulated { EngineKind::Simulation } else { EngineKind::Sockets },
+                duration: Some(Duration::from_millis(RUN)),
+                measure_from,
+                nodes,
+                chain,
+                topology,
+                additional_links,
+                links: Links { profile: links.0, change: links.1, spread: delay.map(|delay| delay / 100), distribution: Distribution::Uniform, between: between.into_iter().map(rule).collect() },
+                relay: Relay {
+                    fan_out,
+                    transactions: if push { TransactionRelay::Push } else { TransactionRelay::Announce },
+                    delay,
+                    mesh: fan_out,
+                    bandwidth: push.then_some(1_000_000),
+                    peer_bandwidth: push.then_some(250_000),
+                },
+                sync: tuning::Sync { mode: push.then_some(SyncMode::Snapshot), keep_blocks: delay.map(|_| 500), ..Default::default() },
+                reputation: tuning::Reputation { ban_after: push.then_some(30), ..Default::default() },
+                discovery: tuning::Discovery { feeler_interval: delay.map(|delay| delay + Duration::from_secs(1)), ..Default::default() },
+                timing: tuning::Timing { ping: push.then_some(Duration::from_millis(1_500)), ..Default::default() },
+                traffic,
+                timeline,
+                random_faults,
+                story: delay.map(|delay| Moment { at: 2 * delay, scene: Scene { note: Some("\"Now\"\nthen".to_owned()), pause: push, view: None, select: Some(1) } }).into_iter().collect(),
+                adversaries: adversary.into_iter().map(|(nodes, attack)| Adversaries { nodes, attack }).collect(),
+                expectations,
+            };
+            // Without peer exchange only links of the topology can change.
+            let (edges, seeking) = (preset.edges(), preset.nodes.seek_peers());
+            preset.random_faults.sort_by_key(|fault| fault.at);
+            let begin = preset.measure_from.unwrap_or_default();
+            preset.expectations.retain(|expectation| !expectation.what.has_warm_up() || expectation.time().is_none_or(|at| at > begin));
+            preset.timeline.retain(|entry| {
+                let Fault::Link { from, to, .. } = &entry.fault.kind else { return true };
+                let joins = |a: u32, b: u32| from.contains(a) && to.contains(b);
+                seeking || edges.iter().any(|(a, b)| joins(*a, *b) || joins(*b, *a))
+            });
+            preset
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(128))]
+
+        #[test]
+        fn written_preset_parses_to_the_same_preset(preset in preset()) {
+            let text = preset.to_toml();
+            let mut read = Preset::parse("mine", &text).map_err(|error| TestCaseError::fail(format!("{error}\n{text}")))?;
+            // Some rules select nodes without a link.
+            read.warnings.clear();
+            prop_assert_eq!(&read, &preset, "{}", text);
+            // `toml::Table` has no numbers above 2^63, the parser does.
+            if let Ok(table) = text.parse::<toml::Table>() {
+                let violations = crate::preset::schema::tests::violations(schema(), &serde_json::to_value(table).unwrap());
+                prop_assert!(violations.is_empty(), "{:?}\n{}", violations, text);
+            }
+        }
+    }
+
+    #[test]
+    fn built_in_presets_round_trip() {
+        for (name, _) in BUILT_IN {
+            let preset = Preset::find(name).unwrap();
+            let text = preset.to_toml();
+            assert_eq!(Preset::parse(name, &text).unwrap_or_else(|error| panic!("{error}\n{text}")), preset);
+        }
+    }
+
+    #[test]
+    fn every_fault_is_written_as_an_entry_of_a_timeline() {
+        let nodes = || Selection::of_nodes([1, 2, 3, 7]);
+        let change = LinkChange { loss: Some(200_000), bandwidth: Some(10_000), cut: Some(true), ..LinkChange::default() };
+        let faults = [
+            Fault::Pause(nodes()),
+            Fault::Kill(nodes()),
+            Fault::Restart(nodes()),
+            Fault::Join(Selection::of_nodes([11])),
+            Fault::Leave(nodes()),
+            Fault::DiskFull(nodes()),
+            Fault::Partition { groups: vec![nodes()] },
+            Fault::ClockSkew { millis: -90_000, nodes: nodes() },
+            Fault::Link { change, from: nodes(), to: Selection::All, one_way: true },
+        ];
+        let variants = Variant::all(crate::preset::schema::fault_schema());
+        assert_eq!(faults.len(), variants.len(), "a fault is missing in the list above");
+        for fault in faults {
+            let duration = (!matches!(fault, Fault::Restart(_) | Fault::Join(_))).then_some(Duration::from_millis(2_500));
+            let entry = TimelineEntry { at: Duration::from_secs(65), fault: TimedFault { kind: fault, duration } };
+            let line = entry.to_toml();
+            assert!(!line.contains('\n'), "{line}");
+            let text = format!(
+                "title = \"\"\nabout = \"\"\nseed = 1\ntimeline = [{line}]\ntopology = {{ kind = \"mesh\" }}\n\
+                 nodes = {{ count = 12, starts = \"n0..n10\" }}\n"
+            );
+            let preset = Preset::parse("fault", &text).unwrap_or_else(|error| panic!("{error}"));
+            assert_eq!(preset.timeline, [entry], "{line}");
+        }
+    }
+
+    #[test]
+    fn written_preset_is_readable() {
+        let wanted = r#"title = "Partition and heal"
+about = "Two halves of the network mine separately for a minute and then reconnect. The lighter branch is dropped, all nodes agree on one tip, and no node is banned."
+seed = 7
+engine = "simulation"
+duration = "3m"
+
+[nodes]
+count = 12
+mining = { nodes = "n0..n3, n6..n8", block_time = "5s", tries_per_second = 50 }
+
+[topology]
+kind = "small-world"
+degree = 4
+
+[links]
+profile = "home"
+
+[[links.between]]
+from = "n0..n5"
+to = "n6..n11"
+latency = "80ms"
+
+[traffic]
+transactions_per_second = 5.0
+
+[[timeline]]
+at = "2s"
+note = ""#;
+        let text = Preset::find("partition-heal").unwrap().to_toml();
+        assert!(text.starts_with(wanted), "{text}");
+        let fault = "\n[[timeline]]\nat = \"30s\"\nfault = { partition = [\"n0..n5\", \"n6..n11\"], for = \"1m\" }\n";
+        assert!(text.contains(fault), "{text}");
+    }
+}

@@ -189,5 +189,12 @@ pub(crate) fn address_book(ctx: &mut RenderContext<'_>, area: Rect, node: &Node)
 }
 
 #[cfg(test)]
-#[path = "peer_details_tests.rs"]
-mod tests;
+mod tests {
+    use super::signed;
+
+    #[test]
+    fn small_changes_have_a_decimal() {
+        let texts = [0.1, -0.1, 2.0, -20.0, 0.5, 9.96, -0.25, 12.4].map(signed);
+        assert_eq!(texts, ["+0.1", "-0.1", "+2", "-20", "+0.5", "+10", "-0.2", "+12"]);
+    }
+}

@@ -428,5 +428,4 @@ impl Ledger {
 }
 
 #[cfg(test)]
-#[path = "../ledger_tests/mod.rs"]
 mod tests;

@@ -205,5 +205,4 @@ impl Mempool {
 }
 
 #[cfg(test)]
-#[path = "../mempool_tests.rs"]
 mod tests;

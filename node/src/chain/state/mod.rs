@@ -84,5 +84,4 @@ impl fmt::Debug for State {
 }
 
 #[cfg(test)]
-#[path = "../state_tests.rs"]
 mod tests;

@@ -231,5 +231,4 @@ pub async fn secure_until(
 }
 
 #[cfg(test)]
-#[path = "secure_tests.rs"]
 pub(super) mod tests;

@@ -207,5 +207,338 @@ impl Session {
 }
 
 #[cfg(test)]
-#[path = "tls_tests.rs"]
-mod tests;
+mod tests {
+    use super::super::{PROOF, prove};
+    use super::*;
+    use crate::net::limits::{MAX_RECORD_PLAIN, RECORD_TAG};
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+    use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
+    use rustls::sign::{CertifiedKey, Signer, SigningKey};
+    use rustls::{AlertDescription, CertificateError, Error, PeerMisbehaved, SignatureAlgorithm, SignatureScheme};
+    use tokio::io::{DuplexStream, duplex};
+
+    fn keys(number: u8) -> KeyPair {
+        KeyPair::from_seed([number; 32])
+    }
+
+    fn identity(number: u8) -> Identity {
+        Identity::new(&keys(number)).unwrap()
+    }
+
+    /// Runs both sides. The streams are kept, so that alerts arrive.
+    async fn connect(
+        alice: &Identity,
+        bob: &Identity,
+    ) -> (Result<Secured, SecureError>, Result<Secured, SecureError>, [DuplexStream; 2]) {
+        let (mut left, mut right) = duplex(10_000);
+        let one = async {
+            let secured = handshake(&mut left, alice, Direction::Outbound).await;
+            left.shutdown().await.unwrap();
+            secured
+        };
+        let two = async {
+            let secured = handshake(&mut right, bob, Direction::Inbound).await;
+            right.shutdown().await.unwrap();
+            secured
+        };
+        let (one, two) = tokio::join!(one, two);
+        (one, two, [left, right])
+    }
+
+    fn channels() -> (Channel, Channel) {
+        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        let (one, two, _) = runtime.block_on(connect(&identity(1), &identity(2)));
+        (one.unwrap().channel, two.unwrap().channel)
+    }
+
+    fn sealed(channel: &mut Channel, plain: &[u8]) -> BytesMut {
+        let mut out = BytesMut::new();
+        channel.seal(plain, &mut out).unwrap();
+        out
+    }
+
+    /// Opens all complete records, and returns their content.
+    fn open(channel: &mut Channel, mut bytes: &[u8]) -> Result<Vec<u8>, SecureError> {
+        let (mut all, mut plain) = (Vec::new(), BytesMut::new());
+        while let Some(length) = channel.next(bytes)? {
+            let (record, rest) = bytes.split_at(length);
+            channel.open(record, &mut plain)?;
+            all.extend_from_slice(&plain);
+            bytes = rest;
+        }
+        Ok(all)
+    }
+
+    fn is_certificate_error(error: &SecureError) -> bool {
+        matches!(error, SecureError::Tls(Error::InvalidCertificate(_)))
+    }
+
+    #[tokio::test]
+    async fn both_node_ids_are_authenticated() {
+        let (one, two, _) = connect(&identity(1), &identity(2)).await;
+        assert_eq!((one.unwrap().peer, two.unwrap().peer), (keys(2).node_id(), keys(1).node_id()));
+    }
+
+    /// Proves that `key` belongs to node `number`.
+    fn proof(number: u8, key: &rcgen::KeyPair) -> [u8; PROOF] {
+        prove(&keys(number), certificate::DOMAIN, &rcgen::PublicKeyData::subject_public_key_info(key))
+    }
+
+    /// A certificate as version 0.1.0 creates it.
+    fn issue(key: &rcgen::KeyPair, proof: &[u8; PROOF]) -> CertificateDer<'static> {
+        let digits: String = proof.iter().map(|byte| format!("{byte:02x}")).collect();
+        let mut params = rcgen::CertificateParams::default();
+        params.subject_alt_names = vec![rcgen::SanType::URI(format!("rumormill:{digits}").try_into().unwrap())];
+        params.self_signed(key).unwrap().into()
+    }
+
+    fn private_key(key: &rcgen::KeyPair) -> PrivateKeyDer<'static> {
+        PrivatePkcs8KeyDer::from(key.serialize_der()).into()
+    }
+
+    /// Creates an identity whose proof is changed by `change`.
+    fn altered(number: u8, change: impl FnOnce(&mut [u8; PROOF])) -> Identity {
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519).unwrap();
+        let mut proof = proof(number, &key);
+        change(&mut proof);
+        let certificate = issue(&key, &proof);
+        Identity::with_certificate(certificate, private_key(&key)).unwrap()
+    }
+
+    #[tokio::test]
+    async fn wrong_proof_is_rejected_by_both_sides() {
+        assert!(connect(&altered(1, |_| ()), &identity(2)).await.1.is_ok(), "an unchanged proof is valid");
+        for from_dialer in [true, false] {
+            let other_node = altered(1, |proof| proof[..32].copy_from_slice(&keys(9).node_id().0));
+            let wrong_signature = altered(1, |proof| proof[32 + 7] ^= 1);
+            for altered in [other_node, wrong_signature] {
+                let honest = identity(2);
+                let (error, other) = if from_dialer {
+                    let (one, two, _) = connect(&altered, &honest).await;
+                    (two.err().unwrap(), one)
+                } else {
+                    let (one, two, _) = connect(&honest, &altered).await;
+                    (one.err().unwrap(), two)
+                };
+                assert!(is_certificate_error(&error), "{error}");
+                if !from_dialer {
+                    // The listener still waits for the dialer's certificate, and receives the alert.
+                    assert!(matches!(other, Err(SecureError::Tls(Error::AlertReceived(_)))));
+                }
+            }
+        }
+    }
+
+    /// The certificate was recorded in a handshake with the victim. Its proof is valid, but the attacker lacks its key.
+    #[tokio::test]
+    async fn copied_certificate_is_rejected() {
+        let (copied, _) = certificate::generate(&keys(1)).unwrap();
+        // rustls refuses to pair this key with the certificate, so the test uses a resolver.
+        let attacker = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519).unwrap();
+        let signing = rustls::crypto::ring::sign::any_supported_type(&private_key(&attacker)).unwrap();
+        let with_copied_certificate = presenting(copied, signing);
+        let check = |error: SecureError| {
+            let expected = matches!(error, SecureError::Tls(Error::InvalidCertificate(CertificateError::BadSignature)));
+            assert!(expected, "{error}");
+        };
+        check(connect(&with_copied_certificate, &identity(2)).await.1.err().unwrap());
+        check(connect(&identity(2), &with_copied_certificate).await.0.err().unwrap());
+    }
+
+    /// The key signs with a scheme that the peer did not offer. Its proof is valid.
+    #[tokio::test]
+    async fn signature_scheme_that_was_not_offered_is_rejected() {
+        let own = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
+        let certificate = issue(&own, &proof(1, &own));
+        assert_eq!(certificate::verify(&certificate), Ok(keys(1).node_id()), "only the scheme is wrong");
+        let signing = rustls::crypto::ring::sign::any_supported_type(&private_key(&own)).unwrap();
+        let wrong_scheme = presenting(certificate, Arc::new(FixedScheme(signing)));
+        let check = |error: SecureError| {
+            let expected = matches!(
+                error,
+                SecureError::Tls(Error::PeerMisbehaved(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme))
+            );
+            assert!(expected, "{error}");
+        };
+        check(connect(&wrong_scheme, &identity(2)).await.1.err().unwrap());
+        check(connect(&identity(2), &wrong_scheme).await.0.err().unwrap());
+    }
+
+    /// Ignores the schemes that the peer offers.
+    #[derive(Debug)]
+    struct FixedScheme(Arc<dyn SigningKey>);
+
+    impl SigningKey for FixedScheme {
+        fn choose_scheme(&self, _: &[SignatureScheme]) -> Option<Box<dyn Signer>> {
+            self.0.choose_scheme(&[SignatureScheme::ECDSA_NISTP256_SHA256])
+        }
+        fn algorithm(&self) -> SignatureAlgorithm {
+            self.0.algorithm()
+        }
+    }
+
+    /// Creates an identity that presents this certificate and signs with this key, even if they do not match.
+    fn presenting(certificate: CertificateDer<'static>, key: Arc<dyn SigningKey>) -> Identity {
+        let resolver = Arc::new(FixedCertificate(Arc::new(CertifiedKey::new(vec![certificate], key))));
+        let mut identity = identity(3);
+        let (mut client, mut server) = ((*identity.client).clone(), (*identity.server).clone());
+        client.client_auth_cert_resolver = Arc::clone(&resolver) as _;
+        server.cert_resolver = resolver;
+        (identity.client, identity.server) = (Arc::new(client), Arc::new(server));
+        identity
+    }
+
+    #[derive(Debug)]
+    struct FixedCertificate(Arc<CertifiedKey>);
+
+    impl rustls::client::ResolvesClientCert for FixedCertificate {
+        fn resolve(&self, _: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
+            Some(Arc::clone(&self.0))
+        }
+        fn has_certs(&self) -> bool {
+            true
+        }
+    }
+
+    impl rustls::server::ResolvesServerCert for FixedCertificate {
+        fn resolve(&self, _: rustls::server::ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+            Some(Arc::clone(&self.0))
+        }
+    }
+
+    #[tokio::test]
+    async fn missing_certificate_or_other_protocol_is_rejected() {
+        let bob = identity(2);
+        let mut anonymous = identity(1);
+        let mut client = ClientConfig::builder_with_provider(Arc::new(provider()))
+            .with_protocol_versions(&[&TLS13])
+            .unwrap()
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(Verifier))
+            .with_no_client_auth();
+        client.alpn_protocols = vec![PROTOCOL.to_vec()];
+        anonymous.client = Arc::new(client);
+        assert!(matches!(connect(&anonymous, &bob).await.1, Err(SecureError::Tls(Error::NoCertificatesPresented))));
+
+        for protocols in [vec![b"h2".to_vec()], vec![]] {
+            let mut other = identity(1);
+            let mut client = (*other.client).clone();
+            client.alpn_protocols = protocols;
+            other.client = Arc::new(client);
+            let (one, two, _) = connect(&other, &bob).await;
+            assert!(matches!(two, Err(SecureError::Tls(Error::NoApplicationProtocol))));
+            let expected = matches!(
+                one,
+                Err(SecureError::Tls(
+                    Error::AlertReceived(AlertDescription::NoApplicationProtocol) | Error::NoApplicationProtocol
+                ))
+            );
+            assert!(expected);
+        }
+    }
+
+    #[test]
+    fn invalid_certificates_are_rejected() {
+        let (whole, _) = certificate::generate(&keys(1)).unwrap();
+        assert_eq!(certificate::verify(&whole), Ok(keys(1).node_id()));
+        for length in 0..whole.len() {
+            assert!(certificate::verify(&CertificateDer::from(&whole[..length])).is_err(), "{length}");
+        }
+        let long = [&whole[..], &[0; crate::net::limits::MAX_CERTIFICATE]].concat();
+        assert!(certificate::verify(&CertificateDer::from(long)).is_err());
+        let bare = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
+        assert!(certificate::verify(bare.cert.der()).is_err());
+    }
+
+    #[test]
+    fn content_of_any_length_is_transferred_both_ways() {
+        let (mut one, mut two) = channels();
+        for length in [1, 5, 16_383, 16_384, 16_385, 40_000, MAX_RECORD_PLAIN] {
+            let plain: Vec<u8> = (0..length).map(|at| at as u8).collect();
+            let bytes = sealed(&mut one, &plain);
+            assert!(open(&mut two, &bytes).unwrap() == plain, "{length}");
+            let bytes = sealed(&mut two, &plain);
+            assert!(open(&mut one, &bytes).unwrap() == plain, "{length}");
+        }
+    }
+
+    #[test]
+    fn flipped_bit_is_rejected() {
+        let plain = b"a frame";
+        for bit in (0..(plain.len() + 1 + RECORD_TAG) * 8).step_by(5) {
+            let (mut sender, mut receiver) = channels();
+            let mut bytes = sealed(&mut sender, plain);
+            bytes[Session::HEADER + bit / 8] ^= 1 << (bit % 8);
+            assert!(matches!(open(&mut receiver, &bytes), Err(SecureError::Tls(_))), "{bit}");
+        }
+    }
+
+    #[test]
+    fn repeated_reordered_or_too_long_records_are_rejected() {
+        let (mut sender, mut receiver) = channels();
+        let (first, second) = (sealed(&mut sender, b"first"), sealed(&mut sender, b"second"));
+        assert!(open(&mut receiver, &second).is_err());
+        let (mut sender, mut receiver) = channels();
+        let record = sealed(&mut sender, b"first");
+        assert_eq!(open(&mut receiver, &record).unwrap(), b"first");
+        assert!(open(&mut receiver, &record).is_err());
+        let (_, receiver) = channels();
+        assert!(matches!(receiver.next(&[23, 3, 3, 0xff, 0xff]), Err(SecureError::Length(0xffff))));
+        assert!(matches!(receiver.next(&[23, 3, 3, 0, 0]), Err(SecureError::EmptyRecord)));
+        assert!(matches!(receiver.next(&[7, 3, 3, 0, 9]), Err(SecureError::UnknownProtocol(7, 3))));
+        assert_eq!(receiver.next(&first[..first.len() - 1]).unwrap(), None);
+        assert_eq!(receiver.next(&first[..4]).unwrap(), None);
+    }
+
+    #[test]
+    fn key_updates_are_answered_up_to_a_limit() {
+        let (mut one, mut two) = channels();
+        let update = |channel: &mut Channel| {
+            let Channel::Tls(session) = channel else { panic!("no TLS") };
+            session.connection.refresh_traffic_keys().unwrap();
+        };
+        update(&mut one);
+        let bytes = sealed(&mut one, b"new keys");
+        assert_eq!(open(&mut two, &bytes).unwrap(), b"new keys");
+        // The answer precedes the next content, within the same buffer.
+        let bytes = sealed(&mut two, b"and back");
+        assert_eq!(open(&mut one, &bytes).unwrap(), b"and back");
+        let mut opened = Ok(Vec::new());
+        for _ in 0..MAX_EMPTY_TLS_RECORDS + 2 {
+            update(&mut one);
+            // The update is sent with the next content, even if that is empty.
+            let bytes = sealed(&mut one, b"");
+            assert!(!bytes.is_empty());
+            opened = open(&mut two, &bytes);
+            if opened.is_err() {
+                break;
+            }
+        }
+        assert!(matches!(opened, Err(SecureError::EmptyRecord)));
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(64))]
+
+        #[test]
+        fn random_bytes_are_rejected(kind in 20u8..24, random in vec(any::<u8>(), 1..2_000)) {
+            let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+            let mut bytes = vec![0x16, 3, 1];
+            bytes.extend((random.len() as u16).to_be_bytes());
+            bytes.extend(&random);
+            let secured = runtime.block_on(async {
+                let (mut near, mut far) = duplex(5_000);
+                far.write_all(&bytes).await.unwrap();
+                far.shutdown().await.unwrap();
+                handshake(&mut near, &identity(2), Direction::Inbound).await
+            });
+            prop_assert!(secured.is_err());
+            bytes[0] = kind;
+            // The bytes may form a warning alert, but never content.
+            let (_, mut receiver) = channels();
+            let opened = open(&mut receiver, &bytes);
+            prop_assert!(opened.is_err() || opened.is_ok_and(|content| content.is_empty()));
+        }
+    }
+}

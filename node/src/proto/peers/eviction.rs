@@ -78,5 +78,169 @@ fn protect<K: Ord>(left: &mut Vec<Candidate>, count: usize, key: impl Fn(&Candid
 }
 
 #[cfg(test)]
-#[path = "eviction_tests.rs"]
-mod tests;
+mod tests {
+    use super::*;
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+
+    const NOW: Time = Time::from_millis(1_000_000);
+    const SALT: u64 = 7;
+
+    /// A peer that connected this many seconds ago and has no other property.
+    fn plain(n: u64, ago: u64) -> Candidate {
+        Candidate {
+            connection: ConnectionId(n),
+            group: Some(IpAddr::from([66, 6, 0, 0])),
+            since: Time(NOW.0 - ago * 1_000_000),
+            rtt: None,
+            block: None,
+            transaction: None,
+            reputation: 0,
+            health: 85,
+        }
+    }
+
+    #[test]
+    fn youngest_peer_of_the_largest_network_is_evicted() {
+        let mut all: Vec<_> = (0..32).map(|n| plain(n, 1_000 - n)).collect();
+        // Most of the young peers are in one network; the very youngest is not.
+        for one in &mut all[20..31] {
+            one.group = Some(IpAddr::from([77, 7, 0, 0]));
+        }
+        let goes = select_eviction_candidate(&all, SALT, NOW).unwrap();
+        assert_eq!(goes, ConnectionId(30));
+    }
+
+    #[test]
+    fn each_property_protects_its_best_peers() {
+        // The youngest of 32, which would be evicted each time.
+        type Change = fn(&mut Candidate);
+        let properties: [(&str, Change); 5] = [
+            ("block", |one| one.block = Some(NOW)),
+            ("transaction", |one| one.transaction = Some(NOW)),
+            ("reputation", |one| one.reputation = 1),
+            ("round-trip time", |one| one.rtt = Some(Duration::from_millis(1))),
+            ("network", |one| one.group = Some(IpAddr::from([0x102, 0x304, 0, 0, 0, 0, 0, 0]))),
+        ];
+        for (what, change) in properties {
+            let mut all: Vec<_> = (0..32).map(|n| plain(n, 1_000 - n)).collect();
+            assert_eq!(select_eviction_candidate(&all, SALT, NOW), Some(ConnectionId(31)));
+            change(&mut all[31]);
+            assert_eq!(select_eviction_candidate(&all, SALT, NOW), Some(ConnectionId(30)), "{what}");
+        }
+    }
+
+    #[test]
+    fn unhealthy_peer_is_not_protected_by_proximity_network_or_age() {
+        let mut all: Vec<_> = (0..8).map(|n| plain(n, 1_000 - n)).collect();
+        all[0].health = UNHEALTHY - 1;
+        all[0].rtt = Some(Duration::ZERO);
+        all[0].group = Some(IpAddr::from([9, 9, 0, 0]));
+        // All others have their own networks, so that the unhealthy one's is as large as any.
+        let unhealthy_alone: Vec<_> = std::iter::once(all[0]).chain((1..3).map(|n| plain(n, 1_000 - n))).collect();
+        assert!(select_eviction_candidate(&unhealthy_alone, SALT, NOW).is_some());
+        let only = [all[0]];
+        assert_eq!(select_eviction_candidate(&only, SALT, NOW), Some(ConnectionId(0)));
+        let healthy = [Candidate { health: 100, ..all[0] }];
+        assert_eq!(select_eviction_candidate(&healthy, SALT, NOW), None);
+    }
+
+    #[test]
+    fn recent_peers_are_not_evicted() {
+        let young: Vec<_> = (0..32).map(|n| plain(n, EVICTION_GRACE.as_secs() - 1)).collect();
+        assert_eq!(select_eviction_candidate(&young, SALT, NOW), None);
+        assert_eq!(select_eviction_candidate(&[], SALT, NOW), None);
+    }
+
+    #[test]
+    fn protected_networks_depend_on_the_salt() {
+        let all: Vec<_> =
+            (0..32u8).map(|n| Candidate { group: Some(IpAddr::from([n, 0, 0, 0])), ..plain(n.into(), 1_000) }).collect();
+        let chosen: BTreeSet<_> = (0..50).filter_map(|salt| select_eviction_candidate(&all, salt, NOW)).collect();
+        assert!(chosen.len() > 1, "{chosen:?}");
+    }
+
+    fn any_candidate() -> impl Strategy<Value = Candidate> {
+        let millis = || 0..1_000_000u64;
+        let group = prop_oneof![
+            Just(None),
+            (0..4u8).prop_map(|n| Some(IpAddr::from([n, 0, 0, 0]))),
+            (0..4u8).prop_map(|n| Some(IpAddr::from([0, n.into(), 0, 0, 0, 0, 0, 0]))),
+        ];
+        (group, millis(), proptest::option::of(0..500u64), proptest::option::of(millis()), proptest::option::of(millis()))
+            .prop_flat_map(|fixed| (Just(fixed), -10_000..10_000i32, 0..=100u8))
+            .prop_map(|((group, since, rtt, block, transaction), reputation, health)| Candidate {
+                connection: ConnectionId(0),
+                group,
+                since: Time::from_millis(since),
+                rtt: rtt.map(Duration::from_millis),
+                block: block.map(Time::from_millis),
+                transaction: transaction.map(Time::from_millis),
+                reputation,
+                health,
+            })
+    }
+
+    /// How many other candidates are at least as good by a key.
+    fn rank<K: Ord>(all: &[Candidate], one: &Candidate, key: impl Fn(&Candidate) -> Option<K>) -> Option<usize> {
+        let own = key(one)?;
+        Some(all.iter().filter(|other| other.connection != one.connection && key(other).is_some_and(|key| key <= own)).count())
+    }
+
+    proptest! {
+        #[test]
+        fn protected_peers_are_never_evicted(mut all in vec(any_candidate(), 0..80), salt in any::<u64>(), turn in 0..80usize) {
+            for (n, one) in all.iter_mut().enumerate() {
+                one.connection = ConnectionId(n as u64);
+            }
+            let goes = select_eviction_candidate(&all, salt, NOW);
+            // The order of the candidates does not matter.
+            let mut turned = all.clone();
+            turned.rotate_left(turn.min(all.len()));
+            turned.reverse();
+            prop_assert_eq!(select_eviction_candidate(&turned, salt, NOW), goes);
+            let share = (all.len() / PROTECTED_SHARE).max(1);
+            if let Some(goes) = goes {
+                let one = all[goes.0 as usize];
+                prop_assert!(NOW.since(one.since) >= EVICTION_GRACE);
+                // Clearly among the best by one property: protected by it, or by one before.
+                let ranks = [
+                    rank(&all, &one, |one| one.block.map(Reverse)),
+                    rank(&all, &one, |one| one.transaction.map(Reverse)),
+                    rank(&all, &one, |one| (one.reputation > 0).then_some(Reverse(one.reputation))),
+                    rank(&all, &one, |one| one.rtt.filter(|_| one.health >= UNHEALTHY)),
+                ];
+                prop_assert!(ranks.iter().flatten().all(|rank| *rank >= share), "{:?} of {} each: {:?}", ranks, share, one);
+            } else {
+                // All are protected or too young. Without unhealthy ones there can be only this many.
+                let old_enough = all.iter().filter(|one| NOW.since(one.since) >= EVICTION_GRACE).count();
+                let safe = 5 * share + all.len().saturating_sub(share) / 2 + 1;
+                prop_assert!(old_enough <= safe, "{} could be evicted", old_enough);
+            }
+        }
+    }
+
+    /// However many ids connect from one network, useful peers stay.
+    #[test]
+    fn flood_from_one_network_evicts_no_useful_peer() {
+        let honest = |n: u64| Candidate {
+            group: Some(IpAddr::from([n as u8, 1, 0, 0])),
+            rtt: Some(Duration::from_millis(20 + n)),
+            block: (n < 6).then_some(NOW),
+            reputation: 200,
+            ..plain(n, 500 - n)
+        };
+        let mut all: Vec<_> = (0..12).map(honest).chain((12..32).map(|n| plain(n, 400))).collect();
+        let mut now = NOW;
+        for attempt in 0..200 {
+            now = now + EVICTION_GRACE;
+            if let Some(goes) = select_eviction_candidate(&all, SALT, now) {
+                all.retain(|one| one.connection != goes);
+                all.push(Candidate { since: now, ..plain(1_000 + attempt, 0) });
+            }
+            assert_eq!(all.len(), 32);
+        }
+        let kept = all.iter().filter(|one| one.reputation > 0).count();
+        assert_eq!(kept, 12);
+    }
+}

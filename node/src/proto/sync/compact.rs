@@ -99,5 +99,130 @@ impl Sync {
 }
 
 #[cfg(test)]
-#[path = "compact_tests.rs"]
-mod tests;
+mod tests {
+    use super::*;
+    use crate::chain::testing::{Builder, easy_spec, pay};
+    use crate::chain::{Block, Ledger, Signature};
+    use crate::proto::relay::blocks::compact_block;
+    use crate::proto::testing::{Fixture, peer_keys};
+    use crate::proto::{Config, Direction, Output};
+    use crate::wire::{Capabilities, encoded_len};
+
+    /// What the receiver of a compact block sends and validates.
+    struct Receiver {
+        fixture: Fixture,
+        sync: Sync,
+        mempool: Mempool,
+        sender: ConnectionId,
+        block: Arc<Block>,
+    }
+
+    impl Receiver {
+        /// `known` of the 100 transactions of the next block are in the mempool.
+        fn new(known: usize) -> Self {
+            let transactions: Vec<_> = (0..100).map(|n| pay(n % 20, u64::from(n / 20), 5, 1)).collect();
+            let block = Builder::new(easy_spec()).mine(transactions.clone(), 1);
+            let mut fixture = Fixture::new(Config::default());
+            let sender = fixture.add_peer(1, Direction::Inbound);
+            let hello = fixture.hello(1, 1, 1);
+            let peer = fixture.peers.get_mut(&sender).unwrap();
+            peer.capabilities = Capabilities::COMPACT_BLOCKS;
+            peer.sync.on_hello(&hello, &Config::default().sync);
+            let sync = Sync::new(Ledger::new(easy_spec()), &Config::default().sync);
+            let mut mempool = Mempool::new(sync.ledger.state().clone());
+            for transaction in &transactions[..known] {
+                mempool.insert(*transaction, fixture.cx.now.as_millis()).unwrap();
+            }
+            Self { fixture, sync, mempool, sender, block }
+        }
+
+        fn receive(&mut self, message: &Message) {
+            let Fixture { cx, peers } = &mut self.fixture;
+            self.sync.on_compact_block(cx, peers, &self.mempool, self.sender, message);
+        }
+
+        fn receive_transactions(&mut self, transactions: &[Transaction]) {
+            let Fixture { cx, peers } = &mut self.fixture;
+            self.sync.on_block_transactions(cx, peers, self.sender, self.block.id(), transactions);
+        }
+
+        fn sent(&mut self) -> Vec<Message> {
+            self.fixture.take_sent(self.sender).iter().map(|message| (**message).clone()).collect()
+        }
+
+        /// Whether the complete block is being validated.
+        fn validates(&self) -> bool {
+            let is_validated = |output: &Output| matches!(output, Output::Validate(job) if job.block == self.block);
+            self.fixture.cx.out.iter().any(is_validated)
+        }
+    }
+
+    #[test]
+    fn block_is_completed_from_the_mempool() {
+        let mut receiver = Receiver::new(100);
+        let message = compact_block(&receiver.block, 7, false);
+        receiver.receive(&message);
+        assert!(receiver.validates());
+        assert_eq!(receiver.sent(), []);
+        // A second one is a duplicate.
+        receiver.receive(&message);
+        assert_eq!(receiver.fixture.cx.metrics.duplicates, 1);
+        assert_eq!(receiver.fixture.reputation(&peer_keys(1).node_id()), 0);
+    }
+
+    #[test]
+    fn missing_transactions_are_requested_from_the_sender() {
+        let mut receiver = Receiver::new(97);
+        receiver.receive(&compact_block(&receiver.block, 7, false));
+        let id = receiver.block.id();
+        assert_eq!(receiver.sent(), [Message::GetBlockTransactions { id, indexes: vec![97, 98, 99] }]);
+        assert!(!receiver.validates());
+        receiver.receive(&compact_block(&receiver.block, 8, true));
+        assert_eq!(receiver.sent(), [], "a second one is ignored");
+        let missing = receiver.block.transactions[97..].to_vec();
+        receiver.receive_transactions(&missing);
+        assert!(receiver.validates());
+    }
+
+    #[test]
+    fn whole_block_is_requested_if_many_transactions_are_missing_or_wrong() {
+        let whole = |receiver: &Receiver| [Message::GetBlock { id: receiver.block.id() }];
+        let mut receiver = Receiver::new(40);
+        receiver.receive(&compact_block(&receiver.block, 7, false));
+        assert_eq!(receiver.sent(), whole(&receiver));
+
+        let mut receiver = Receiver::new(99);
+        receiver.receive(&compact_block(&receiver.block, 7, false));
+        receiver.sent();
+        receiver.receive_transactions(&[pay(0, 50, 1, 1)]);
+        assert_eq!(receiver.sent(), whole(&receiver));
+        // The answer is late.
+        receiver.receive_transactions(&[pay(0, 50, 1, 1)]);
+        assert!(receiver.sent().is_empty() && !receiver.validates());
+        let block = Arc::clone(&receiver.block);
+        let Fixture { cx, peers } = &mut receiver.fixture;
+        receiver.sync.on_block(cx, peers, receiver.sender, &block, true);
+        assert!(receiver.validates());
+    }
+
+    #[test]
+    fn compact_block_that_was_not_requested_is_no_answer() {
+        let mut receiver = Receiver::new(100);
+        receiver.receive(&compact_block(&receiver.block, 7, true));
+        assert!(!receiver.validates());
+        assert!(receiver.fixture.reputation(&peer_keys(1).node_id()) < 0);
+    }
+
+    #[test]
+    fn compact_block_of_5000_transactions_takes_less_than_3_percent_of_the_whole() {
+        let transactions = (0..5_000u64).map(|n| {
+            let mut signature = [0; 64];
+            signature[56..].copy_from_slice(&n.to_le_bytes());
+            Transaction { signature: Signature(signature), ..pay(0, 0, 1, 1) }
+        });
+        let block = Arc::new(Block { header: easy_spec().genesis().0.header, transactions: transactions.collect() });
+        let compact = encoded_len(&compact_block(&block, 7, false));
+        let whole = encoded_len(&Message::Block { block });
+        assert!(compact * 100 < whole * 3, "{compact} of {whole} bytes");
+    }
+}

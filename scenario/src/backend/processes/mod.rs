@@ -156,9 +156,4 @@ impl Drop for RunDirectory {
 }
 
 #[cfg(test)]
-#[path = "channel_tests.rs"]
 mod tests;
-
-#[cfg(test)]
-#[path = "run_directory_tests.rs"]
-mod run_directory_tests;

@@ -419,5 +419,4 @@ impl AddressBook {
 }
 
 #[cfg(test)]
-#[path = "tests.rs"]
 mod tests;

@@ -1,0 +1,424 @@
+//! One connection, from the end of the transport's handshake until it closes: one task for both directions.
+//!
+//! The task reads, opens records, cuts frames, decodes messages and passes them to the node task. It also takes frames from the
+//! outbox, seals them and writes. Each round polls both directions, so neither waits for the other: a peer that does not read is
+//! still read from, and a node that accepts no input still sends.
+
+mod receiving;
+mod sending;
+
+use super::connection_handle::ConnectionHandle;
+use super::inbox::{Inbox, Item, Permit, PermitFuture};
+use super::limits::{
+    FLUSH_TIMEOUT, MALFORMED_TIMEOUT, MAX_RECORD, MAX_TIMER, MAX_UNSENT, MIN_RATE, MIN_READ, SLOW_WRITE_INTERVAL,
+};
+use super::links::DelayQueue;
+use super::pending_inbound::PendingSlot;
+use super::secure::{Channel, SecureError};
+use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Input, Misbehavior, Priority, Timing};
+use crate::wire::FrameReader;
+use bytes::{Buf, Bytes, BytesMut};
+use std::collections::VecDeque;
+use std::future::{Future, poll_fn};
+use std::io;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio::sync::AcquireError;
+use tokio::time::{Instant, Sleep, sleep_until};
+
+pub struct Connection<S> {
+    pub id: ConnectionId,
+    pub direction: Direction,
+    pub channel: Channel,
+    pub socket: S,
+    pub handle: Arc<ConnectionHandle>,
+    pub inbox: Inbox,
+    /// Of an inbound connection, until the handshake is complete.
+    pub pending_slot: Option<PendingSlot>,
+    pub timing: Timing,
+    /// Longest payload of a block on this chain, in bytes.
+    pub largest_block: usize,
+}
+
+/// A connection's stream. Once it is dropped, the system still delivers what is in the send buffer, up to 4 MiB.
+pub trait Socket: AsyncRead + AsyncWrite + Unpin {
+    /// Makes dropping the socket reset the connection, which frees the send buffer.
+    fn reset_on_drop(&self) {}
+
+    /// Limits the bytes that the system buffers before it sends them.
+    fn limit_buffer(&self, _: u32) {}
+
+    /// Makes the system reset the connection once the peer has accepted no data for this long. Otherwise it tries for some
+    /// minutes.
+    fn set_send_timeout(&self, _: Duration) {}
+}
+
+impl Socket for TcpStream {
+    fn reset_on_drop(&self) {
+        // If the system refuses, the close is orderly.
+        let _ = self.set_zero_linger();
+    }
+
+    #[cfg(target_os = "linux")]
+    fn limit_buffer(&self, bytes: u32) {
+        // Without it, urgent messages only take longer.
+        let _ = socket2::SockRef::from(self).set_tcp_notsent_lowat(bytes);
+    }
+
+    #[cfg(target_os = "linux")]
+    fn set_send_timeout(&self, timeout: Duration) {
+        let _ = socket2::SockRef::from(self).set_tcp_user_timeout(Some(timeout));
+    }
+}
+
+/// Reports the end of a connection exactly once, even after a panic or when the runtime shuts down.
+struct DisconnectGuard {
+    id: ConnectionId,
+    inbox: Inbox,
+    reason: DisconnectReason,
+}
+
+impl Drop for DisconnectGuard {
+    fn drop(&mut self) {
+        let reason = std::mem::replace(&mut self.reason, DisconnectReason::Aborted);
+        // The node task may have ended.
+        let _ = self.inbox.send(Item::Input(Input::Disconnected { connection: self.id, reason }), None);
+    }
+}
+
+impl From<SecureError> for DisconnectReason {
+    fn from(error: SecureError) -> Self {
+        Self::Encryption(error.to_string())
+    }
+}
+
+impl From<io::Error> for DisconnectReason {
+    fn from(error: io::Error) -> Self {
+        match error.kind() {
+            io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionAborted => {
+                Self::ConnectionReset
+            }
+            _ => Self::Network(error.to_string()),
+        }
+    }
+}
+
+impl<S: Socket> Connection<S> {
+    /// Runs until the connection ends, and reports that to the inbox. The caller has sent [`Item::Connected`].
+    pub async fn run(self) {
+        let mut guard = DisconnectGuard { id: self.id, inbox: self.inbox.clone(), reason: DisconnectReason::Aborted };
+        let mut task = Task::new(self);
+        let reason = task.run().await;
+        task.is_unread = matches!(reason, DisconnectReason::NotReading | DisconnectReason::ReadsTooSlowly);
+        // Closes the socket before the node learns of it.
+        drop(task);
+        guard.reason = reason;
+    }
+}
+
+/// The connection is closing: it sends what is queued, and discards incoming data.
+struct Closing {
+    reason: DisconnectReason,
+    deadline: Instant,
+    /// Everything is sent, and the peer has until the deadline to close as well. Closing with unread data would reset the
+    /// connection and discard what the peer has not read yet (RFC 1122, section 4.2.2.13).
+    flushed: bool,
+}
+
+/// What became ready in one round of polling.
+#[derive(Default)]
+struct Round {
+    read: Option<io::Result<usize>>,
+    written: Option<io::Result<usize>>,
+    permit: Option<Result<Permit, AcquireError>>,
+}
+
+/// A long frame of which some chunks have arrived.
+struct ChunkedFrame {
+    reader: FrameReader,
+    since: Instant,
+    /// [`Task::received`] when it began.
+    received: u64,
+}
+
+struct Task<S: Socket> {
+    conn: Connection<S>,
+    closing: Option<Closing>,
+    timer: Pin<Box<Sleep>>,
+    /// The peer does not read. Closing the socket then discards unsent data.
+    is_unread: bool,
+
+    // Receiving: bytes, the opened record, frames.
+    incoming: BytesMut,
+    read_size: usize,
+    plain: BytesMut,
+    frames: FrameReader,
+    /// Long frames that arrive in chunks, by priority.
+    chunked: [Option<Box<ChunkedFrame>>; Priority::ALL.len()],
+    /// Whether a chunk arrived that the node task does not know of.
+    received_chunk: bool,
+    /// Bytes received on the connection.
+    received: u64,
+    /// An input that waits for room in the inbox.
+    blocked: Option<(Input, PermitFuture)>,
+    /// When the current incomplete frame began.
+    partial_since: Option<Instant>,
+    malformed_since: Option<Instant>,
+
+    // Sending: frames, the next record, sealed records.
+    batch: VecDeque<Bytes>,
+    staging: Vec<u8>,
+    outgoing: BytesMut,
+    /// When the peer last accepted data, or when there was none to send.
+    stalled_since: Instant,
+    /// `None` until link conditions are set for the first time.
+    transit: Option<Box<DelayQueue>>,
+    /// When link conditions or limited bandwidth last delayed frames. The peer is not responsible for that time.
+    delayed: Instant,
+    /// When a node with slow writes may write its next byte.
+    next_byte: Instant,
+}
+
+impl<S: Socket> Task<S> {
+    fn new(conn: Connection<S>) -> Self {
+        let frames = FrameReader::new(conn.largest_block);
+        conn.socket.limit_buffer(MAX_UNSENT);
+        let now = Instant::now();
+        Self {
+            conn,
+            closing: None,
+            timer: Box::pin(sleep_until(now)),
+            is_unread: false,
+            incoming: BytesMut::new(),
+            read_size: MIN_READ,
+            plain: BytesMut::new(),
+            frames,
+            chunked: Default::default(),
+            received_chunk: false,
+            received: 0,
+            blocked: None,
+            partial_since: None,
+            malformed_since: None,
+            batch: VecDeque::new(),
+            staging: Vec::new(),
+            outgoing: BytesMut::new(),
+            stalled_since: now,
+            transit: None,
+            delayed: now,
+            next_byte: now,
+        }
+    }
+
+    async fn run(&mut self) -> DisconnectReason {
+        loop {
+            if self.conn.handle.pause.is_suspended() {
+                self.wait_until_resumed().await;
+            }
+            if let Err(end) = self.round().await {
+                return end;
+            }
+        }
+    }
+
+    /// Waits for the end of a pause, which does not count against the peer.
+    async fn wait_until_resumed(&mut self) {
+        let began = Instant::now();
+        self.conn.handle.pause.running().await;
+        let now = Instant::now();
+        self.partial_since = self.partial_since.map(|_| now);
+        self.chunked.iter_mut().flatten().for_each(|frame| frame.since = now);
+        self.malformed_since = self.malformed_since.map(|_| now);
+        (self.stalled_since, self.delayed) = (now, now);
+        if let Some(closing) = &mut self.closing {
+            closing.deadline += now - began;
+        }
+    }
+
+    async fn round(&mut self) -> Result<(), DisconnectReason> {
+        let now = Instant::now();
+        // Freed immediately, not with the peer's next frame, which may take long.
+        if self.conn.pending_slot.is_some() && self.conn.handle.limits.is_established() {
+            self.conn.pending_slot = None;
+        }
+        self.receive_frames(now)?;
+        self.seal_frames(now)?;
+        self.update_closing(now).await?;
+        let due = self.check_deadlines(now)?;
+        self.timer.as_mut().reset(due);
+
+        let round = self.poll(now).await;
+        if let Some(written) = round.written {
+            match written? {
+                0 => return Err(DisconnectReason::ClosedByPeer),
+                count => {
+                    self.outgoing.advance(count);
+                    self.conn.handle.on_written(count);
+                }
+            }
+            self.stalled_since = Instant::now();
+            self.next_byte = self.stalled_since + SLOW_WRITE_INTERVAL;
+        }
+        if let Some(read) = round.read {
+            match read? {
+                0 => return Err(self.closed_by_peer()),
+                count => self.on_read(count),
+            }
+        }
+        if let Some(permit) = round.permit {
+            let permit = permit.map_err(|_| DisconnectReason::ShuttingDown)?;
+            if let Some((input, _)) = self.blocked.take() {
+                self.conn.inbox.send(Item::Input(input), Some(permit))?;
+            }
+            // This node delayed the peer, so its frame gets its full time again.
+            self.partial_since = self.partial_since.map(|_| Instant::now());
+            self.chunked.iter_mut().flatten().for_each(|frame| frame.since = Instant::now());
+        }
+        Ok(())
+    }
+
+    /// Polls both directions until one makes progress, the timer elapses or the handle wakes the task.
+    async fn poll(&mut self, now: Instant) -> Round {
+        let write_limit = self.write_limit(now);
+        let Self { conn, closing, timer, incoming, read_size, blocked, outgoing, malformed_since, .. } = self;
+        let reads = closing.is_some() || (blocked.is_none() && malformed_since.is_none());
+        let mut notified = pin!(conn.handle.notified());
+        let mut round = Round::default();
+        poll_fn(|cx| {
+            if conn.handle.pause.is_suspended() {
+                return Poll::Ready(());
+            }
+            let mut ready = false;
+            if reads {
+                incoming.reserve(*read_size);
+                if let Poll::Ready(read) = pin!(conn.socket.read_buf(incoming)).poll(cx) {
+                    round.read = Some(read);
+                    ready = true;
+                }
+            }
+            let unsent = &outgoing[..outgoing.len().min(write_limit)];
+            if !unsent.is_empty()
+                && let Poll::Ready(written) = Pin::new(&mut conn.socket).poll_write(cx, unsent)
+            {
+                round.written = Some(written);
+                ready = true;
+            }
+            if let Some((_, permit)) = blocked
+                && let Poll::Ready(permit) = permit.as_mut().poll(cx)
+            {
+                round.permit = Some(permit);
+                ready = true;
+            }
+            ready |= notified.as_mut().poll(cx).is_ready();
+            ready |= timer.as_mut().poll(cx).is_ready();
+            if ready { Poll::Ready(()) } else { Poll::Pending }
+        })
+        .await;
+        round
+    }
+
+    fn closed_by_peer(&self) -> DisconnectReason {
+        self.closing.as_ref().map_or(DisconnectReason::ClosedByPeer, |closing| closing.reason.clone())
+    }
+
+    /// Continues to close the connection, if the node has requested that.
+    async fn update_closing(&mut self, now: Instant) -> Result<(), DisconnectReason> {
+        match self.conn.handle.close_reason() {
+            None => return Ok(()),
+            Some(CloseReason::Abrupt(reason)) => return Err(reason),
+            Some(CloseReason::Graceful(reason)) => {
+                if self.closing.is_none() {
+                    self.closing = Some(Closing { reason, deadline: now + FLUSH_TIMEOUT, flushed: false });
+                    self.incoming.clear();
+                    self.blocked = None;
+                }
+            }
+        }
+        // `seal_frames` ran just before, so nothing waits if nothing is sealed.
+        if let Some(closing) = &mut self.closing
+            && !closing.flushed
+            && self.outgoing.is_empty()
+            && self.batch.is_empty()
+            && self.transit.as_ref().is_none_or(|transit| transit.is_empty())
+            && self.conn.handle.outbox().messages == 0
+        {
+            match tokio::time::timeout_at(closing.deadline, self.conn.socket.shutdown()).await {
+                Ok(Ok(())) => closing.flushed = true,
+                Ok(Err(_)) | Err(_) => return Err(closing.reason.clone()),
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the connection if a deadline has passed. Otherwise returns the next one.
+    fn check_deadlines(&self, now: Instant) -> Result<Instant, DisconnectReason> {
+        let mut next = now + MAX_TIMER;
+        let mut check = |due: Instant, reason: DisconnectReason| {
+            next = next.min(due);
+            if due <= now { Err(reason) } else { Ok(()) }
+        };
+        match &self.closing {
+            Some(closing) => check(closing.deadline, closing.reason.clone())?,
+            None => {
+                let timing = &self.conn.timing;
+                if let Some(slot) = &self.conn.pending_slot
+                    && !self.conn.handle.limits.is_established()
+                {
+                    check(slot.deadline.due(), DisconnectReason::HandshakeTimeout)?;
+                }
+                if let Some(since) = self.malformed_since {
+                    check(since + MALFORMED_TIMEOUT, DisconnectReason::Misbehavior(Misbehavior::MalformedFrame))?;
+                } else if let Some(since) = self.partial_since
+                    && self.blocked.is_none()
+                {
+                    let bytes = self.frames.partial().unwrap_or(MAX_RECORD) as u64;
+                    check(since + timing.frame + slowest_transfer(bytes), DisconnectReason::FrameTimeout)?;
+                }
+                for frame in self.chunked.iter().flatten().filter(|_| self.blocked.is_none()) {
+                    // More urgent frames between the chunks extend its time.
+                    let bytes = frame.reader.partial().unwrap_or(0) as u64 + self.received - frame.received;
+                    check(frame.since + timing.frame + slowest_transfer(bytes), DisconnectReason::FrameTimeout)?;
+                }
+                // The peer is not responsible for frames that this node holds back.
+                if !self.outgoing.is_empty() && !self.is_cut() {
+                    check(self.stalled_since + timing.stalled, DisconnectReason::NotReading)?;
+                    let delays = self.transit.as_ref().is_some_and(|transit| !transit.is_idle());
+                    if !delays
+                        && !self.has_slow_writes()
+                        && let Some((since, written)) = self.conn.handle.oldest_urgent()
+                    {
+                        // A large frame before them may take a slow link long, which is fine as long as the peer reads it.
+                        let due = since.max(self.delayed) + timing.stalled + slowest_transfer(written);
+                        check(due, DisconnectReason::ReadsTooSlowly)?;
+                    }
+                }
+            }
+        }
+        let bandwidth = self.conn.handle.next_send(now);
+        let arrival = self.transit.as_ref().and_then(|transit| transit.next_deadline(now));
+        let byte = Some(self.next_byte).filter(|at| self.has_slow_writes() && !self.outgoing.is_empty() && *at > now);
+        Ok([arrival, byte, bandwidth].into_iter().flatten().fold(next, Instant::min))
+    }
+}
+
+impl<S: Socket> Drop for Task<S> {
+    fn drop(&mut self) {
+        let Connection { socket, handle, timing, .. } = &self.conn;
+        if self.is_unread || handle.pause.is_killed() {
+            socket.reset_on_drop();
+        } else {
+            socket.set_send_timeout(timing.stalled);
+        }
+    }
+}
+
+/// How long a transfer takes over the slowest accepted link.
+fn slowest_transfer(bytes: u64) -> Duration {
+    Duration::from_millis(bytes.saturating_mul(1_000) / MIN_RATE)
+}
+
+#[cfg(test)]
+mod tests;

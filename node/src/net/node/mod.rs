@@ -1,0 +1,355 @@
+//! The handle to a running node.
+
+use super::builder::NodeBuilder;
+use super::driver::Request;
+use super::limits::EVENT_BUFFER;
+use super::links::LinkTable;
+use super::pause_control::{PauseControl, RunMode};
+use crate::chain::{Account, AccountId, Block, BlockId, ChainSpec, NodeId, Tip, Transaction, TxId};
+use crate::link::LinkConditions;
+use crate::proto::{Command, Event, EventSink, NodeEvent, State, SubmitError, Time};
+use std::net::SocketAddr;
+use std::ops::Deref;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+use tokio::sync::mpsc::error::TrySendError;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinHandle;
+
+/// How long [`Node::stop`] may take. The limits of its steps add up to less.
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A running node.
+///
+/// Create one with [`Node::builder`]. Commands and queries run in the node's task, in the order of their calls.
+///
+/// Dropping the handle shuts the node down in the background, as long as the runtime lives. Use [`Node::stop`] to wait until
+/// everything is stored.
+///
+/// ```
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+/// use rumormill_node::Node;
+/// use rumormill_node::chain::ChainSpec;
+///
+/// let alice = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).spawn().await?;
+/// let bob = Node::builder(ChainSpec::lab()).bootstrap(alice.address()).spawn().await?;
+/// assert_eq!(alice.tip().await?, bob.tip().await?);
+/// bob.stop().await?;
+/// alice.stop().await?;
+/// # Ok(())
+/// # }
+/// ```
+pub struct Node {
+    pub(super) client: NodeClient,
+    pub(super) address: Option<SocketAddr>,
+    /// The node runs as long as this exists.
+    pub(super) _requests: mpsc::UnboundedSender<Request>,
+    pub(super) pause: Arc<PauseControl>,
+    pub(super) links: Arc<LinkTable>,
+    pub(super) task: JoinHandle<Result<(), StopError>>,
+}
+
+/// Sends commands and queries to a [`Node`], which does not keep it running. A node provides all methods of its client.
+#[derive(Clone, Debug)]
+pub struct NodeClient {
+    pub(super) id: NodeId,
+    pub(super) requests: mpsc::WeakUnboundedSender<Request>,
+}
+
+impl Deref for Node {
+    type Target = NodeClient;
+
+    fn deref(&self) -> &NodeClient {
+        &self.client
+    }
+}
+
+/// Why a request to a [`Node`] failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RequestError {
+    /// The node has stopped, or stopped before it answered.
+    #[error("the node has stopped")]
+    Stopped,
+    /// The node rejected the transaction.
+    #[error("the transaction was rejected: {0}")]
+    Rejected(#[from] SubmitError),
+}
+
+/// The last blocks could not be stored when the node stopped. Everything that was stored before is intact.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the last blocks are not stored: {0}. Everything that was stored before is intact")]
+pub struct StopError(String);
+
+impl StopError {
+    /// Creates an error with this reason.
+    pub fn new(reason: impl Into<String>) -> Self {
+        Self(reason.into())
+    }
+}
+
+impl Node {
+    /// Configures a node on this chain.
+    pub fn builder(spec: impl Into<Arc<ChainSpec>>) -> NodeBuilder {
+        NodeBuilder::new(spec.into())
+    }
+
+    /// The address that the node listens on, if it listens.
+    pub fn address(&self) -> Option<SocketAddr> {
+        self.address
+    }
+
+    /// Whether the node has stopped, for example after [`Command::Shutdown`].
+    pub fn has_stopped(&self) -> bool {
+        self.task.is_finished()
+    }
+
+    /// Sets the conditions of what this node sends to `peer`, over current and future connections. The peer's side is set at the
+    /// peer.
+    ///
+    /// A cut link delivers nothing: messages wait in the outbox until the connection times out, and new connections fail. The
+    /// transport's handshake is not delayed, because the peer is not known before it.
+    pub fn set_link(&self, peer: NodeId, conditions: LinkConditions) {
+        self.links.set(peer, conditions);
+    }
+
+    /// Pauses or resumes the node. A paused node behaves like a stopped process: its connections stay open, but it neither reads,
+    /// writes nor mines, and requests wait. Peers are not penalized for the time.
+    pub fn set_paused(&self, paused: bool) {
+        self.pause.set(if paused { RunMode::Paused } else { RunMode::Running });
+    }
+
+    /// Makes the node misbehave: it writes one byte per second after the handshake.
+    pub fn set_slow_writes(&self, on: bool) {
+        self.pause.set_slow_writes(on);
+    }
+
+    /// Shuts the node down: disconnects from all peers, stores everything, and frees the port. Takes at most 5 s. A paused node
+    /// resumes first.
+    ///
+    /// # Errors
+    /// Fails if the last blocks could not be stored.
+    pub async fn stop(mut self) -> Result<(), StopError> {
+        self.set_paused(false);
+        self.command(Command::Shutdown);
+        self.finished().await
+    }
+
+    /// Ends the node like `kill -9`: connections are reset, and what is not stored is lost. Returns when the port is free and the
+    /// store closed, which takes at most 5 s.
+    pub async fn kill(mut self) {
+        self.pause.set(RunMode::Killed);
+        // Lost blocks are intended.
+        let _ = self.finished().await;
+    }
+
+    async fn finished(&mut self) -> Result<(), StopError> {
+        match tokio::time::timeout(STOP_TIMEOUT, &mut self.task).await {
+            Ok(Ok(result)) => result,
+            Ok(Err(_)) => Err(StopError::new("the node panicked")),
+            Err(_) => {
+                tracing::error!("the node did not stop in time: this is a bug");
+                self.task.abort();
+                Err(StopError::new("the node did not stop in time"))
+            }
+        }
+    }
+}
+
+impl NodeClient {
+    /// The node's id.
+    pub fn id(&self) -> NodeId {
+        self.id
+    }
+
+    /// Returns a stream of all events from now on. [`NodeBuilder::event_sink`] also receives those of the start.
+    pub fn events(&self) -> Events {
+        let (subscriber, events) = subscription();
+        self.send(Request::Subscribe(subscriber));
+        events
+    }
+
+    /// Returns the node ids of all peers, in order.
+    pub async fn peers(&self) -> Result<Vec<NodeId>, RequestError> {
+        self.query(State::ready_peers).await
+    }
+
+    /// Returns the last block of the main chain.
+    pub async fn tip(&self) -> Result<Tip, RequestError> {
+        self.query(|state| state.ledger().tip()).await
+    }
+
+    /// Returns a block, from memory or the store. `None` if the node does not have it.
+    pub async fn block(&self, id: BlockId) -> Result<Option<Arc<Block>>, RequestError> {
+        self.request(|reply| Request::Block(id, reply)).await
+    }
+
+    /// Adds a block of any branch to the chain, after its parent. The node validates and relays it.
+    pub fn add_block(&self, block: Arc<Block>) {
+        self.send(Request::AddBlock(block));
+    }
+
+    /// Returns an account's balance and nonce at the tip. Both are zero for an unknown account.
+    pub async fn account(&self, id: AccountId) -> Result<Account, RequestError> {
+        self.query(move |state| state.ledger().state().get(&id).unwrap_or_default()).await
+    }
+
+    /// Returns all transactions in the mempool.
+    pub async fn mempool(&self) -> Result<Vec<Transaction>, RequestError> {
+        self.query(|state| state.mempool().transactions().copied().collect()).await
+    }
+
+    /// Submits a signed transaction, and waits until it is in the mempool.
+    ///
+    /// # Errors
+    /// [`RequestError::Rejected`] contains the reason why the node did not accept it.
+    pub async fn submit(&self, transaction: Transaction) -> Result<TxId, RequestError> {
+        let id = transaction.id();
+        self.request(|reply| Request::Submit(Command::Submit(Box::new(transaction)), Some(id), reply)).await?
+    }
+
+    /// Pays `amount` from the node's own account. `fee` goes to the miner.
+    ///
+    /// # Errors
+    /// [`RequestError::Rejected`] contains the reason why the node did not accept the transaction.
+    pub async fn transfer(&self, to: AccountId, amount: u64, fee: u64) -> Result<TxId, RequestError> {
+        self.request(|reply| Request::Submit(Command::Transfer { to, amount, fee }, None, reply)).await?
+    }
+
+    /// Connects to a node, and reconnects when the connection is lost. [`Event::NewPeer`](crate::proto::Event::NewPeer) reports
+    /// success.
+    pub async fn connect(&self, address: SocketAddr) -> Result<(), RequestError> {
+        self.execute(Command::Connect(address)).await
+    }
+
+    /// Disconnects a peer and rejects its connections. Without a duration, the ban lasts as long as an automatic one.
+    pub async fn ban(&self, peer: NodeId, duration: Option<Duration>) -> Result<(), RequestError> {
+        self.execute(Command::Ban { peer, time: duration }).await
+    }
+
+    /// Ends the ban of a peer.
+    pub async fn unban(&self, peer: NodeId) -> Result<(), RequestError> {
+        self.execute(Command::Unban(peer)).await
+    }
+
+    /// Closes every connection with a peer. It may connect again.
+    pub async fn disconnect(&self, peer: NodeId) -> Result<(), RequestError> {
+        self.execute(Command::Disconnect(peer)).await
+    }
+
+    /// Runs a command, and waits until the node has handled it.
+    pub async fn execute(&self, command: Command) -> Result<(), RequestError> {
+        self.command(command);
+        // Requests are handled in order.
+        self.query(|_| ()).await
+    }
+
+    /// Publishes a message to all nodes that run the protocol `topic`. `kind` is its name within the protocol. The data can have
+    /// [`MAX_DATA`](crate::wire::limits::MAX_DATA) bytes; longer messages are not sent, and the node warns.
+    pub fn publish(&self, topic: impl Into<String>, kind: impl Into<String>, data: impl Into<Vec<u8>>) {
+        self.command(Command::Publish { topic: topic.into(), kind: kind.into(), data: data.into() });
+    }
+
+    /// Sends a command without waiting. Does nothing if the node has stopped.
+    pub fn command(&self, command: Command) {
+        self.send(Request::Command(command));
+    }
+
+    /// Runs a function on the node's state. The node waits for it, so it should be fast.
+    pub async fn query<T: Send + 'static>(&self, query: impl FnOnce(&State) -> T + Send + 'static) -> Result<T, RequestError> {
+        self.request(|reply| {
+            Request::Query(Box::new(move |state| {
+                // The caller may have given up.
+                let _ = reply.send(query(state));
+            }))
+        })
+        .await
+    }
+
+    async fn request<T>(&self, request: impl FnOnce(oneshot::Sender<T>) -> Request) -> Result<T, RequestError> {
+        let (reply, replied) = oneshot::channel();
+        self.send(request(reply));
+        // A node that has stopped drops its requests.
+        replied.await.map_err(|_| RequestError::Stopped)
+    }
+
+    fn send(&self, request: Request) {
+        if let Some(requests) = self.requests.upgrade() {
+            // Fails if the node has stopped.
+            let _ = requests.send(request);
+        }
+    }
+}
+
+impl Drop for Node {
+    fn drop(&mut self) {
+        // The driver shuts down once all senders of requests are gone, but not while it is paused.
+        self.set_paused(false);
+    }
+}
+
+/// The events of a node, from the call of [`NodeClient::events`](super::NodeClient::events) on.
+///
+/// The node does not wait for slow readers. A stream buffers [`EVENT_BUFFER`] events; while its buffer is full, new events are
+/// dropped and [`Events::missed`] counts them.
+#[derive(Debug)]
+pub struct Events {
+    buffer: mpsc::Receiver<Event>,
+    missed: Arc<AtomicU64>,
+}
+
+impl Events {
+    /// Waits for the next event. Returns `None` after the node has stopped.
+    ///
+    /// This method is cancel safe: no event is lost if another branch of a `select!` completes first.
+    pub async fn next(&mut self) -> Option<Event> {
+        self.buffer.recv().await
+    }
+
+    /// Returns how many events were dropped because this reader was too slow.
+    pub fn missed(&self) -> u64 {
+        self.missed.load(Ordering::Relaxed)
+    }
+}
+
+/// The driver's end of an [`Events`] stream.
+pub struct Subscriber {
+    buffer: mpsc::Sender<Event>,
+    missed: Arc<AtomicU64>,
+}
+
+fn subscription() -> (Subscriber, Events) {
+    let (sender, receiver) = mpsc::channel(EVENT_BUFFER);
+    let missed = Arc::<AtomicU64>::default();
+    (Subscriber { buffer: sender, missed: Arc::clone(&missed) }, Events { buffer: receiver, missed })
+}
+
+/// Passes events to the event sink and the subscribers.
+pub struct EventPublisher {
+    sink: Option<(u32, EventSink)>,
+    pub subscribers: Vec<Subscriber>,
+}
+
+impl EventPublisher {
+    pub fn new(sink: Option<(u32, EventSink)>) -> Self {
+        Self { sink, subscribers: Vec::new() }
+    }
+
+    pub fn publish(&mut self, at: Time, event: Event) {
+        self.subscribers.retain(|subscriber| match subscriber.buffer.try_send(event.clone()) {
+            Ok(()) => true,
+            Err(TrySendError::Full(_)) => {
+                subscriber.missed.fetch_add(1, Ordering::Relaxed);
+                true
+            }
+            Err(TrySendError::Closed(_)) => false,
+        });
+        if let Some((node, sink)) = &self.sink {
+            sink(NodeEvent { at, node: *node, event });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,229 @@
+use super::super::clock::Clock;
+use super::*;
+use crate::chain::{KeyPair, Transfer, ValidationJob};
+use crate::proto::{BehaviorWrapper, Config, Event, Input, Mining, NodeBehavior, Output, Time};
+use crate::store::fixture::{Chain, spec};
+use crate::store::{Batch, DiskSwitch, MemoryStore, SharedStore, Store};
+use std::path::PathBuf;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+async fn start() -> Node {
+    Node::builder(ChainSpec::lab()).keys(ChainSpec::lab_faucet()).listen(([127, 0, 0, 1], 0)).spawn().await.unwrap()
+}
+
+#[tokio::test]
+async fn queries_answer_from_the_state() {
+    let node = start().await;
+    let tip = node.tip().await.unwrap();
+    assert_eq!((tip.id, tip.height), (ChainSpec::lab().genesis_id(), 0));
+    assert_eq!(node.block(tip.id).await.unwrap().map(|block| block.id()), Some(tip.id));
+    assert_eq!(node.block(BlockId([7; 32])).await, Ok(None));
+    assert_eq!(node.peers().await, Ok(Vec::new()));
+    let (account, balance) = ChainSpec::lab().allocation[0];
+    assert_eq!(node.account(account).await, Ok(Account { balance, nonce: 0 }));
+    assert_eq!(node.account(KeyPair::from_seed([9; 32]).account_id()).await, Ok(Account::default()));
+    node.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn builder_calls_have_no_order() {
+    let first = start().await;
+    let mut events = first.events();
+    let config = |agent: &str| Config { agent: agent.to_owned(), ..Config::default() };
+    let builder = || Node::builder(ChainSpec::lab()).bootstrap(first.address());
+    for (builder, expected) in [
+        (builder().config(config("a")), "a"),
+        (Node::builder(ChainSpec::lab()).config(config("b")).bootstrap(first.address()), "b"),
+    ] {
+        let node = builder.spawn().await.unwrap();
+        while !matches!(events.next().await.unwrap(), Event::NewPeer { agent, .. } if agent == expected) {}
+        node.stop().await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn submitted_transactions_are_accepted_or_rejected() {
+    let (node, faucet, chain) = (start().await, ChainSpec::lab_faucet(), ChainSpec::lab().chain);
+    let to = KeyPair::from_seed([9; 32]).account_id();
+    let paid = node.transfer(to, 5, 1).await.unwrap();
+    let transfer = Transfer { chain, from: faucet.account_id(), to, amount: 5, fee: 1, nonce: 1 };
+    let submitted = node.submit(transfer.sign(&faucet)).await.unwrap();
+    let mempool: Vec<_> = node.mempool().await.unwrap().iter().map(Transaction::id).collect();
+    assert_eq!(mempool, [paid, submitted]);
+
+    assert!(matches!(node.transfer(to, u64::MAX, 1).await, Err(RequestError::Rejected(_))));
+    let forged = transfer.sign(&KeyPair::from_seed([9; 32]));
+    assert!(matches!(node.submit(forged).await, Err(RequestError::Rejected(_))));
+    node.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn requests_fail_after_the_node_has_stopped() {
+    let node = start().await;
+    let mut events = node.events();
+    node.command(Command::Shutdown);
+    while events.next().await.is_some() {}
+    assert_eq!(node.tip().await, Err(RequestError::Stopped));
+    assert_eq!(node.transfer(node.id().account(), 1, 1).await, Err(RequestError::Stopped));
+    assert_eq!(node.connect(([127, 0, 0, 1], 1).into()).await, Err(RequestError::Stopped));
+    assert_eq!(node.events().next().await, None);
+    node.stop().await.unwrap();
+}
+
+/// Adds one output to the node's start, and records some of its inputs.
+struct Recorder {
+    state: State,
+    output: Arc<Mutex<Option<Output>>>,
+    inputs: Arc<Mutex<Vec<&'static str>>>,
+}
+
+impl NodeBehavior for Recorder {
+    fn start(&mut self, now: Time, out: &mut Vec<Output>) {
+        self.state.start(now, out);
+        out.extend(self.output.lock().unwrap().take());
+    }
+
+    fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
+        let name = match &input {
+            Input::Validated(_) => Some("validated"),
+            Input::Command(Command::Shutdown) => Some("shutdown"),
+            _ => None,
+        };
+        self.inputs.lock().unwrap().extend(name);
+        self.state.handle(now, input, out);
+    }
+
+    fn next_deadline(&self) -> Time {
+        self.state.next_deadline()
+    }
+
+    fn state(&self) -> &State {
+        &self.state
+    }
+}
+
+/// Starts a node with one more output, and stops it immediately. Returns the result and the recorded inputs.
+async fn stop_after(output: Output, store: Box<dyn Store>) -> (Result<(), StopError>, Vec<&'static str>) {
+    let (output, inputs) = (Arc::new(Mutex::new(Some(output))), Arc::<Mutex<Vec<_>>>::default());
+    let recorded = Arc::clone(&inputs);
+    let wrapper: BehaviorWrapper = Arc::new(move |state| {
+        Box::new(Recorder { state, output: Arc::clone(&output), inputs: Arc::clone(&recorded) }) as Box<dyn NodeBehavior>
+    });
+    let node = Node::builder(spec()).store(store).behavior(wrapper).spawn().await.unwrap();
+    let result = node.stop().await;
+    let inputs = inputs.lock().unwrap().clone();
+    (result, inputs)
+}
+
+#[tokio::test]
+async fn stop_waits_for_blocks_in_validation() {
+    let spec = Arc::new(spec());
+    let (_, parent_state) = spec.genesis();
+    let block = Chain::new().block();
+    let job = ValidationJob { id: block.id(), spec, block, parent_state, check_signatures: true, following: Vec::new() };
+    let (result, inputs) = stop_after(Output::Validate(job), Box::new(MemoryStore::new())).await;
+    assert_eq!(result, Ok(()));
+    assert_eq!(inputs, ["validated", "shutdown"]);
+}
+
+#[tokio::test]
+async fn stop_reports_a_failed_commit() {
+    let disk = DiskSwitch::default();
+    let store = || Box::new(SharedStore::new(Box::new(MemoryStore::new())).with_disk(disk.clone(), PathBuf::from("there")));
+    let batch: Batch = Chain::new().batch();
+    let (result, _) = stop_after(Output::Store(batch.clone()), store()).await;
+    assert_eq!(result, Ok(()));
+    disk.set_full(true);
+    let (result, _) = stop_after(Output::Store(batch), store()).await;
+    assert!(matches!(&result, Err(error) if error.to_string().contains("no space")), "{result:?}");
+}
+
+#[tokio::test]
+async fn event_stream_ends_with_the_node() {
+    let node = start().await;
+    let mut events = node.events();
+    node.execute(Command::Shutdown).await.unwrap_err();
+    let mut last = None;
+    while let Some(event) = events.next().await {
+        last = Some(event);
+    }
+    assert_eq!(last, Some(Event::Stopped));
+}
+
+/// Otherwise other nodes reject its blocks, because they are from the future.
+#[tokio::test]
+async fn blocks_have_the_system_time_after_it_was_set_back() {
+    const HOUR: Duration = Duration::from_secs(3_600);
+    let back = Arc::<AtomicU64>::default();
+    let system = {
+        let back = Arc::clone(&back);
+        move || SystemTime::now().duration_since(UNIX_EPOCH).unwrap() - Duration::from_secs(back.load(Ordering::Relaxed))
+    };
+    let spec = ChainSpec { initial_difficulty: 10, ..ChainSpec::lab() };
+    let node = Node::builder(spec).clock(Clock::with_system(Arc::new(system.clone()))).spawn().await.unwrap();
+    back.store(HOUR.as_secs(), Ordering::Relaxed);
+    let mut events = node.events();
+    node.command(Command::MineBlock);
+    let mined = async {
+        while let Some(event) = events.next().await {
+            if let Event::BlockMined { id, .. } = event {
+                return node.block(id).await.unwrap().unwrap().header.time;
+            }
+        }
+        panic!("the node stopped");
+    };
+    let time = tokio::time::timeout(Duration::from_secs(30), mined).await.unwrap();
+    let difference = time.abs_diff(system().as_millis() as u64);
+    assert!(difference < 120_000, "the block differs from the system time by {difference} ms");
+    node.stop().await.unwrap();
+}
+
+/// A fast search must not use up the tries of the next one.
+#[tokio::test]
+async fn miner_keeps_its_speed_after_a_block_on_request() {
+    let spec = ChainSpec { initial_difficulty: 20, ..ChainSpec::lab() };
+    let config = Config { mining: Some(Mining { tries_per_second: 50 }), ..Config::default() };
+    let node = Node::builder(spec).config(config).spawn().await.unwrap();
+    let mut events = node.events();
+    node.command(Command::MineBlock);
+    let mined = async {
+        let mut count = 0;
+        while count < 4 {
+            count += u32::from(matches!(events.next().await, Some(Event::BlockMined { .. })));
+        }
+    };
+    // They take two seconds.
+    tokio::time::timeout(Duration::from_secs(60), mined).await.expect("the miner stands still");
+    node.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn slow_reader_misses_the_latest_events_and_knows_how_many() {
+    let (subscriber, mut events) = subscription();
+    let mut publisher = EventPublisher::new(None);
+    publisher.subscribers.push(subscriber);
+    let event = |number: usize| Event::Warning { text: number.to_string() };
+    for number in 0..EVENT_BUFFER + 3 {
+        publisher.publish(Time::default(), event(number));
+    }
+    assert_eq!(events.missed(), 3);
+    for number in 0..EVENT_BUFFER {
+        assert_eq!(events.next().await, Some(event(number)));
+    }
+    publisher.publish(Time::default(), event(7));
+    assert_eq!(events.next().await, Some(event(7)));
+    drop(publisher);
+    assert_eq!(events.next().await, None);
+}
+
+#[test]
+fn dropped_streams_are_removed() {
+    let (subscriber, events) = subscription();
+    let mut publisher = EventPublisher::new(None);
+    publisher.subscribers.push(subscriber);
+    drop(events);
+    publisher.publish(Time::default(), Event::Stopped);
+    assert!(publisher.subscribers.is_empty());
+}

@@ -1,0 +1,310 @@
+//! Splits a byte stream into frames: length of the rest (u32, little-endian), message code, payload.
+//!
+//! The length is checked as soon as its four bytes have arrived, and the size cap of the message with the fifth. Memory grows
+//! with the bytes received, not with the announced length. A frame that arrives in one piece is not copied.
+
+use super::codec::{DecodeError, Encoding};
+use super::limits::{
+    FRAME_BUFFER_KEPT, FRAME_HEADER, LENGTH_BYTES, MAX_CHUNK, MAX_HANDSHAKE_PAYLOAD, MAX_PAYLOAD, MAX_UNREQUESTED_BLOCK,
+    MIN_COMPRESSED,
+};
+use super::{MessageKind, Priority, WireError};
+use bytes::Bytes;
+
+/// The first of four codes for chunks, one for each priority. A chunk contains bytes of a longer frame, so that more urgent messages
+/// can be sent before the frame is complete.
+const CHUNK: u8 = 0x60;
+
+/// The header of a chunk with this many bytes of a longer frame.
+pub fn chunk_header(priority: Priority, bytes: usize) -> [u8; FRAME_HEADER] {
+    let [a, b, c, d] = (bytes as u32 + 1).to_le_bytes();
+    [a, b, c, d, CHUNK + priority as u8]
+}
+
+/// A frame of the stream.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Frame<'a> {
+    /// A message within its size cap.
+    Known {
+        /// Message code. With the payload, it is the input of [`decode`](super::decode).
+        code: u8,
+        /// The payload.
+        payload: &'a [u8],
+        /// Size of the frame.
+        bytes: usize,
+    },
+    /// A skipped frame: its code is unknown, or it is a large block that was not requested.
+    Unknown {
+        /// Message code.
+        code: u8,
+        /// Size of the frame.
+        bytes: usize,
+    },
+    /// The next bytes of a longer frame, for the reader of its priority.
+    Chunk {
+        /// Index in [`Priority::ALL`].
+        priority: usize,
+        /// At least one byte.
+        data: &'a [u8],
+    },
+}
+
+/// A frame whose bytes are dropped as they arrive.
+#[derive(Clone, Copy, Debug)]
+struct Skip {
+    code: u8,
+    bytes: usize,
+    left: usize,
+}
+
+/// A checked frame header, with the size of the frame.
+enum Header {
+    Incomplete,
+    Known(u8, usize),
+    Unknown(u8, usize),
+    /// A chunk of this priority, with the size of its data.
+    Chunk(usize, usize),
+}
+
+/// Splits a stream into frames.
+#[derive(Debug)]
+pub struct FrameReader {
+    /// The start of a frame that arrives in pieces.
+    buffer: Vec<u8>,
+    /// The frame in `buffer` was returned.
+    delivered: bool,
+    skip: Option<Skip>,
+    /// Priority of the current chunk, how much of it has not arrived yet, and its size.
+    chunk: Option<(usize, usize, usize)>,
+    established: bool,
+    largest_block: usize,
+    block_requested: bool,
+}
+
+impl Default for FrameReader {
+    fn default() -> Self {
+        Self::new(MessageKind::Block.max_payload())
+    }
+}
+
+impl FrameReader {
+    /// Creates the reader of a new connection. `largest_block` is the largest payload of a block on this chain
+    /// ([`block_payload`](super::block_payload)). Payloads are limited to 1 KiB until [`FrameReader::set_established`].
+    pub fn new(largest_block: usize) -> Self {
+        Self {
+            buffer: Vec::new(),
+            delivered: false,
+            skip: None,
+            chunk: None,
+            established: false,
+            largest_block,
+            block_requested: false,
+        }
+    }
+
+    /// The handshake completed: the size caps of the messages apply from the next frame on.
+    pub fn set_established(&mut self) {
+        self.established = true;
+    }
+
+    /// Sets whether a requested block is due. If not, blocks of more than 128 KiB are skipped, so that peers cannot make the node
+    /// buffer them.
+    pub fn set_block_requested(&mut self, requested: bool) {
+        self.block_requested = requested;
+    }
+
+    /// Frees the memory of the last returned frame.
+    pub fn release(&mut self) {
+        if std::mem::take(&mut self.delivered) {
+            self.buffer.clear();
+            self.buffer.shrink_to(FRAME_BUFFER_KEPT);
+        }
+    }
+
+    /// Removes the next frame from `input`, the next bytes of the stream. Returns `None` if the frame is incomplete; then `input`
+    /// is empty.
+    ///
+    /// # Errors
+    /// [`WireError::TooLong`] and [`WireError::Empty`]. The rest of the stream cannot be read after an error.
+    pub fn next<'a, 'i: 'a>(&'a mut self, input: &mut &'i [u8]) -> Result<Option<Frame<'a>>, WireError> {
+        self.release();
+        if let Some(skip) = self.skip.take() {
+            return Ok(self.skip(skip, input));
+        }
+        if let Some((priority, left, bytes)) = self.chunk.take() {
+            return Ok(self.chunk(priority, left, bytes, input));
+        }
+        if self.buffer.is_empty() {
+            match self.header(input)? {
+                Header::Chunk(priority, bytes) => {
+                    take(input, FRAME_HEADER);
+                    return Ok(self.chunk(priority, bytes, bytes, input));
+                }
+                Header::Unknown(code, bytes) => {
+                    take(input, FRAME_HEADER);
+                    return Ok(self.skip(Skip { code, bytes, left: bytes - FRAME_HEADER }, input));
+                }
+                Header::Known(code, bytes) if bytes <= input.len() => {
+                    let payload = take(input, bytes).get(FRAME_HEADER..).unwrap_or_default();
+                    return Ok(Some(Frame::Known { code, payload, bytes }));
+                }
+                Header::Known(..) | Header::Incomplete => {}
+            }
+        }
+        while self.buffer.len() < FRAME_HEADER {
+            let [byte] = take(input, 1) else { return Ok(None) };
+            self.buffer.push(*byte);
+            self.header(&self.buffer)?;
+        }
+        match self.header(&self.buffer)? {
+            Header::Unknown(code, bytes) => {
+                self.buffer.clear();
+                Ok(self.skip(Skip { code, bytes, left: bytes - FRAME_HEADER }, input))
+            }
+            Header::Chunk(priority, bytes) => {
+                self.buffer.clear();
+                Ok(self.chunk(priority, bytes, bytes, input))
+            }
+            Header::Known(code, bytes) => {
+                self.fill(bytes, input);
+                if self.buffer.len() < bytes {
+                    return Ok(None);
+                }
+                self.delivered = true;
+                let payload = self.buffer.get(FRAME_HEADER..).unwrap_or_default();
+                Ok(Some(Frame::Known { code, payload, bytes }))
+            }
+            Header::Incomplete => Ok(None),
+        }
+    }
+
+    /// Size of the incomplete frame as far as it is known; `None` between frames.
+    pub fn partial(&self) -> Option<usize> {
+        if let Some((_, _, bytes)) = self.chunk {
+            return Some(bytes);
+        }
+        match (&self.skip, self.delivered || self.buffer.is_empty()) {
+            (Some(skip), _) => Some(skip.bytes),
+            (None, true) => None,
+            (None, false) => Some(length(&self.buffer).map_or(FRAME_HEADER, |length| length.saturating_add(LENGTH_BYTES))),
+        }
+    }
+
+    /// Allocated memory in bytes.
+    pub fn capacity(&self) -> usize {
+        self.buffer.capacity()
+    }
+
+    /// Checks the header of a frame, as far as it has arrived.
+    fn header(&self, bytes: &[u8]) -> Result<Header, WireError> {
+        let Some(length) = length(bytes) else { return Ok(Header::Incomplete) };
+        let max = if self.established { MAX_PAYLOAD } else { MAX_HANDSHAKE_PAYLOAD };
+        let payload = length.checked_sub(1).ok_or(WireError::Empty)?;
+        if payload > max {
+            return Err(WireError::TooLong { length: payload, max });
+        }
+        let Some(&code) = bytes.get(LENGTH_BYTES) else { return Ok(Header::Incomplete) };
+        if self.established && (CHUNK..CHUNK + Priority::ALL.len() as u8).contains(&code) {
+            return match payload {
+                0 => Err(WireError::Empty),
+                1..=MAX_CHUNK => Ok(Header::Chunk(usize::from(code - CHUNK), payload)),
+                _ => Err(WireError::TooLong { length: payload, max: MAX_CHUNK }),
+            };
+        }
+        let size = FRAME_HEADER + payload;
+        let Some((kind, _)) = message_kind(code) else { return Ok(Header::Unknown(code, size)) };
+        let is_block = kind == MessageKind::Block;
+        let max = max.min(kind.max_payload()).min(if is_block { self.largest_block } else { usize::MAX });
+        if payload > max {
+            return Err(WireError::TooLong { length: payload, max });
+        }
+        if is_block && payload > MAX_UNREQUESTED_BLOCK && !self.block_requested {
+            return Ok(Header::Unknown(code, size));
+        }
+        Ok(Header::Known(code, size))
+    }
+
+    fn skip<'a>(&mut self, mut skip: Skip, input: &mut &[u8]) -> Option<Frame<'a>> {
+        skip.left -= take(input, skip.left).len();
+        if skip.left > 0 {
+            self.skip = Some(skip);
+            return None;
+        }
+        Some(Frame::Unknown { code: skip.code, bytes: skip.bytes })
+    }
+
+    fn chunk<'a>(&mut self, priority: usize, left: usize, bytes: usize, input: &mut &'a [u8]) -> Option<Frame<'a>> {
+        let data = take(input, left);
+        self.chunk = (data.len() < left).then_some((priority, left - data.len(), bytes));
+        (!data.is_empty()).then_some(Frame::Chunk { priority, data })
+    }
+
+    /// Buffers the next bytes of a frame of size `bytes`. The capacity at most doubles, and never exceeds the frame.
+    fn fill(&mut self, bytes: usize, input: &mut &[u8]) {
+        let piece = take(input, bytes.saturating_sub(self.buffer.len()));
+        let needed = self.buffer.len() + piece.len();
+        if needed > self.buffer.capacity() {
+            let capacity = needed.max(bytes.min(self.buffer.capacity().saturating_mul(2)));
+            self.buffer.reserve_exact(capacity - self.buffer.len());
+        }
+        self.buffer.extend_from_slice(piece);
+    }
+}
+
+/// The length field, if it has arrived.
+fn length(bytes: &[u8]) -> Option<usize> {
+    bytes.first_chunk().map(|length| u32::from_le_bytes(*length) as usize)
+}
+
+/// Removes at most `count` bytes from the front.
+fn take<'a>(input: &mut &'a [u8], count: usize) -> &'a [u8] {
+    let (taken, rest) = input.split_at(count.min(input.len()));
+    *input = rest;
+    taken
+}
+
+/// Bit of the code of a compressed message. Its payload is the size of the original payload (u32) and an LZ4 block.
+const COMPRESSED: u8 = 0x80;
+/// LZ4 cannot expand data by more than this factor.
+const MAX_EXPANSION: usize = 255;
+
+/// The kind of message that a code stands for, and whether the payload is compressed.
+pub(super) fn message_kind(code: u8) -> Option<(MessageKind, bool)> {
+    let (kind, is_compressed) = (MessageKind::from_code(code & !COMPRESSED)?, code & COMPRESSED != 0);
+    // A small frame must not expand to a large block that was not requested.
+    (kind != MessageKind::Block || !is_compressed).then_some((kind, is_compressed))
+}
+
+/// Compresses a frame of at least 1 KiB. Returns `None` if that does not make it at least an eighth smaller.
+pub fn compress(frame: &[u8]) -> Option<Bytes> {
+    let (header, payload) = frame.split_at_checked(FRAME_HEADER)?;
+    let code = header[LENGTH_BYTES] | COMPRESSED;
+    if frame.len() < MIN_COMPRESSED || message_kind(code).is_none() {
+        return None;
+    }
+    let data = lz4_flex::block::compress(payload);
+    let size = u32::MAX_SIZE + data.len();
+    if size > payload.len() / 8 * 7 {
+        return None;
+    }
+    let mut out = Vec::with_capacity(FRAME_HEADER + size);
+    (size as u32 + 1).write(&mut out);
+    out.push(code);
+    (payload.len() as u32).write(&mut out);
+    out.extend_from_slice(&data);
+    Some(out.into())
+}
+
+/// Restores a payload of at most `max` bytes.
+pub(super) fn decompress(mut data: &[u8], max: usize) -> Result<Vec<u8>, DecodeError> {
+    let length = u32::read(&mut data)?;
+    let max = max.min(data.len().saturating_mul(MAX_EXPANSION));
+    if length as usize > max {
+        return Err(DecodeError::TooLong { length: length.into(), max });
+    }
+    let payload = lz4_flex::block::decompress(data, length as usize).map_err(|_| DecodeError::InvalidValue)?;
+    if payload.len() == length as usize { Ok(payload) } else { Err(DecodeError::InvalidValue) }
+}
+
+#[cfg(test)]
+mod tests;

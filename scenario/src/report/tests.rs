@@ -1,0 +1,281 @@
+use super::*;
+use crate::expectations::{ExpectationChecker, TipStatus};
+use crate::faults::PastFault;
+use crate::model::UserCommand;
+use crate::run_tests::{SMALL, simulate};
+use crate::telemetry::Speed;
+use crate::timeline::{EngineKind, Fault};
+use crate::{NodeFactory, Plan, RunSettings, ScenarioRunner, SimulationBackend};
+use rumormill_node::chain::{BlockId, Hash256};
+use rumormill_node::proto::Time;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::mpsc::channel;
+
+fn line(text: &str, verdict: Verdict) -> ExpectationLine {
+    ExpectationLine { text: text.into(), verdict, measured: "3 < 4 & \"5\"".into() }
+}
+
+fn outcome(lines: Vec<ExpectationLine>) -> Outcome {
+    Outcome {
+        elapsed: Duration::from_millis(1_500),
+        has_verdict: true,
+        decided: lines.iter().map(|line| (line.verdict == Verdict::Met).then_some(Duration::from_millis(250))).collect(),
+        lines,
+        tips: TipStatus { groups: Vec::new(), missing: vec![0] },
+        min_height: 0,
+        trace_hash: Some(Hash256::default()),
+    }
+}
+
+fn with_report<T>(outcome: &Outcome, use_report: impl FnOnce(&Report<'_>) -> T) -> T {
+    let plan = Plan { count: 1, ..Plan::default() };
+    let checker = ExpectationChecker::new(&plan, Time(0));
+    let hello = Preset::find("hello").unwrap();
+    let preset = Preset { name: "a&b".into(), title: "A & B".into(), seed: 9, engine: EngineKind::Simulation, ..hello };
+    use_report(&Report { preset: &preset, plan: &plan, outcome, facts: checker.facts() })
+}
+
+#[test]
+fn reports_contain_every_expectation() {
+    let lines = vec![line("one <tip>", Verdict::Met), line("no 'bans'\u{0}", Verdict::Missed), line("later", Verdict::Pending)];
+    let outcome = outcome(lines);
+    let (xml, json, text) = with_report(&outcome, |report| (report.junit(), report.json(), report.text()));
+    for expected in [
+        "<testsuite name=\"a&amp;b\" tests=\"3\" failures=\"1\" errors=\"0\" skipped=\"1\" time=\"1.500\">",
+        "name=\"one &lt;tip&gt;\" time=\"0.250\"><system-out>3 &lt; 4 &amp; &quot;5&quot;</system-out></testcase>",
+        "name=\"no &apos;bans&apos;?\" time=\"1.500\"><failure message=\"3 &lt; 4 &amp; &quot;5&quot;\"/></testcase>",
+    ] {
+        assert!(xml.contains(expected), "{xml}");
+    }
+    assert_eq!(xml.matches("<testcase").count(), 3);
+    assert_eq!(xml.matches("<property ").count(), 3);
+    assert_eq!(
+        (json["verdict"].as_str(), json["engine"].as_str(), json["seed"].as_u64()),
+        (Some("missed"), Some("simulation"), Some(9))
+    );
+    assert_eq!(json["expectations"][1]["verdict"], "missed");
+    assert_eq!(json["trace_hash"].as_str().unwrap().len(), 64);
+    assert!(text.starts_with("met: one <tip> (3 < 4 & \"5\")\nMISSED: "), "{text}");
+}
+
+#[test]
+fn page_contains_large_seeds_exactly() {
+    let seed = u64::MAX - 1;
+    let report = json!({ "seed": seed, "figures": [{ "bytes": 7, "share": 0.5 }] });
+    let page = html(&[("run".to_owned(), &report)]);
+    assert!(page.contains(r#""report":{"seed":"18446744073709551614","figures":[{"bytes":7,"share":0.5}]}"#), "{page}");
+}
+
+#[test]
+fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
+    let pause = UserCommand::inject(Fault::Pause(1.into()), Some(Duration::from_secs(2)));
+    let run = simulate(SMALL, 8, Speed::FULL, vec![pause]);
+    let preset = Preset::parse("small", SMALL).unwrap();
+    let plan = Plan::new(&preset);
+    let json = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.json();
+    let list = |name: &str| json[name].as_array().unwrap().clone();
+    let faults = [
+        json!({ "number": 1, "text": "pause n1", "at_ms": 0, "end_ms": 2_000, "manual": true }),
+        json!({ "number": 2, "text": "partition n0..n1 | n2..n3", "at_ms": 5_000, "end_ms": 10_000, "manual": false }),
+        json!({ "number": 3, "text": "kill n2", "at_ms": 12_000, "end_ms": 15_000, "manual": false }),
+    ];
+    assert_eq!(list("faults"), faults);
+
+    let spread = &list("spread")[0];
+    let arrivals: Vec<(u32, u64, Option<u32>)> = serde_json::from_value(spread["arrivals"].clone()).unwrap();
+    assert_eq!((arrivals.len(), arrivals[0].1, arrivals[0].2), (4, 0, None), "{spread}");
+    // In a ring, the last node is two hops away.
+    let took = spread["took_us"].as_u64().unwrap();
+    assert!(took == arrivals[3].1 && (40_000..1_000_000).contains(&took), "{spread}");
+    for (position, (node, after, from)) in arrivals.iter().enumerate().skip(1) {
+        let sender = arrivals[..position].iter().find(|(other, ..)| Some(*other) == *from).unwrap();
+        assert!(sender.1 + 20_000 <= *after && [1, 3].contains(&node.abs_diff(sender.0)), "{spread}");
+    }
+
+    let tree = list("tree");
+    let is_lost = |row: &&Value| row["place"] == "lost";
+    let left_out = tree.iter().filter_map(|row| row["lost"].as_u64()).sum::<u64>();
+    let lost = tree.iter().filter(is_lost).count() as u64 + left_out;
+    assert!(lost > 0 && json["figures"]["stale"] == lost, "both halves mined for 5 s: {tree:?}");
+}
+
+/// Text of presets, peers and users that tries to end the script, or to load something.
+const HOSTILE: &str = "</script><script>alert(1)</script><!-- <img src=x onerror=alert(1)> \"RUNS\" \u{202e}";
+
+#[test]
+fn page_has_one_script_whatever_texts_contain() {
+    let headings = headings_json(&[(Duration::from_secs(3), HOSTILE.to_owned())], Duration::from_secs(3));
+    let fault = PastFault { number: Some(1), text: HOSTILE.to_owned(), at: Duration::ZERO, end: None, is_manual: true };
+    let report =
+        json!({ "title": HOSTILE, HOSTILE: HOSTILE, "headings": headings, "faults": faults_json(&[fault]), "links": [HOSTILE] });
+    let page = html(&[(HOSTILE.to_owned(), &report)]);
+    assert_eq!((page.matches("<script").count(), page.matches("</script").count(), page.matches("<!-").count()), (1, 1, 0));
+    assert_eq!(page.matches("onerror").count(), 6, "each text once: the links are not on the page");
+    // The browser loads nothing, even if a text became a part of the page.
+    assert!(page.contains("Content-Security-Policy\" content=\"default-src 'none';"));
+    for reference in ["src=\"", "href=", "url(", "@import", "import(", "fetch("] {
+        assert!(!page.contains(reference), "{reference}");
+    }
+}
+
+#[test]
+fn headings_are_part_of_a_report_once_they_are_reached() {
+    let headings = [(0, "All is well"), (30, "The network splits"), (90, "It heals")];
+    let headings = headings.map(|(seconds, text)| (Duration::from_secs(seconds), text.to_owned()));
+    let json = headings_json(&headings, Duration::from_secs(60));
+    assert_eq!(json, [json!({ "at_ms": 0, "text": "All is well" }), json!({ "at_ms": 30_000, "text": "The network splits" })]);
+}
+
+/// The names of all fields by the name of their object or list.
+fn fields(value: &serde_json::Value, parent: &str, found: &mut BTreeMap<String, BTreeSet<String>>) {
+    match value {
+        serde_json::Value::Object(object) => {
+            found.entry(parent.to_owned()).or_default().extend(object.keys().cloned());
+            for (name, value) in object.iter().filter(|(name, _)| *name != "events") {
+                let path = if parent == "figures" { format!("{parent}.{name}") } else { name.clone() };
+                // Transactions and messages spread like blocks.
+                fields(value, &path.replace("transactions", "blocks").replace("published", "blocks"), found);
+            }
+        }
+        serde_json::Value::Array(items) => items.iter().for_each(|item| fields(item, parent, found)),
+        _ => {}
+    }
+}
+
+#[test]
+fn all_fields_are_documented() {
+    let page = include_str!("../../../docs/reports.md").split("\n## Fields\n").nth(1).unwrap();
+    let text = SMALL.replace("[[timeline]]\nat = \"5s\"", "[[timeline]]\nat = \"5s\"\nnote = \"Look.\"");
+    let run = simulate(&text, 7, Speed::FULL, Vec::new());
+    let preset = Preset::parse("small", &text).unwrap();
+    let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() }.json();
+    let mut found = BTreeMap::new();
+    fields(&report, "", &mut found);
+    for section in format!("`\n{page}").split("\n### `") {
+        let (name, text) = section.split_once("`\n").unwrap();
+        let rows = text.lines().filter(|line| line.starts_with("| `"));
+        let names = rows.flat_map(|line| line.split(" | ").next().unwrap().split('`').skip(1).step_by(2));
+        let documented: BTreeSet<String> = names.map(str::to_owned).collect();
+        let actual = found.remove(name).unwrap_or_else(|| panic!("reports have no `{name}`"));
+        assert_eq!(actual.difference(&documented).collect::<Vec<_>>(), [""; 0], "not in the section {name:?} of docs/reports.md");
+        // A short run leaves out no blocks.
+        let unknown = documented.difference(&actual).filter(|field| !["first", "last", "lost"].contains(&field.as_str()));
+        assert_eq!(unknown.collect::<Vec<_>>(), [""; 0], "reports have no such fields in {name:?}");
+    }
+    // Small objects are described in the rows of their names.
+    for field in found.into_values().flatten() {
+        assert!(page.contains(&format!("`{field}`")), "docs/reports.md does not describe `{field}`");
+    }
+}
+
+#[test]
+fn preset_of_a_report_repeats_the_run_and_has_one_hash_for_all_seeds() {
+    let preset = Preset::parse("small", SMALL).unwrap();
+    let hash = preset_hash(&preset);
+    assert_eq!(Preset::parse("small", &preset.to_toml()).unwrap(), preset);
+    assert_eq!(hash, preset_hash(&Preset { seed: 8, ..preset.clone() }));
+    assert_ne!(hash, preset_hash(&Preset { title: "Other".to_owned(), ..preset }));
+}
+
+#[test]
+fn junit_without_expectations_tests_agreement() {
+    let xml = with_report(&outcome(Vec::new()), |report| report.junit());
+    assert!(xml.contains("tests=\"1\" failures=\"1\""), "{xml}");
+    assert!(xml.contains("<failure message=\"the nodes disagree; no tip reported by n0\"/>"), "{xml}");
+}
+
+#[test]
+fn verdict_follows_expectations_and_agreement() {
+    let verdict = |outcome: &Outcome| with_report(outcome, |report| report.verdict());
+    let agreed = TipStatus { groups: vec![(BlockId::default(), 0, vec![0])], missing: Vec::new() };
+    let split = outcome(Vec::new());
+    assert_eq!((verdict(&split), split.has_failed()), (Verdict::Missed, true));
+    let good = Outcome { tips: agreed.clone(), ..split.clone() };
+    assert_eq!((verdict(&good), good.has_failed()), (Verdict::Met, false));
+    assert_eq!(verdict(&Outcome { has_verdict: false, ..good }), Verdict::Pending);
+    let short = outcome(vec![line("later", Verdict::Pending)]);
+    assert_eq!(verdict(&short), Verdict::Missed, "too short for its expectation, and the nodes disagree");
+    let xml = with_report(&short, |report| report.junit());
+    assert!(xml.contains("tests=\"2\" failures=\"1\" errors=\"0\" skipped=\"1\""), "{xml}");
+    assert_eq!(verdict(&Outcome { tips: agreed.clone(), ..short }), Verdict::Pending);
+    // What the run could not decide does not count.
+    let partly = outcome(vec![line("now", Verdict::Met), line("later", Verdict::Pending)]);
+    assert_eq!(verdict(&Outcome { tips: agreed, ..partly }), Verdict::Met);
+    let ended_early = Outcome { has_verdict: false, ..outcome(vec![line("now", Verdict::Missed)]) };
+    assert_eq!(verdict(&ended_early), Verdict::Missed);
+}
+
+/// Two nodes, of which each pays 40 times per second, and no block for a while.
+const BUSY: &str = r#"
+title = "Busy"
+about = "For tests."
+seed = 3
+engine = "simulation"
+duration = "4s"
+
+[nodes]
+count = 2
+mining = { nodes = "n0", block_time = "1m" }
+
+[chain]
+constant_difficulty = true
+
+[topology]
+kind = "line"
+
+[traffic]
+transactions_per_second = 80
+"#;
+
+/// The numbers of planned and submitted transfers, and what limited them.
+fn run(text: &str) -> (u64, u64, Vec<String>) {
+    let preset = Preset::parse("busy", text).unwrap_or_else(|error| panic!("{error}"));
+    let plan = Plan::new(&preset);
+    let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
+    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+    let (_sender, commands) = channel::<UserCommand>();
+    let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
+    let (_, checker, _) = runner.run(&commands, &AtomicBool::new(false));
+    let facts = checker.facts();
+    (facts.planned_transfers.count, facts.transfers().0, load_limits(&preset, facts))
+}
+
+#[test]
+fn all_transfers_are_submitted_between_two_blocks() {
+    let (planned, submitted, limits) = run(BUSY);
+    assert!(planned > 250 && submitted == planned, "{submitted} of {planned}: {limits:?}");
+    assert_eq!(limits, [""; 0]);
+}
+
+#[test]
+fn limits_of_the_load_are_named() {
+    let (planned, submitted, limits) = run(&format!("{BUSY}[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"n1\" }}\n"));
+    let missing = planned - submitted;
+    assert!(missing > 50, "{submitted} of {planned}");
+    assert_eq!(limits, [format!("{missing} of {planned} transfers were not submitted: the paying node was down")]);
+
+    let messages = BUSY.replace("transactions_per_second = 80", "messages_per_second = 40");
+    let (.., limits) = run(&format!("{messages}[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"n1\" }}\n"));
+    assert!(limits.len() == 1 && limits[0].ends_with("messages were not published: their node was down"), "{limits:?}");
+
+    let (_, submitted, limits) = run(&BUSY.replace("[chain]", "[chain]\nmax_transactions = 60"));
+    let expected = format!("of {submitted} submitted transfers are on the main chain");
+    assert!(limits.len() == 1 && limits[0].contains(&expected), "{limits:?}");
+    assert!(limits[0].ends_with("room for 1.0 per second, not for 80"), "{limits:?}");
+}
+
+#[test]
+fn transfers_that_slow_links_delay_are_reported() {
+    let text =
+        BUSY.replace("1m", "5s").replace("4s", "2m").replace("transactions_per_second = 80", "transactions_per_second = 20");
+    let (_, submitted, limits) = run(&text);
+    assert_eq!(limits, [""; 0], "{submitted}");
+    let slow = format!("{text}[links]\nbandwidth = \"10 kbit/s\"\n");
+    let (_, submitted, limits) = run(&slow);
+    let expected = format!("of {submitted} submitted transfers are not on the main chain, although blocks had room for them");
+    assert!(limits.len() == 1 && limits[0].contains(&expected), "{limits:?}");
+    // It ends while the first transfers are on their way.
+    assert_eq!(run(&slow.replace("2m", "8s")).2, [""; 0]);
+}

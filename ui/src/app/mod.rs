@@ -1,0 +1,572 @@
+//! The dashboard without a terminal: snapshots and events in, frames and commands out. It neither blocks nor reads a clock.
+
+mod announcement;
+
+use crate::command_line::{self, CommandLine};
+use crate::fault_keys::Outcome;
+use crate::glyphs::Glyphs;
+use crate::keys::{Action, InputMode, KeyMap};
+use crate::keys::{Input, Key, KeyCode};
+use crate::layout::{self, Size};
+use crate::options::Options;
+use crate::panels::{bars, popup, story};
+use crate::playback::History;
+use crate::playback::PlaybackControl;
+use crate::popup::PopUp;
+use crate::theme::Theme;
+use crate::ui_state::{Hit, RenderContext, UiState};
+use crate::views::help::Help;
+use crate::views::{Panel, View, ViewId};
+use crate::widgets::list::row_step;
+use crate::words;
+use announcement::Announced;
+pub use announcement::plain_text;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use rumormill_scenario::Moment;
+use rumormill_scenario::model::{Snapshot, UserCommand};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Rows that the mouse wheel scrolls by.
+const WHEEL_ROWS: usize = 3;
+/// Views remembered for going back.
+const MAX_HISTORY: usize = 16;
+/// Snapshots for which a notice is shown: six seconds at four snapshots a second, regardless of the run's speed.
+const NOTICE_SNAPSHOTS: u8 = 24;
+/// Snapshots for which the description of the run is shown, or until a key is pressed: 12 seconds, enough to read three lines.
+const ABOUT_SNAPSHOTS: u8 = 48;
+/// Longest text that can be typed; anything longer is an accidental paste.
+const MAX_INPUT: usize = 128;
+
+/// The dashboard.
+#[derive(Default)]
+pub struct App {
+    theme: Theme,
+    glyphs: Glyphs,
+    keys: KeyMap,
+    ui: UiState,
+    views: Vec<Box<dyn View>>,
+    current: ViewId,
+    /// The panel of each view that had the focus when it was left.
+    focus: [Panel; ViewId::ALL.len()],
+    moments: History,
+    /// The number of scenes of the story that were followed.
+    scenes: usize,
+    /// The user chose what is shown, so the story does not change it.
+    has_own_view: bool,
+    /// Previous views, the latest last.
+    history: Vec<ViewId>,
+    /// The latest snapshot while the screen is frozen.
+    pending: Option<Arc<Snapshot>>,
+    frozen: bool,
+    /// The help page while it is open.
+    help: Option<Help>,
+    /// [`InputMode::Filter`] or [`InputMode::Command`] while the user types a text.
+    input: Option<InputMode>,
+    command_line: CommandLine,
+    popup: Option<PopUp>,
+    playback: PlaybackControl,
+    /// What the last key did, or why it had no effect.
+    message: Option<String>,
+    /// A text for the clipboard, until it is taken.
+    pub copied: Option<String>,
+    /// Rows of the panel with the focus.
+    page_rows: u16,
+    /// For how many more snapshots the notice is shown.
+    notice: u8,
+    /// For how many more snapshots the description is shown.
+    about: u8,
+    /// For how many more snapshots the new selection is explained, even if the faults have to make room.
+    selected: u8,
+    hits: Vec<(Rect, Hit)>,
+    announced: Announced,
+}
+
+impl App {
+    pub fn new(options: Options) -> Self {
+        let mut views: Vec<_> = ViewId::ALL.iter().map(|view| view.create()).collect();
+        let ui = UiState::default();
+        for table in views.iter_mut().filter_map(|view| view.table(&ui)) {
+            if let Some(shown) = options.columns.get(table.name) {
+                table.show_only(shown);
+            }
+        }
+        Self {
+            theme: Theme::new(options.theme),
+            glyphs: Glyphs::new(options.glyphs),
+            keys: options.keys,
+            ui,
+            views,
+            ..Self::default()
+        }
+    }
+
+    /// Shows a newer snapshot, or keeps it until the screen is unfrozen. Returns whether the screen changes.
+    pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
+        let snapshot = self.moments.add(snapshot);
+        if self.frozen {
+            self.pending = Some(snapshot);
+            return false;
+        }
+        self.show(snapshot);
+        true
+    }
+
+    /// Lets time pass on the screen, for what moves there. Returns whether the screen changes.
+    pub fn animate(&mut self, by: Duration) -> bool {
+        self.shows_movement() && self.ui.spread.advance(&self.ui.snapshot, by)
+    }
+
+    /// Whether something moves on the screen.
+    pub fn is_animated(&self) -> bool {
+        self.shows_movement() && self.ui.spread.is_running()
+    }
+
+    /// Only the topology moves, which is in the first view.
+    fn shows_movement(&self) -> bool {
+        self.current == ViewId::Cluster && self.help.is_none() && !self.frozen
+    }
+
+    fn show(&mut self, snapshot: Arc<Snapshot>) {
+        self.notice = if snapshot.notice == self.ui.snapshot.notice { self.notice.saturating_sub(1) } else { NOTICE_SNAPSHOTS };
+        self.about = if snapshot.about == self.ui.snapshot.about { self.about.saturating_sub(1) } else { ABOUT_SNAPSHOTS };
+        self.selected = self.selected.saturating_sub(1);
+        self.playback.snapshot_received();
+        let is_first = self.ui.snapshot.nodes.is_empty();
+        self.ui.show(snapshot);
+        let is_single = self.ui.snapshot.nodes.len() == 1 && !self.ui.snapshot.controls.joining;
+        if is_first && is_single && self.current == ViewId::Cluster {
+            // A cluster of one node has nothing to compare.
+            self.open(ViewId::Node, true);
+            self.history.clear();
+        }
+        self.follow_story();
+    }
+
+    /// Does what the last new scene of the story asks for.
+    fn follow_story(&mut self) {
+        let story = &self.ui.snapshot.story;
+        let seen = std::mem::replace(&mut self.scenes, story.len());
+        let Some(Moment { scene, .. }) = story.last().filter(|_| story.len() > seen).cloned() else { return };
+        if self.has_own_view {
+            return;
+        }
+        scene.select.into_iter().for_each(|node| self.ui.select_node(node));
+        if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
+            self.open(view, true);
+        }
+    }
+
+    /// Whether a key requests to suspend the process (Ctrl-Z).
+    pub fn is_suspend(&self, input: &Input) -> bool {
+        let Input::Key(key) = input else { return false };
+        self.keys.lookup(*key, InputMode::Help, &self.ui.snapshot) == Some(Action::Suspend)
+    }
+
+    /// Handles an input. Returns the command that the run has to carry out, if any.
+    pub fn handle(&mut self, input: &Input) -> Option<UserCommand> {
+        match input {
+            Input::Key(key) => {
+                let command = self.handle_key(*key);
+                if command.is_some() {
+                    self.show_present();
+                }
+                if self.message.is_some() {
+                    // An earlier notice must not replace it.
+                    self.notice = 0;
+                }
+                return command;
+            }
+            Input::Click { column, row } if self.popup.is_none() => self.click((*column, *row)),
+            Input::Wheel { column, row, up } if self.popup.is_none() => {
+                self.scroll_panel((*column, *row), if *up { Action::Up } else { Action::Down });
+            }
+            Input::Paste(text) if self.takes_text() => text.chars().for_each(|character| self.type_char(character)),
+            _ => {}
+        }
+        None
+    }
+
+    /// Ends freezing and going back: a command has its effect on the run now.
+    fn show_present(&mut self) {
+        self.frozen = false;
+        let pending = self.pending.take();
+        if let Some(snapshot) = self.moments.end().or(pending) {
+            self.show(snapshot);
+        }
+    }
+
+    fn input_mode(&self) -> InputMode {
+        match self.input {
+            _ if self.popup.is_some() => InputMode::PopUp,
+            Some(input) => input,
+            None if self.help.is_some() => InputMode::Help,
+            None => InputMode::View(self.current),
+        }
+    }
+
+    /// Whether any character can be typed.
+    fn takes_text(&self) -> bool {
+        self.popup.as_ref().map_or(self.input.is_some(), PopUp::takes_text)
+    }
+
+    /// The text that the user types.
+    fn input_text(&mut self) -> Option<&mut String> {
+        match (self.input?, &mut self.help) {
+            (InputMode::Command, _) => Some(&mut self.command_line.text),
+            (_, Some(help)) => Some(&mut help.search),
+            (_, None) => self.views[self.current as usize].filter(&self.ui),
+        }
+    }
+
+    fn type_char(&mut self, character: char) {
+        if let Some(popup) = &mut self.popup {
+            popup.type_char(character);
+        } else if let Some(text) = self.input_text().filter(|text| text.chars().count() < MAX_INPUT)
+            && !character.is_control()
+        {
+            text.push(character);
+            self.command_line.candidate = None;
+        }
+    }
+
+    fn handle_key(&mut self, key: Key) -> Option<UserCommand> {
+        self.message = None;
+        let was_described = std::mem::take(&mut self.about) > 0;
+        let character = match key.code {
+            KeyCode::Char(character) if !key.control => Some(character),
+            _ => None,
+        };
+        let action = self.keys.lookup(key, self.input_mode(), &self.ui.snapshot);
+        if action.is_none() && !self.takes_text() {
+            self.message = self.keys.unavailable(key, self.input_mode(), &self.ui.snapshot);
+        }
+        match character {
+            Some(character) if action.is_none() || self.takes_text() => {
+                self.type_char(character);
+                None
+            }
+            // Only closes the description.
+            _ if action == Some(Action::Back) && was_described => None,
+            _ if action == Some(Action::Describe) => {
+                self.about = if was_described { 0 } else { u8::MAX };
+                None
+            }
+            _ => self.perform(action?),
+        }
+    }
+
+    fn perform(&mut self, action: Action) -> Option<UserCommand> {
+        match action {
+            Action::Show(_) | Action::NextView | Action::PreviousView | Action::Enter => self.has_own_view = true,
+            Action::Pause => self.has_own_view = false,
+            _ => {}
+        }
+        match action {
+            Action::Quit => return Some(UserCommand::Quit),
+            Action::Confirm => {
+                self.message = self.popup.as_ref().and_then(PopUp::incomplete);
+                if self.message.is_none() {
+                    let popup = self.popup.take()?;
+                    if let (Some(hidden), Some(table)) =
+                        (popup.hidden_columns(), self.views[self.current as usize].table(&self.ui))
+                    {
+                        table.hidden = hidden;
+                    }
+                    return popup.command();
+                }
+            }
+            Action::Cancel => self.popup = None,
+            _ if let Some(popup) = &mut self.popup => popup.perform(action),
+            Action::Help => self.help = if self.help.is_some() { None } else { Some(Help::default()) },
+            // Handled by the terminal; see `is_suspend`.
+            Action::Suspend => {}
+            Action::Freeze => {
+                self.frozen = !self.frozen;
+                if let Some(snapshot) = self.pending.take() {
+                    self.show(snapshot);
+                }
+            }
+            Action::Publish => return Some(UserCommand::Publish(self.ui.node)),
+            Action::NextView => self.open(self.current.step(1), false),
+            Action::PreviousView => self.open(self.current.step(ViewId::ALL.len() - 1), false),
+            Action::Show(view) => self.open(view, true),
+            Action::Filter if self.help.is_none() && self.views[self.current as usize].filter(&self.ui).is_none() => {
+                self.message = Some("this view has no filter".to_owned());
+            }
+            Action::Filter => self.input = Some(InputMode::Filter),
+            Action::CommandLine => {
+                self.command_line = CommandLine::default();
+                self.input = Some(InputMode::Command);
+            }
+            Action::Accept if self.input.take() == Some(InputMode::Command) => {
+                let outcome = command_line::run(&self.command_line.text, &mut self.ui);
+                return self.apply(outcome.unwrap_or_else(Outcome::Rejected));
+            }
+            Action::Accept => self.views[self.current as usize].focused(&mut self.ui),
+            Action::CancelInput | Action::EmptyInput | Action::DeleteInputCharacter => {
+                match self.input_text() {
+                    Some(text) if action == Action::DeleteInputCharacter => drop(text.pop()),
+                    Some(text) => text.clear(),
+                    None => {}
+                }
+                self.command_line.candidate = None;
+                if action == Action::CancelInput {
+                    self.input = None;
+                }
+            }
+            Action::Complete | Action::PreviousCandidate => self.command_line.complete(&self.ui, action == Action::Complete),
+            Action::NextPanel | Action::PreviousPanel if self.help.is_none() => {
+                let count = self.current.panels();
+                self.ui.focus = (self.ui.focus + if action == Action::NextPanel { 1 } else { count - 1 }) % count;
+                self.views[self.current as usize].focused(&mut self.ui);
+            }
+            Action::Enlarge => self.ui.enlarged = !self.ui.enlarged,
+            // In the Messages view, it closes the open path first.
+            Action::Back
+                if self.ui.enlarged && self.help.is_none() && (self.current != ViewId::Messages || self.ui.traced.is_none()) =>
+            {
+                self.ui.enlarged = false;
+            }
+            Action::ResetCounters => {
+                self.ui.reset_counters();
+                self.message = Some("the counters of messages, duplicates, drops and reorgs start from zero".to_owned());
+            }
+            Action::Copy => match self.views[self.current as usize].selection_text(&self.ui).filter(|text| !text.is_empty()) {
+                Some(text) => {
+                    let lines = text.lines().count();
+                    self.message = Some(if lines > 1 { format!("copied {lines} lines") } else { format!("copied {text}") });
+                    self.copied = Some(text);
+                }
+                None => self.message = Some("nothing is selected".to_owned()),
+            },
+            Action::Columns | Action::Sort | Action::Reverse => match self.views[self.current as usize].table(&self.ui) {
+                Some(table) if action == Action::Sort => {
+                    table.sort_by_next();
+                    self.message = table.explanation();
+                }
+                Some(table) if action == Action::Reverse => table.reversed = !table.reversed,
+                Some(table) => self.popup = Some(PopUp::columns(table)),
+                None => self.message = Some("this view has no table with columns to choose".to_owned()),
+            },
+            // Stops what is on the screen, not the run, which goes on unseen.
+            Action::Pause if self.moments.age().is_some() => return self.perform(Action::Freeze),
+            Action::Pause => return Some(UserCommand::TogglePause),
+            Action::Step => return Some(UserCommand::Step),
+            Action::SeekBack | Action::SeekForward if self.ui.snapshot.recording.is_none() => {
+                match self.moments.step(action == Action::SeekBack) {
+                    Some(snapshot) => self.show(snapshot),
+                    None if action == Action::SeekBack => {
+                        self.message = Some("this is the oldest moment that is kept".to_owned())
+                    }
+                    None => self.message = Some("this is the present".to_owned()),
+                }
+            }
+            Action::SeekBack | Action::SeekForward => {
+                return self.playback.seek(&self.ui.snapshot, action == Action::SeekForward);
+            }
+            Action::Faster | Action::Slower | Action::PreviousMark | Action::NextMark => {
+                let snapshot = &*self.ui.snapshot;
+                let (command, rejection) = match action {
+                    Action::Faster => (self.playback.change_speed(snapshot, true), "there is no higher speed"),
+                    Action::Slower => (self.playback.change_speed(snapshot, false), "there is no lower speed; P pauses"),
+                    Action::PreviousMark => (self.playback.seek_mark(snapshot, false), "no earlier mark"),
+                    _ => (self.playback.seek_mark(snapshot, true), "no later mark"),
+                };
+                return self.apply(command.map_or(Outcome::Rejected(rejection.to_owned()), Outcome::Send));
+            }
+            Action::Home | Action::End => {
+                let last = action == Action::End;
+                if let Some(recording) = &self.ui.snapshot.recording {
+                    return Some(self.playback.seek_to_end(recording, last));
+                }
+                return self.perform(if last { Action::Last } else { Action::First });
+            }
+            _ if let Some(help) = &mut self.help => match row_step(action, self.page_rows) {
+                Some(by) => help.scroll.step(by),
+                None if action == Action::Back => self.help = None,
+                None => {}
+            },
+            _ if let Some(by) = row_step(action, self.page_rows) => {
+                self.selected = NOTICE_SNAPSHOTS;
+                self.views[self.current as usize].step(&mut self.ui, by);
+            }
+            _ => {
+                let outcome = self.views[self.current as usize].perform(action, &mut self.ui);
+                return self.apply(outcome);
+            }
+        }
+        None
+    }
+
+    fn apply(&mut self, outcome: Outcome) -> Option<UserCommand> {
+        match outcome {
+            Outcome::Nothing => {}
+            Outcome::Open(view) => self.open(view, true),
+            Outcome::Back => match self.views[self.current as usize].filter(&self.ui).filter(|filter| !filter.is_empty()) {
+                Some(filter) => filter.clear(),
+                None if self.ui.focus > 0 => self.ui.focus = 0,
+                None => return self.apply(Outcome::Leave),
+            },
+            Outcome::Leave => {
+                if let Some(view) = self.history.pop() {
+                    self.open(view, false);
+                }
+            }
+            Outcome::Perform(action) => return self.perform(action),
+            Outcome::Send(command) => return Some(command),
+            Outcome::Prompt(popup) => self.popup = Some(popup),
+            Outcome::Rejected(reason) => self.message = Some(reason),
+        }
+        None
+    }
+
+    fn open(&mut self, view: ViewId, remember: bool) {
+        self.help = None;
+        self.input = None;
+        if view == self.current {
+            return;
+        }
+        if remember {
+            if self.history.len() == MAX_HISTORY {
+                self.history.remove(0);
+            }
+            self.history.push(self.current);
+        }
+        self.focus[self.current as usize] = self.ui.focus;
+        self.current = view;
+        self.ui.focus = self.focus[view as usize];
+        self.ui.enlarged = false;
+        // The other views show all nodes until the user asks for one.
+        self.ui.one_node = matches!(view, ViewId::Node | ViewId::Peers);
+        self.views[view as usize].opened(&mut self.ui);
+    }
+
+    fn click(&mut self, position: (u16, u16)) {
+        if self.help.is_some() {
+            return;
+        }
+        self.focus_panel(position);
+        let Some(hit) = self.hit_at(position, |_| true) else { return };
+        match hit {
+            Hit::Tab(view) => {
+                self.has_own_view = true;
+                self.open(view, true);
+            }
+            Hit::Node(index) => self.ui.select_node(index),
+            Hit::Peer(connection) => self.ui.connection = Some(connection),
+            Hit::Column(column) => {
+                if let Some(table) = self.views[self.current as usize].table(&self.ui) {
+                    table.sort_by(column);
+                    self.message = table.explanation();
+                }
+            }
+            Hit::Row(row) => self.views[self.current as usize].select(&mut self.ui, row),
+            Hit::Panel(_) => {}
+        }
+    }
+
+    /// The topmost accepted hit under the mouse.
+    fn hit_at(&self, position: (u16, u16), accept: impl Fn(Hit) -> bool) -> Option<Hit> {
+        self.hits.iter().rev().find(|(area, hit)| area.contains(position.into()) && accept(*hit)).map(|(_, hit)| *hit)
+    }
+
+    /// Moves the focus to the panel under the mouse.
+    fn focus_panel(&mut self, position: (u16, u16)) {
+        if let Some(Hit::Panel(panel)) = self.hit_at(position, |hit| matches!(hit, Hit::Panel(_))).filter(|_| self.help.is_none())
+        {
+            self.ui.focus = panel;
+            self.views[self.current as usize].focused(&mut self.ui);
+        }
+    }
+
+    /// Scrolls the panel under the mouse.
+    fn scroll_panel(&mut self, position: (u16, u16), action: Action) {
+        if self.input.is_some() {
+            return;
+        }
+        self.focus_panel(position);
+        for _ in 0..WHEEL_ROWS {
+            self.perform(action);
+        }
+    }
+
+    pub fn draw(&mut self, area: Rect, buf: &mut Buffer) {
+        self.hits.clear();
+        if area.is_empty() {
+            return;
+        }
+        let snapshot = Arc::clone(&self.ui.snapshot);
+        let mode = self.input_mode();
+        let text = self.input_text().cloned();
+        let mut ctx = RenderContext {
+            ui: &self.ui,
+            snapshot: &snapshot,
+            theme: &self.theme,
+            keys: &self.keys,
+            glyphs: &self.glyphs,
+            hits: &mut self.hits,
+            active: true,
+            page_rows: self.page_rows,
+            selection: None,
+            buf,
+        };
+        let ctx = &mut ctx;
+        if snapshot.nodes.is_empty() {
+            bars::starting(ctx, area);
+            if let Some(help) = &mut self.help {
+                help.draw(ctx, layout::top(area, 1).1, self.current);
+            }
+            return;
+        }
+        let size = Size::of(area);
+        let (status, mut rest) = layout::top(area, 1);
+        bars::status(ctx, status, self.frozen, self.moments.age());
+        if size != Size::Tiny {
+            let (tabs, below) = layout::top(rest, 1);
+            bars::tabs(ctx, tabs, self.current);
+            rest = below;
+            if let Some(recording) = &snapshot.recording {
+                let (position, below) = layout::top(rest, 1);
+                bars::recording(ctx, position, recording);
+                rest = below;
+            }
+        }
+        let has_footer = size != Size::Tiny || self.input.is_some() || self.popup.is_some();
+        let (rest, footer) = layout::bottom(rest, u16::from(has_footer));
+        let (page, messages) = layout::bottom(rest, u16::from(size != Size::Tiny));
+        let page = if size == Size::Tiny { page } else { story::note(ctx, page, self.current, self.moments.age().is_some()) };
+        match &mut self.help {
+            Some(help) => help.draw(ctx, page, self.current),
+            None => {
+                self.views[self.current as usize].draw(ctx, page);
+                if self.about > 0 && size != Size::Tiny {
+                    // At the start, the first note is below the page already.
+                    story::description(ctx, page, self.about > ABOUT_SNAPSHOTS);
+                }
+            }
+        }
+        let notice = snapshot.notice.as_ref().filter(|_| self.notice > 0).map(|(_, text)| text.as_str());
+        let explained = self.views[self.current as usize].explained(ctx).filter(|_| self.help.is_none());
+        let explanation = explained.and_then(|(name, word)| words::explain(&name, word));
+        bars::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), self.selected > 0);
+        match text {
+            Some(text) => bars::input(ctx, footer, if mode == InputMode::Command { ":" } else { "/" }, &text, mode),
+            None if has_footer => bars::keys(ctx, footer, mode),
+            None => {}
+        }
+        if self.input == Some(InputMode::Command) {
+            self.command_line.draw(ctx, page);
+        }
+        if let Some(popup) = &self.popup {
+            popup::draw(ctx, if size == Size::Tiny { footer } else { page }, popup);
+        }
+        self.page_rows = ctx.page_rows;
+        self.announced.selection = ctx.selection;
+        (self.announced.page, self.announced.messages) = (page, messages);
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,565 @@
+//! Compares pages with snapshots, and draws extreme sizes and data.
+
+use super::*;
+use crate::glyphs::GlyphSet;
+use crate::theme::ThemeName;
+use ratatui::style::{Color, Modifier};
+use rumormill_scenario::fixture;
+use rumormill_scenario::model::{BlockRange, Controls, Standing, Sync, SyncPhase};
+use std::fmt::Write as _;
+use strum::VariantArray;
+
+fn options(theme: ThemeName, glyphs: GlyphSet) -> Options {
+    Options { theme, glyphs, ..Options::default() }
+}
+
+fn app_with(theme: ThemeName, glyphs: GlyphSet, snapshot: Snapshot) -> App {
+    let mut app = App::new(options(theme, glyphs));
+    app.set_snapshot(Arc::new(snapshot));
+    app
+}
+
+fn app() -> App {
+    app_with(ThemeName::Default, GlyphSet::Unicode, fixture::snapshot(fixture::TICK))
+}
+
+fn drawn(app: &mut App, width: u16, height: u16) -> Buffer {
+    let mut buf = Buffer::empty(Rect::new(0, 0, width, height));
+    app.draw(buf.area, &mut buf);
+    buf
+}
+
+fn text(buf: &Buffer) -> String {
+    let mut page = String::new();
+    for y in 0..buf.area.height {
+        let row: String = (0..buf.area.width).map(|x| buf[(x, y)].symbol()).collect();
+        page.push_str(row.trim_end());
+        page.push('\n');
+    }
+    page
+}
+
+/// The style of each cell as a letter: its color, upper case if bold, or `#` if reversed, `_` if underlined, `'` if dim.
+fn styles(buf: &Buffer) -> String {
+    let mut page = String::new();
+    for y in 0..buf.area.height {
+        let row: String = (0..buf.area.width)
+            .map(|x| {
+                let cell = &buf[(x, y)];
+                let letter = match cell.fg {
+                    _ if cell.modifier.contains(Modifier::REVERSED) => return '#',
+                    Color::Reset if cell.symbol() == " " => return ' ',
+                    Color::Reset if cell.modifier.contains(Modifier::UNDERLINED) => '_',
+                    Color::Reset if cell.modifier.contains(Modifier::DIM) => '\'',
+                    Color::Reset => 't',
+                    Color::Red => 'r',
+                    Color::Green => 'g',
+                    Color::Blue => 'b',
+                    Color::Magenta => 'm',
+                    Color::Cyan => 'c',
+                    Color::DarkGray => '.',
+                    other => panic!("{other:?} is illegible on some terminals"),
+                };
+                if cell.modifier.contains(Modifier::BOLD) { letter.to_ascii_uppercase() } else { letter }
+            })
+            .collect();
+        page.push_str(row.trim_end());
+        page.push('\n');
+    }
+    page
+}
+
+/// Presses keys, with a line feed for Enter, and returns the command of the last one.
+fn press(app: &mut App, keys: &str) -> Option<UserCommand> {
+    let code = |character| if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) };
+    keys.chars().map(|character| press_code(app, code(character))).last().flatten()
+}
+
+fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
+    app.handle(&Input::Key(Key { code, control: false }))
+}
+
+mod details;
+mod keys;
+mod properties;
+mod selection;
+
+const SIZES: [(u16, u16); 4] = [(120, 36), (80, 24), (60, 15), (10, 3)];
+
+/// Draws a page in every size.
+fn pages(theme: ThemeName, glyphs: GlyphSet, snapshot: &Snapshot, keys: &str, read: fn(&Buffer) -> String) -> String {
+    let mut pages = String::new();
+    for (width, height) in SIZES {
+        let mut app = app_with(theme, glyphs, snapshot.clone());
+        press(&mut app, keys);
+        let _ = writeln!(pages, "{width}x{height}\n{}", read(&drawn(&mut app, width, height)));
+    }
+    pages
+}
+
+fn assert_pages(name: &str, snapshot: &Snapshot, keys: &str) {
+    insta::assert_snapshot!(name, pages(ThemeName::Default, GlyphSet::Unicode, snapshot, keys, text));
+}
+
+#[test]
+fn views_match_snapshots() {
+    let states = [
+        ("healthy", fixture::cluster(5, fixture::TICK)),
+        ("broken", fixture::partitioned(fixture::TICK)),
+        ("empty", Snapshot::default()),
+    ];
+    for (state, snapshot) in &states {
+        for (position, view) in ["cluster", "node", "peers", "messages", "sync", "chain", "faults", "logs"].iter().enumerate() {
+            let keys = format!("jj{}j", position + 1);
+            let draw = |theme, glyphs, read| pages(theme, glyphs, snapshot, &keys, read);
+            insta::assert_snapshot!(
+                format!("{view}_{state}"),
+                [
+                    draw(ThemeName::Default, GlyphSet::Unicode, text),
+                    draw(ThemeName::Default, GlyphSet::Ascii, text),
+                    draw(ThemeName::Default, GlyphSet::Unicode, styles),
+                    draw(ThemeName::Mono, GlyphSet::Unicode, styles),
+                ]
+                .concat()
+            );
+        }
+    }
+}
+
+#[test]
+fn details_match_snapshots() {
+    let (running, downloading) = (fixture::snapshot(fixture::TICK), fixture::downloading(fixture::TICK));
+    assert_pages("trace", &running, "4jjj\n");
+    assert_pages("sync_node", &downloading, "5g\n");
+    assert_pages("sync_headers", &downloading, "5gj\n");
+    let partitioned = fixture::partitioned(fixture::TICK);
+    assert_pages("chain_node", &partitioned, "jjjjj6l");
+    assert_pages("chain_block", &partitioned, "6jj\n");
+    assert_pages("topology", &running, "tm");
+    assert_pages("help", &running, "?");
+}
+
+#[test]
+fn sync_percentage_is_the_same_in_all_views() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::downloading(fixture::TICK));
+    app.ui.node = 3;
+    let percent = format!(" {}% ", app.ui.snapshot.nodes[3].synced_percent().unwrap());
+    for keys in ["1", "2", "5", "1", "5"] {
+        press(&mut app, keys);
+        let shown = page(&mut app);
+        assert!(shown.contains(&percent), "{shown}");
+    }
+}
+
+#[test]
+fn node_that_has_not_started_is_neither_down_nor_behind() {
+    let mut snapshot = fixture::cluster(5, fixture::TICK);
+    let node = &mut snapshot.nodes[4];
+    (node.state, node.lag, node.height) = (rumormill_scenario::model::NodeState::Starting, node.height, 0);
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "5");
+    let shown = page(&mut app);
+    assert!(shown.contains("1 starting") && !shown.contains("1 down") && shown.contains("max lag 0"), "{shown}");
+}
+
+#[test]
+fn measured_speed_is_shown() {
+    let shown = |speed_percent, measured_percent| {
+        let mut snapshot = fixture::cluster(5, fixture::TICK);
+        snapshot.clock.speed_percent = speed_percent;
+        snapshot.clock.measured_percent = measured_percent;
+        page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot))
+    };
+    assert!(shown(2000, Some(754)).contains("LIVE 7.5x of 20x "));
+    assert!(shown(rumormill_scenario::model::Clock::FULL_SPEED, Some(14_321)).contains("LIVE 143x of max "));
+    // Small deviations would only make the text restless.
+    assert!(shown(100, Some(97)).contains("LIVE 1.0x "));
+    assert!(shown(2000, None).contains("LIVE 20x "));
+    // A run that was slowed down keeps up. The measurement follows later.
+    assert!(shown(200, Some(510)).contains("LIVE 2.0x "));
+}
+
+#[test]
+fn sync_page_of_a_node_returns_to_where_it_was_opened() {
+    let mut app = app();
+    press(&mut app, "5");
+    for open in [Action::Enter, Action::Right] {
+        act(&mut app, open);
+        assert!(page(&mut app).contains("Peers of n0"));
+        act(&mut app, Action::Back);
+        assert!(page(&mut app).contains("syncing first"));
+    }
+    press(&mut app, "25");
+    assert!(page(&mut app).contains("syncing first"), "it shows all nodes");
+    act(&mut app, Action::Right);
+    assert!(page(&mut app).contains("Peers of n0"));
+    press(&mut app, "a");
+    assert!(page(&mut app).contains("syncing first"));
+}
+
+#[test]
+fn popups_match_snapshots() {
+    let running = fixture::snapshot(fixture::TICK);
+    assert_pages("popup_latency", &running, "jjjjjool");
+    assert_pages("popup_partition", &running, "vjjvp");
+    assert_pages("popup_clear", &running, "7C");
+    insta::assert_snapshot!("popup_colors", pages(ThemeName::Default, GlyphSet::Unicode, &running, "jjjjjool", styles));
+}
+
+#[test]
+fn kinds_of_runs_match_snapshots() {
+    let mut replay = fixture::replay(fixture::TICK);
+    assert_pages("replay", &replay, "");
+    replay.clock.mode = rumormill_scenario::model::ClockMode::Paused;
+    if let Some(recording) = &mut replay.recording {
+        recording.truncated = true;
+    }
+    assert_pages("replay_truncated", &replay, "");
+    assert_pages("single_node", &fixture::single_node(fixture::TICK), "");
+    // External peers have no names.
+    assert_pages("single_node_peers", &fixture::single_node(fixture::TICK), "3");
+    assert_pages("thousand", &fixture::cluster(1000, fixture::TICK), "G");
+}
+
+#[test]
+fn many_nodes_are_cells() {
+    for (name, keys) in [("state", ""), ("lag", "m"), ("branch", "mm")] {
+        assert_pages(&format!("cells_{name}"), &fixture::regions(fixture::TICK), keys);
+    }
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::cluster(50, fixture::TICK));
+    let shown = text(&drawn(&mut app, 100, 30));
+    let topology: Vec<_> = shown.lines().map(|line| line.chars().take(44).collect::<String>()).collect();
+    assert!((0..50).all(|node| topology.iter().any(|line| line.contains(&format!(" n{node} ")))), "{shown}");
+}
+
+#[test]
+fn mono_theme_has_no_colors() {
+    for keys in ["", "2", "3", "4", "4jj\n", "7", "8", "?", "t", "vx", "lo"] {
+        let mut app = app_with(ThemeName::Mono, GlyphSet::Unicode, fixture::snapshot(fixture::TICK));
+        press(&mut app, keys);
+        for (width, height) in SIZES {
+            let buf = drawn(&mut app, width, height);
+            assert!(buf.content().iter().all(|cell| cell.fg == Color::Reset && cell.bg == Color::Reset), "{keys}");
+        }
+    }
+}
+
+#[test]
+fn selected_row_is_reversed_in_every_theme() {
+    for theme in ThemeName::VARIANTS.iter().copied() {
+        let mut app = app_with(theme, GlyphSet::Unicode, fixture::snapshot(fixture::TICK));
+        press(&mut app, "jj");
+        let buf = drawn(&mut app, 80, 24);
+        let row = (0..24).find(|y| buf[(0, *y)].symbol() == ">").expect("a mark");
+        assert!(
+            (0..80).all(|x| buf[(x, row)].modifier.contains(Modifier::REVERSED) && buf[(x, row)].fg == Color::Reset),
+            "{theme}"
+        );
+    }
+}
+
+#[test]
+fn colors_are_legible_on_every_background() {
+    for theme in ThemeName::VARIANTS.iter().copied() {
+        for keys in ["", "2", "3", "4", "4\n", "5", "5\n", "7", "8", "?", "t", "ovl"] {
+            let mut app = app_with(theme, GlyphSet::Unicode, fixture::snapshot(fixture::TICK));
+            press(&mut app, keys);
+            // Panics on other colors.
+            styles(&drawn(&mut app, 120, 36));
+        }
+    }
+}
+
+#[test]
+fn ascii_mode_writes_only_ascii() {
+    for keys in ["", "2", "3", "4", "4jj\n", "5", "5g\n", "7", "8", "?", "t", "tm", "jjj2", "jjj3", "x", "d", "7C"] {
+        for (width, height) in SIZES {
+            let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, fixture::snapshot(fixture::TICK));
+            press(&mut app, keys);
+            let page = text(&drawn(&mut app, width, height));
+            assert!(page.is_ascii(), "{keys}: {page}");
+        }
+    }
+    assert!(text(&drawn(&mut App::new(options(ThemeName::Default, GlyphSet::Ascii)), 80, 3)).is_ascii());
+}
+
+#[test]
+fn every_size_can_be_drawn() {
+    let mut snapshots = vec![Snapshot::default()];
+    snapshots.extend([1, 2, 8].map(|count| fixture::cluster(count, fixture::TICK)));
+    snapshots.push(fixture::single_node(fixture::TICK));
+    snapshots.push(fixture::downloading(fixture::TICK));
+    snapshots.push(fixture::cluster(1000, fixture::TICK));
+    for snapshot in snapshots {
+        let many = snapshot.nodes.len() > 100;
+        // All small sizes, and a sample of the larger ones.
+        let sizes = |small: u16, step, most| (1..=small).chain((small + 1..=most).step_by(step));
+        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+        for keys in ["1", "t", "t2", "3", "4", "4\n", "5", "5\n", "7", "8", "?", "?8/abc", "1x", "l"] {
+            press(&mut app, keys);
+            let (widths, heights) = if many { ((1, 17), (1, 7)) } else { ((12, 16), (8, 8)) };
+            for width in sizes(widths.0, widths.1, 130) {
+                for height in sizes(heights.0, heights.1, 40) {
+                    drawn(&mut app, width, height);
+                }
+            }
+            drawn(&mut app, 300, 100);
+            drawn(&mut app, 1, 1);
+            press_code(&mut app, KeyCode::Esc);
+        }
+    }
+}
+
+#[test]
+fn control_characters_in_names_are_not_drawn() {
+    let mut snapshot = fixture::snapshot(fixture::TICK);
+    for node in &mut snapshot.nodes {
+        node.name = "\u{1b}[2J漢字漢字漢字漢字漢字\u{202e}".into();
+        node.id = "ü".into();
+        node.tip = "漢字漢字漢".into();
+        node.height = u64::MAX;
+        node.lag = u64::MAX;
+        for peer in &mut node.peers {
+            peer.agent = "\n\r\t\u{7}".repeat(9);
+            peer.id = "é".repeat(3);
+            peer.reputation = f64::NAN;
+        }
+        for block in &mut node.blocks {
+            block.id = "漢字漢".into();
+        }
+        let range = |first, last| BlockRange { first, last, ..BlockRange::default() };
+        let ranges = vec![range(0, 1), range(7, u64::MAX), range(u64::MAX, 3)];
+        node.sync = Sync { phase: SyncPhase::Blocks, target: u64::MAX, validated: u64::MAX, start: 1, ranges, ..Sync::default() };
+    }
+    for relay in snapshot.relays.iter_mut().map(Arc::make_mut) {
+        relay.id = "aé漢".into();
+        relay.path = vec!["漢字".repeat(9); 30];
+    }
+    snapshot.problems = rumormill_scenario::diagnosis::diagnose(&snapshot);
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    for keys in ["1", "t", "t2", "3", "4", "4\n", "5", "5\n", "7", "8", "1x", "l"] {
+        press(&mut app, keys);
+        for (width, height) in [(120, 36), (80, 24), (61, 15), (12, 4)] {
+            let page = text(&drawn(&mut app, width, height));
+            assert!(!page.contains('\u{1b}') && !page.contains('\u{202e}'));
+        }
+    }
+}
+
+/// Presses the first key of an action and returns its command.
+fn act(app: &mut App, action: Action) -> Option<UserCommand> {
+    let mode = app.input_mode();
+    let keys = app.keys.clone();
+    let binding = keys
+        .bindings()
+        .iter()
+        .find(|binding| binding.action == action && binding.is_enabled(mode, &app.ui.snapshot))
+        .unwrap_or_else(|| panic!("{action:?} in {mode:?}"));
+    let key = binding.keys[0];
+    app.handle(&Input::Key(key))
+}
+
+fn page(app: &mut App) -> String {
+    text(&drawn(app, 120, 36))
+}
+
+#[test]
+fn rows_keep_their_position() {
+    let mut app = app();
+    press(&mut app, "jjj");
+    let row = |page: &str| page.lines().position(|line| line.contains("> n3"));
+    let before = row(&page(&mut app));
+    app.set_snapshot(Arc::new(fixture::snapshot(fixture::TICK + 31)));
+    assert!(before.is_some());
+    assert_eq!(row(&page(&mut app)), before);
+}
+
+#[test]
+fn mouse_selects_and_scrolls() {
+    let mut app = app();
+    let shown = page(&mut app);
+    let click = |app: &mut App, column: u16, row: u16| {
+        app.handle(&Input::Click { column, row });
+    };
+    let line = shown.lines().position(|line| line.contains("n5 ●")).expect("n5's row") as u16;
+    click(&mut app, 60, line);
+    assert_eq!(app.ui.node, 5);
+    app.handle(&Input::Wheel { column: 60, row: line, up: true });
+    assert_eq!(app.ui.node, 2);
+    page(&mut app);
+    click(&mut app, 26, 1);
+    assert_eq!(app.current, ViewId::Peers);
+    click(&mut app, 299, 199);
+}
+
+#[test]
+fn paste_is_ignored_outside_text_fields() {
+    let mut app = app();
+    app.handle(&Input::Paste("q".into()));
+    act(&mut app, Action::Filter);
+    app.handle(&Input::Paste("bl\nock\u{1b}".into()));
+    assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.clone()), Some("block".to_owned()));
+    app.handle(&Input::Paste("x".repeat(9000)));
+    assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.len()), Some(MAX_INPUT));
+}
+
+#[test]
+fn only_node_and_peers_begin_with_one_node() {
+    let mut app = app();
+    let mut scopes = |digits: &str| -> Vec<bool> {
+        let show = |digit: char| {
+            press(&mut app, &digit.to_string());
+            app.ui.one_node
+        };
+        digits.chars().map(show).collect()
+    };
+    assert_eq!(scopes("78481"), [false; 5]);
+    assert_eq!(scopes("2848374"), [true, false, false, false, true, false, false]);
+}
+
+#[test]
+fn hidden_problems_are_counted() {
+    let mut snapshot = fixture::snapshot(fixture::TICK);
+    let one = snapshot.problems[0].clone();
+    snapshot.problems = vec![one; 40];
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    let mut shown = page(&mut app);
+    assert!(shown.contains("… and 3"), "{shown}");
+    act(&mut app, Action::NextPanel);
+    act(&mut app, Action::Last);
+    shown = page(&mut app);
+    assert!(shown.contains("end of 40"), "{shown}");
+}
+
+/// Run it with `cargo test --release -- --ignored --nocapture cost`.
+#[test]
+#[ignore = "a measurement, not a test"]
+fn cost_of_a_frame() {
+    let mut report = String::new();
+    for count in [8, 1000] {
+        let snapshot = Arc::new(fixture::cluster(count, fixture::TICK));
+        let mut app = App::new(Options::default());
+        app.set_snapshot(Arc::clone(&snapshot));
+        for keys in ["1", "2", "3", "4", "5", "7", "8"] {
+            press(&mut app, keys);
+            let mut buf = Buffer::empty(Rect::new(0, 0, 120, 36));
+            let begin = std::time::Instant::now();
+            for _ in 0..100 {
+                app.draw(buf.area, &mut buf);
+            }
+            let _ = writeln!(report, "{count} nodes, view {keys}: {:?} a frame", begin.elapsed() / 100);
+        }
+        let begin = std::time::Instant::now();
+        for _ in 0..20 {
+            app.set_snapshot(Arc::clone(&snapshot));
+        }
+        let _ = writeln!(report, "{count} nodes: {:?} a snapshot", begin.elapsed() / 20);
+    }
+    println!("{report}");
+}
+
+#[test]
+fn dashboard_follows_the_story() {
+    let mut app = app();
+    let moment = |note: &str, view: Option<&str>| Moment {
+        at: Duration::from_secs(5),
+        scene: rumormill_scenario::Scene {
+            note: Some(note.to_owned()),
+            pause: true,
+            view: view.map(str::to_owned),
+            select: Some(3),
+        },
+    };
+    let mut snapshot = fixture::snapshot(fixture::TICK);
+    (snapshot.clock.mode, snapshot.clock.elapsed) = (rumormill_scenario::model::ClockMode::Paused, Duration::from_secs(5));
+    snapshot.story.push(moment("There are two branches now.", Some("chain")));
+    app.set_snapshot(Arc::new(snapshot.clone()));
+    assert_eq!((app.current, app.ui.node), (ViewId::Chain, 3));
+    let page = text(&drawn(&mut app, 100, 30));
+    assert!(page.contains("There are two branches now.") && page.contains("press P to continue"), "{page}");
+    // The user can go elsewhere until the story goes on.
+    press(&mut app, "1");
+    app.set_snapshot(Arc::new(snapshot.clone()));
+    assert_eq!(app.current, ViewId::Cluster);
+    snapshot.story.push(moment("Here is why.", Some("faults")));
+    snapshot.clock.elapsed = Duration::from_secs(9);
+    app.set_snapshot(Arc::new(snapshot.clone()));
+    assert_eq!(app.current, ViewId::Cluster, "somebody reads it");
+    assert!(text(&drawn(&mut app, 100, 30)).contains("press 7"));
+    press(&mut app, "P");
+    snapshot.story.push(moment("Here is when.", Some("chain")));
+    app.set_snapshot(Arc::new(snapshot.clone()));
+    assert_eq!(app.current, ViewId::Chain);
+    snapshot.story.push(moment("One of them is gone.", None));
+    // The user paused it again later.
+    snapshot.clock.elapsed = Duration::from_secs(9);
+    app.set_snapshot(Arc::new(snapshot));
+    let page = text(&drawn(&mut app, 80, 24));
+    assert!(page.contains("One of them") && !page.contains("two branches") && !page.contains("press P to continue"), "{page}");
+    press(&mut app, "i");
+    let page = text(&drawn(&mut app, 80, 24));
+    assert!(page.contains("0:05 There are two branches now."), "{page}");
+    press(&mut app, "i");
+    assert!(!text(&drawn(&mut app, 80, 24)).contains("two branches"));
+}
+
+#[test]
+fn last_moments_of_a_live_run_can_be_seen_again() {
+    let mut app = app();
+    let base = fixture::snapshot(fixture::TICK);
+    for second in 0..60 {
+        let mut snapshot = base.clone();
+        snapshot.clock.elapsed = Duration::from_secs(second);
+        app.set_snapshot(Arc::new(snapshot));
+    }
+    press(&mut app, "[");
+    let page = text(&drawn(&mut app, 100, 30));
+    assert!(page.contains("0:20 AGO") && page.contains("00:00:39"), "{page}");
+    assert!(page.contains("] forward") && !page.contains("LIVE"), "{page}");
+    press(&mut app, "]");
+    assert!(text(&drawn(&mut app, 100, 30)).contains("00:00:59"));
+
+    // The key stops the picture, and not the run, which is further.
+    press(&mut app, "[");
+    assert_eq!(press(&mut app, "P"), None);
+    assert!(text(&drawn(&mut app, 100, 30)).contains("FROZEN"));
+    // A fault has its effect now.
+    assert!(press(&mut app, "x\n").is_some());
+    let page = text(&drawn(&mut app, 100, 30));
+    assert!(page.contains("LIVE") && page.contains("00:00:59"), "{page}");
+}
+
+#[test]
+fn escape_closes_only_the_description() {
+    let mut app = app();
+    press(&mut app, "6i");
+    press_code(&mut app, KeyCode::Esc);
+    assert!(text(&drawn(&mut app, 100, 30)).contains("[6 Chain]"));
+}
+
+/// A class of 119 members and the dashboard.
+#[test]
+fn ranking_matches_snapshot() {
+    let mut snapshot = fixture::cluster(120, fixture::TICK);
+    let standing = |node: u32| {
+        let blocks = u64::from(120 - node) / 2;
+        Standing { place: node - u32::from(node.is_multiple_of(7)), node, blocks, balance: blocks * 5_000 + 37 }
+    };
+    snapshot.ranking = Some((1..120).map(standing).collect());
+    assert_pages("ranking", &snapshot, "Rjjjj");
+}
+
+#[test]
+fn keys_that_do_not_work_say_why() {
+    let snapshot = Snapshot { controls: Controls { peers: true, ..Controls::default() }, ..fixture::cluster(5, fixture::TICK) };
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    for (key, reason) in [("x", "kill: only in a cluster or a class"), ("R", "ranking: only in a class")] {
+        assert_eq!(press(&mut app, key), None);
+        let page = text(&drawn(&mut app, 80, 24));
+        assert!(page.contains(reason), "{page}");
+    }
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::snapshot(fixture::TICK));
+    press(&mut app, "6x");
+    let page = text(&drawn(&mut app, 80, 24));
+    assert!(page.contains("kill: only in Cluster, Node, Peers"), "{page}");
+}
