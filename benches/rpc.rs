@@ -11,14 +11,13 @@ use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use rumormill::rpc::client::Client;
 use rumormill::rpc::{Context, ListenAddress, RpcDirectory, RpcServer};
-use rumormill::run_state::{RunClock, RunState};
+use rumormill::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::{BlockId, ChainSpec};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::{Event, NodeEvent};
-use rumormill_scenario::NodeControl;
-use rumormill_scenario::telemetry::RunInfo;
-use rumormill_scenario::{Backend, NodeClients, NodeFactory, Preset, SimulationBackend, system_time};
+use rumormill_scenario::state::RunInfo;
+use rumormill_scenario::{Backend, NodeAction, NodeClients, NodeFactory, Preset, SimulationBackend, system_time};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -70,16 +69,16 @@ async fn read_response(stream: &mut BufReader<TcpStream>) -> String {
     String::from_utf8(body).unwrap()
 }
 
-fn serve(run: std::sync::Arc<RunState>, nodes: NodeClients, directory: &std::path::Path) -> RpcServer {
+fn serve(run: std::sync::Arc<LiveRun>, nodes: NodeClients, directory: &std::path::Path) -> RpcServer {
     let listen = ListenAddress { address: ([127, 0, 0, 1], 0).into(), any_port: true };
     let context = Context { run, nodes, commands: None, set_log_level: None, is_readonly: false };
     RpcServer::start(listen.bind().unwrap(), None, RpcDirectory::of_node(directory), context).unwrap()
 }
 
-fn run(names: u32) -> std::sync::Arc<RunState> {
+fn run(names: u32) -> std::sync::Arc<LiveRun> {
     let nodes = (0..names).map(|index| format!("n{index}")).collect();
     let run = RunInfo { nodes, start: system_time(), speed_percent: 100, ..RunInfo::default() };
-    RunState::start(run, RunClock::default(), true).unwrap()
+    LiveRun::start(run, RunClock::default(), true).unwrap()
 }
 
 /// Reads requests and answers each with the same text.
@@ -173,7 +172,7 @@ async fn scrape_metrics() {
     let preset = Preset::find_with("small-world-50", &[format!("nodes.count = {NODES}")]).unwrap();
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     backend.set_events(run.sink());
-    (0..NODES).for_each(|node| backend.control(node, NodeControl::Start).unwrap());
+    (0..NODES).for_each(|node| backend.control(node, NodeAction::Start).unwrap());
     let mut times = Vec::new();
     for second in 1..=40 {
         backend.run_until(Duration::from_secs(second), &mut || true);

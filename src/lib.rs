@@ -1,15 +1,23 @@
 //! Rumormill: a peer-to-peer blockchain playground in a terminal.
+//!
+//! [`cli`] has the arguments and a thin file for each subcommand. Those that show a run do so in a [`session`], which connects the
+//! run with the dashboard, the log, a recording and the [`rpc`] server. A program with custom protocols calls [`cli::main_with`].
 
 #![forbid(unsafe_code)]
 
 pub mod cli;
+mod compat;
+mod config;
+mod error;
 #[cfg(feature = "export")]
 pub mod export;
-mod lessons;
-pub mod log;
+mod output;
 pub mod rpc;
-pub mod run_state;
+pub mod session;
+mod study;
 pub mod watch;
+
+pub use compat::*;
 
 /// Compiles the examples of the documentation.
 #[cfg(doctest)]

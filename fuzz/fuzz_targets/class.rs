@@ -1,16 +1,16 @@
 //! The events that a member of a class sends to the dashboard, and the names and orders that it gets.
 #![no_main]
 
-use libfuzzer_sys::fuzz_target;
-use rumormill::run_state::{RunClock, RunState};
+use rumormill::session::{RunClock, LiveRun};
 use rumormill::watch::{Aggregator, Reporter, SourceName};
-use rumormill_node::chain::NodeId;
 use rumormill_scenario::system_time;
-use rumormill_scenario::telemetry::RunInfo;
+use rumormill_scenario::state::RunInfo;
+use libfuzzer_sys::fuzz_target;
+use rumormill_node::chain::NodeId;
 use std::sync::{Arc, LazyLock};
 
-static RUN: LazyLock<Arc<RunState>> =
-    LazyLock::new(|| RunState::start(RunInfo::default(), RunClock::default(), true).unwrap());
+static RUN: LazyLock<Arc<LiveRun>> =
+    LazyLock::new(|| LiveRun::start(RunInfo::default(), RunClock::default(), true).unwrap());
 
 fuzz_target!(|data: &[u8]| {
     let aggregator = Aggregator::new(|_| {}, 1, system_time);

@@ -1,8 +1,8 @@
 //! A recording that is replayed to its end.
 #![no_main]
 
+use rumormill_scenario::recording::Player;
 use libfuzzer_sys::fuzz_target;
-use rumormill_scenario::telemetry::recording::Player;
 use std::io::Write;
 use std::time::Duration;
 

@@ -1,18 +1,18 @@
 //! JSON-RPC requests with the token, to a server without nodes.
 #![no_main]
 
-use libfuzzer_sys::fuzz_target;
 use rumormill::rpc::{Access, Caller, Context, Methods, answer};
-use rumormill::run_state::{RunClock, RunState};
+use rumormill::session::{RunClock, LiveRun};
 use rumormill_scenario::{NodeClients, system_time};
-use rumormill_scenario::telemetry::RunInfo;
+use rumormill_scenario::state::RunInfo;
+use libfuzzer_sys::fuzz_target;
 use std::sync::{Arc, LazyLock};
 use tokio::runtime::{Builder, Runtime};
 
 static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Builder::new_current_thread().enable_time().build().unwrap());
 static CALLER: LazyLock<Caller> = LazyLock::new(|| {
     let run = RunInfo { nodes: vec!["a".to_owned()], start: system_time(), speed_percent: 100, ..RunInfo::default() };
-    let run = RunState::start(run, RunClock::default(), true).unwrap();
+    let run = LiveRun::start(run, RunClock::default(), true).unwrap();
     let context = Context { run, nodes: NodeClients::default(), commands: None, set_log_level: None, is_readonly: false };
     Caller { methods: Arc::new(Methods::new(Arc::new(context))), access: Access::Write, session: None }
 });

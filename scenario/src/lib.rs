@@ -3,82 +3,52 @@
 //! A [`Preset`] describes nodes, links, faults and expectations. The [`ScenarioRunner`] plays it on a [`Backend`]: the fault
 //! scheduler turns its [`Plan`] into actions, and the expectation checker follows the nodes' events.
 //!
+//! Each module uses only those above it in this table. What a program needs to run a preset is also at the root.
+//!
 //! | Module | Contents |
 //! |---|---|
-//! | `preset`, [`timeline`], `plan` | what a run consists of |
-//! | [`faults`], `adversary` | what goes wrong |
-//! | `backend`, `node_factory`, `runner`, `run_settings` | runs it: in virtual time, or over TCP |
-//! | [`class`] | what a member of a class sends to the common dashboard |
-//! | [`telemetry`] | turns events of nodes into the state of the run, log lines and recordings |
-//! | [`model`], [`diagnosis`] | the state of the run as data, and the problems in it |
-//! | [`expectations`], [`report`] | results |
-//! | [`network_file`] | networks in CSV, GraphML and GML |
-//! | [`toml_errors`], [`format`](mod@format) | messages for people |
+//! | [`limits`] | the limits of presets and runs |
+//! | [`values`] | durations, sizes, shares and selections of nodes, as people write and read them |
+//! | [`topology`] | generated networks, and those in CSV, GraphML and GML |
+//! | [`preset`] | the file format with its reader and writer: settings, faults, the timeline, expectations |
+//! | [`state`] | the state of a run, its problems, and its log lines |
+//! | [`measure`] | measurements, statistics, and the expectation checker |
+//! | [`run`] | the runner, the fault scheduler, adversaries and backends |
+//! | [`recording`] | records and replays runs |
+//! | [`report`] | the results of a run as files |
+//! | [`class`] | nodes on other machines that join a common dashboard |
 //!
 //! Without the feature `tcp` there are only simulations, and the crate compiles to WebAssembly.
 
 #![forbid(unsafe_code)]
 
-mod adversary;
-mod backend;
 pub mod class;
-mod commands;
-pub mod diagnosis;
-pub mod expectations;
-pub mod faults;
-pub mod format;
+mod compat;
 pub mod limits;
-pub mod model;
-pub mod network_file;
-mod node_factory;
-mod outcome;
-mod peer_address;
-mod plan;
-mod preset;
-pub mod renamed;
-#[cfg(feature = "tcp")]
-mod reorg;
+pub mod measure;
+pub mod preset;
+pub mod recording;
 pub mod report;
-mod run_settings;
-mod runner;
-mod selection;
-pub mod telemetry;
-pub mod timeline;
-pub mod toml_errors;
-
-/// Sample snapshots for tests of other crates.
+pub mod run;
+pub mod state;
 #[cfg(any(test, feature = "testing"))]
-pub mod fixture;
-#[cfg(any(test, feature = "testing"))]
-pub mod random_settings;
-#[cfg(test)]
-mod run_tests;
+pub mod testing;
+pub mod topology;
+pub mod values;
 
-pub use crate::telemetry::Speed;
-pub use adversary::{Adversaries, AttackKind};
-pub use backend::{Action, Backend, NodeControl, SimulationBackend, clock_lead, system_time};
-#[cfg(feature = "tcp")]
-pub use backend::{CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
-pub use commands::{CommandRequest, NodeCommand, node_command, preset_with_faults, save_preset, supported_controls};
-pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
-pub use outcome::Outcome;
-pub use peer_address::{PEER_FORMAT, PeerAddress};
-pub use plan::Plan;
-pub use preset::expectation::{Expectation, What};
-pub use preset::link_table::Profile;
-pub use preset::schema::schema;
-pub use preset::shared_keys::{SHARED_TABLES, SharedKey};
-pub use preset::topology::{NetworkFile, Region, Topology};
-pub use preset::traffic::Payment;
-pub use preset::tuning::{Relay, SyncMode, TransactionRelay, Tuning};
-pub use preset::values::{bandwidth_of, duration_of, format_duration, size_of};
+pub use compat::*;
+pub use measure::Outcome;
 pub use preset::{
-    BUILT_IN, Chain, DEFAULT, Group, LinkRule, Links, Mining, NetworkProfile, Nodes, Preset, PresetError, Seal, Settings,
-    TrafficRate, preset_change, read_fault,
+    Adversaries, AttackKind, BUILT_IN, Chain, DEFAULT, Expectation, Group, LinkRule, Links, Mining, Moment, NetworkProfile,
+    Nodes, Payment, Plan, Preset, PresetError, Profile, Relay, SHARED_TABLES, Scene, Seal, Settings, SharedKey, SyncMode,
+    TrafficRate, TransactionRelay, Tuning, What, preset_change, read_fault, schema,
+};
+pub use run::{
+    Action, Backend, CommandRequest, NodeAction, NodeCommand, NodeFactory, NodePlan, Readers, RunListener, RunSettings,
+    SavePreset, ScenarioRunner, SimulationBackend, clock_lead, genesis_spec, node_command, node_keys, node_seed,
+    preset_with_faults, save_preset, supported_controls, system_time,
 };
 #[cfg(feature = "tcp")]
-pub use reorg::reorg;
-pub use run_settings::{Readers, RunSettings};
-pub use runner::{RunObserver, SavePreset, ScenarioRunner};
-pub use selection::Selection;
-pub use timeline::{Moment, Scene};
+pub use run::{CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, reorg, run_child};
+pub use topology::{NetworkFile, Region, Topology};
+pub use values::{PEER_FORMAT, PeerAddress, Selection, Speed, format_duration};

@@ -1,26 +1,29 @@
 //! `rumormill cluster`: runs the nodes of a preset, in this process or one process each.
 
 use super::compare::{self, Column};
-use super::display::DisplayArguments;
 use super::preset::check_story;
-use super::progress::replace_line;
-use super::report::{self, ReportArguments};
-use super::session::{Outputs, Session};
-use super::shutdown::{Reason, Shutdown};
-use super::sweep::runs::{self, FinishedRun};
-use super::{CliError, signals, start_runtime, thread_count, values, write_stderr, write_stdout};
+use crate::config::values;
+use crate::error::CliError;
+use crate::output::progress::replace_line;
+use crate::output::report::{self, ReportArguments};
+use crate::output::{write_stderr, write_stdout};
 use crate::rpc::{self, ListenAddress, RpcDirectory, RpcServer};
-use crate::run_state::RunClock;
+use crate::session::display::DisplayArguments;
+use crate::session::shutdown::{Reason, Shutdown};
+use crate::session::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
+use crate::study::runs::{self, FinishedRun};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{ProtocolFactories, Time};
 use rumormill_node::store::StoreError;
-use rumormill_scenario::model::{LogLevel, UserCommand, Verdict};
+use rumormill_scenario;
+use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::Report;
-use rumormill_scenario::telemetry::{Control, Format, RunInfo};
-use rumormill_scenario::timeline::{EngineKind, TimelineEntry};
+use rumormill_scenario::state::model::{LogLevel, UserCommand, Verdict};
+use rumormill_scenario::state::{Format, RunEvent, RunInfo};
+use rumormill_scenario::values::format_duration;
 use rumormill_scenario::{
-    self, Backend, DEFAULT, Outcome, Plan, Preset, Readers, RunDirectory, RunObserver, RunSettings, ScenarioRunner,
-    SocketBackend, Speed, format_duration, preset_change,
+    Backend, DEFAULT, Outcome, Plan, Preset, Readers, RunDirectory, RunListener, RunSettings, ScenarioRunner, SocketBackend,
+    Speed, preset_change,
 };
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
@@ -212,7 +215,7 @@ fn start_rpc(port: u16, context: rpc::Context, start: Time) -> Result<RpcServer,
     let server = server.map_err(CliError::rpc_files)?;
     let text = server.describe();
     write_stderr(format_args!("{text}"));
-    run.control(start, Control::Log { level: LogLevel::Info, node: None, target: "rpc".to_owned(), text });
+    run.control(start, RunEvent::Log { level: LogLevel::Info, node: None, target: "rpc".to_owned(), text });
     Ok(server)
 }
 
@@ -394,7 +397,7 @@ impl SeedObserver {
     }
 }
 
-impl RunObserver for SeedObserver {
+impl RunListener for SeedObserver {
     fn follows_expectations(&self) -> bool {
         false
     }
@@ -413,12 +416,12 @@ struct ClusterObserver {
     shutdown: Arc<AtomicBool>,
 }
 
-impl RunObserver for ClusterObserver {
+impl RunListener for ClusterObserver {
     fn follows_expectations(&self) -> bool {
         self.outputs.records_state()
     }
 
-    fn control(&self, at: Time, control: Control) {
+    fn control(&self, at: Time, control: RunEvent) {
         self.outputs.control_at(at, control);
     }
 
@@ -447,7 +450,7 @@ impl RunObserver for ClusterObserver {
     fn on_failed_run_kept(&self, outcome: &Outcome) {
         if self.has_dashboard {
             let text = "the run failed; --keep leaves the nodes running until you quit".to_owned();
-            return self.outputs.control(Control::Notice { text });
+            return self.outputs.control(RunEvent::Notice { text });
         }
         let missed = outcome.lines.iter().filter(|line| line.verdict == Verdict::Missed);
         let missed: Vec<_> = missed.map(|line| format!("missed: {} ({})", line.text, line.measured)).collect();

@@ -1,11 +1,13 @@
 //! `rumormill compare`: prints the figures of runs side by side.
 
-use super::report::write_error;
-use super::{CliError, align, output_file, write_stdout};
+use crate::error::CliError;
+use crate::output::report::write_error;
+use crate::output::{self, align, write_stdout};
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::format;
-use rumormill_scenario::report::{Sample, html, may_be_chance};
+use rumormill_scenario::measure::{Sample, may_be_chance};
+use rumormill_scenario::report::html;
+use rumormill_scenario::values::format;
 use serde_json::Value;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -65,7 +67,7 @@ pub fn run(arguments: &CompareArguments) -> Result<ExitCode, CliError> {
             changes => format!("{}: {changes}, seed {}", column.name, run["seed"]),
         };
         let runs: Vec<_> = columns.iter().flat_map(|column| column.runs.iter().map(|run| (name(column, run), run))).collect();
-        output_file::write(path, html(&runs)).map_err(|error| write_error("--html", path, &error))?;
+        output::file::write(path, html(&runs)).map_err(|error| write_error("--html", path, &error))?;
     }
     Ok(ExitCode::SUCCESS)
 }

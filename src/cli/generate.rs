@@ -1,6 +1,8 @@
 //! `rumormill completions` and `rumormill man`: files for shells and package managers.
 
-use super::{Arguments, CliError, write_stderr, write_stdout};
+use super::Arguments;
+use crate::error::CliError;
+use crate::output::{write_stderr, write_stdout};
 use clap::CommandFactory;
 use clap_complete::Shell;
 use std::path::PathBuf;

@@ -1,7 +1,9 @@
 //! `rumormill lesson`: plays the lessons of the documentation. Their pages are the only source of the texts and commands.
 
-use super::{CliError, compare, write_stdout};
-use crate::lessons::{Lesson, PAGES, plain};
+use super::compare;
+use crate::error::CliError;
+use crate::output::write_stdout;
+use rumormill_scenario::preset::lessons::{Lesson, PAGES, plain};
 use rumormill_ui::ThemeName;
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -122,8 +124,8 @@ fn wrapped(markdown: &str, indent: &str, columns: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::preset::check_story;
     use super::*;
+    use crate::cli::preset::check_story;
     use rumormill_scenario::{Preset, preset_change};
 
     #[test]

@@ -3,28 +3,18 @@
 mod cluster;
 #[doc(hidden)]
 pub mod compare;
-mod config;
-mod display;
 mod generate;
 mod lesson;
 mod node;
-mod output_file;
 mod plot;
-mod preferences;
 mod preset;
-mod progress;
 #[cfg(feature = "rpc")]
 mod remote;
 mod replay;
-mod report;
-mod session;
-mod shutdown;
-mod signals;
 #[cfg(feature = "rpc")]
 mod status;
 mod store;
 mod sweep;
-mod values;
 #[cfg(feature = "wallet")]
 mod wallet;
 #[cfg(feature = "rpc")]
@@ -32,23 +22,17 @@ mod watch;
 #[cfg(feature = "rpc")]
 mod web;
 
-pub use config::configuration_table;
+pub use crate::config::configuration_table;
+#[doc(hidden)]
+pub use crate::error::CliError;
 
-#[cfg(feature = "export")]
-use crate::export::ExportError;
+use crate::output::{check_stdout, has_lost_output, write_stderr};
+use crate::session::shutdown::{self, Shutdown};
 use clap::{CommandFactory, FromArgMatches, Parser};
 use rumormill_node::proto::ProtocolFactories;
-use rumormill_node::store::StoreError;
-use rumormill_node::util::lock;
-use rumormill_scenario::{CHILD_COMMAND, PresetError};
-use shutdown::Shutdown;
-use std::fmt;
-use std::io::{self, ErrorKind, Write};
+use rumormill_scenario::CHILD_COMMAND;
+use std::io::{self, Write};
 use std::process::ExitCode;
-use std::sync::Mutex;
-
-/// The chain's name in the path of the default data directories.
-const CHAIN: &str = "lab";
 
 const EXAMPLES: &str = "\
 Examples:
@@ -147,7 +131,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         if !error.use_stderr() {
             check_stdout(printed);
         }
-        std::process::exit(if lock(&LOST_OUTPUT).is_empty() { error.exit_code() } else { 1 })
+        std::process::exit(if has_lost_output() { 1 } else { error.exit_code() })
     });
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let shutdown = Shutdown::new();
@@ -189,109 +173,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         write_stderr(format_args!("error: {error}"));
         error.exit_code()
     });
-    if lock(&LOST_OUTPUT).is_empty() { exit_code } else { ExitCode::FAILURE }
-}
-
-#[doc(hidden)]
-#[derive(Debug, thiserror::Error)]
-pub enum CliError {
-    /// An invalid argument, configuration or file: exit code 2.
-    #[error("{0}")]
-    Usage(String),
-    /// This machine does not allow it at the moment: exit code 1.
-    #[error("{0}")]
-    Runtime(String),
-    #[error(transparent)]
-    Store(#[from] StoreError),
-}
-
-impl From<PresetError> for CliError {
-    fn from(error: PresetError) -> Self {
-        Self::Usage(format!("PRESET: {error}"))
-    }
-}
-
-#[cfg(feature = "export")]
-impl From<ExportError> for CliError {
-    fn from(error: ExportError) -> Self {
-        Self::Runtime(error.to_string())
-    }
-}
-
-impl CliError {
-    fn exit_code(&self) -> ExitCode {
-        match self {
-            Self::Usage(_) => ExitCode::from(2),
-            Self::Runtime(_) | Self::Store(_) => ExitCode::from(1),
-        }
-    }
-
-    fn rpc_files(error: std::io::Error) -> Self {
-        Self::Runtime(format!("cannot write the address and token of the RPC server: {error}"))
-    }
-
-    fn thread(error: std::io::Error) -> Self {
-        Self::Runtime(format!("cannot start a thread: {error}"))
-    }
-}
-
-/// Like `eprintln!`, but does not panic if the terminal was closed.
-fn write_stderr(message: fmt::Arguments<'_>) {
-    let _ = writeln!(std::io::stderr(), "{message}");
-}
-
-/// Why output is missing, for example because a disk is full. The program then exits with 1.
-static LOST_OUTPUT: Mutex<Vec<String>> = Mutex::new(Vec::new());
-
-/// Reports each reason for missing output once.
-fn report_lost_output(reason: String) {
-    let mut lost = lock(&LOST_OUTPUT);
-    if !lost.contains(&reason) {
-        write_stderr(format_args!("error: {reason}"));
-        lost.push(reason);
-    }
-}
-
-/// Whether an error means that output is missing. The reader of a closed pipe needs no more.
-fn is_lost(error: &io::Error) -> bool {
-    error.kind() != ErrorKind::BrokenPipe
-}
-
-/// Writes to standard output, and ignores a closed pipe.
-fn write_stdout(text: &str) {
-    let mut out = io::stdout();
-    check_stdout(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
-}
-
-/// Reports that standard output could not be written, except to a closed pipe.
-fn check_stdout(result: io::Result<()>) {
-    if let Some(error) = result.err().filter(is_lost) {
-        report_lost_output(format!("cannot write to standard output: {error}"));
-    }
-}
-
-/// Aligns the cells of a table: to the right in the columns for which `is_right` returns true.
-fn align(rows: &[Vec<String>], is_right: impl Fn(usize) -> bool) -> String {
-    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or_default();
-    let line = |row: &Vec<String>| {
-        let cells = row.iter().enumerate().map(|(column, cell)| {
-            let padding = " ".repeat(width(column) - cell.chars().count());
-            if is_right(column) { padding + cell } else { format!("{cell}{padding}") }
-        });
-        format!("{}\n", cells.collect::<Vec<_>>().join("  ").trim_end())
-    };
-    rows.iter().map(line).collect()
-}
-
-/// Threads of the runtime, and of the worker pool. Other programs need the machine too.
-fn thread_count() -> usize {
-    const MAX_THREADS: usize = 4;
-    std::thread::available_parallelism().map_or(1, usize::from).min(MAX_THREADS)
-}
-
-fn start_runtime(threads: usize) -> Result<tokio::runtime::Runtime, CliError> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
-    runtime.map_err(|error| CliError::Runtime(format!("cannot start the runtime: {error}")))
+    if has_lost_output() { ExitCode::FAILURE } else { exit_code }
 }
 
 #[cfg(test)]

@@ -1,14 +1,14 @@
 //! `rumormill node`: runs one node on real sockets.
 
-use super::config::{ConfigArguments, Configuration, Settings};
-use super::display::DisplayArguments;
-use super::session::Session;
-use super::shutdown::{Reason, Shutdown};
-use super::values::ChainName;
-use super::{CHAIN, CliError, report, signals, start_runtime, thread_count, write_stderr, write_stdout};
-use crate::log::{self, LogGuard};
+use crate::config::values::ChainName;
+use crate::config::{CHAIN, ConfigArguments, Configuration, Settings};
+use crate::error::CliError;
+use crate::output::{report, write_stderr, write_stdout};
 use crate::rpc::{self, Endpoint, RpcDirectory, RpcServer};
-use crate::run_state::RunClock;
+use crate::session::display::DisplayArguments;
+use crate::session::log::{self, LogGuard};
+use crate::session::shutdown::{Reason, Shutdown};
+use crate::session::{RunClock, Session, signals, start_runtime, thread_count};
 use crate::watch::Follower;
 use clap::ArgMatches;
 use rumormill_node::Node;
@@ -18,9 +18,8 @@ use rumormill_node::proto::{Command, Counters, Failure, ProtocolFactories};
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_node::store::{DataDirectory, StoreError, directory, identity};
 use rumormill_scenario::class::{Instruction, Reporter};
-use rumormill_scenario::diagnosis;
-use rumormill_scenario::model::{Controls, UserCommand};
-use rumormill_scenario::telemetry::{Control, Names, RunInfo, tee};
+use rumormill_scenario::state::model::{Abilities, UserCommand};
+use rumormill_scenario::state::{Names, RunEvent, RunInfo, diagnosis, tee};
 use rumormill_scenario::{NodeClients, NodeCommand, node_command, system_time};
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
@@ -155,7 +154,7 @@ async fn run_node(
     let (sender, mut commands) = mpsc::unbounded_channel();
     // The node may have stopped already.
     let on_command = move |command| drop(sender.send(command));
-    session.show(&arguments.display, Controls { peers: true, ..Controls::default() }, on_command, shutdown.clone())?;
+    session.show(&arguments.display, Abilities { peers: true, ..Abilities::default() }, on_command, shutdown.clone())?;
     let (name, reads_traffic) = (session.info.title.clone(), session.reads_traffic());
 
     let mut shut_down = pin!(shutdown.wait());
@@ -167,7 +166,7 @@ async fn run_node(
             reason = &mut shut_down => break reason,
             Some(command) = commands.recv() => {
                 if let Some(text) = handle_command(&node, &name, &command) {
-                    session.outputs.control(Control::Notice { text });
+                    session.outputs.control(RunEvent::Notice { text });
                 }
             }
             Some(instruction) = instructions.recv() => match instruction {

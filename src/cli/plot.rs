@@ -1,7 +1,10 @@
 //! `rumormill plot`: creates or extends a plot, for chains with proofs of space.
 
-use super::progress::{Progress, replace_line};
-use super::{CHAIN, CliError, thread_count, values, write_stderr, write_stdout};
+use crate::config::{CHAIN, values};
+use crate::error::CliError;
+use crate::output::progress::{Progress, replace_line};
+use crate::output::{write_stderr, write_stdout};
+use crate::session::thread_count;
 use rumormill_node::chain::Plot;
 use rumormill_node::store::plot_file::{PlotFile, RUN_BYTES, compute_run, default_path};
 use rumormill_node::store::{DataDirectory, directory, identity};

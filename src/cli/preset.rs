@@ -1,8 +1,9 @@
 //! `rumormill preset`: lists, shows and checks presets.
 
-use super::{CliError, align, write_stderr, write_stdout};
+use crate::error::CliError;
 #[cfg(feature = "export")]
 use crate::export::{self, ExportError, Target};
+use crate::output::{align, write_stderr, write_stdout};
 use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError};
 #[cfg(feature = "export")]
 use std::path::{Path, PathBuf};
@@ -181,7 +182,7 @@ mod tests {
         let preset = Preset::find("thousand").unwrap();
         for (target, name) in [(Target::Graphml, "thousand.graphml"), (Target::Csv, "thousand.csv")] {
             let files = export::files(&preset, target).unwrap();
-            let network = rumormill_scenario::network_file::Network::parse(name, &files[name]).unwrap();
+            let network = rumormill_scenario::topology::formats::Network::parse(name, &files[name]).unwrap();
             assert_eq!((files.len(), network.nodes.len()), (1, 1_000));
             assert_eq!(network.links.iter().map(|link| link.ends).collect::<Vec<_>>(), preset.edges());
         }

@@ -1,8 +1,9 @@
 //! What the commands for a running node share: its address and token, and the runtime for a request.
 
-use super::{CliError, start_runtime};
+use crate::error::CliError;
 use crate::rpc::client::{Client, ClientError};
 use crate::rpc::{read_line, token_variable};
+use crate::session::start_runtime;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, clap::Args)]

@@ -1,16 +1,20 @@
 //! `rumormill replay`: plays a recorded run, on the dashboard or as lines.
 
-use super::display::{DisplayArguments, start_dashboard, wait_for_threads};
-use super::report::write_error;
-use super::shutdown::{Reason, Shutdown};
-use super::{CliError, is_lost, report, signals, start_runtime, thread_count, values, write_stderr};
-use crate::run_state::{SNAPSHOT_INTERVAL, SnapshotSlot};
+use crate::config::values;
+use crate::error::CliError;
+use crate::output::report::{self, write_error};
+use crate::output::{is_lost, write_stderr};
+use crate::session::display::{DisplayArguments, start_dashboard, wait_for_threads};
+use crate::session::shutdown::{Reason, Shutdown};
+use crate::session::{SNAPSHOT_INTERVAL, SnapshotSlot, signals, start_runtime, thread_count};
 use flate2::bufread::MultiGzDecoder;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_node::util::lock;
-use rumormill_scenario::model::UserCommand;
-use rumormill_scenario::telemetry::recording::shiviz;
-use rumormill_scenario::telemetry::{Control, Format, Line, LoadMeter, Player, Reader, RecordingError, Speed};
+use rumormill_scenario::Speed;
+use rumormill_scenario::measure::LoadMeter;
+use rumormill_scenario::recording::{Player, Reader, RecordingError, shiviz};
+use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::{Format, Record, RunEvent};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
@@ -154,8 +158,8 @@ fn print(arguments: &ReplayArguments, recording: &Path, format: Format, shutdown
             break;
         }
         match &line {
-            Line::Control { control: Control::Lost { count }, .. } => lost += count,
-            Line::Control { control: Control::End, .. } => complete = true,
+            Record::Control { control: RunEvent::Lost { count }, .. } => lost += count,
+            Record::Control { control: RunEvent::End, .. } => complete = true,
             line if line.at().since(start) < at => lines.skip(line),
             line => lines.line(line).map_err(output_error)?,
         }

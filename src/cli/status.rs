@@ -1,11 +1,12 @@
 //! `rumormill status`: a running node on one screen, and a health check.
 
 use super::remote::{TokenArguments, with_client};
-use super::{CliError, write_stdout};
+use crate::error::CliError;
+use crate::output::write_stdout;
 use crate::rpc::NodeStatus;
 use rumormill_node::chain::BlockId;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::format;
+use rumormill_scenario::values::format;
 use serde_json::{Value, json};
 use std::fmt::Write;
 use std::process::ExitCode;

@@ -1,7 +1,9 @@
 //! `rumormill store`: maintains the stored chain of a node that does not run.
 
-use super::values::{self, ChainName};
-use super::{CHAIN, CliError, write_stderr, write_stdout};
+use crate::config::CHAIN;
+use crate::config::values::{self, ChainName};
+use crate::error::CliError;
+use crate::output::{write_stderr, write_stdout};
 use rumormill_node::store::{DataDirectory, DiskStore, directory};
 use std::path::PathBuf;
 use std::process::ExitCode;

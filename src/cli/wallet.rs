@@ -2,10 +2,11 @@
 //!
 //! Transfers are signed here, so the secret key never leaves this program.
 
-use super::config::PASSPHRASE;
 use super::remote::{RemoteArguments, with_client};
-use super::values::coins;
-use super::{CHAIN, CliError, write_stderr, write_stdout};
+use crate::config::values::coins;
+use crate::config::{CHAIN, PASSPHRASE};
+use crate::error::CliError;
+use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::Client;
 use crate::rpc::{AccountInfo, History, TransactionInfo};
 use argon2::Argon2;
@@ -15,7 +16,7 @@ use rumormill_node::store::directory::{create_private, default_paths, replace_fi
 use rumormill_node::store::limits::KEY_FILE_BYTES;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::store::{StoreError, identity};
-use rumormill_scenario::format;
+use rumormill_scenario::values::format;
 use serde_json::json;
 use std::fmt::Write;
 use std::io::{self, IsTerminal};

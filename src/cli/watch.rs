@@ -1,21 +1,22 @@
 //! `rumormill watch`: nodes that run elsewhere, on one dashboard.
 
-use super::display::DisplayArguments;
 use super::remote::TokenArguments;
-use super::report::{self, ReportArguments};
-use super::session::{Outputs, Session};
-use super::shutdown::Shutdown;
-use super::values::{self, NodeName};
-use super::{CliError, signals, start_runtime, thread_count, web, write_stderr};
+use super::web;
+use crate::config::values::{self, NodeName};
+use crate::error::CliError;
+use crate::output::report::{self, ReportArguments};
+use crate::output::write_stderr;
 use crate::rpc::client;
-use crate::run_state::RunClock;
+use crate::session::display::DisplayArguments;
+use crate::session::shutdown::Shutdown;
+use crate::session::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
 use crate::watch::{Aggregator, Class, ClassReport, Collector, Members, NodeCommands, follow};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
-use rumormill_scenario::model::{ClassTopology, Controls, LogLevel, UserCommand};
-use rumormill_scenario::telemetry::{Control, Line, RunInfo, tee};
+use rumormill_scenario::state::model::{Abilities, ClassTopology, LogLevel, UserCommand};
+use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::{node_command, system_time};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
@@ -112,14 +113,14 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
     let class_report = arguments.report.is_some().then(|| Arc::new(ClassReport::new(start)));
     let mut sinks = outputs.sinks();
     if let Some(report) = class_report.clone() {
-        sinks.push(Arc::new(move |event| report.add(&Line::Event(event))));
+        sinks.push(Arc::new(move |event| report.add(&Record::Event(event))));
     }
     let events = tee(sinks);
     let (event_sink, down) = (Arc::clone(&events), class_report.clone());
     let output = move |line| match line {
-        Line::Event(event) => event_sink(event),
-        Line::Control { at, control } => {
-            down.iter().for_each(|report| report.add(&Line::Control { at, control: control.clone() }));
+        Record::Event(event) => event_sink(event),
+        Record::Control { at, control } => {
+            down.iter().for_each(|report| report.add(&Record::Control { at, control: control.clone() }));
             outputs.control_at(at, control);
         }
     };
@@ -150,8 +151,8 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
                 Err(_) => session.info.about.clone_from(&text),
             }
             write_stderr(format_args!("{text}"));
-            session.outputs.control(Control::Log { level: LogLevel::Info, node: None, target: "watch".to_owned(), text });
-            session.outputs.control(Control::Ranking { places: Vec::new() });
+            session.outputs.control(RunEvent::Log { level: LogLevel::Info, node: None, target: "watch".to_owned(), text });
+            session.outputs.control(RunEvent::Ranking { places: Vec::new() });
             Some((node, Class::new(members, arguments.topology, start)))
         }
         None => None,
@@ -160,7 +161,7 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
     for name in &arguments.nodes {
         tokio::spawn(follow(name.clone(), token.clone(), aggregator.clone(), remote.clone()));
     }
-    let controls = Controls { peers: true, joining: true, faults: is_class, ..Controls::default() };
+    let controls = Abilities { peers: true, joining: true, faults: is_class, ..Abilities::default() };
     session.show(&arguments.display, controls, on_command, shutdown.clone())?;
 
     let mut shut_down = pin!(shutdown.wait());
@@ -180,14 +181,14 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
                     && let Some(run) = &session.outputs.state
                     && let Some(Ok(text) | Err(text)) = class.run(&command, &run.snapshot(), system_time())
                 {
-                    session.outputs.control(Control::Notice { text });
+                    session.outputs.control(RunEvent::Notice { text });
                     update_class(class, node, &session.outputs).await;
                     continue;
                 }
                 let own = class.as_ref().and_then(|(node, _)| Some((node, node_command(&command, |_| None)?)));
                 if let Some((node, Ok(own))) = own && own.node == 0 {
                     node.command(own.command);
-                    session.outputs.control(Control::Notice { text: format!("{} {}", arguments.name.0, own.description) });
+                    session.outputs.control(RunEvent::Notice { text: format!("{} {}", arguments.name.0, own.description) });
                     continue;
                 }
                 // A node that answers slowly does not block the next command.
@@ -195,7 +196,7 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
                 tokio::spawn(async move {
                     let Some(run) = &outputs.state else { return };
                     if let Some(text) = remote.run(&command, &aggregator, &run.snapshot()).await {
-                        outputs.control(Control::Notice { text });
+                        outputs.control(RunEvent::Notice { text });
                     }
                 });
             }
@@ -222,7 +223,7 @@ async fn update_class(class: &mut Class, node: &Node, outputs: &Outputs) {
     let snapshot = run.snapshot();
     class.update(&snapshot, system_time()).into_iter().for_each(|control| outputs.control(control));
     if let Some(places) = class.ranking(&snapshot, node).await.filter(|places| snapshot.ranking.as_ref() != Some(places)) {
-        outputs.control(Control::Ranking { places });
+        outputs.control(RunEvent::Ranking { places });
     }
 }
 

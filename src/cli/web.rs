@@ -1,8 +1,10 @@
 //! `rumormill web`: serves the playground for browsers.
 
-use super::shutdown::{Reason, Shutdown};
-use super::{CliError, signals, start_runtime, thread_count, write_stdout};
+use crate::error::CliError;
+use crate::output::write_stdout;
 use crate::rpc::limits::ACCEPT_RETRY;
+use crate::session::shutdown::{Reason, Shutdown};
+use crate::session::{signals, start_runtime, thread_count};
 use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderValue, X_CONTENT_TYPE_OPTIONS};
 use http::{Method, Request, Response, StatusCode};
 use http_body_util::Full;

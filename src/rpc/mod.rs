@@ -1,50 +1,23 @@
 //! JSON-RPC 2.0 over HTTP and WebSocket, and pages for monitoring, for one node or a cluster.
 //!
-//! | Module | Contents |
-//! |---|---|
-//! | `server`, `connections` | accepts connections, up to a limit |
-//! | `place` | the port of a server, which it can leave to a node |
-//! | `access` | checks hosts, origins and tokens; answers `/health`, `/ready` and `/metrics` |
-//! | `json_rpc`, `websocket` | requests, notifications, batches and subscriptions |
-//! | `methods` | the methods by namespace, and their OpenRPC description |
-//! | `metrics` | the metrics for Prometheus |
-//! | `files` | address and token of a server, for other programs of the same user |
-//! | `client`, `client_connection` | calls the server of a running node |
+//! The `server` passes requests to the `methods`, which read the state of the run or query a node. It leaves its address and token in
+//! files, where the [`client`] of the same user finds them.
 //!
 //! Without the cargo feature `rpc` there is neither a server nor a client.
 
 #[cfg(feature = "rpc")]
-mod access;
-#[cfg(feature = "rpc")]
 pub mod client;
-#[cfg(feature = "rpc")]
-mod client_connection;
-#[cfg(feature = "rpc")]
-mod connections;
 #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for the server"))]
 mod files;
-#[cfg(feature = "rpc")]
-mod json_rpc;
 pub mod limits;
 #[cfg(feature = "rpc")]
 mod methods;
 #[cfg(feature = "rpc")]
-mod metrics;
-#[cfg(feature = "rpc")]
-mod place;
-#[cfg(feature = "rpc")]
 mod server;
 #[cfg(not(feature = "rpc"))]
-#[path = "without_server.rs"]
-mod server;
-#[cfg(feature = "rpc")]
-mod websocket;
+mod without_server;
 
-#[cfg(feature = "rpc")]
-pub use access::Access;
 pub use files::{Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable};
-#[cfg(feature = "rpc")]
-pub use json_rpc::{Caller, answer};
 pub use limits::PORT_OFFSET;
 #[cfg(feature = "rpc")]
 pub use methods::{
@@ -54,13 +27,12 @@ pub use methods::{
     node::NodeStatus,
 };
 #[cfg(feature = "rpc")]
-pub use place::{is_server, request_move};
-pub use server::RpcServer;
+pub use server::{Access, Caller, RpcServer, answer, is_server, request_move};
 #[cfg(not(feature = "rpc"))]
-pub use server::{is_server, request_move};
+pub use without_server::{RpcServer, is_server, request_move};
 
-use crate::log::SetLevel;
-use crate::run_state::RunState;
+use crate::session::LiveRun;
+use crate::session::log::SetLevel;
 use rumormill_node::net::is_without_ipv6;
 use rumormill_node::proto::Command;
 use rumormill_scenario::{CommandRequest, NodeClients};
@@ -71,7 +43,7 @@ use tokio::net::TcpListener;
 
 /// What the methods work with.
 pub struct Context {
-    pub run: Arc<RunState>,
+    pub run: Arc<LiveRun>,
     pub nodes: NodeClients,
     /// Passes commands to the run of a cluster.
     pub commands: Option<Box<dyn Fn(CommandRequest) + Send + Sync>>,

@@ -7,11 +7,12 @@ use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Time;
 use rumormill_node::util::lock;
 use rumormill_scenario::class::Orders;
-use rumormill_scenario::faults::FaultScheduler;
-use rumormill_scenario::model::{ClassTopology, LinkEnd, LogLevel, Snapshot, Standing, UserCommand};
-use rumormill_scenario::telemetry::Control;
-use rumormill_scenario::timeline::{Fault, TimedFault};
-use rumormill_scenario::{Action, NodeControl, Plan, Selection, Topology, format_duration};
+use rumormill_scenario::preset::{Fault, TimedFault};
+use rumormill_scenario::run::FaultScheduler;
+use rumormill_scenario::state::RunEvent;
+use rumormill_scenario::state::model::{ClassTopology, LinkEnd, LogLevel, Snapshot, Standing, UserCommand};
+use rumormill_scenario::values::format_duration;
+use rumormill_scenario::{Action, NodeAction, Plan, Selection, Topology};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex};
@@ -44,7 +45,7 @@ pub struct Class {
     bans: Vec<Ban>,
     start: Time,
     /// The last controls about faults.
-    published: Vec<Control>,
+    published: Vec<RunEvent>,
     tally: Arc<Mutex<Tally>>,
 }
 
@@ -157,29 +158,29 @@ impl Class {
 
     /// Ends faults whose time is over, and gives the members their orders. Returns what has changed for the dashboard. Call it every
     /// second, and after a command.
-    pub fn update(&mut self, snapshot: &Snapshot, now: Time) -> Vec<Control> {
+    pub fn update(&mut self, snapshot: &Snapshot, now: Time) -> Vec<RunEvent> {
         let elapsed = now.since(self.start);
         self.bans.retain(|ban| ban.until > now);
         if self.faults.next_due().is_some() {
             self.add_links(snapshot);
         }
         self.faults.advance(elapsed);
-        let log = |text: String| Control::Log { level: LogLevel::Warn, node: None, target: "faults".to_owned(), text };
+        let log = |text: String| RunEvent::Log { level: LogLevel::Warn, node: None, target: "faults".to_owned(), text };
         let mut controls: Vec<_> =
             std::mem::take(&mut self.faults.messages).iter().map(|text| log(with_names(text, snapshot))).collect();
         for action in std::mem::take(&mut self.faults.actions) {
             match action {
-                Action::Control(from, NodeControl::SetLink { to, conditions }) if conditions.is_clear() => {
+                Action::Control(from, NodeAction::SetLink { to, conditions }) if conditions.is_clear() => {
                     self.links.remove(&(from, to));
                 }
-                Action::Control(from, NodeControl::SetLink { to, conditions }) => drop(self.links.insert((from, to), conditions)),
-                Action::Control(node, NodeControl::Pause(paused)) => {
+                Action::Control(from, NodeAction::SetLink { to, conditions }) => drop(self.links.insert((from, to), conditions)),
+                Action::Control(node, NodeAction::Pause(paused)) => {
                     if paused {
                         self.paused.insert(node)
                     } else {
                         self.paused.remove(&node)
                     };
-                    controls.push(Control::Paused { node, paused });
+                    controls.push(RunEvent::Paused { node, paused });
                 }
                 _ => {}
             }
@@ -191,10 +192,10 @@ impl Class {
         let mut timeline = self.faults.timeline_lines(elapsed);
         timeline.iter_mut().for_each(|line| line.text = with_names(&line.text, snapshot));
         let current = vec![
-            Control::Faults { faults },
-            Control::Cuts { pairs: self.faults.cut_links().into_iter().collect() },
-            Control::Timeline { lines: timeline },
-            Control::Links { links: self.faults.link_lines() },
+            RunEvent::Faults { faults },
+            RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() },
+            RunEvent::Timeline { lines: timeline },
+            RunEvent::Links { links: self.faults.link_lines() },
         ];
         controls.extend(current.iter().filter(|control| !self.published.contains(control)).cloned());
         self.published = current;

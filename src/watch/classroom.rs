@@ -2,14 +2,14 @@
 
 use super::members::Members;
 use super::{Aggregator, SourceName};
-use crate::run_state::{EventLine, RunState};
+use crate::session::{EventLine, LiveRun};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, Time};
 use rumormill_scenario::class::{
     EVENTS, FOLLOWS, FULL, Feed, INTERVAL, Missed, NAMES, NextLine, ORDERS, Orders, PROTOCOL, READS, RENEWAL, REQUEST, WAITING,
 };
-use rumormill_scenario::model::LogLevel;
-use rumormill_scenario::telemetry::RunInfo;
+use rumormill_scenario::state::RunInfo;
+use rumormill_scenario::state::model::LogLevel;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,9 +26,9 @@ fn is_reported(line: &EventLine) -> bool {
     line.name != "peer-names"
 }
 
-impl Feed for RunState {
+impl Feed for LiveRun {
     fn subscribe(&self) -> (Vec<Arc<RawValue>>, NextLine) {
-        let (current, mut lines) = RunState::subscribe(self);
+        let (current, mut lines) = LiveRun::subscribe(self);
         let next = move || {
             loop {
                 match lines.try_recv() {

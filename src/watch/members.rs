@@ -4,7 +4,7 @@ use rumormill_node::chain::{AccountId, BlockId, NodeId};
 use rumormill_node::proto;
 use rumormill_node::util::lock;
 use rumormill_scenario::class::Orders;
-use rumormill_scenario::model::Standing;
+use rumormill_scenario::state::model::Standing;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

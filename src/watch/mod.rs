@@ -26,9 +26,9 @@ pub use report::ClassReport;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::{lock, sanitize};
-use rumormill_scenario::model::LogLevel;
-use rumormill_scenario::telemetry::limits::NODES;
-use rumormill_scenario::telemetry::{Control, Line, RunInfo};
+use rumormill_scenario::state::limits::NODES;
+use rumormill_scenario::state::model::LogLevel;
+use rumormill_scenario::state::{Record, RunEvent, RunInfo};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -102,19 +102,19 @@ impl State {
 pub struct Aggregator {
     state: Arc<Mutex<State>>,
     /// Receives the events and controls of all nodes.
-    output: Arc<dyn Fn(Line) + Send + Sync>,
+    output: Arc<dyn Fn(Record) + Send + Sync>,
     now: fn() -> Time,
 }
 
 impl Aggregator {
     /// `first` is the number of nodes that the dashboard shows already.
-    pub fn new(output: impl Fn(Line) + Send + Sync + 'static, first: u32, now: fn() -> Time) -> Self {
+    pub fn new(output: impl Fn(Record) + Send + Sync + 'static, first: u32, now: fn() -> Time) -> Self {
         let state = State { sources: BTreeMap::new(), count: first };
         Self { state: Arc::new(Mutex::new(state)), output: Arc::new(output), now }
     }
 
-    fn control(&self, control: Control) {
-        (self.output)(Line::Control { at: (self.now)(), control });
+    fn control(&self, control: RunEvent) {
+        (self.output)(Record::Control { at: (self.now)(), control });
     }
 
     /// Shows a source that has not answered yet.
@@ -139,19 +139,19 @@ impl Aggregator {
             return;
         }
         let start = lock(&self.state).sources.get(source).map_or(Time(0), |source| source.start);
-        match Line::read(start, json.as_bytes()) {
+        match Record::read(start, json.as_bytes()) {
             // Otherwise a member could take the place of another one.
-            Some(Line::Event(NodeEvent { event: Event::Started { id, .. }, .. })) if matches!(source, SourceName::Member(member) if *member != id) =>
+            Some(Record::Event(NodeEvent { event: Event::Started { id, .. }, .. })) if matches!(source, SourceName::Member(member) if *member != id) =>
                 {}
-            Some(Line::Event(NodeEvent { at, node, event })) => {
+            Some(Record::Event(NodeEvent { at, node, event })) => {
                 let at = self.local_time(source, at);
                 if let Some(node) = self.node(source, node) {
-                    (self.output)(Line::Event(NodeEvent { at, node, event }));
+                    (self.output)(Record::Event(NodeEvent { at, node, event }));
                 }
             }
-            Some(Line::Control { control: Control::Down { node, reason }, .. }) => {
+            Some(Record::Control { control: RunEvent::Down { node, reason }, .. }) => {
                 if let Some(node) = self.node(source, node) {
-                    self.control(Control::Down { node, reason: sanitize(&reason) });
+                    self.control(RunEvent::Down { node, reason: sanitize(&reason) });
                 }
             }
             // Faults and expectations of one source say nothing about the others.
@@ -170,14 +170,14 @@ impl Aggregator {
         }
         drop(state);
         for (node, name) in names {
-            self.control(Control::Named { node, name });
+            self.control(RunEvent::Named { node, name });
         }
     }
 
     /// Shows a log line about the first node of a source.
     fn log(&self, source: &SourceName, level: LogLevel, text: &str) {
         let node = self.node(source, 0);
-        self.control(Control::Log { level, node, target: "class".to_owned(), text: text.to_owned() });
+        self.control(RunEvent::Log { level, node, target: "class".to_owned(), text: text.to_owned() });
     }
 
     /// The nodes of a source cannot be reached any more.
@@ -185,7 +185,7 @@ impl Aggregator {
         let nodes: Vec<u32> =
             lock(&self.state).sources.get(source).map_or_else(Vec::new, |source| source.nodes.values().copied().collect());
         for node in nodes {
-            self.control(Control::Down { node, reason: reason.to_owned() });
+            self.control(RunEvent::Down { node, reason: reason.to_owned() });
         }
     }
 
@@ -214,7 +214,7 @@ impl Aggregator {
         entry.nodes.insert(node, index);
         let name = state.name(source, node);
         drop(state);
-        self.control(Control::Named { node: index, name });
+        self.control(RunEvent::Named { node: index, name });
         Some(index)
     }
 
@@ -234,7 +234,5 @@ impl Aggregator {
     }
 }
 
-#[cfg(test)]
-mod class_tests;
 #[cfg(test)]
 mod tests;

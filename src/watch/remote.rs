@@ -2,8 +2,8 @@
 
 use super::{Aggregator, SourceName};
 use crate::rpc::client::{Client, ClientError};
-use rumormill_scenario::model::{Snapshot, UserCommand};
 use rumormill_scenario::node_command;
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;

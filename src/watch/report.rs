@@ -4,11 +4,11 @@ use super::class::with_names;
 use super::members::MAX_MEMBERS;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::expectations::ExpectationChecker;
-use rumormill_scenario::format::coins;
-use rumormill_scenario::model::{Snapshot, Standing};
+use rumormill_scenario::measure::ExpectationChecker;
 use rumormill_scenario::report::Report;
-use rumormill_scenario::telemetry::{Control, Line};
+use rumormill_scenario::state::model::{Snapshot, Standing};
+use rumormill_scenario::state::{Record, RunEvent};
+use rumormill_scenario::values::format::coins;
 use rumormill_scenario::{Outcome, Plan, Preset};
 use serde_json::{Value, json};
 use std::sync::Mutex;
@@ -38,15 +38,15 @@ impl ClassReport {
     }
 
     /// Adds an event of a member. Those of the dashboard's own node do not count.
-    pub fn add(&self, line: &Line) {
+    pub fn add(&self, line: &Record) {
         let State { checker, height: tip } = &mut *lock(&self.state);
         match line {
-            Line::Event(NodeEvent { node: 0, event: Event::TipChanged { height, .. }, .. }) => *tip = *height,
-            Line::Event(NodeEvent { node: 0, .. }) => {}
-            Line::Event(NodeEvent { event: Event::BlockMined { height, .. }, .. }) if *height > tip.saturating_add(AHEAD) => {}
-            Line::Event(event) => checker.on_event(event),
-            Line::Control { at, control: Control::Down { node, .. } } => checker.on_node_down(at.since(self.start), *node),
-            Line::Control { .. } => {}
+            Record::Event(NodeEvent { node: 0, event: Event::TipChanged { height, .. }, .. }) => *tip = *height,
+            Record::Event(NodeEvent { node: 0, .. }) => {}
+            Record::Event(NodeEvent { event: Event::BlockMined { height, .. }, .. }) if *height > tip.saturating_add(AHEAD) => {}
+            Record::Event(event) => checker.on_event(event),
+            Record::Control { at, control: RunEvent::Down { node, .. } } => checker.on_node_down(at.since(self.start), *node),
+            Record::Control { .. } => {}
         }
     }
 
@@ -98,7 +98,7 @@ impl ClassReport {
 mod tests {
     use super::*;
     use rumormill_node::chain::BlockId;
-    use rumormill_scenario::model::Node;
+    use rumormill_scenario::state::model::Node;
     use std::time::Duration;
 
     const START: Time = Time(1_800_000_000_000_000);
@@ -110,7 +110,7 @@ mod tests {
     /// The member mines a block, which the dashboard's node and the other member get a second later.
     fn mined(report: &ClassReport, miner: u32, height: u64) {
         let id = BlockId([height as u8; 32]);
-        let event = |at, node, event| report.add(&Line::Event(NodeEvent { at, node, event }));
+        let event = |at, node, event| report.add(&Record::Event(NodeEvent { at, node, event }));
         let parent = BlockId([height as u8 - 1; 32]);
         event(
             at(height * 10),
@@ -136,7 +136,7 @@ mod tests {
             difficulty: 1,
             reward: 5_000,
         };
-        report.add(&Line::Event(NodeEvent { at: at(50), node: 2, event: invented }));
+        report.add(&Record::Event(NodeEvent { at: at(50), node: 2, event: invented }));
         report.sample(at(55));
         let member = |index: u32, name: &str| Node { index, name: name.to_owned(), height: 4, ..Node::default() };
         let place = |place, node, blocks| Standing { place, node, blocks, balance: blocks * 5_000 };

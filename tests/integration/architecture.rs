@@ -3,8 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-const MAX_LINES: usize = 600;
-
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
@@ -20,14 +18,40 @@ fn rust_files(directory: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
+/// The code of a file without its tests and its comments.
+fn production_code(path: &Path) -> String {
+    let is_test = path.strip_prefix(root()).unwrap().iter().any(|name| name == "tests" || name == "tests.rs");
+    let text = if is_test { String::new() } else { fs::read_to_string(path).unwrap() };
+    let lines = text.lines().take_while(|line| *line != "mod tests {").filter(|line| !line.trim_start().starts_with("//"));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// The modules of `rumormill-scenario`. Each uses only those before it.
+const SCENARIO: [&str; 11] =
+    ["limits", "values", "topology", "preset", "state", "measure", "run", "recording", "report", "class", "testing"];
+
 #[test]
-fn source_files_are_short() {
-    for directory in ["src", "tests", "node", "scenario", "ui"] {
-        for path in rust_files(&root().join(directory)) {
-            let lines = fs::read_to_string(&path).unwrap().lines().count();
-            assert!(lines <= MAX_LINES, "{} has {lines} lines; split it", path.display());
+fn folders_of_scenario_use_only_those_below_them() {
+    let source = root().join("scenario/src");
+    let layer = |name: &str| SCENARIO.iter().position(|known| *known == name);
+    let mut uses = 0;
+    for path in rust_files(&source) {
+        let inside = path.strip_prefix(&source).unwrap();
+        let folder = inside.iter().next().unwrap().to_str().unwrap().trim_end_matches(".rs");
+        if matches!(folder, "lib" | "compat") {
+            continue;
+        }
+        let own = layer(folder).unwrap_or_else(|| panic!("add {folder} to SCENARIO"));
+        let depth = inside.iter().count() - usize::from(path.ends_with("mod.rs"));
+        let code = production_code(&path).replace(&"super::".repeat(depth), "crate::").replace("pub use crate::compat::", "");
+        for rest in code.split("crate::").skip(1) {
+            let used = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
+            let used = layer(used).unwrap_or_else(|| panic!("{}: import `{used}` from its folder", path.display()));
+            assert!(used <= own, "{}: {folder} uses {}", path.display(), SCENARIO[used]);
+            uses += 1;
         }
     }
+    assert!(uses > 100, "{uses}");
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.

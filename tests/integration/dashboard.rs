@@ -347,7 +347,8 @@ fn failed_start_does_not_change_the_terminal() {
 #[test]
 fn recording_is_shown_like_a_live_run() {
     use rumormill_node::proto::{Event, NodeEvent, Time};
-    use rumormill_scenario::telemetry::{Recorder, RunInfo};
+    use rumormill_scenario::recording::Recorder;
+    use rumormill_scenario::state::RunInfo;
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("run.jsonl");
     let nodes = vec!["left".to_owned(), "right".to_owned()];

@@ -4,9 +4,9 @@ use clap::CommandFactory;
 use rumormill::cli::Arguments;
 use rumormill_node::proto::limits as proto;
 use rumormill_node::wire::limits as wire;
-use rumormill_scenario::format::exact;
-use rumormill_scenario::telemetry::Control;
-use rumormill_scenario::telemetry::recording::limits as recording;
+use rumormill_scenario::recording::limits as recording;
+use rumormill_scenario::state::RunEvent;
+use rumormill_scenario::values::format::exact;
 use rumormill_scenario::{BUILT_IN, limits as scenario};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -118,7 +118,7 @@ fn numbers_are_those_of_the_code() {
         assert!(text.contains(&sentence), "{page} should state: {sentence}");
     }
     let page = read("docs/recording.md");
-    for control in Control::VARIANTS {
+    for control in RunEvent::VARIANTS {
         assert!(page.contains(&format!("\n| `{control}` | ")), "docs/recording.md does not describe the control {control}");
     }
 }
@@ -140,7 +140,7 @@ fn commands_start_with_the_name_of_the_program() {
 
 /// All pages of the documentation with their paths.
 fn pages() -> Vec<(PathBuf, String)> {
-    let files = ["", "docs", "docs/lessons"].into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());
+    let files = ["", "docs", "presets/lessons"].into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());
     let paths = files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     paths.map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()
 }

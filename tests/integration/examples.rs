@@ -9,7 +9,7 @@ use crate::common::run_preset::run_preset;
 use crate::common::{TestNodes, rumormill, run};
 use clap::{CommandFactory, Parser};
 use rumormill::cli::Arguments;
-use rumormill_scenario::model::Verdict;
+use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::{NodeFactory, Plan, Preset, SimulationBackend};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

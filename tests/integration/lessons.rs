@@ -5,7 +5,7 @@ use std::path::Path;
 
 /// Plays a lesson. With `UPDATE_DOCS=1`, it writes the numbers into the page.
 fn check(name: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/lessons").join(name);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("presets/lessons").join(name);
     let page = std::fs::read_to_string(&path).unwrap();
     let (number, _) = name.split_once('-').unwrap();
     // On a busy machine, the many runs of a lesson take minutes.
@@ -46,7 +46,7 @@ macro_rules! lessons {
 
         #[test]
         fn every_lesson_is_checked() {
-            let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/lessons")).unwrap();
+            let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/presets/lessons")).unwrap();
             // The other one is the introduction.
             assert_eq!(files.count() - 1, [$($file),*].len());
         }

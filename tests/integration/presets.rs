@@ -4,8 +4,8 @@
 
 use crate::common::run_preset::run_preset;
 use rumormill_node::proto::EventSink;
-use rumormill_scenario::expectations::ExpectationChecker;
-use rumormill_scenario::model::Verdict;
+use rumormill_scenario::measure::ExpectationChecker;
+use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::{BUILT_IN, Backend, NodeFactory, Outcome, Plan, Preset, SimulationBackend};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex};

@@ -1,10 +1,10 @@
 //! Each problem that the dashboard reports appears in a real run, and disappears when its cause has ended.
 
 use rumormill_node::proto::{EventSink, Time};
-use rumormill_scenario::model::{Problem, ProblemKind, UserCommand};
-use rumormill_scenario::telemetry::{Control, Observer, RunInfo};
+use rumormill_scenario::state::model::{Problem, ProblemKind, UserCommand};
+use rumormill_scenario::state::{RunEvent, RunInfo, RunState};
 use rumormill_scenario::{
-    Backend, NodeFactory, Plan, Preset, Readers, RunObserver, RunSettings, ScenarioRunner, SimulationBackend, Speed,
+    Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, Speed,
 };
 use std::mem::discriminant;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -188,7 +188,7 @@ fn case(kind: &ProblemKind) -> Case {
 
 /// Turns a run into snapshots like the dashboard does, and keeps the problems of each second.
 struct ProblemObserver {
-    observer: Mutex<Observer>,
+    observer: Mutex<RunState>,
     start: Time,
     problems: Mutex<Vec<(Duration, Vec<Problem>)>>,
     commands: Sender<UserCommand>,
@@ -209,11 +209,11 @@ impl ProblemObserver {
     }
 }
 
-impl RunObserver for ProblemObserver {
-    fn control(&self, at: Time, control: Control) {
+impl RunListener for ProblemObserver {
+    fn control(&self, at: Time, control: RunEvent) {
         self.observer.lock().unwrap().apply(at, &control);
         // Expectations are reported at fixed times of the run, so the snapshots are the same on every machine.
-        if matches!(control, Control::Expectations { .. }) && at.since(self.start).subsec_nanos() == 0 {
+        if matches!(control, RunEvent::Expectations { .. }) && at.since(self.start).subsec_nanos() == 0 {
             self.diagnose(at);
         }
     }
@@ -233,7 +233,7 @@ fn run(preset: &str, speed: Speed) -> Vec<(Duration, Vec<Problem>)> {
     let info = RunInfo { start, nodes, roles: preset.roles(), ..RunInfo::default() };
     let (commands, receiver) = channel();
     let observer = Arc::new(ProblemObserver {
-        observer: Mutex::new(Observer::new(&info)),
+        observer: Mutex::new(RunState::new(&info)),
         start,
         problems: Mutex::default(),
         commands,

@@ -4,7 +4,7 @@
 
 use crate::common::{TIMEOUT, rumormill};
 use rumormill_node::proto::Event;
-use rumormill_scenario::{Backend, NodeControl, Preset, RunDirectory, SocketBackend};
+use rumormill_scenario::{Backend, NodeAction, Preset, RunDirectory, SocketBackend};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use std::fs::File;
@@ -62,7 +62,7 @@ fn start_backend(directory: &Path) -> (SocketBackend, PathBuf, Receiver<(u32, Ev
     let (sender, events) = channel();
     backend.set_events(Arc::new(move |event| drop(sender.send((event.node, event.event)))));
     for node in 0..3 {
-        backend.control(node, NodeControl::Start).unwrap();
+        backend.control(node, NodeAction::Start).unwrap();
     }
     (backend, path, events)
 }
@@ -148,11 +148,11 @@ fn only_an_unexpected_exit_is_a_failure() {
     assert!(failed[0].0 == 1 && failed[0].1.contains("SIGKILL"), "{failed:?}");
     assert_eq!(backend.take_failed(), []);
 
-    backend.control(2, NodeControl::Command(rumormill_node::proto::Command::Shutdown)).unwrap();
+    backend.control(2, NodeAction::Command(rumormill_node::proto::Command::Shutdown)).unwrap();
     wait_for(&events, "n2 stops", |node, event| node == 2 && matches!(event, Event::Stopped));
-    backend.control(2, NodeControl::Start).unwrap();
+    backend.control(2, NodeAction::Start).unwrap();
     assert_eq!(backend.take_failed(), []);
-    backend.control(1, NodeControl::Start).unwrap();
+    backend.control(1, NodeAction::Start).unwrap();
     wait_for(&events, "n1 connects again", |node, event| node == 1 && matches!(event, Event::Connected { .. }));
     backend.stop();
 }

@@ -5,7 +5,8 @@ use predicates::prelude::*;
 use predicates::str::contains;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Direction, DisconnectReason, Event, NodeEvent, PeerTraffic, Requested, Time};
-use rumormill_scenario::telemetry::{Control, Format, Lines, Names, Recorder, RunInfo};
+use rumormill_scenario::recording::Recorder;
+use rumormill_scenario::state::{Format, Lines, Names, RunEvent, RunInfo};
 use std::path::{Path, PathBuf};
 
 const START: Time = Time(1_800_000_000_000_000);
@@ -59,7 +60,7 @@ fn record(directory: &Path) -> PathBuf {
     let run = RunInfo { title: "two".to_owned(), start: START, speed_percent: 100, nodes: nodes(), ..RunInfo::default() };
     let recorder = Recorder::create(&path, &run, |reason| panic!("{reason}")).unwrap();
     let sink = recorder.sink();
-    recorder.control(START, Control::Cuts { pairs: vec![(0, 1)] });
+    recorder.control(START, RunEvent::Cuts { pairs: vec![(0, 1)] });
     events().into_iter().for_each(|event| sink(event));
     assert_eq!(recorder.finish(Time(START.0 + 2_000_000)), Ok(()));
     path

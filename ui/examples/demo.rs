@@ -5,7 +5,10 @@
 
 #![forbid(unsafe_code)]
 
-use rumormill_scenario::{Selection, diagnosis, fixture, model, timeline};
+use rumormill_scenario::Selection;
+use rumormill_scenario::preset;
+use rumormill_scenario::state::{diagnosis, model};
+use rumormill_scenario::testing::snapshots;
 use rumormill_ui::{GlyphSet, Options};
 use std::cell::RefCell;
 use std::error::Error;
@@ -13,7 +16,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use model::{ClockMode, Fault, FaultKind, Snapshot, UserCommand};
+use model::{ClockMode, FaultKind, FaultLine, Snapshot, UserCommand};
 
 /// Time between snapshots.
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -25,7 +28,7 @@ struct SampleRun {
     last_update: Instant,
     speed_percent: u32,
     paused: bool,
-    faults: Vec<Fault>,
+    faults: Vec<FaultLine>,
     notice: Option<(Duration, String)>,
     readonly: bool,
 }
@@ -33,9 +36,9 @@ struct SampleRun {
 impl SampleRun {
     fn new(network: Box<dyn Fn(u64) -> Snapshot>, readonly: bool) -> Self {
         Self {
-            faults: network(fixture::TICK).faults,
+            faults: network(snapshots::TICK).faults,
             network,
-            elapsed: Duration::from_secs(fixture::TICK),
+            elapsed: Duration::from_secs(snapshots::TICK),
             last_update: Instant::now(),
             speed_percent: 100,
             paused: false,
@@ -67,7 +70,7 @@ impl SampleRun {
     fn inject(&mut self, kind: FaultKind, nodes: Vec<u32>, text: String, duration: Option<Duration>) {
         let number = self.faults.last().map_or(1, |fault| fault.number + 1);
         let until = duration.map(|duration| self.elapsed + duration);
-        self.faults.push(Fault { number, kind, nodes, text, since: self.elapsed, until, ..Fault::default() });
+        self.faults.push(FaultLine { number, kind, nodes, text, since: self.elapsed, until, ..FaultLine::default() });
     }
 
     fn handle(&mut self, command: UserCommand) {
@@ -75,9 +78,9 @@ impl SampleRun {
         match command {
             UserCommand::Inject(fault) => {
                 let (kind, nodes) = match &fault.kind {
-                    timeline::Fault::Kill(nodes) => (FaultKind::Kill, nodes),
-                    timeline::Fault::Pause(nodes) => (FaultKind::Pause, nodes),
-                    timeline::Fault::Partition { .. } => (FaultKind::Partition, &Selection::Some(Vec::new())),
+                    preset::Fault::Kill(nodes) => (FaultKind::Kill, nodes),
+                    preset::Fault::Pause(nodes) => (FaultKind::Pause, nodes),
+                    preset::Fault::Partition { .. } => (FaultKind::Partition, &Selection::Some(Vec::new())),
                     _ => (FaultKind::Other, &Selection::Some(Vec::new())),
                 };
                 let nodes = (0..64).filter(|node| nodes.contains(*node)).collect();
@@ -113,9 +116,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
     }
     let network: Box<dyn Fn(u64) -> Snapshot> = match (single_node, replay) {
-        (true, _) => Box::new(fixture::single_node),
-        (_, true) => Box::new(fixture::replay),
-        _ => Box::new(move |tick| fixture::cluster(nodes, tick)),
+        (true, _) => Box::new(snapshots::single_node),
+        (_, true) => Box::new(snapshots::replay),
+        _ => Box::new(move |tick| snapshots::cluster(nodes, tick)),
     };
     let run = RefCell::new(SampleRun::new(network, readonly));
     let mut last: Option<Instant> = None;

@@ -1,9 +1,9 @@
 //! Runs the dashboard on a terminal, and restores the terminal however it ends.
 
 use crate::app::App;
-use crate::keys::{Input, Key, KeyCode};
-use crate::options::Options;
-use crate::theme::ThemeName;
+use crate::app::options::Options;
+use crate::input::keys::{Input, Key, KeyCode};
+use crate::style::theme::ThemeName;
 use ratatui::Terminal;
 use ratatui::backend::CrosstermBackend;
 use ratatui::crossterm::event::{
@@ -13,7 +13,7 @@ use ratatui::crossterm::event::{
 use ratatui::crossterm::style::force_color_output;
 use ratatui::crossterm::{cursor, execute, queue, terminal};
 use ratatui::layout::Rect;
-use rumormill_scenario::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::mem::ManuallyDrop;

@@ -2,9 +2,10 @@
 #![cfg(unix)]
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
-use rumormill_scenario::model::UserCommand;
-use rumormill_scenario::timeline::{Fault, LinkChange};
-use rumormill_scenario::{fixture, model};
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::model::{self, UserCommand};
+use rumormill_scenario::testing::snapshots;
+use rumormill_scenario::values::LinkChange;
 use rumormill_ui::{GlyphSet, Options, ThemeName};
 use std::io::{Read as _, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -41,7 +42,7 @@ fn dashboard_process() {
         print_panic(info);
     }));
     let mut given = false;
-    let latest = || (!std::mem::replace(&mut given, true)).then(|| Arc::new(fixture::snapshot(fixture::TICK)));
+    let latest = || (!std::mem::replace(&mut given, true)).then(|| Arc::new(snapshots::snapshot(snapshots::TICK)));
     let suspended = AtomicBool::new(false);
     let mut commands = Vec::new();
     let result = rumormill_ui::run(

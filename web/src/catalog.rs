@@ -1,12 +1,9 @@
 //! What the page offers: presets and lessons.
 
+use rumormill_scenario::preset::lessons;
 use rumormill_scenario::{BUILT_IN, Preset};
 use serde_json::json;
 use wasm_bindgen::prelude::wasm_bindgen;
-
-#[path = "../../src/lessons.rs"]
-#[expect(dead_code, reason = "the page does not compute figures")]
-mod lessons;
 
 /// The built-in presets as JSON: name, title, description and text of each.
 #[wasm_bindgen]

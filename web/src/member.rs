@@ -12,8 +12,8 @@ use rumormill_node::store::MemoryStore;
 use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
-use rumormill_scenario::model::{Controls, Snapshot, UserCommand};
-use rumormill_scenario::telemetry::{Control, CurrentEvents, EventQueue, Line, Observer, RunInfo};
+use rumormill_scenario::state::model::{Abilities, Snapshot, UserCommand};
+use rumormill_scenario::state::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo, RunState};
 use rumormill_scenario::{NodeCommand, node_command, system_time};
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
@@ -82,7 +82,7 @@ struct Lines {
 }
 
 impl Lines {
-    fn add(&self, line: &Line) {
+    fn add(&self, line: &Record) {
         lock(&self.current).add(line);
         let mut waiting = lock(&self.waiting);
         if waiting.as_ref().is_some_and(|lines| lines.len() >= WAITING) {
@@ -116,9 +116,9 @@ pub struct Member {
     gateway: Option<(usize, NodeId)>,
     events: Arc<EventQueue>,
     lines: Arc<Lines>,
-    state: Observer,
+    state: RunState,
     /// Keeps its allocation.
-    buffer: Vec<Line>,
+    buffer: Vec<Record>,
     counted: Time,
 }
 
@@ -133,8 +133,8 @@ impl Member {
         let info = RunInfo { title: name.clone(), start, speed_percent: 100, nodes: vec![name.clone()], ..RunInfo::default() };
         let events = EventQueue::new();
         let lines = Arc::new(Lines { header: info.to_json().into(), start, current: Mutex::default(), waiting: Arc::default() });
-        let mut state = Observer::new(&info);
-        state.base.controls = Controls { peers: true, ..Controls::default() };
+        let mut state = RunState::new(&info);
+        state.base.controls = Abilities { peers: true, ..Abilities::default() };
         let mut config = Config { mining: Some(Mining { tries_per_second: Mining::DEFAULT_TRIES }), ..Config::default() };
         // They are read for those who need them.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
@@ -277,6 +277,6 @@ impl Member {
             }
             Some(Err(error)) => error,
         };
-        self.events.control(system_time(), Control::Notice { text });
+        self.events.control(system_time(), RunEvent::Notice { text });
     }
 }

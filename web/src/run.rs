@@ -2,11 +2,13 @@
 
 use rumormill_node::proto::Time;
 use rumormill_node::util::lock;
-use rumormill_scenario::model::{ClockMode, Snapshot, UserCommand};
-use rumormill_scenario::telemetry::{Control, CurrentEvents, EventQueue, Line, Observer, RunInfo, SpeedMeter};
-use rumormill_scenario::timeline::{EngineKind, TimelineEntry};
+use rumormill_scenario::measure::SpeedMeter;
+use rumormill_scenario::preset::{EngineKind, TimelineEntry};
+use rumormill_scenario::state::model::{ClockMode, Snapshot, UserCommand};
+use rumormill_scenario::state::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo, RunState};
+use rumormill_scenario::values::format;
 use rumormill_scenario::{
-    Backend, NodeFactory, Plan, Preset, Readers, RunObserver, RunSettings, ScenarioRunner, SimulationBackend, Speed, format,
+    Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, Speed,
     preset_change, preset_with_faults, supported_controls,
 };
 use serde_json::json;
@@ -50,8 +52,8 @@ struct Collector {
     now: Mutex<Time>,
 }
 
-impl RunObserver for Collector {
-    fn control(&self, at: Time, control: Control) {
+impl RunListener for Collector {
+    fn control(&self, at: Time, control: RunEvent) {
         self.lines.control(at, control);
     }
 
@@ -64,10 +66,10 @@ pub struct Run {
     runner: ScenarioRunner<'static>,
     collector: Arc<Collector>,
     info: RunInfo,
-    state: Observer,
+    state: RunState,
     current: CurrentEvents,
     /// Keeps its allocation.
-    buffer: Vec<Line>,
+    buffer: Vec<Record>,
     /// The lines of the recording, if there is one.
     recording: Option<Vec<u8>>,
     saved: Arc<Mutex<Option<String>>>,
@@ -98,7 +100,7 @@ impl Run {
         };
         let saved: Arc<Mutex<Option<String>>> = Arc::default();
         let slot = Arc::clone(&saved);
-        let mut state = Observer::new(&info);
+        let mut state = RunState::new(&info);
         state.base.controls = supported_controls(EngineKind::Simulation, false);
         let save = Box::new(move |faults: &[TimelineEntry]| {
             let (text, remark) = preset_with_faults(&preset, faults);
@@ -147,7 +149,7 @@ impl Run {
     fn collect(&mut self) {
         let lost = self.collector.lines.drain(&mut self.buffer);
         if lost > 0 {
-            self.buffer.push(Line::Control { at: *lock(&self.collector.now), control: Control::Lost { count: lost } });
+            self.buffer.push(Record::Control { at: *lock(&self.collector.now), control: RunEvent::Lost { count: lost } });
         }
         for line in &self.buffer {
             self.state.update(line);

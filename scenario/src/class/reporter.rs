@@ -2,9 +2,9 @@
 
 use super::orders::{LEASE, Orders};
 use super::{EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING};
-use crate::PeerAddress;
-use crate::model::LogLevel;
-use crate::telemetry::Control;
+use crate::state::RunEvent;
+use crate::state::model::LogLevel;
+use crate::values::PeerAddress;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, Time, canonical};
 use rumormill_node::util::sanitize;
@@ -23,7 +23,7 @@ const LONGEST_NAME: usize = 24;
 /// What a member has to do for the dashboard.
 pub enum Instruction {
     /// Show something.
-    Show(Control),
+    Show(RunEvent),
     Follow {
         dashboard: NodeId,
         orders: Box<Orders>,
@@ -95,7 +95,7 @@ impl Reporter {
 
     fn log(&self, text: String) {
         let (level, target) = (LogLevel::Info, "class".to_owned());
-        (self.instruct)(Instruction::Show(Control::Log { level, node: Some(0), target, text }));
+        (self.instruct)(Instruction::Show(RunEvent::Log { level, node: Some(0), target, text }));
     }
 
     /// The dashboard sent names of members.
@@ -108,14 +108,14 @@ impl Reporter {
             }
             if id == own && self.names.get(&own) != Some(&name) {
                 // Another member may have the name that the user chose.
-                (self.instruct)(Instruction::Show(Control::Named { node: 0, name: name.clone() }));
+                (self.instruct)(Instruction::Show(RunEvent::Named { node: 0, name: name.clone() }));
                 self.log(format!("this node is called {name} in the class"));
             }
             self.names.insert(id, name);
         }
         let names = self.names.iter().filter(|(id, _)| **id != own);
         let names = names.map(|(id, name)| (*id, name.clone())).collect();
-        (self.instruct)(Instruction::Show(Control::PeerNames { names }));
+        (self.instruct)(Instruction::Show(RunEvent::PeerNames { names }));
     }
 
     /// The dashboard sent orders.

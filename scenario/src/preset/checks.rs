@@ -5,16 +5,15 @@ use super::expectation::{Expectation, What};
 use super::file_format::{Chain, Group, LinkRule, Links, Nodes, Seal};
 use super::read::{Reader, items, key_span, value_span};
 use super::schema::{Variant, fault_schema};
-use super::topology::{AdditionalLinks, REGIONS, Region, RegionLatency, Topology, components, is_defined, latency};
+use super::strategy;
 use super::traffic::TrafficRate;
 use super::tuning::Tuning;
-use super::values::duration_text;
-use crate::adversary::selfish_mining;
+use super::{Adversaries, AttackKind, Fault, FaultRate, Preset, RandomFault, TimedFault, TimelineEntry};
 use crate::limits::{MAX_LINK_LATENCY, MAX_LINKS, MAX_MESHED};
-use crate::selection::connects;
-use crate::timeline::{Fault, FaultRate, LinkChange, RandomFault, TimedFault, TimelineEntry};
-use crate::toml_errors::{Diagnostic, Span};
-use crate::{Adversaries, AttackKind, Preset, Selection};
+use crate::topology::{AdditionalLinks, REGIONS, Region, RegionLatency, Topology, components, is_defined, latency};
+use crate::values::toml_errors::{Diagnostic, Span};
+use crate::values::units::duration_text;
+use crate::values::{LinkChange, Selection, connects};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::limits::PUBLISH_RATE;
 use rumormill_node::util::derived_seed;
@@ -419,7 +418,7 @@ impl Reader<'_, '_> {
             }
             let AttackKind::SelfishMining { strategy, .. } = &some.attack else { continue };
             for (private, (row, text)) in items(Some(table), "strategy").zip(strategy).enumerate() {
-                for (cell, what, label) in selfish_mining::mistakes(private, text) {
+                for (cell, what, label) in strategy::mistakes(private, text) {
                     // A quotation mark comes first.
                     let start = row.span().start + 1;
                     self.mistake(start + cell.start..start + cell.end, what, label);

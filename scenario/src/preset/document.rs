@@ -2,10 +2,10 @@
 //! misspelled name is taken for the nearest one, and a wrong value is left out.
 
 use super::names::NodeNames;
+use super::renamed::current_value;
 use super::schema::{Variant, names};
-use super::values::Unit;
-use crate::renamed::current_value;
-use crate::toml_errors::{Diagnostic, Report, Span, describe, nearest, number, whole};
+use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest, number, whole};
+use crate::values::units::Unit;
 use serde_json::{Map, Value, json};
 use std::cell::Cell;
 use std::cmp::Reverse;

@@ -1,7 +1,7 @@
 //! Expectations: what is measured, its bounds, and when it is evaluated.
 
-use super::values::{Unit, duration, format_duration, share_text};
-use crate::Selection;
+use crate::values::Selection;
+use crate::values::units::{Unit, duration, format_duration, share_text};
 use rumormill_node::proto::Event;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

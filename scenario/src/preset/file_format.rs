@@ -3,15 +3,14 @@
 
 use super::expectation::Expectation;
 use super::link_table::LinkTable;
-use super::topology::{AdditionalLinks, NetworkFile, TopologyTable};
+use super::timeline::TimelineItem;
 use super::traffic::TrafficRate;
 use super::tuning::{self, SyncMode, Tuning};
-use super::values::{UNLIMITED, bandwidth_limit, duration, share, size};
+use super::{Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, TimedFault, TimelineEntry};
 use crate::limits::*;
-use crate::telemetry::NodeRole;
-use crate::timeline::{EngineKind, Fault, LinkChange, RandomFault, TimedFault, TimelineEntry};
-use crate::timeline::{Moment, TimelineItem};
-use crate::{Adversaries, AttackKind, Profile, Selection, Topology};
+use crate::topology::{AdditionalLinks, NetworkFile, Topology, TopologyTable};
+use crate::values::units::{UNLIMITED, bandwidth_limit, duration, share, size};
+use crate::values::{LinkChange, Selection};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::SealKind;

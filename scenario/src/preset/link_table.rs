@@ -1,8 +1,8 @@
 //! Conditions of links while no fault is active, and the profiles that name some.
 
+use super::EngineKind;
 use super::file_format::{LinkRule, Preset};
-use crate::selection::connects;
-use crate::timeline::EngineKind;
+use crate::values::connects;
 use rumormill_node::link::LinkConditions;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

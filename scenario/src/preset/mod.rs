@@ -1,41 +1,52 @@
 //! Presets: TOML files that describe a cluster, what happens to it and what is expected of it.
 //!
-//! - [`file_format`], [`expectation`]: the format, as serde types
-//! - [`values`], [`names`]: values with units, and names of nodes
-//! - [`schema`]: the JSON schema, derived from the types
-//! - [`read`]: parses a file, with [`document`] for what the schema can check and [`checks`] for the rest
-//! - [`write`]: writes a preset as a file
-//! - [`topology`], [`link_table`], [`traffic`], [`tuning`]: what presets are made of
-//! - [`shared_keys`]: the keys that single nodes have too
+//! The format is a set of serde types, from which a JSON schema is derived. The reader checks a document against that schema
+//! before serde sees it, so that one run reports all mistakes with their lines. A [`Plan`] is what a run needs of a [`Preset`].
 
+mod adversaries;
 mod checks;
 mod document;
-pub(super) mod expectation;
+mod engine;
+pub(crate) mod expectation;
+mod fault;
 mod file_format;
-pub(super) mod link_table;
+pub mod lessons;
+pub(crate) mod link_table;
 mod names;
+mod network;
+mod plan;
 mod read;
-pub(super) mod schema;
-pub(super) mod shared_keys;
-pub(super) mod topology;
-pub(super) mod traffic;
-pub mod tuning;
-pub(super) mod values;
+pub mod renamed;
+pub(crate) mod schema;
+mod shared_keys;
+pub(crate) mod strategy;
+mod timeline;
+pub(crate) mod traffic;
+mod tuning;
 mod write;
 
+pub use adversaries::{Adversaries, AttackKind, NodeRole};
+pub use engine::EngineKind;
+pub use expectation::{Expectation, What};
+pub use fault::Fault;
 pub use file_format::{Chain, Group, LinkRule, Links, Mining, NetworkProfile, Nodes, Preset, Seal, Settings, Uploads};
-
+pub use link_table::Profile;
+pub use plan::Plan;
 pub use read::read_fault;
-pub use traffic::TrafficRate;
+pub use schema::schema;
+pub use shared_keys::{SHARED_TABLES, SharedKey};
+pub use timeline::{FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry};
+pub use traffic::{Payment, TrafficRate};
+pub use tuning::{Relay, SyncMode, TransactionRelay, Tuning};
 
-use super::limits::MAX_FILE;
-use crate::toml_errors::nearest;
+use crate::limits::MAX_FILE;
+use crate::values::toml_errors::nearest;
 use rumormill_node::store::text_file::read_text;
 use std::path::Path;
 
 macro_rules! built_in {
     ($($name:literal),* $(,)?) => {
-        &[$(($name, include_str!(concat!("../../presets/", $name, ".toml")))),*]
+        &[$(($name, include_str!(concat!(env!("PRESETS"), "/", $name, ".toml")))),*]
     };
 }
 
@@ -146,6 +157,3 @@ fn count(mistakes: usize) -> String {
 
 #[cfg(test)]
 mod tests;
-
-#[cfg(test)]
-mod error_tests;

@@ -1,9 +1,9 @@
 //! Names of nodes in a preset: `all`, `none`, `n2`, `n0..n3`, groups, regions, `honest` and `adversaries`.
 
 use super::document::Node;
-use super::topology::NetworkFile;
-use crate::Selection;
-use crate::toml_errors::{Diagnostic, Report, Span, describe, nearest};
+use crate::topology::NetworkFile;
+use crate::values::Selection;
+use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest};
 use std::ops::RangeInclusive;
 
 /// What the names of nodes mean in a preset.

@@ -2,7 +2,7 @@
 //! do [`document`](super::document) and [`write`](super::write).
 
 use super::Preset;
-use super::values::Unit;
+use crate::values::units::Unit;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 use std::sync::LazyLock;
@@ -147,8 +147,8 @@ pub fn names(schema: &Value) -> Option<Vec<&str>> {
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use crate::renamed::{current_key, current_value};
-    use crate::{BUILT_IN, Preset};
+    use crate::preset::renamed::{current_key, current_value};
+    use crate::preset::{BUILT_IN, Preset};
     use regex_lite::Regex;
     use std::collections::{BTreeMap, BTreeSet};
     use std::sync::Mutex;

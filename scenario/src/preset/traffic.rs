@@ -1,8 +1,8 @@
 //! Random transfers between nodes, and messages that they publish, generated from a seed.
 
-use super::values::size;
-use crate::Selection;
 use crate::limits::{MAX_FEE, MAX_PAYMENT, MAX_TRANSACTIONS_PER_SECOND, MESSAGE_SIZE};
+use crate::values::Selection;
+use crate::values::units::size;
 use rand::{Rng, RngExt, SeedableRng, rngs::ChaCha8Rng};
 use rumormill_node::proto::limits::PUBLISH_RATE;
 use rumormill_node::wire::limits::MAX_DATA;

@@ -1,8 +1,8 @@
 //! Parameters of nodes. Presets and `node.toml` have the same tables, and [`shared_keys`](super::shared_keys) makes them variables
 //! and arguments of a single node.
 
-use super::values::{UNLIMITED, bandwidth_limit, duration};
 use crate::limits::{MAX_CONNECTIONS, MAX_LATENCY, MIN_SEND_BANDWIDTH};
+use crate::values::units::{UNLIMITED, bandwidth_limit, duration};
 use rumormill_node::proto::{self, Config};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -262,7 +262,7 @@ impl Tuning {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Preset;
+    use crate::preset::Preset;
 
     const BASE: &str = "title = \"t\"\nabout = \"a\"\nseed = 1\nnodes = { count = 2 }\ntopology = { kind = \"line\" }\n";
 

@@ -1,10 +1,9 @@
 //! Writes a preset as a TOML file.
 
-use super::Preset;
 use super::schema::{Variant, schema};
 use super::tuning::Tuning;
-use super::values::Unit;
-use crate::timeline::TimelineEntry;
+use super::{Preset, TimelineEntry};
+use crate::values::units::Unit;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::time::Duration;
@@ -111,13 +110,13 @@ fn inline(schema: &Value, value: &Value) -> Option<String> {
 mod tests {
     use super::*;
     use crate::preset::file_format::{Distribution, Stream, Uploads};
-    use crate::preset::topology::{AdditionalLinks, DegreeShare, RegionLatency};
-    use crate::preset::{BUILT_IN, tuning};
-    use crate::timeline::{EngineKind, Fault, FaultRate, LinkChange, RandomFault, TimedFault, TimelineEntry};
-    use crate::{
-        Adversaries, AttackKind, Chain, Expectation, Group, LinkRule, Links, Mining, Moment, NetworkProfile, Nodes, Profile,
-        Region, Relay, Scene, Seal, Selection, Settings, SyncMode, Topology, TrafficRate, TransactionRelay, What,
+    use crate::preset::{
+        Adversaries, AttackKind, BUILT_IN, EngineKind, Expectation, Fault, FaultRate, Moment, Profile, RandomFault, Scene,
+        Settings, TimedFault, TimelineEntry, TrafficRate, What, tuning,
     };
+    use crate::topology::{AdditionalLinks, DegreeShare, Region, RegionLatency, Topology};
+    use crate::values::{LinkChange, Selection};
+    use crate::{Chain, Group, LinkRule, Links, Mining, NetworkProfile, Nodes, Relay, Seal, SyncMode, TransactionRelay};
     use proptest::option;
     use proptest::prelude::*;
     use proptest::sample::select;

@@ -1,22 +1,17 @@
 //! A run's report as text, JSON, and JUnit XML for continuous integration; the arrivals of its blocks as CSV, and the block tree as a
 //! graph.
 
-mod statistics;
+pub use crate::compat::moved_from_report::*;
 
-pub use statistics::{Sample, may_be_chance};
-
-use super::expectations::{Arrival, Histogram, Propagation, RunFacts, Traffic};
-use super::outcome::Outcome;
-use super::plan::Plan;
-use super::preset::Preset;
-use super::preset::topology::Topology;
-use super::preset::values::format_duration;
-use crate::faults::PastFault;
-use crate::model::{ExpectationLine, Verdict};
+use crate::measure::student_t;
+use crate::measure::{Arrival, Histogram, Outcome, PastFault, Propagation, RunFacts, Traffic};
+use crate::preset::{Plan, Preset};
+use crate::state::model::{ExpectationLine, Verdict};
+use crate::topology::Topology;
+use crate::values::units::format_duration;
 use rumormill_node::chain::Hash256;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
-use statistics::student_t;
 use std::fmt::Write as _;
 use std::io;
 use std::time::Duration;
@@ -32,7 +27,7 @@ pub struct Report<'a> {
 }
 
 /// The page that draws reports, and its scripts.
-const PAGE: &str = include_str!("../report.html");
+const PAGE: &str = include_str!("page.html");
 const SCRIPTS: &str = concat!(include_str!("course.js"), include_str!("spread.js"), include_str!("block_tree.js"));
 /// Lists that the page does not show. In a large network, they are most of a report.
 const NOT_ON_PAGE: [&str; 2] = ["links", "heights"];
@@ -303,7 +298,7 @@ impl Report<'_> {
         )
     }
 
-    /// Writes a line for each node that got a block, and one for its miner. It needs [`Plan::keeps_arrivals`](crate::Plan), and leaves
+    /// Writes a line for each node that got a block, and one for its miner. It needs [`Plan::keeps_arrivals`](crate::preset::Plan), and leaves
     /// out the blocks from before the measures began.
     ///
     /// # Errors
@@ -487,7 +482,7 @@ fn capacity(preset: &Preset) -> f64 {
 pub const ARRIVAL_COLUMNS: &str = "seed,height,block,place,miner,mined_us,node,from,delay_us,parent";
 
 /// The block trees of reports in the DOT language of Graphviz, one graph for each run. Every block points to the one before it. Reports
-/// have the whole tree with [`Plan::keeps_tree`](crate::Plan).
+/// have the whole tree with [`Plan::keeps_tree`](crate::preset::Plan).
 pub fn dot(runs: &[Value]) -> String {
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let mut graphs = String::new();

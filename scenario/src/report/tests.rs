@@ -1,11 +1,10 @@
 use super::*;
-use crate::expectations::{ExpectationChecker, TipStatus};
-use crate::faults::PastFault;
-use crate::model::UserCommand;
-use crate::run_tests::{SMALL, simulate};
-use crate::telemetry::Speed;
-use crate::timeline::{EngineKind, Fault};
-use crate::{NodeFactory, Plan, RunSettings, ScenarioRunner, SimulationBackend};
+use crate::measure::{ExpectationChecker, PastFault, TipStatus};
+use crate::preset::{EngineKind, Fault, Plan};
+use crate::run::tests::{SMALL, simulate};
+use crate::run::{NodeFactory, RunSettings, ScenarioRunner, SimulationBackend};
+use crate::state::model::UserCommand;
+use crate::values::Speed;
 use rumormill_node::chain::{BlockId, Hash256};
 use rumormill_node::proto::Time;
 use std::collections::{BTreeMap, BTreeSet};

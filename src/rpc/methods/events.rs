@@ -3,11 +3,11 @@
 use super::{Access, Entry, Methods, Registry, RpcError, find_node, named_error, parse};
 use crate::rpc::Context;
 use crate::rpc::limits::SUBSCRIBER_TIMEOUT;
-use crate::rpc::websocket::Session;
-use crate::run_state::EventLine;
+use crate::rpc::server::websocket::Session;
+use crate::session::EventLine;
 use rumormill_node::Event;
-use rumormill_scenario::telemetry::Control;
-use rumormill_scenario::toml_errors::nearest;
+use rumormill_scenario::state::RunEvent;
+use rumormill_scenario::values::toml_errors::nearest;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -62,7 +62,7 @@ impl Methods {
 
 /// Returns an error if neither an event nor a control has this name.
 fn check_name(name: &str) -> Result<(), RpcError> {
-    let names = || Event::NAMES.iter().chain(Control::VARIANTS).copied();
+    let names = || Event::NAMES.iter().chain(RunEvent::VARIANTS).copied();
     if names().any(|known| known == name) {
         return Ok(());
     }

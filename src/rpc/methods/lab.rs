@@ -3,8 +3,9 @@
 use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_scenario::CommandRequest;
-use rumormill_scenario::model::{Fault as ActiveFault, UserCommand};
-use rumormill_scenario::timeline::{Fault, LinkChange};
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::model::{FaultLine, UserCommand};
+use rumormill_scenario::values::LinkChange;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -59,7 +60,7 @@ struct FaultInfo {
 
 async fn faults(call: Call<NoParameters>) -> Result<Vec<FaultInfo>, RpcError> {
     let snapshot = call.server.run.snapshot();
-    let info = |fault: &ActiveFault| FaultInfo {
+    let info = |fault: &FaultLine| FaultInfo {
         number: fault.number,
         description: fault.text.clone(),
         seconds_left: fault.until.map(|until| until.saturating_sub(snapshot.clock.elapsed).as_secs()),
@@ -175,7 +176,7 @@ struct Depth {
 
 async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
     let (client, depth) = (call.client()?, call.parameters.depth);
-    rumormill_scenario::reorg(&client, depth).await.map_err(RpcError::Rejected)
+    rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected)
 }
 
 async fn snapshot(call: Call<NoParameters>) -> Result<String, RpcError> {

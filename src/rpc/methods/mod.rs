@@ -12,11 +12,11 @@ pub mod node;
 pub use events::{SUBSCRIBE, Selection, UNSUBSCRIBE, forward};
 
 use super::Context;
-use super::access::Access;
 use super::limits::SUBSCRIPTIONS;
+use super::server::access::Access;
 use rumormill_node::net::{NodeClient, RequestError};
-use rumormill_scenario::model::{Node, Snapshot};
-use rumormill_scenario::toml_errors::nearest;
+use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::values::toml_errors::nearest;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use schemars::{JsonSchema, Schema};
 use serde::de::DeserializeOwned;

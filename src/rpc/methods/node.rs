@@ -7,8 +7,9 @@ use rumormill_node::chain::AccountId;
 use rumormill_node::net::node_time;
 use rumormill_node::proto::{Command, Event, Mining, State};
 use rumormill_scenario::limits::MAX_TRIES;
-use rumormill_scenario::model::{Node, Severity, Snapshot, SyncPhase};
-use rumormill_scenario::{diagnosis, format};
+use rumormill_scenario::state::diagnosis;
+use rumormill_scenario::state::model::{Node, Severity, Snapshot, SyncPhase};
+use rumormill_scenario::values::format;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -133,7 +134,11 @@ impl SyncStatus {
             height: node.height,
             headers: sync.headers.max(node.height),
             target,
-            percent: if is_unknown { 0 } else { rumormill_scenario::format::percent(node.height, target.max(1)).min(100) },
+            percent: if is_unknown {
+                0
+            } else {
+                rumormill_scenario::values::format::percent(node.height, target.max(1)).min(100)
+            },
             blocks_per_second: sync.blocks_per_second,
             seconds_left: sync.eta.map(|eta| eta.as_secs()),
         }

@@ -1,12 +1,12 @@
 use super::client::{Client, ClientError};
 use super::*;
-use crate::run_state::{RunClock, RunState};
+use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::{Command, Config, Event, Failure, Sync};
+use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::system_time;
-use rumormill_scenario::telemetry::RunInfo;
 use serde_json::{Value, json};
 use std::time::Duration;
 use tempfile::TempDir;
@@ -19,7 +19,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 struct Server {
     node: Node,
-    run: Arc<RunState>,
+    run: Arc<LiveRun>,
     rpc: RpcServer,
     directory: TempDir,
     token: String,
@@ -36,7 +36,7 @@ impl Server {
 
     async fn start_on(spec: ChainSpec, config: Config) -> Self {
         let run = RunInfo { nodes: vec!["alice".to_owned()], start: system_time(), speed_percent: 100, ..RunInfo::default() };
-        let run = RunState::start(run, RunClock::default(), true).unwrap();
+        let run = LiveRun::start(run, RunClock::default(), true).unwrap();
         let spec = ChainSpec { initial_difficulty: 10, ..spec };
         let builder = Node::builder(spec).config(config).listen(([127, 0, 0, 1], 0)).event_sink(0, run.sink());
         let node = builder.spawn().await.unwrap();

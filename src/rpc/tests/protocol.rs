@@ -1,7 +1,7 @@
 //! JSON-RPC as other programs write it.
 
 use super::*;
-use crate::run_state::RunClock;
+use crate::session::RunClock;
 use futures_util::{SinkExt, StreamExt};
 use tokio_tungstenite::client_async;
 use tokio_tungstenite::tungstenite::Message;
@@ -67,7 +67,7 @@ async fn headers_and_tokens_are_accepted_as_http_defines_them() {
 /// Otherwise idle connections could take all files of the process.
 #[tokio::test(flavor = "multi_thread")]
 async fn new_connection_replaces_the_one_that_is_idle_for_longest() {
-    let connections = Arc::new(connections::Connections::new(3));
+    let connections = Arc::new(server::connections::Connections::new(3));
     let first = connections.add().unwrap();
     let second = connections.add().unwrap();
     let third = connections.add().unwrap();
@@ -83,10 +83,10 @@ async fn new_connection_replaces_the_one_that_is_idle_for_longest() {
 #[tokio::test(flavor = "multi_thread")]
 async fn methods_that_need_sockets_are_marked() {
     let run = RunInfo { nodes: vec!["alice".to_owned()], start: system_time(), speed_percent: 100, ..RunInfo::default() };
-    let run = RunState::start(run, RunClock::default(), true).unwrap();
+    let run = LiveRun::start(run, RunClock::default(), true).unwrap();
     let context = Context { run, nodes: NodeClients::default(), commands: None, set_log_level: None, is_readonly: false };
     let methods = methods::Methods::new(Arc::new(context));
-    let document = methods.call(access::Access::Write, "rpc.discover", None).await.unwrap();
+    let document = methods.call(Access::Write, "rpc.discover", None).await.unwrap();
     let document: Value = serde_json::from_str(document.get()).unwrap();
     let mut checked = 0;
     for method in document["methods"].as_array().unwrap() {
@@ -95,7 +95,7 @@ async fn methods_that_need_sockets_are_marked() {
         if required || name.starts_with("events_") {
             continue;
         }
-        let result = methods.call(access::Access::Write, name, None).await;
+        let result = methods.call(Access::Write, name, None).await;
         let needs_sockets = matches!(&result, Err(error) if error.to_string().contains("needs nodes on sockets"));
         assert_eq!(needs_sockets, method["x-sockets"] == true, "{name}: {result:?}");
         checked += 1;

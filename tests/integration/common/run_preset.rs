@@ -1,9 +1,9 @@
 //! Runs a preset in the simulation, as fast as possible.
 
 use rumormill_node::proto::EventSink;
-use rumormill_scenario::expectations::ExpectationChecker;
-use rumormill_scenario::model::UserCommand;
-use rumormill_scenario::{Outcome, Plan, Readers, RunObserver, RunSettings, ScenarioRunner, SimulationBackend};
+use rumormill_scenario::measure::ExpectationChecker;
+use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::{Outcome, Plan, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::channel;
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 struct NoObserver;
 
-impl RunObserver for NoObserver {}
+impl RunListener for NoObserver {}
 
 /// Runs a plan for `duration`. Its events also go to `sinks`.
 pub fn run_preset(

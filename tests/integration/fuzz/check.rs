@@ -4,7 +4,7 @@ use super::scenario::{GRACE, Scenario};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{DisconnectReason, Event, EventSink, NodeEvent, State};
 use rumormill_node::sim::Simulation;
-use rumormill_scenario::faults::FaultScheduler;
+use rumormill_scenario::run::FaultScheduler;
 use rumormill_scenario::{Backend, NodeFactory, Plan, SimulationBackend, node_keys};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};

@@ -7,7 +7,7 @@
 mod check;
 mod generate;
 mod scenario;
-mod self_tests;
+mod self_checks;
 mod shrink;
 
 use check::{Violation, check};

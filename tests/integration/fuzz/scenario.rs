@@ -1,7 +1,8 @@
 //! A random scenario as data, and as a preset.
 
 use rumormill_node::link::LinkConditions;
-use rumormill_scenario::timeline::{EngineKind, Fault, LinkChange, TimedFault, TimelineEntry};
+use rumormill_scenario::preset::{EngineKind, Fault, TimedFault, TimelineEntry};
+use rumormill_scenario::values::LinkChange;
 use rumormill_scenario::{
     Adversaries, Chain, Expectation, Links, Mining, Nodes, Preset, Relay, Seal, Selection, Settings, Topology, TrafficRate, What,
 };

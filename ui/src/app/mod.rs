@@ -1,30 +1,32 @@
 //! The dashboard without a terminal: snapshots and events in, frames and commands out. It neither blocks nor reads a clock.
 
 mod announcement;
+pub(crate) mod options;
+pub(crate) mod playback;
+pub(crate) mod spread;
+pub(crate) mod state;
 
-use crate::command_line::{self, CommandLine};
-use crate::fault_keys::Outcome;
-use crate::glyphs::Glyphs;
-use crate::keys::{Action, InputMode, KeyMap};
-use crate::keys::{Input, Key, KeyCode};
-use crate::layout::{self, Size};
-use crate::options::Options;
+use crate::input::command_line::{self, CommandLine};
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::{Action, Input, InputMode, Key, KeyCode, KeyMap};
+use crate::input::popup::PopUp;
 use crate::panels::{bars, popup, story};
-use crate::playback::History;
-use crate::playback::PlaybackControl;
-use crate::popup::PopUp;
-use crate::theme::Theme;
-use crate::ui_state::{Hit, RenderContext, UiState};
+use crate::style::glossary;
+use crate::style::glyphs::Glyphs;
+use crate::style::theme::Theme;
 use crate::views::help::Help;
 use crate::views::{Panel, View, ViewId};
+use crate::widgets::layout::{self, Size};
 use crate::widgets::list::row_step;
-use crate::words;
 use announcement::Announced;
 pub use announcement::plain_text;
+use options::Options;
+use playback::{History, PlaybackControl};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rumormill_scenario::Moment;
-use rumormill_scenario::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use state::{Hit, RenderContext, UiState};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -549,7 +551,7 @@ impl App {
         }
         let notice = snapshot.notice.as_ref().filter(|_| self.notice > 0).map(|(_, text)| text.as_str());
         let explained = self.views[self.current as usize].explained(ctx).filter(|_| self.help.is_none());
-        let explanation = explained.and_then(|(name, word)| words::explain(&name, word));
+        let explanation = explained.and_then(|(name, word)| glossary::explain(&name, word));
         bars::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), self.selected > 0);
         match text {
             Some(text) => bars::input(ctx, footer, if mode == InputMode::Command { ":" } else { "/" }, &text, mode),

@@ -1,12 +1,12 @@
 //! The traffic of the last minute.
 
-use crate::layout;
-use crate::line_writer::Baseline;
-use crate::ui_state::RenderContext;
+use crate::app::state::RenderContext;
 use crate::widgets::dots::Dots;
+use crate::widgets::layout;
+use crate::widgets::line_writer::Baseline;
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::TrafficSample;
+use rumormill_scenario::state::model::TrafficSample;
+use rumormill_scenario::values::format;
 
 /// Width from which rates are written with `/s`.
 const ROOM_FOR_UNIT: u16 = 44;

@@ -1,15 +1,15 @@
 //! The lines above and below a page: status, tabs, the position in a replay, and the keys.
 
-use crate::keys::{Action, InputMode, KeyBinding, Requires};
-use crate::layout;
-use crate::line_writer::width;
-use crate::panels::faults;
-use crate::ui_state::{Hit, RenderContext};
+use super::faults;
+use crate::app::state::{Hit, RenderContext};
+use crate::input::keys::{Action, InputMode, KeyBinding, Requires};
 use crate::views::ViewId;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{Clock, ClockMode, Recording, Snapshot};
+use rumormill_scenario::state::model::{Clock, ClockMode, Recording, Snapshot};
+use rumormill_scenario::values::format;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

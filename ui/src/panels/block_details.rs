@@ -1,16 +1,16 @@
 //! A block in detail, with its transactions.
 
-use crate::layout;
-use crate::line_writer::width;
-use crate::panels::blocks::known;
-use crate::panels::chain::{marker, names, relay, work};
-use crate::panels::trace;
-use crate::ui_state::RenderContext;
+use super::blocks::known;
+use super::chain::{marker, names, relay, work};
+use super::trace;
+use crate::app::state::RenderContext;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{BlockPlace, ChainBlock, Transfer};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Transfer};
+use rumormill_scenario::values::format;
 
 /// Columns of a label.
 const LABEL: usize = 12;

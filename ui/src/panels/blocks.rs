@@ -1,13 +1,13 @@
 //! The last blocks of a node's main chain.
 
-use crate::layout::{self, Size};
-use crate::line_writer::{LineWriter, width};
-use crate::ui_state::{Hit, RenderContext, UiState};
+use crate::app::state::{Hit, RenderContext, UiState};
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::{LineWriter, width};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{BlockLine, Node};
+use rumormill_scenario::state::model::{BlockLine, Node};
+use rumormill_scenario::values::format;
 
 /// A text about the content of a block, if its size is known.
 pub(crate) fn known(size: u64, text: impl FnOnce() -> String) -> String {

@@ -1,13 +1,13 @@
 //! The nodes as cells of a grid, for clusters with too many nodes to draw their links.
 
 use super::topology::draw_states;
-use crate::layout;
-use crate::line_writer::width as columns;
-use crate::ui_state::{Hit, RenderContext};
+use crate::app::state::{Hit, RenderContext};
+use crate::widgets::layout;
+use crate::widgets::line_writer::width as columns;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
-use rumormill_scenario::format;
-use rumormill_scenario::model::{Node, NodeState};
+use rumormill_scenario::state::model::{Node, NodeState};
+use rumormill_scenario::values::format;
 use std::collections::{BTreeMap, BTreeSet};
 use strum::{IntoStaticStr, VariantArray};
 

@@ -1,20 +1,20 @@
 //! The recent blocks of all branches as a tree, and the tips of the nodes.
 
-use crate::glyphs::GlyphSet;
-use crate::layout::{self, Size};
-use crate::line_writer::width;
-use crate::panels::blocks::known;
-use crate::panels::relays::contains;
-use crate::theme::Theme;
-use crate::ui_state::{Hit, RenderContext, UiState};
+use super::blocks::known;
+use super::relays::contains;
+use crate::app::state::{Hit, RenderContext, UiState};
+use crate::style::glyphs::GlyphSet;
+use crate::style::theme::Theme;
 use crate::widgets::frame::filter_note;
 use crate::widgets::graph::graph;
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::width;
 use crate::widgets::list::{Cursor, Scroll};
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::format::{self, short_id};
-use rumormill_scenario::model::{BlockPlace, ChainBlock, Node, Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Relay, RelayKind, Snapshot};
+use rumormill_scenario::values::format::{self, short_id};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// As many names as fit into `columns`, and the number of the others: `n0 n1 n4 +12`

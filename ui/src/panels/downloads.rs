@@ -1,16 +1,16 @@
 //! The blocks that a node downloads: a map of their states, and the columns for the peers that send them.
 
-use crate::glyphs::Glyphs;
-use crate::layout;
-use crate::line_writer::{LineWriter, width};
-use crate::panels::peer_table::SortValue;
-use crate::theme::Theme;
-use crate::ui_state::RenderContext;
+use super::peer_table::SortValue;
+use crate::app::state::RenderContext;
+use crate::style::glyphs::Glyphs;
+use crate::style::theme::Theme;
+use crate::widgets::layout;
+use crate::widgets::line_writer::{LineWriter, width};
 use crate::widgets::table::{Cell, Column, SortKey};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{DownloadState, Node, Peer};
+use rumormill_scenario::state::model::{DownloadState, Node, Peer};
+use rumormill_scenario::values::format;
 
 /// The state of a symbol on the map.
 #[derive(Clone, Copy)]

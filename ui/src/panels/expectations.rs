@@ -1,11 +1,11 @@
 //! The expectations of the scenario, with the measured values.
 
-use crate::layout;
-use crate::line_writer::{width, wrap};
-use crate::ui_state::RenderContext;
+use crate::app::state::RenderContext;
+use crate::widgets::layout;
+use crate::widgets::line_writer::{width, wrap};
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
-use rumormill_scenario::model::Verdict;
+use rumormill_scenario::state::model::Verdict;
 
 /// Columns of a verdict.
 const VERDICT: usize = 11;

@@ -1,13 +1,13 @@
 //! Active faults.
 
-use crate::keys::Requires;
-use crate::layout;
-use crate::line_writer::width;
-use crate::ui_state::{Hit, RenderContext};
+use crate::app::state::{Hit, RenderContext};
+use crate::input::keys::Requires;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::Fault;
+use rumormill_scenario::state::model::FaultLine;
+use rumormill_scenario::values::format;
 use std::time::Duration;
 
 /// Columns of the bar for the time left.
@@ -15,14 +15,14 @@ const BAR: usize = 6;
 /// Width from which there is room for the bar.
 const ROOM_FOR_BAR: u16 = 52;
 
-fn time_left(fault: &Fault, now: Duration) -> String {
+fn time_left(fault: &FaultLine, now: Duration) -> String {
     fault.time_left(now).map_or_else(|| "until undone".to_owned(), |left| format!("{} left", format::duration(left)))
 }
 
 /// The columns that all faults need, or the first one and the number of the others if there is no room for more. They do not change
 /// while the time of a fault runs out.
-pub(crate) fn columns(faults: &[Fault], room: usize) -> usize {
-    let one = |fault: &Fault| "  #9 ".len() + width(&fault.text) + " until undone".len();
+pub(crate) fn columns(faults: &[FaultLine], room: usize) -> usize {
+    let one = |fault: &FaultLine| "  #9 ".len() + width(&fault.text) + " until undone".len();
     let title = " faults  ".len();
     match faults {
         [] => " no faults ".len(),
@@ -75,7 +75,7 @@ pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<
     }
 }
 
-fn draw_fault(ctx: &mut RenderContext<'_>, area: Rect, fault: &Fault) {
+fn draw_fault(ctx: &mut RenderContext<'_>, area: Rect, fault: &FaultLine) {
     let (theme, now) = (ctx.theme, ctx.snapshot.clock.elapsed);
     let left = time_left(fault, now);
     let has_bar = area.width >= ROOM_FOR_BAR;

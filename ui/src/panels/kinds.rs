@@ -1,13 +1,13 @@
 //! Messages by kind.
 
-use crate::layout::{self, Size};
-use crate::line_writer::{LineWriter, width};
-use crate::ui_state::RenderContext;
+use crate::app::state::RenderContext;
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::{LineWriter, width};
 use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::format;
-use rumormill_scenario::model::MessageCount;
+use rumormill_scenario::state::model::MessageCount;
+use rumormill_scenario::values::format;
 
 /// Columns of the longest kind that is shown in full.
 const MAX_KIND: usize = 19;

@@ -1,13 +1,13 @@
 //! Links with their configured conditions and measured values.
 
-use crate::layout;
-use crate::line_writer::width;
-use crate::ui_state::RenderContext;
+use crate::app::state::RenderContext;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use crate::widgets::list::Scroll;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{Link, LinkConditions, LinkEnd, Snapshot};
+use rumormill_scenario::state::model::{Link, LinkConditions, LinkEnd, Snapshot};
+use rumormill_scenario::values::format;
 use std::array;
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,15 +1,15 @@
 //! The table of nodes.
 
-use crate::layout::{self, Size};
-use crate::line_writer::width;
-use crate::panels::relays::contains;
-use crate::ui_state::{Hit, RenderContext, UiState};
+use super::relays::contains;
+use crate::app::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::width;
 use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
-use rumormill_scenario::format::{self, short_id};
-use rumormill_scenario::model::{Node, NodeState};
+use rumormill_scenario::state::model::{Node, NodeState};
+use rumormill_scenario::values::format::{self, short_id};
 
 /// A node and its mean reputation.
 type Row<'a> = (&'a Node, Option<f64>);

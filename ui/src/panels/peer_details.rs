@@ -1,15 +1,15 @@
 //! Panels about the peers of a node: a short list, one peer in detail, bans, and the address book.
 
-use crate::keys::Requires;
-use crate::layout;
-use crate::line_writer::{LineWriter, width};
-use crate::theme::Theme;
-use crate::ui_state::{Hit, RenderContext};
+use crate::app::state::{Hit, RenderContext};
+use crate::input::keys::Requires;
+use crate::style::theme::Theme;
+use crate::widgets::layout;
+use crate::widgets::line_writer::{LineWriter, width};
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::format::{self, short_id};
-use rumormill_scenario::model::{Node, Outbox, Peer};
+use rumormill_scenario::state::model::{Node, Outbox, Peer};
+use rumormill_scenario::values::format::{self, short_id};
 use std::time::Duration;
 
 /// Nodes disconnect from peers with this reputation (see section 11 of the protocol).

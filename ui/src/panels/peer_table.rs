@@ -1,15 +1,15 @@
 //! The table of a node's peers.
 
-use crate::layout::{self, Size};
-use crate::line_writer::width;
-use crate::panels::peer_details::{self, signed};
-use crate::panels::relays::contains;
-use crate::ui_state::{Hit, RenderContext, UiState};
+use super::peer_details::{self, signed};
+use super::relays::contains;
+use crate::app::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::width;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
-use rumormill_scenario::format::{self, short_id};
-use rumormill_scenario::model::{Direction, Node, NodeState, Peer};
+use rumormill_scenario::state::model::{Direction, Node, NodeState, Peer};
+use rumormill_scenario::values::format::{self, short_id};
 
 pub(crate) type SortValue = fn(&Peer) -> f64;
 

@@ -1,9 +1,9 @@
 //! Pop-ups over the page.
 
-use crate::layout;
-use crate::line_writer::width;
-use crate::popup::PopUp;
-use crate::ui_state::RenderContext;
+use crate::app::state::RenderContext;
+use crate::input::popup::PopUp;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 
 const MIN_WIDTH: u16 = 46;

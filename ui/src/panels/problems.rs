@@ -1,11 +1,11 @@
 //! The problems of the network.
 
-use crate::layout;
-use crate::line_writer::wrap;
-use crate::ui_state::{Hit, RenderContext};
+use crate::app::state::{Hit, RenderContext};
+use crate::widgets::layout;
+use crate::widgets::line_writer::wrap;
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
-use rumormill_scenario::model::{Problem, ProblemKind, Subject};
+use rumormill_scenario::state::model::{Problem, ProblemKind, Subject};
 
 #[derive(Default)]
 pub(crate) struct Problems {

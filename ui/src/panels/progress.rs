@@ -1,14 +1,14 @@
 //! The table of nodes with the progress of their synchronization.
 
-use crate::layout::{self, Size};
-use crate::panels::nodes;
-use crate::panels::relays::contains;
-use crate::ui_state::{Hit, RenderContext, UiState};
+use super::nodes;
+use super::relays::contains;
+use crate::app::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
+use crate::widgets::layout::{self, Size};
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{Node, NodeState, SyncPhase};
+use rumormill_scenario::state::model::{Node, NodeState, SyncPhase};
+use rumormill_scenario::values::format;
 
 type SortValue = fn(&Node) -> f64;
 

@@ -1,12 +1,12 @@
 //! The members of a class by mined blocks.
 
-use crate::layout;
-use crate::ui_state::{Hit, RenderContext, UiState};
+use crate::app::state::{Hit, RenderContext, UiState};
+use crate::widgets::layout;
 use crate::widgets::list::Scroll;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::Standing;
+use rumormill_scenario::state::model::Standing;
+use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 
 /// Columns for the sign of the selected member.

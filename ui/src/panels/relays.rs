@@ -1,15 +1,15 @@
 //! Relayed messages, one a row.
 
-use crate::layout::{self, Size};
-use crate::line_writer::{LineWriter, width};
-use crate::panels::reorgs::short_change;
-use crate::theme::Theme;
-use crate::ui_state::{Hit, RenderContext, UiState};
+use super::reorgs::short_change;
+use crate::app::state::{Hit, RenderContext, UiState};
+use crate::style::theme::Theme;
 use crate::widgets::frame::filter_note;
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::{LineWriter, width};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{Relay, RelayKind, Reorg};
+use rumormill_scenario::state::model::{Relay, RelayKind, Reorg};
+use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
 

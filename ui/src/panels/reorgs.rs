@@ -1,15 +1,15 @@
 //! Reorgs: a row for each, and one of them in detail.
 
-use crate::glyphs::Glyphs;
-use crate::layout;
-use crate::line_writer::width;
-use crate::panels::chain::{main_chain, names, work};
-use crate::ui_state::{Hit, RenderContext, UiState};
+use super::chain::{main_chain, names, work};
+use crate::app::state::{Hit, RenderContext, UiState};
+use crate::style::glyphs::Glyphs;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{AccountId, Branch, ChainBlock, Reorg, Snapshot, total_work};
+use rumormill_scenario::state::model::{AccountId, Branch, ChainBlock, Reorg, Snapshot, total_work};
+use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,14 +1,15 @@
 //! The story of a run: the current note below the page, and the description with all notes.
 
-use crate::glyphs::GlyphSet;
-use crate::layout;
-use crate::line_writer::{width, wrap};
-use crate::ui_state::RenderContext;
+use crate::app::state::RenderContext;
+use crate::style::glyphs::GlyphSet;
 use crate::views::ViewId;
+use crate::widgets::layout;
+use crate::widgets::line_writer::{width, wrap};
 use ratatui::layout::Rect;
 use ratatui::style::{Color, Style};
-use rumormill_scenario::model::ClockMode;
-use rumormill_scenario::{Moment, format};
+use rumormill_scenario::Moment;
+use rumormill_scenario::state::model::ClockMode;
+use rumormill_scenario::values::format;
 use std::time::Duration;
 
 /// Most lines of the note.

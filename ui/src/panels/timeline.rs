@@ -1,11 +1,11 @@
 //! The timeline of the scenario, with the current time among its entries.
 
-use crate::layout;
-use crate::line_writer::width;
-use crate::ui_state::RenderContext;
+use crate::app::state::RenderContext;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::TimelineLine;
+use rumormill_scenario::state::model::TimelineLine;
+use rumormill_scenario::values::format;
 use std::cmp::Ordering;
 
 /// Columns of a time: `1:02:03`.

@@ -1,14 +1,14 @@
 //! The nodes on an ellipse, with their links as lines.
 
 use super::cells::{self, CellContent};
-use crate::layout;
-use crate::line_writer::width;
-use crate::ui_state::{Condition, Hit, RenderContext};
+use crate::app::state::{Condition, Hit, RenderContext};
 use crate::widgets::dots::Dots;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::format::{self, short_id};
-use rumormill_scenario::model::{Link, LinkEnd, Node, NodeState};
+use rumormill_scenario::state::model::{Link, LinkEnd, Node, NodeState};
+use rumormill_scenario::values::format::{self, short_id};
 use std::cmp::Reverse;
 use strum::{IntoStaticStr, VariantArray};
 

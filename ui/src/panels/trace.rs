@@ -1,13 +1,13 @@
 //! The path of one message through the network: as a tree, and in the order of arrival.
 
 use super::peer_details::drops;
-use crate::layout;
-use crate::line_writer::width;
-use crate::ui_state::RenderContext;
+use crate::app::state::RenderContext;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{Hop, Relay, Snapshot};
+use rumormill_scenario::state::model::{Hop, Relay, Snapshot};
+use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 
 /// Width from which the order of arrival is shown beside the tree.

@@ -1,16 +1,16 @@
 //! The block tree: branches, stale blocks, tips and reorgs; and one block or reorg in detail.
 
 use super::{Panel, View};
-use crate::fault_keys::Outcome;
-use crate::keys::Action;
-use crate::layout::{self, Size};
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::Action;
 use crate::panels::block_details;
 use crate::panels::chain::{self, Chain as Blocks};
 use crate::panels::reorgs::Reorgs;
-use crate::ui_state::{RenderContext, UiState};
+use crate::widgets::layout::{self, Size};
 use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
-use rumormill_scenario::model::{BlockPlace, Reorg};
+use rumormill_scenario::state::model::{BlockPlace, Reorg};
 use std::sync::Arc;
 
 const BLOCKS: Panel = 0;

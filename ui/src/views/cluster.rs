@@ -1,20 +1,20 @@
 //! All nodes on one page.
 
 use super::{Panel, View, ViewId};
-use crate::fault_keys::{self, Outcome};
-use crate::keys::Action;
-use crate::layout::{self, Size};
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::{self, Outcome};
+use crate::input::keys::Action;
 use crate::panels::bandwidth;
 use crate::panels::nodes::Nodes;
 use crate::panels::problems::Problems;
 use crate::panels::ranking::Ranking;
 use crate::panels::relays::Relays;
 use crate::panels::topology::Topology;
-use crate::ui_state::{RenderContext, UiState};
+use crate::widgets::layout::{self, Size};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::model::Subject;
+use rumormill_scenario::state::model::Subject;
 
 const NODES: Panel = 0;
 const PROBLEMS: Panel = 1;

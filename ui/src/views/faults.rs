@@ -1,14 +1,14 @@
 //! Active faults, the scenario's timeline and expectations, and link conditions.
 
 use super::{Panel, View};
-use crate::fault_keys::{self, Outcome};
-use crate::keys::Action;
-use crate::layout::{self, Size};
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::{self, Outcome};
+use crate::input::keys::Action;
 use crate::panels::{expectations, faults, links, timeline};
-use crate::ui_state::{RenderContext, UiState};
+use crate::widgets::layout::{self, Size};
 use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
-use rumormill_scenario::model::{Fault, UserCommand};
+use rumormill_scenario::state::model::{FaultLine, UserCommand};
 
 const FAULTS: Panel = 0;
 const TIMELINE: Panel = 1;
@@ -28,7 +28,7 @@ pub(crate) struct Faults {
 }
 
 impl Faults {
-    fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Fault> {
+    fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a FaultLine> {
         ui.snapshot.faults.get(self.faults.position(&ui.snapshot.faults, |fault| fault.number))
     }
 }

@@ -1,17 +1,17 @@
 //! The help page: the words that one needs, all keys, and symbols.
 
 use super::ViewId;
-use crate::keys::{KeyBinding, Requires, Scope};
-use crate::layout;
-use crate::line_writer::{width, wrap};
+use crate::app::state::RenderContext;
+use crate::input::keys::{KeyBinding, Requires, Scope};
 use crate::panels::relays::contains;
-use crate::ui_state::RenderContext;
+use crate::style::glossary::WORDS;
 use crate::widgets::frame::filter_note;
+use crate::widgets::layout;
+use crate::widgets::line_writer::{width, wrap};
 use crate::widgets::list::Scroll;
-use crate::words::WORDS;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::model::NodeState;
+use rumormill_scenario::state::model::NodeState;
 
 /// The columns before a line, and its parts.
 type Line = (usize, Vec<(String, Style)>);

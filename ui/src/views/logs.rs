@@ -1,17 +1,17 @@
 //! Log lines, filtered by node, level and text.
 
 use super::{Panel, View};
-use crate::fault_keys::Outcome;
-use crate::keys::Action;
-use crate::layout;
-use crate::line_writer::{width, wrap};
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::Action;
 use crate::panels::relays::contains;
-use crate::ui_state::{RenderContext, UiState};
 use crate::widgets::frame::filter_note;
+use crate::widgets::layout;
+use crate::widgets::line_writer::{width, wrap};
 use ratatui::layout::Rect;
 use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
-use rumormill_scenario::format;
-use rumormill_scenario::model::{LogLevel, LogLine};
+use rumormill_scenario::state::model::{LogLevel, LogLine};
+use rumormill_scenario::values::format;
 
 const LEVELS: [LogLevel; 5] = [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug, LogLevel::Trace];
 

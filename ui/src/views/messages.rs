@@ -1,15 +1,15 @@
 //! Relayed messages, filtered by kind, node and text; statistics by kind; and the path of one message.
 
 use super::{Panel, View};
-use crate::fault_keys::Outcome;
-use crate::keys::Action;
-use crate::layout::{self, Size};
-use crate::panels::relays::Relays;
-use crate::panels::{bandwidth, kinds, relays, trace};
-use crate::ui_state::{RenderContext, UiState};
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::Action;
+use crate::panels::relays::{self, Relays};
+use crate::panels::{bandwidth, kinds, trace};
+use crate::widgets::layout::{self, Size};
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
-use rumormill_scenario::model::RelayKind;
+use rumormill_scenario::state::model::RelayKind;
 use strum::VariantArray;
 
 const LIST: Panel = 0;

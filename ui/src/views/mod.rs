@@ -10,10 +10,10 @@ pub(crate) mod node;
 pub(crate) mod peers;
 pub(crate) mod sync;
 
-use crate::fault_keys::Outcome;
-use crate::keys::Action;
-use crate::layout::Size;
-use crate::ui_state::{Hit, RenderContext, UiState};
+use crate::app::state::{Hit, RenderContext, UiState};
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::Action;
+use crate::widgets::layout::Size;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 

@@ -1,20 +1,20 @@
 //! One node: its address, synchronization, peers, relayed messages and chain.
 
 use super::{Panel, View, ViewId};
-use crate::fault_keys::{self, Outcome};
-use crate::keys::Action;
-use crate::layout::{self, Size};
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::{self, Outcome};
+use crate::input::keys::Action;
 use crate::panels::bandwidth;
 use crate::panels::blocks::Blocks;
 use crate::panels::peer_table::Peers;
 use crate::panels::problems::Problems;
 use crate::panels::relays::Relays;
-use crate::ui_state::{RenderContext, UiState};
+use crate::widgets::layout::{self, Size};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::format::{self, short_id};
-use rumormill_scenario::model::{self, NodeState, SyncPhase};
+use rumormill_scenario::state::model::{self, NodeState, SyncPhase};
+use rumormill_scenario::values::format::{self, short_id};
 use std::time::Duration;
 
 const PEERS: Panel = 0;

@@ -1,16 +1,16 @@
 //! The peers of the selected node, with their reputations, and its bans.
 
 use super::{Panel, View, ViewId};
-use crate::fault_keys::{self, Outcome};
-use crate::keys::Action;
-use crate::layout::{self, Size};
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::{self, Outcome};
+use crate::input::keys::Action;
+use crate::input::popup::PopUp;
 use crate::panels::{peer_details, peer_table};
-use crate::popup::PopUp;
-use crate::ui_state::{RenderContext, UiState};
+use crate::widgets::layout::{self, Size};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::model::{Node, UserCommand};
+use rumormill_scenario::state::model::{Node, UserCommand};
 
 const TABLE: Panel = 0;
 const DETAILS: Panel = 1;

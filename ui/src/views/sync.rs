@@ -1,21 +1,21 @@
 //! Chain synchronization: the progress of all nodes, or the downloads of one.
 
+use super::node::phase_label;
 use super::{Panel, View, ViewId};
-use crate::fault_keys::Outcome;
-use crate::keys::Action;
-use crate::layout::{self, Size};
-use crate::line_writer::width;
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::Action;
 use crate::panels::blocks::Blocks;
 use crate::panels::peer_table::Peers;
 use crate::panels::progress::{Progress, is_syncing};
 use crate::panels::{bandwidth, chain, downloads};
-use crate::ui_state::{RenderContext, UiState};
-use crate::views::node::phase_label;
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::width;
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::format;
-use rumormill_scenario::model::{self, NodeState, SyncPhase};
+use rumormill_scenario::state::model::{self, NodeState, SyncPhase};
+use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 
 /// The peers of one node, or the table of all nodes.

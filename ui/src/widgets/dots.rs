@@ -1,7 +1,7 @@
 //! Lines with a higher resolution than cells: two by four dots each, drawn as braille characters. In ASCII, a character shows the
 //! slope.
 
-use crate::glyphs::GlyphSet;
+use crate::style::glyphs::GlyphSet;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

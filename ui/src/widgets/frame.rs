@@ -1,8 +1,8 @@
 //! Frames of panels.
 
-use crate::layout::{self, Size};
-use crate::line_writer::width;
-use crate::ui_state::RenderContext;
+use super::layout::{self, Size};
+use super::line_writer::width;
+use crate::app::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Block, Borders, Clear, Widget as _};
 

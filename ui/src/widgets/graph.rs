@@ -1,6 +1,6 @@
 //! Lines that connect the items of a list with their parents, as in `git log --graph`.
 
-use crate::glyphs::GlyphSet;
+use crate::style::glyphs::GlyphSet;
 
 /// Lines beside each other. Further ones are omitted.
 const MAX_LANES: usize = 8;

@@ -1,6 +1,6 @@
 //! Scrolling lists.
 
-use crate::keys::Action;
+use crate::input::keys::Action;
 use std::ops::Range;
 
 /// The number of rows that an action moves by, negative for up; `None` for other actions. `page` is the height of the list.

@@ -3,5 +3,7 @@
 pub(crate) mod dots;
 pub(crate) mod frame;
 pub(crate) mod graph;
+pub(crate) mod layout;
+pub(crate) mod line_writer;
 pub(crate) mod list;
 pub(crate) mod table;

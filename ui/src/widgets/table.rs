@@ -1,11 +1,11 @@
 //! Tables whose columns depend on the width of the screen.
 
-use crate::glyphs::GlyphSet;
-use crate::line_writer::{Baseline, LineWriter};
-use crate::theme::Theme;
-use crate::ui_state::{Hit, RenderContext};
-use crate::widgets::list::Scroll;
-use crate::words;
+use super::line_writer::{Baseline, LineWriter};
+use super::list::Scroll;
+use crate::app::state::{Hit, RenderContext};
+use crate::style::glossary;
+use crate::style::glyphs::GlyphSet;
+use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use std::borrow::Cow;
@@ -167,7 +167,7 @@ impl Table {
     /// What the sorted column means: `lag: blocks of its branch …`
     pub fn explanation(&self) -> Option<String> {
         let (_, title) = self.sort_columns[self.sort_key];
-        words::explain(title, title)
+        glossary::explain(title, title)
     }
 
     /// `sort: name ▼`
@@ -192,8 +192,8 @@ impl Table {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::glyphs::Glyphs;
-    use crate::theme::ThemeName;
+    use crate::style::glyphs::Glyphs;
+    use crate::style::theme::ThemeName;
     use proptest::prelude::*;
     use ratatui::buffer::Buffer;
 

@@ -1,14 +1,14 @@
 //! Explanations, details of blocks and reorgs, and columns.
 
 use super::*;
-use rumormill_scenario::model::{
+use rumormill_scenario::state::model::{
     Ban, BlockPlace, ChainBlock, ExpectationLine, LinkEnd, MessageCount, Problem, ProblemKind, Relay, RelayKind, Severity,
     Subject, Verdict,
 };
 
 #[test]
 fn selection_is_explained() {
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::partitioned(fixture::TICK));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::partitioned(snapshots::TICK));
     assert!(page(&mut app).contains("n0 branch A: the blocks that a node follows during a fork"));
     // On narrow screens, the faults make room for a new selection.
     assert!(!text(&drawn(&mut app, 80, 24)).contains("branch A: "));
@@ -31,7 +31,7 @@ fn selection_is_explained() {
 
 #[test]
 fn columns_of_peers_do_not_touch() {
-    let mut snapshot = fixture::cluster(8, fixture::TICK);
+    let mut snapshot = snapshots::cluster(8, snapshots::TICK);
     snapshot.nodes.iter_mut().flat_map(|node| &mut node.peers).for_each(|peer| peer.name = "dashboard".into());
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3");
@@ -43,7 +43,7 @@ fn columns_of_peers_do_not_touch() {
 
 #[test]
 fn reorg_is_one_row_that_opens() {
-    let snapshot = fixture::cluster(8, fixture::TICK);
+    let snapshot = snapshots::cluster(8, snapshots::TICK);
     let reorg = Arc::clone(&snapshot.reorgs[0]);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "6ww\n");
@@ -61,10 +61,10 @@ fn reorg_is_one_row_that_opens() {
 
 #[test]
 fn thousands_of_transactions_scroll_without_delay() {
-    let mut snapshot = fixture::cluster(8, fixture::TICK);
+    let mut snapshot = snapshots::cluster(8, snapshots::TICK);
     let block = snapshot.chain.last_mut().unwrap();
     let transfer = block.transfers.as_deref().unwrap()[0];
-    let transfers = (0..5_000).map(|nonce| rumormill_scenario::model::Transfer { nonce, ..transfer });
+    let transfers = (0..5_000).map(|nonce| rumormill_scenario::state::model::Transfer { nonce, ..transfer });
     (block.transfers, block.transactions) = (Some(transfers.collect()), 5_000);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "6\n");
@@ -94,7 +94,8 @@ fn run_together(wide: &str, narrow: &str) -> Option<String> {
 
 #[test]
 fn columns_do_not_run_together() {
-    let snapshots = [fixture::partitioned(fixture::TICK), fixture::downloading(fixture::TICK), fixture::regions(fixture::TICK)];
+    let snapshots =
+        [snapshots::partitioned(snapshots::TICK), snapshots::downloading(snapshots::TICK), snapshots::regions(snapshots::TICK)];
     for snapshot in snapshots {
         for keys in ["1", "2", "3", "4", "5", "5\n", "6", "6\n", "7", "8"] {
             let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, snapshot.clone());
@@ -111,7 +112,7 @@ fn columns_do_not_run_together() {
 #[test]
 fn seek_bar_keeps_its_length() {
     let length = |seconds: u64, marks: bool| {
-        let mut replay = fixture::replay(fixture::TICK);
+        let mut replay = snapshots::replay(snapshots::TICK);
         replay.clock.elapsed = Duration::from_secs(seconds);
         let recording = replay.recording.as_mut().unwrap();
         recording.length = Duration::from_secs(4_000);
@@ -142,7 +143,7 @@ fn transactions_do_not_displace_blocks() {
 
 #[test]
 fn regions_are_named_on_the_first_page() {
-    let mut snapshot = fixture::cluster(36, fixture::TICK);
+    let mut snapshot = snapshots::cluster(36, snapshots::TICK);
     let regions = ["us-east", "us-west", "eu-west", "asia", "africa", "australia"];
     for (node, region) in snapshot.nodes.iter_mut().zip(regions.iter().cycle()) {
         node.group = Some((*region).to_owned());
@@ -163,7 +164,7 @@ fn spread_of_a_block_tells_how_slow_it_is_shown() {
 
 #[test]
 fn footer_names_topology_and_partition_on_narrow_screens() {
-    let cluster = fixture::cluster(8, fixture::TICK);
+    let cluster = snapshots::cluster(8, snapshots::TICK);
     let class = Snapshot { ranking: Some(Vec::new()), ..cluster.clone() };
     for snapshot in [cluster, class] {
         let shown = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 80, 24));
@@ -174,7 +175,7 @@ fn footer_names_topology_and_partition_on_narrow_screens() {
 
 #[test]
 fn two_blocks_at_once_are_a_fork_only_in_a_split_network() {
-    let mut snapshot = fixture::cluster(5, fixture::TICK);
+    let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     for (node, branch) in snapshot.nodes.iter_mut().zip([0, 0, 1]) {
         node.branch = Some(branch);
     }
@@ -207,7 +208,7 @@ fn problem(text: &str, keys: &str) -> Problem {
 #[test]
 fn long_problem_is_shown_in_full_on_narrow_screens() {
     let text_of = |keys: &str| {
-        let mut snapshot = fixture::cluster(12, fixture::TICK);
+        let mut snapshot = snapshots::cluster(12, snapshots::TICK);
         let cause = "links cut by fault #1, 7 s left";
         snapshot.problems = vec![problem(&format!("partition {{n0..n5}} (1 block shorter) | {{n6..n11}}: {cause}"), keys)];
         text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 80, 24))
@@ -221,7 +222,7 @@ fn long_problem_is_shown_in_full_on_narrow_screens() {
 
 #[test]
 fn bans_do_not_displace_blocks() {
-    let mut snapshot = fixture::cluster(5, fixture::TICK);
+    let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     let ban = |by: u32| Relay {
         kind: RelayKind::Ban,
         path: vec![format!("n{by}"), "n4".to_owned()],
@@ -238,7 +239,7 @@ fn bans_do_not_displace_blocks() {
 
 #[test]
 fn all_kinds_of_messages_are_visible_on_narrow_screens() {
-    let mut snapshot = fixture::cluster(5, fixture::TICK);
+    let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     let kinds = ["announce", "block", "block-accepted", "compact-block", "get-compact-block", "get-data", "get-headers"];
     let more = ["handshake", "handshake-ack", "headers", "new-block", "ping", "pong", "transaction"];
     let count = |kind: &str| MessageCount { kind: kind.to_owned(), count: 1_200, ..MessageCount::default() };
@@ -252,7 +253,7 @@ fn all_kinds_of_messages_are_visible_on_narrow_screens() {
 
 #[test]
 fn narrow_screens_tell_which_peers_are_adversaries() {
-    let mut snapshot = fixture::cluster(5, fixture::TICK);
+    let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     snapshot.nodes[1].adversary = Some("eclipse".to_owned());
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3");
@@ -262,7 +263,7 @@ fn narrow_screens_tell_which_peers_are_adversaries() {
 
 #[test]
 fn reason_of_a_ban_is_shown_in_full() {
-    let mut snapshot = fixture::cluster(5, fixture::TICK);
+    let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     let reason = "sent too many unsolicited messages";
     let ban = Ban { id: "4be19c02".repeat(8), name: "n11".to_owned(), reason: reason.to_owned(), ..Ban::default() };
     snapshot.nodes[0].bans = vec![ban];
@@ -277,7 +278,7 @@ fn reason_of_a_ban_is_shown_in_full() {
 #[test]
 fn columns_of_nodes_do_not_touch_the_frame() {
     for count in [3, 12, 36] {
-        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::cluster(count, fixture::TICK));
+        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(count, snapshots::TICK));
         for width in 100..=140 {
             let shown = text(&drawn(&mut app, width, 30));
             let row = shown.lines().find(|line| line.contains("> n0 ")).unwrap();
@@ -295,7 +296,7 @@ fn long_expectation_is_shown_in_full_on_narrow_screens() {
         verdict: Verdict::Pending,
         measured: "31.3%: too few blocks to decide".to_owned(),
     };
-    let snapshot = Snapshot { expectations: vec![line.clone(); 2], ..fixture::cluster(5, fixture::TICK) };
+    let snapshot = Snapshot { expectations: vec![line.clone(); 2], ..snapshots::cluster(5, snapshots::TICK) };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "7");
     let shown = text(&drawn(&mut app, 80, 24));
@@ -304,7 +305,7 @@ fn long_expectation_is_shown_in_full_on_narrow_screens() {
 
 #[test]
 fn qr_code_keeps_its_lines() {
-    let snapshot = Snapshot { about: "Open it\n██▄ ▀██\n██  ███".into(), ..fixture::snapshot(1) };
+    let snapshot = Snapshot { about: "Open it\n██▄ ▀██\n██  ███".into(), ..snapshots::snapshot(1) };
     let mut app = app();
     app.set_snapshot(Arc::new(snapshot.clone()));
     let shown = page(&mut app);
@@ -335,7 +336,7 @@ fn screen_readers_hear_what_a_key_changes() {
     assert!(app.announcement(&buf, true).starts_with("Help"));
     press_code(&mut app, KeyCode::Esc);
     let mut broken = app.ui.snapshot.as_ref().clone();
-    broken.nodes.iter_mut().for_each(|node| node.state = rumormill_scenario::model::NodeState::Down);
+    broken.nodes.iter_mut().for_each(|node| node.state = rumormill_scenario::state::model::NodeState::Down);
     app.set_snapshot(Arc::new(broken));
     let buf = drawn(&mut app, 120, 40);
     assert!(app.announcement(&buf, false).starts_with("BROKEN"));

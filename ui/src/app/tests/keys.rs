@@ -1,9 +1,10 @@
 //! Tests the key of every action.
 
 use super::*;
-use crate::fault_keys::LINK_FAULT;
-use rumormill_scenario::diagnosis::diagnose;
-use rumormill_scenario::timeline::{Fault, LinkChange};
+use crate::input::fault_keys::LINK_FAULT;
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::diagnosis::diagnose;
+use rumormill_scenario::values::LinkChange;
 use std::time::Duration;
 
 /// Checks the effect that the help text describes.
@@ -22,7 +23,7 @@ fn check_key(action: Action) {
         Action::Freeze => {
             act(&mut app, action);
             assert!(page(&mut app).contains("FROZEN"));
-            assert!(!app.set_snapshot(Arc::new(fixture::snapshot(fixture::TICK + 60))));
+            assert!(!app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 60))));
             assert!(page(&mut app).contains("00:03:41"), "the view is frozen");
             act(&mut app, action);
             assert!(page(&mut app).contains("00:04:41"), "the latest snapshot");
@@ -55,7 +56,7 @@ fn check_key(action: Action) {
             assert_eq!(app.ui.node, 0);
         }
         Action::HalfPageDown | Action::HalfPageUp => {
-            let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::cluster(100, fixture::TICK));
+            let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(100, snapshots::TICK));
             app.ui.node = 50;
             page(&mut app);
             act(&mut app, action);
@@ -124,7 +125,7 @@ fn check_key(action: Action) {
             assert!(page(&mut app).contains("Problems"));
         }
         Action::Ranking => {
-            app.set_snapshot(Arc::new(Snapshot { ranking: Some(Vec::new()), ..fixture::snapshot(fixture::TICK) }));
+            app.set_snapshot(Arc::new(Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) }));
             act(&mut app, action);
             let ranking = page(&mut app);
             assert!(ranking.contains("no member yet") && !ranking.contains("Problems"));
@@ -188,7 +189,7 @@ fn check_key(action: Action) {
             assert!(received > 0);
             act(&mut app, action);
             assert_eq!(app.ui.snapshot.totals.messages_in, 0);
-            let mut later = fixture::snapshot(fixture::TICK);
+            let mut later = snapshots::snapshot(snapshots::TICK);
             later.totals.messages_in = received + 5;
             app.set_snapshot(Arc::new(later));
             assert_eq!(app.ui.snapshot.totals.messages_in, 5);
@@ -219,7 +220,7 @@ fn check_key(action: Action) {
             act(&mut app, action);
             let before = page(&mut app);
             assert!(before.contains("not following"));
-            app.set_snapshot(Arc::new(fixture::snapshot(fixture::TICK + 4)));
+            app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 4)));
             let after = page(&mut app);
             let last = |page: &str| page.lines().nth(34).map(str::to_owned);
             assert_eq!(last(&before), last(&after), "lines keep their position");
@@ -254,13 +255,13 @@ fn check_key(action: Action) {
             app.ui.node = 7;
             act(&mut app, action);
             assert_eq!(app.ui.node, 0);
-            app.set_snapshot(Arc::new(fixture::replay(fixture::TICK)));
+            app.set_snapshot(Arc::new(snapshots::replay(snapshots::TICK)));
             assert_eq!(act(&mut app, action), Some(UserCommand::Seek(Duration::ZERO)));
         }
         Action::End => {
             act(&mut app, action);
             assert_eq!(app.ui.node, 7);
-            app.set_snapshot(Arc::new(fixture::replay(fixture::TICK)));
+            app.set_snapshot(Arc::new(snapshots::replay(snapshots::TICK)));
             assert_eq!(act(&mut app, action), Some(UserCommand::Seek(Duration::from_secs(600))));
         }
         other => check_run_key(&mut app, other),
@@ -270,7 +271,7 @@ fn check_key(action: Action) {
 fn check_run_key(app: &mut App, action: Action) {
     let duration = Some(Duration::from_secs(30));
     let link = |fault| UserCommand::inject(Fault::link(0, None, fault), Some(Duration::from_secs(60)));
-    let replay = || Arc::new(fixture::replay(fixture::TICK));
+    let replay = || Arc::new(snapshots::replay(snapshots::TICK));
     let seek = |seconds| Some(UserCommand::Seek(Duration::from_secs(seconds)));
     match action {
         Action::Kill
@@ -470,11 +471,11 @@ fn popup_receives_all_keys() {
 
 #[test]
 fn readonly_runs_and_replays_have_no_fault_keys() {
-    let mut snapshot = fixture::snapshot(fixture::TICK);
+    let mut snapshot = snapshots::snapshot(snapshots::TICK);
     (snapshot.controls.faults, snapshot.controls.peers) = (false, false);
     snapshot.problems = diagnose(&snapshot);
     let mut readonly = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    let mut replay = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::replay(fixture::TICK));
+    let mut replay = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::replay(snapshots::TICK));
     for app in [&mut readonly, &mut replay] {
         for key in ["x", "r", "z", "c", "p", "l", "d", "b", "u", "7U", "7C", "7e", "3Gn"] {
             assert_eq!(press(app, key), None, "{key}");
@@ -492,7 +493,7 @@ fn readonly_runs_and_replays_have_no_fault_keys() {
 
 #[test]
 fn link_to_an_external_peer_cannot_be_changed() {
-    let mut snapshot = fixture::single_node(fixture::TICK);
+    let mut snapshot = snapshots::single_node(snapshots::TICK);
     snapshot.controls.faults = true;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3l");
@@ -505,7 +506,7 @@ fn link_to_an_external_peer_cannot_be_changed() {
 fn notice_disappears_after_some_time() {
     let mut app = app();
     let with_notice = |tick| {
-        let mut snapshot = fixture::snapshot(tick);
+        let mut snapshot = snapshots::snapshot(tick);
         snapshot.notice = Some((Duration::from_secs(221), "n2 killed for 30 s (fault #3)".into()));
         Arc::new(snapshot)
     };
@@ -522,7 +523,7 @@ fn notice_disappears_after_some_time() {
 #[test]
 fn description_is_shown_at_the_start() {
     let about = |tick| {
-        let mut snapshot = fixture::snapshot(tick);
+        let mut snapshot = snapshots::snapshot(tick);
         snapshot.title = "Ring of eight".into();
         snapshot.about = format!("{} Watch it.", "A block goes round both ways.".repeat(8));
         Arc::new(snapshot)
@@ -551,12 +552,12 @@ fn selected_message_keeps_its_row() {
         found.map(|(row, line)| (row, line.chars().take(60).collect::<String>())).expect("a chosen row")
     };
     let before = selected(&page(&mut app));
-    let mut newer = fixture::snapshot(fixture::TICK);
+    let mut newer = snapshots::snapshot(snapshots::TICK);
     // They are not listed.
-    newer.relays.retain(|relay| relay.kind != rumormill_scenario::model::RelayKind::Peers);
+    newer.relays.retain(|relay| relay.kind != rumormill_scenario::state::model::RelayKind::Peers);
     for seconds in 1..=4 {
         let mut relay = Arc::clone(&newer.relays[0]);
-        Arc::make_mut(&mut relay).at = Duration::from_secs(fixture::TICK + seconds);
+        Arc::make_mut(&mut relay).at = Duration::from_secs(snapshots::TICK + seconds);
         newer.relays.insert(0, relay);
     }
     app.set_snapshot(Arc::new(newer.clone()));
@@ -567,7 +568,7 @@ fn selected_message_keeps_its_row() {
     assert_eq!(selected(&page(&mut app)).0, 11);
     // In the first row, the newest message stays selected.
     act(&mut app, Action::First);
-    app.set_snapshot(Arc::new(fixture::snapshot(fixture::TICK + 9)));
+    app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 9)));
     assert_eq!(selected(&page(&mut app)).0, 4);
 }
 

@@ -1,11 +1,11 @@
 //! Compares pages with snapshots, and draws extreme sizes and data.
 
 use super::*;
-use crate::glyphs::GlyphSet;
-use crate::theme::ThemeName;
+use crate::style::glyphs::GlyphSet;
+use crate::style::theme::ThemeName;
 use ratatui::style::{Color, Modifier};
-use rumormill_scenario::fixture;
-use rumormill_scenario::model::{BlockRange, Controls, Standing, Sync, SyncPhase};
+use rumormill_scenario::state::model::{Abilities, BlockRange, Standing, Sync, SyncPhase};
+use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
 use strum::VariantArray;
 
@@ -20,7 +20,7 @@ fn app_with(theme: ThemeName, glyphs: GlyphSet, snapshot: Snapshot) -> App {
 }
 
 fn app() -> App {
-    app_with(ThemeName::Default, GlyphSet::Unicode, fixture::snapshot(fixture::TICK))
+    app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK))
 }
 
 fn drawn(app: &mut App, width: u16, height: u16) -> Buffer {
@@ -104,8 +104,8 @@ fn assert_pages(name: &str, snapshot: &Snapshot, keys: &str) {
 #[test]
 fn views_match_snapshots() {
     let states = [
-        ("healthy", fixture::cluster(5, fixture::TICK)),
-        ("broken", fixture::partitioned(fixture::TICK)),
+        ("healthy", snapshots::cluster(5, snapshots::TICK)),
+        ("broken", snapshots::partitioned(snapshots::TICK)),
         ("empty", Snapshot::default()),
     ];
     for (state, snapshot) in &states {
@@ -128,11 +128,11 @@ fn views_match_snapshots() {
 
 #[test]
 fn details_match_snapshots() {
-    let (running, downloading) = (fixture::snapshot(fixture::TICK), fixture::downloading(fixture::TICK));
+    let (running, downloading) = (snapshots::snapshot(snapshots::TICK), snapshots::downloading(snapshots::TICK));
     assert_pages("trace", &running, "4jjj\n");
     assert_pages("sync_node", &downloading, "5g\n");
     assert_pages("sync_headers", &downloading, "5gj\n");
-    let partitioned = fixture::partitioned(fixture::TICK);
+    let partitioned = snapshots::partitioned(snapshots::TICK);
     assert_pages("chain_node", &partitioned, "jjjjj6l");
     assert_pages("chain_block", &partitioned, "6jj\n");
     assert_pages("topology", &running, "tm");
@@ -141,7 +141,7 @@ fn details_match_snapshots() {
 
 #[test]
 fn sync_percentage_is_the_same_in_all_views() {
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::downloading(fixture::TICK));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::downloading(snapshots::TICK));
     app.ui.node = 3;
     let percent = format!(" {}% ", app.ui.snapshot.nodes[3].synced_percent().unwrap());
     for keys in ["1", "2", "5", "1", "5"] {
@@ -153,9 +153,9 @@ fn sync_percentage_is_the_same_in_all_views() {
 
 #[test]
 fn node_that_has_not_started_is_neither_down_nor_behind() {
-    let mut snapshot = fixture::cluster(5, fixture::TICK);
+    let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     let node = &mut snapshot.nodes[4];
-    (node.state, node.lag, node.height) = (rumormill_scenario::model::NodeState::Starting, node.height, 0);
+    (node.state, node.lag, node.height) = (rumormill_scenario::state::model::NodeState::Starting, node.height, 0);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "5");
     let shown = page(&mut app);
@@ -165,13 +165,13 @@ fn node_that_has_not_started_is_neither_down_nor_behind() {
 #[test]
 fn measured_speed_is_shown() {
     let shown = |speed_percent, measured_percent| {
-        let mut snapshot = fixture::cluster(5, fixture::TICK);
+        let mut snapshot = snapshots::cluster(5, snapshots::TICK);
         snapshot.clock.speed_percent = speed_percent;
         snapshot.clock.measured_percent = measured_percent;
         page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot))
     };
     assert!(shown(2000, Some(754)).contains("LIVE 7.5x of 20x "));
-    assert!(shown(rumormill_scenario::model::Clock::FULL_SPEED, Some(14_321)).contains("LIVE 143x of max "));
+    assert!(shown(rumormill_scenario::state::model::Clock::FULL_SPEED, Some(14_321)).contains("LIVE 143x of max "));
     // Small deviations would only make the text restless.
     assert!(shown(100, Some(97)).contains("LIVE 1.0x "));
     assert!(shown(2000, None).contains("LIVE 20x "));
@@ -199,7 +199,7 @@ fn sync_page_of_a_node_returns_to_where_it_was_opened() {
 
 #[test]
 fn popups_match_snapshots() {
-    let running = fixture::snapshot(fixture::TICK);
+    let running = snapshots::snapshot(snapshots::TICK);
     assert_pages("popup_latency", &running, "jjjjjool");
     assert_pages("popup_partition", &running, "vjjvp");
     assert_pages("popup_clear", &running, "7C");
@@ -208,25 +208,25 @@ fn popups_match_snapshots() {
 
 #[test]
 fn kinds_of_runs_match_snapshots() {
-    let mut replay = fixture::replay(fixture::TICK);
+    let mut replay = snapshots::replay(snapshots::TICK);
     assert_pages("replay", &replay, "");
-    replay.clock.mode = rumormill_scenario::model::ClockMode::Paused;
+    replay.clock.mode = rumormill_scenario::state::model::ClockMode::Paused;
     if let Some(recording) = &mut replay.recording {
         recording.truncated = true;
     }
     assert_pages("replay_truncated", &replay, "");
-    assert_pages("single_node", &fixture::single_node(fixture::TICK), "");
+    assert_pages("single_node", &snapshots::single_node(snapshots::TICK), "");
     // External peers have no names.
-    assert_pages("single_node_peers", &fixture::single_node(fixture::TICK), "3");
-    assert_pages("thousand", &fixture::cluster(1000, fixture::TICK), "G");
+    assert_pages("single_node_peers", &snapshots::single_node(snapshots::TICK), "3");
+    assert_pages("thousand", &snapshots::cluster(1000, snapshots::TICK), "G");
 }
 
 #[test]
 fn many_nodes_are_cells() {
     for (name, keys) in [("state", ""), ("lag", "m"), ("branch", "mm")] {
-        assert_pages(&format!("cells_{name}"), &fixture::regions(fixture::TICK), keys);
+        assert_pages(&format!("cells_{name}"), &snapshots::regions(snapshots::TICK), keys);
     }
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::cluster(50, fixture::TICK));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(50, snapshots::TICK));
     let shown = text(&drawn(&mut app, 100, 30));
     let topology: Vec<_> = shown.lines().map(|line| line.chars().take(44).collect::<String>()).collect();
     assert!((0..50).all(|node| topology.iter().any(|line| line.contains(&format!(" n{node} ")))), "{shown}");
@@ -235,7 +235,7 @@ fn many_nodes_are_cells() {
 #[test]
 fn mono_theme_has_no_colors() {
     for keys in ["", "2", "3", "4", "4jj\n", "7", "8", "?", "t", "vx", "lo"] {
-        let mut app = app_with(ThemeName::Mono, GlyphSet::Unicode, fixture::snapshot(fixture::TICK));
+        let mut app = app_with(ThemeName::Mono, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
         press(&mut app, keys);
         for (width, height) in SIZES {
             let buf = drawn(&mut app, width, height);
@@ -247,7 +247,7 @@ fn mono_theme_has_no_colors() {
 #[test]
 fn selected_row_is_reversed_in_every_theme() {
     for theme in ThemeName::VARIANTS.iter().copied() {
-        let mut app = app_with(theme, GlyphSet::Unicode, fixture::snapshot(fixture::TICK));
+        let mut app = app_with(theme, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
         press(&mut app, "jj");
         let buf = drawn(&mut app, 80, 24);
         let row = (0..24).find(|y| buf[(0, *y)].symbol() == ">").expect("a mark");
@@ -262,7 +262,7 @@ fn selected_row_is_reversed_in_every_theme() {
 fn colors_are_legible_on_every_background() {
     for theme in ThemeName::VARIANTS.iter().copied() {
         for keys in ["", "2", "3", "4", "4\n", "5", "5\n", "7", "8", "?", "t", "ovl"] {
-            let mut app = app_with(theme, GlyphSet::Unicode, fixture::snapshot(fixture::TICK));
+            let mut app = app_with(theme, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
             press(&mut app, keys);
             // Panics on other colors.
             styles(&drawn(&mut app, 120, 36));
@@ -274,7 +274,7 @@ fn colors_are_legible_on_every_background() {
 fn ascii_mode_writes_only_ascii() {
     for keys in ["", "2", "3", "4", "4jj\n", "5", "5g\n", "7", "8", "?", "t", "tm", "jjj2", "jjj3", "x", "d", "7C"] {
         for (width, height) in SIZES {
-            let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, fixture::snapshot(fixture::TICK));
+            let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, snapshots::snapshot(snapshots::TICK));
             press(&mut app, keys);
             let page = text(&drawn(&mut app, width, height));
             assert!(page.is_ascii(), "{keys}: {page}");
@@ -286,10 +286,10 @@ fn ascii_mode_writes_only_ascii() {
 #[test]
 fn every_size_can_be_drawn() {
     let mut snapshots = vec![Snapshot::default()];
-    snapshots.extend([1, 2, 8].map(|count| fixture::cluster(count, fixture::TICK)));
-    snapshots.push(fixture::single_node(fixture::TICK));
-    snapshots.push(fixture::downloading(fixture::TICK));
-    snapshots.push(fixture::cluster(1000, fixture::TICK));
+    snapshots.extend([1, 2, 8].map(|count| snapshots::cluster(count, snapshots::TICK)));
+    snapshots.push(snapshots::single_node(snapshots::TICK));
+    snapshots.push(snapshots::downloading(snapshots::TICK));
+    snapshots.push(snapshots::cluster(1000, snapshots::TICK));
     for snapshot in snapshots {
         let many = snapshot.nodes.len() > 100;
         // All small sizes, and a sample of the larger ones.
@@ -312,7 +312,7 @@ fn every_size_can_be_drawn() {
 
 #[test]
 fn control_characters_in_names_are_not_drawn() {
-    let mut snapshot = fixture::snapshot(fixture::TICK);
+    let mut snapshot = snapshots::snapshot(snapshots::TICK);
     for node in &mut snapshot.nodes {
         node.name = "\u{1b}[2J漢字漢字漢字漢字漢字\u{202e}".into();
         node.id = "ü".into();
@@ -335,7 +335,7 @@ fn control_characters_in_names_are_not_drawn() {
         relay.id = "aé漢".into();
         relay.path = vec!["漢字".repeat(9); 30];
     }
-    snapshot.problems = rumormill_scenario::diagnosis::diagnose(&snapshot);
+    snapshot.problems = rumormill_scenario::state::diagnosis::diagnose(&snapshot);
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     for keys in ["1", "t", "t2", "3", "4", "4\n", "5", "5\n", "7", "8", "1x", "l"] {
         press(&mut app, keys);
@@ -369,7 +369,7 @@ fn rows_keep_their_position() {
     press(&mut app, "jjj");
     let row = |page: &str| page.lines().position(|line| line.contains("> n3"));
     let before = row(&page(&mut app));
-    app.set_snapshot(Arc::new(fixture::snapshot(fixture::TICK + 31)));
+    app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 31)));
     assert!(before.is_some());
     assert_eq!(row(&page(&mut app)), before);
 }
@@ -419,7 +419,7 @@ fn only_node_and_peers_begin_with_one_node() {
 
 #[test]
 fn hidden_problems_are_counted() {
-    let mut snapshot = fixture::snapshot(fixture::TICK);
+    let mut snapshot = snapshots::snapshot(snapshots::TICK);
     let one = snapshot.problems[0].clone();
     snapshot.problems = vec![one; 40];
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
@@ -437,7 +437,7 @@ fn hidden_problems_are_counted() {
 fn cost_of_a_frame() {
     let mut report = String::new();
     for count in [8, 1000] {
-        let snapshot = Arc::new(fixture::cluster(count, fixture::TICK));
+        let snapshot = Arc::new(snapshots::cluster(count, snapshots::TICK));
         let mut app = App::new(Options::default());
         app.set_snapshot(Arc::clone(&snapshot));
         for keys in ["1", "2", "3", "4", "5", "7", "8"] {
@@ -470,8 +470,8 @@ fn dashboard_follows_the_story() {
             select: Some(3),
         },
     };
-    let mut snapshot = fixture::snapshot(fixture::TICK);
-    (snapshot.clock.mode, snapshot.clock.elapsed) = (rumormill_scenario::model::ClockMode::Paused, Duration::from_secs(5));
+    let mut snapshot = snapshots::snapshot(snapshots::TICK);
+    (snapshot.clock.mode, snapshot.clock.elapsed) = (rumormill_scenario::state::model::ClockMode::Paused, Duration::from_secs(5));
     snapshot.story.push(moment("There are two branches now.", Some("chain")));
     app.set_snapshot(Arc::new(snapshot.clone()));
     assert_eq!((app.current, app.ui.node), (ViewId::Chain, 3));
@@ -506,7 +506,7 @@ fn dashboard_follows_the_story() {
 #[test]
 fn last_moments_of_a_live_run_can_be_seen_again() {
     let mut app = app();
-    let base = fixture::snapshot(fixture::TICK);
+    let base = snapshots::snapshot(snapshots::TICK);
     for second in 0..60 {
         let mut snapshot = base.clone();
         snapshot.clock.elapsed = Duration::from_secs(second);
@@ -540,7 +540,7 @@ fn escape_closes_only_the_description() {
 /// A class of 119 members and the dashboard.
 #[test]
 fn ranking_matches_snapshot() {
-    let mut snapshot = fixture::cluster(120, fixture::TICK);
+    let mut snapshot = snapshots::cluster(120, snapshots::TICK);
     let standing = |node: u32| {
         let blocks = u64::from(120 - node) / 2;
         Standing { place: node - u32::from(node.is_multiple_of(7)), node, blocks, balance: blocks * 5_000 + 37 }
@@ -551,14 +551,15 @@ fn ranking_matches_snapshot() {
 
 #[test]
 fn keys_that_do_not_work_say_why() {
-    let snapshot = Snapshot { controls: Controls { peers: true, ..Controls::default() }, ..fixture::cluster(5, fixture::TICK) };
+    let snapshot =
+        Snapshot { controls: Abilities { peers: true, ..Abilities::default() }, ..snapshots::cluster(5, snapshots::TICK) };
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     for (key, reason) in [("x", "kill: only in a cluster or a class"), ("R", "ranking: only in a class")] {
         assert_eq!(press(&mut app, key), None);
         let page = text(&drawn(&mut app, 80, 24));
         assert!(page.contains(reason), "{page}");
     }
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, fixture::snapshot(fixture::TICK));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
     press(&mut app, "6x");
     let page = text(&drawn(&mut app, 80, 24));
     assert!(page.contains("kill: only in Cluster, Node, Peers"), "{page}");

@@ -2,7 +2,7 @@
 
 use super::*;
 use proptest::prelude::*;
-use rumormill_scenario::model::Outbox;
+use rumormill_scenario::state::model::Outbox;
 use std::time::Duration;
 
 /// Replaces everything that a peer can choose.
@@ -47,7 +47,7 @@ proptest! {
         number in prop_oneof![any::<u64>(), Just(u64::MAX), 0..100_000_u64],
         keys in "[1-8jklwZmst\n]{0,6}",
     ) {
-        let mut snapshot = fixture::snapshot(fixture::TICK);
+        let mut snapshot = snapshots::snapshot(snapshots::TICK);
         set_peer_data(&mut snapshot, &texts, number);
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
         for view in ViewId::ALL {
@@ -60,7 +60,7 @@ proptest! {
     /// A text that is wider than its column would overwrite the border.
     #[test]
     fn texts_stay_in_their_panels(texts in prop::collection::vec("[^│├└]{0,60}", 1..8), number in any::<u64>()) {
-        let mut snapshot = fixture::snapshot(fixture::TICK);
+        let mut snapshot = snapshots::snapshot(snapshots::TICK);
         let mut usual = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
         set_peer_data(&mut snapshot, &texts, number);
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);

@@ -1,8 +1,8 @@
 //! Keys must apply to the item that is highlighted on the screen, even if the snapshot has changed since.
 
 use super::*;
-use rumormill_scenario::model::{FaultKind, Problem, ProblemKind, Subject};
-use rumormill_scenario::timeline::Fault;
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::model::{FaultKind, Problem, ProblemKind, Subject};
 
 fn act(app: &mut App, action: Action) -> Option<UserCommand> {
     page(app);
@@ -31,7 +31,7 @@ fn problem_node(app: &App, position: usize) -> u32 {
     }
 }
 
-fn disconnect(node: u32, peer: &rumormill_scenario::model::Peer) -> Option<UserCommand> {
+fn disconnect(node: u32, peer: &rumormill_scenario::state::model::Peer) -> Option<UserCommand> {
     Some(UserCommand::Disconnect { node, id: peer.id.clone(), name: peer.name.clone() })
 }
 
@@ -80,7 +80,7 @@ fn fault_is_undone_only_if_it_is_highlighted() {
 fn next_fault_is_selected_when_the_selected_one_ends() {
     let mut app = app();
     update(&mut app, |snapshot| {
-        let cut = |number| fixture::fault(number, FaultKind::Cut, &[], &format!("cut {number}"), 1, None);
+        let cut = |number| snapshots::fault(number, FaultKind::Cut, &[], &format!("cut {number}"), 1, None);
         snapshot.faults.extend((3..5).map(cut));
     });
     act(&mut app, Action::Show(ViewId::Faults));

@@ -1,0 +1,31 @@
+//! Measurements of a run, for reports and expectations.
+//!
+//! [`RunFacts`] are updated with each event at its exact time: the propagation of blocks and transactions, traffic, the block tree,
+//! and series for charts. Durations go into log-linear histograms of bounded size, as in HdrHistogram. The [`ExpectationChecker`]
+//! compares the facts with what the preset expects. Several runs are compared by Student's confidence interval and Welch's t-test.
+
+mod block_history;
+mod checker;
+mod histogram;
+mod measurement;
+mod miners;
+mod outcome;
+mod propagation;
+mod resources;
+mod run_facts;
+mod series;
+mod statistics;
+mod tallies;
+mod tip_status;
+
+pub use block_history::{Arrival, Block, BlockHistory};
+pub use checker::ExpectationChecker;
+pub use histogram::Histogram;
+pub use outcome::Outcome;
+pub use propagation::Propagation;
+pub use resources::{LoadMeter, SpeedMeter, resident_memory};
+pub use run_facts::{PastFault, PlannedTransfers, RunFacts, Traffic};
+pub(crate) use statistics::student_t;
+pub use statistics::{Sample, may_be_chance};
+pub use tallies::{RoundTrips, Tallies};
+pub use tip_status::TipStatus;

@@ -1,0 +1,42 @@
+//! The result of a run.
+
+use super::TipStatus;
+use crate::state::model::{ExpectationLine, Verdict};
+use rumormill_node::chain::Hash256;
+use std::time::Duration;
+
+/// How a run ended, or how it stands.
+#[derive(Clone, Debug)]
+pub struct Outcome {
+    /// Time of the run until the verdict, or until its end if there was none.
+    pub elapsed: Duration,
+    /// Whether the expectations were evaluated.
+    pub has_verdict: bool,
+    pub lines: Vec<ExpectationLine>,
+    /// When each expectation got its verdict.
+    pub decided: Vec<Option<Duration>>,
+    pub tips: TipStatus,
+    /// The height at which the nodes have to agree. Without miners that is genesis, otherwise the first block.
+    pub min_height: u64,
+    /// The hash of the history, in a simulation.
+    pub trace_hash: Option<Hash256>,
+}
+
+impl Outcome {
+    /// The number of expectations with this verdict.
+    pub fn count(&self, verdict: Verdict) -> usize {
+        self.lines.iter().filter(|line| line.verdict == verdict).count()
+    }
+
+    /// Whether all running nodes have the same tip.
+    pub fn nodes_agree(&self) -> bool {
+        self.tips.is_agreed_at(self.min_height)
+    }
+
+    /// Whether the run has a verdict and it is negative: an expectation was missed, or the nodes do not agree although there are
+    /// no expectations or some are undecided.
+    pub fn has_failed(&self) -> bool {
+        let is_open = self.count(Verdict::Pending) > 0 || self.lines.is_empty();
+        self.has_verdict && (self.count(Verdict::Missed) > 0 || (is_open && !self.nodes_agree()))
+    }
+}

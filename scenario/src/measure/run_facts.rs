@@ -1,0 +1,483 @@
+//! What is known of a run and its nodes, collected from events.
+
+use super::TipStatus;
+use super::block_history::BlockHistory;
+use super::miners::Miners;
+use super::propagation::Propagation;
+use super::series::{Sample, Series};
+use super::tallies::{RoundTrips, Tallies};
+use crate::preset::Plan;
+use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
+use rumormill_node::chain::{BlockId, NodeId, PoolError};
+use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, SubmitError, SyncPhase, Time};
+use rumormill_node::util::RecentIds;
+use serde_json::Value;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Transfers submitted before the last blocks and seconds of a run can be expected on the main chain.
+const LAST_BLOCKS: usize = 5;
+const LAST_TIME: Duration = Duration::from_secs(10);
+
+#[derive(Clone, Debug)]
+struct Connection {
+    peer: NodeId,
+    is_outbound: bool,
+    /// The handshake completed.
+    is_ready: bool,
+    /// The latest counters.
+    traffic: PeerTraffic,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct NodeFacts {
+    has_started: bool,
+    pub(super) is_running: bool,
+    /// The node should run, but has not started yet or has failed.
+    pub(super) is_expected: bool,
+    pub(super) tip: BlockId,
+    pub(super) height: u64,
+    pub(super) phase: SyncPhase,
+    /// Transactions on its main chain.
+    pub(super) transactions: u64,
+    connections: BTreeMap<ConnectionId, Connection>,
+    duplicates: u64,
+    /// The latest counts, in the order of the node's reports.
+    messages: Vec<(Cow<'static, str>, KindTotals)>,
+}
+
+/// Traffic sent by one or more nodes, and what they received: a message without new content is a duplicate, otherwise a delivery.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Traffic {
+    pub messages: u64,
+    pub bytes: u64,
+    pub duplicates: u64,
+    pub deliveries: u64,
+}
+
+impl Traffic {
+    pub(super) fn add(&mut self, other: Self) {
+        // The members of a class can report anything.
+        self.messages = self.messages.saturating_add(other.messages);
+        self.bytes = self.bytes.saturating_add(other.bytes);
+        self.duplicates = self.duplicates.saturating_add(other.duplicates);
+        self.deliveries = self.deliveries.saturating_add(other.deliveries);
+    }
+}
+
+/// Messages of one kind.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct KindTotals {
+    pub sent: u64,
+    pub received: u64,
+    /// Of the received ones.
+    pub bytes: u64,
+}
+
+#[derive(Default)]
+pub struct RunFacts {
+    start: Time,
+    pub(super) nodes: Vec<NodeFacts>,
+    /// The group of each node: nodes of different groups cannot reach each other.
+    pub(super) groups: Vec<u32>,
+    adversaries: Vec<bool>,
+    indices: HashMap<NodeId, u32>,
+    pub blocks: Propagation,
+    pub transactions: Propagation,
+    pub planned_transfers: PlannedTransfers,
+    /// The messages that were to be published, and those whose node was down.
+    pub planned_messages: (u64, u64),
+    pub published: Propagation,
+    submitted: u64,
+    /// What [`Self::transfers`] returned when the measures began.
+    first_transfers: (u64, u64),
+    /// For the last blocks that extended the longest chain: height, time, and the transfers submitted before.
+    submitted_before: VecDeque<(u64, Time, u64)>,
+    /// The latest submitted transfers, because one that is submitted again counts once.
+    submitted_ids: RecentIds,
+    /// Height of the chain when the run started.
+    pub(super) first_height: Option<u64>,
+    /// Height of the chain when the measures began.
+    measured_height: Option<u64>,
+    /// What is counted on the threads of the nodes.
+    pub(super) tallies: Arc<Tallies>,
+    /// The number of events of each other kind.
+    event_counts: BTreeMap<&'static str, u64>,
+    /// Blocks that the deepest reorg of an honest node replaced.
+    pub reorg_depth: u64,
+    /// Highest resident memory in bytes; 0 if unknown.
+    pub memory: u64,
+    /// Honest nodes that run.
+    running: u32,
+    /// Of all nodes.
+    pub traffic: Traffic,
+    /// The same before the measures began.
+    earlier_traffic: Traffic,
+    /// Sent and received messages of all nodes, by kind.
+    pub messages: BTreeMap<Cow<'static, str>, KindTotals>,
+    pub series: Series,
+    pub miners: Miners,
+    pub block_history: BlockHistory,
+    /// Known at the end of the run.
+    pub faults: Vec<PastFault>,
+}
+
+impl RunFacts {
+    pub(super) fn new(plan: &Plan, start: Time) -> Self {
+        let regions = || (0..plan.count as usize).map(|node| plan.region_of.get(node).copied().unwrap_or(0)).collect();
+        Self {
+            start,
+            nodes: vec![NodeFacts::default(); plan.count as usize],
+            groups: vec![0; plan.count as usize],
+            adversaries: (0..plan.count).map(|node| plan.adversaries.contains(&node)).collect(),
+            blocks: Propagation::new(regions()),
+            transactions: Propagation::new(regions()),
+            published: Propagation::new(regions()),
+            tallies: Arc::new(Tallies::new(plan.count)),
+            block_history: BlockHistory::new(plan.keeps_tree, plan.keeps_arrivals),
+            ..Self::default()
+        }
+    }
+
+    /// The index of the node with this id.
+    pub fn index(&self, id: &NodeId) -> Option<u32> {
+        self.indices.get(id).copied()
+    }
+
+    /// The number of events of each kind, except those that report counters.
+    pub fn event_counts(&self) -> BTreeMap<&'static str, u64> {
+        let mut all = self.event_counts.clone();
+        self.tallies.add_counts(&mut all);
+        all
+    }
+
+    /// By the indices of the measuring node and its peer.
+    pub fn round_trips(&self) -> BTreeMap<(u32, u32), RoundTrips> {
+        let measured = self.tallies.round_trips().into_iter();
+        measured.filter_map(|((node, peer), times)| Some(((node, self.index(&peer)?), times))).collect()
+    }
+
+    /// The numbers of submitted transfers and of transactions on the main chain. A preloaded chain has no transactions.
+    pub fn transfers(&self) -> (u64, u64) {
+        let mined = self.nodes.iter().filter(|node| node.is_running).map(|node| node.transactions).max();
+        (self.submitted, mined.unwrap_or_default())
+    }
+
+    /// The same since the measures began.
+    pub fn measured_transfers(&self) -> (u64, u64) {
+        let (submitted, mined) = self.transfers();
+        (submitted - self.first_transfers.0, mined.saturating_sub(self.first_transfers.1))
+    }
+
+    /// The transfers that were submitted early enough to be on the main chain, since the measures began.
+    pub fn due_transfers(&self) -> u64 {
+        let oldest = self.submitted_before.front().filter(|_| self.submitted_before.len() > LAST_BLOCKS);
+        let (Some((_, at, submitted)), Some((_, last, _))) = (oldest, self.submitted_before.back()) else { return 0 };
+        if last.since(*at) < LAST_TIME { 0 } else { submitted.saturating_sub(self.first_transfers.0) }
+    }
+
+    /// Blocks added to the longest main chain since the measures began.
+    pub fn chain_growth(&self) -> u64 {
+        self.highest().saturating_sub(self.measured_height.or(self.first_height).unwrap_or_default())
+    }
+
+    fn highest(&self) -> u64 {
+        self.nodes.iter().map(|node| node.height).max().unwrap_or_default()
+    }
+
+    /// Forgets everything that the start of a run distorts. The state of the nodes, the block tree and the charts stay.
+    pub(super) fn restart_measures(&mut self) {
+        self.measured_height = Some(self.highest());
+        self.first_transfers = self.transfers();
+        self.submitted_before.clear();
+        for items in [&mut self.blocks, &mut self.transactions, &mut self.published] {
+            items.restart();
+        }
+        self.miners.restart();
+        self.series.restart();
+        self.planned_transfers = PlannedTransfers::default();
+        self.planned_messages = (0, 0);
+        self.earlier_traffic.add(std::mem::take(&mut self.traffic));
+        self.reorg_depth = 0;
+        self.messages.clear();
+        self.event_counts.clear();
+        self.tallies.restart();
+    }
+
+    /// The height of the honest node that knows the fewest blocks.
+    pub fn lowest_height(&self) -> Option<u64> {
+        self.honest_nodes().filter(|(_, node)| node.is_running).map(|(_, node)| node.height).min()
+    }
+
+    /// The height that all honest nodes can reach: that of the highest one, or 0 if some nodes cannot reach each other.
+    pub(super) fn common_height(&self) -> u64 {
+        if self.groups.iter().any(|group| Some(group) != self.groups.first()) {
+            return 0;
+        }
+        self.honest_nodes().filter(|(_, node)| node.is_running).map(|(_, node)| node.height).max().unwrap_or(0)
+    }
+
+    /// The part of the main chain that adversaries mined; `None` if there are none.
+    pub fn adversary_share(&self) -> Option<f64> {
+        self.adversaries.contains(&true).then(|| self.miners.share(|node| !self.is_honest(node))).flatten()
+    }
+
+    /// The height of each node's tip.
+    pub fn heights(&self) -> impl Iterator<Item = u64> {
+        self.nodes.iter().map(|node| node.height)
+    }
+
+    /// The tips of the honest nodes.
+    pub fn tips(&self) -> TipStatus {
+        let active = self.honest_nodes().filter(|(_, node)| node.is_running || node.is_expected);
+        TipStatus::new(active.map(|(index, node)| (index, node.is_running.then_some((node.tip, node.height)))))
+    }
+
+    /// What the charts of a report show.
+    pub fn series_json(&self) -> Value {
+        self.series.json(&self.honest_nodes().map(|(node, _)| node).collect())
+    }
+
+    pub(super) fn is_honest(&self, node: u32) -> bool {
+        self.adversaries.get(node as usize) == Some(&false)
+    }
+
+    fn honest_nodes(&self) -> impl Iterator<Item = (u32, &NodeFacts)> {
+        (0..).zip(&self.nodes).filter(|(index, _)| self.is_honest(*index))
+    }
+
+    /// Processes an event. Returns the traffic that it reports.
+    pub(super) fn on_event(&mut self, event: &NodeEvent) -> Traffic {
+        if self.tallies.count(event) {
+            return Traffic::default();
+        }
+        if !event.event.is_reading() {
+            *self.event_counts.entry(event.event.name()).or_default() += 1;
+        }
+        let index = event.node;
+        let is_honest = self.is_honest(index);
+        let Some(node) = self.nodes.get_mut(index as usize) else { return Traffic::default() };
+        let mut traffic = Traffic::default();
+        match &event.event {
+            Event::Started { id, height, tip, .. } => {
+                if !node.has_started {
+                    self.first_height = self.first_height.max(Some(*height));
+                }
+                *node = NodeFacts { has_started: true, is_running: true, tip: *tip, height: *height, ..NodeFacts::default() };
+                self.indices.insert(*id, index);
+                self.count_running();
+            }
+            Event::Stopped => self.set_down(index),
+            Event::Connected { connection, peer, direction, .. } => {
+                let is_outbound = *direction == Direction::Outbound;
+                let new = Connection { peer: *peer, is_outbound, is_ready: false, traffic: PeerTraffic::default() };
+                node.connections.insert(*connection, new);
+            }
+            Event::NewPeer { connection, .. } => {
+                node.connections.entry(*connection).and_modify(|connection| connection.is_ready = true);
+            }
+            Event::Disconnected { connection, traffic: last, .. } => {
+                traffic = node.sent_since_last(&PeerTraffic { connection: connection.0, ..*last });
+                node.connections.remove(connection);
+            }
+            Event::TipChanged { id, height, transactions, .. } => {
+                (node.tip, node.height, node.transactions) = (*id, *height, *transactions);
+            }
+            Event::Reorg { depth, .. } if is_honest => self.reorg_depth = self.reorg_depth.max(*depth),
+            Event::Statistics { transactions, .. } => node.transactions = *transactions,
+            Event::Sync { phase, .. } => node.phase = *phase,
+            Event::TrafficStats { peers, duplicates, messages, .. } => {
+                peers.iter().for_each(|peer| traffic.add(node.sent_since_last(peer)));
+                traffic.duplicates = duplicates.saturating_sub(std::mem::replace(&mut node.duplicates, *duplicates));
+                node.count_messages(messages, &mut self.messages);
+            }
+            Event::BlockMined { id, parent, height, reward, .. } => {
+                self.count_submitted_before(*height, event.at);
+                self.miners.on_mined(*id, *parent, *height, index, *reward);
+                self.block_history.on_mined(*id, *parent, *height, index, event.at.since(self.start));
+                self.series.on_created(id.0, Some(*height), event.at, index);
+                self.blocks.on_mined(&id.0, *height, event.at, index, is_honest);
+            }
+            Event::BlockReceived { id, peer, height, .. } => {
+                traffic.deliveries = 1;
+                let from = self.index(peer);
+                self.series.on_block(&id.0, event.at, index, from);
+                self.block_history.on_received(*id, *height, index, from, event.at.since(self.start));
+                if is_honest && let Some(took) = self.blocks.on_received(&id.0, event.at, index, from, self.running) {
+                    self.series.on_complete(&id.0, took);
+                }
+            }
+            Event::TransactionAccepted { id, from: None } => {
+                self.submitted += u64::from(self.submitted_ids.insert(&id.0));
+                self.series.on_created(id.0, None, event.at, index);
+                if is_honest {
+                    self.transactions.on_created(&id.0, event.at, index);
+                }
+            }
+            Event::TransactionRejected { reason, .. } => self.planned_transfers.on_rejected(*reason),
+            Event::Published { id, from: None, .. } if is_honest => {
+                self.published.on_created(&id.0, event.at, index);
+            }
+            Event::Published { id, from: Some(connection), .. } if is_honest => {
+                let from = node.peer(*connection).and_then(|peer| self.index(&peer));
+                self.published.on_received(&id.0, event.at, index, from, self.running);
+            }
+            Event::TransactionAccepted { id, from: Some(connection) } => {
+                traffic.deliveries = 1;
+                let from = node.peer(*connection).and_then(|peer| self.index(&peer));
+                self.series.on_transaction(&id.0, event.at, index, from);
+                if is_honest {
+                    self.transactions.on_received(&id.0, event.at, index, from, self.running);
+                }
+            }
+            _ => {}
+        }
+        self.traffic.add(traffic);
+        traffic
+    }
+
+    fn count_submitted_before(&mut self, height: u64, at: Time) {
+        let before = &mut self.submitted_before;
+        if before.back().is_some_and(|(highest, ..)| height <= *highest) {
+            return;
+        }
+        before.push_back((height, at, self.submitted));
+        while before.len() > LAST_BLOCKS + 1 && before.get(1).is_some_and(|(_, next, _)| at.since(*next) >= LAST_TIME) {
+            before.pop_front();
+        }
+    }
+
+    /// The spread of the block whose time to all nodes is closest to the median; `None` if no block has reached all of them.
+    pub fn typical_spread(&self) -> Option<Value> {
+        self.series.typical_spread(self.blocks.times[2].median()?, self.start)
+    }
+
+    /// Adds the current state to the charts. The counters of the nodes were read before.
+    pub(super) fn sample(&mut self, at: Duration) {
+        let sample = self.current(at);
+        self.series.add(sample);
+    }
+
+    fn current(&self, at: Duration) -> Sample {
+        let running = || self.honest_nodes().map(|(_, node)| node).filter(|node| node.is_running);
+        let tips: BTreeSet<BlockId> = running().map(|node| node.tip).collect();
+        let height = running().map(|node| node.height).max().unwrap_or_default();
+        let mut traffic = self.traffic;
+        traffic.add(self.earlier_traffic);
+        Sample { at, height, tips: tips.len(), bytes: traffic.bytes, messages: traffic.messages }
+    }
+
+    /// The number of honest peers to which a node has outbound connections.
+    pub(super) fn honest_outbound(&self, node: &NodeFacts) -> u64 {
+        let outbound = node.ready_peers().filter(|connection| connection.is_outbound);
+        let peers: BTreeSet<_> = outbound.filter_map(|connection| self.index(&connection.peer)).collect();
+        peers.into_iter().filter(|peer| self.is_honest(*peer)).count() as u64
+    }
+
+    pub(super) fn set_down(&mut self, node: u32) {
+        if let Some(node) = self.nodes.get_mut(node as usize) {
+            node.is_running = false;
+            node.is_expected = false;
+            node.connections.clear();
+            node.phase = SyncPhase::Idle;
+        }
+        self.count_running();
+    }
+
+    fn count_running(&mut self) {
+        let running = self.honest_nodes().filter(|(_, node)| node.is_running).count();
+        self.running = u32::try_from(running).unwrap_or(u32::MAX);
+    }
+}
+
+impl NodeFacts {
+    fn peer(&self, connection: ConnectionId) -> Option<NodeId> {
+        self.connections.get(&connection).map(|connection| connection.peer)
+    }
+
+    fn ready_peers(&self) -> impl Iterator<Item = &Connection> {
+        self.connections.values().filter(|connection| connection.is_ready)
+    }
+
+    /// The number of different peers.
+    pub(super) fn peer_count(&self) -> u64 {
+        self.ready_peers().map(|connection| connection.peer).collect::<BTreeSet<_>>().len() as u64
+    }
+
+    /// Adds the messages since the last statistics. The counters of a restarted node start at zero.
+    fn count_messages(&mut self, counts: &[KindCount], totals: &mut BTreeMap<Cow<'static, str>, KindTotals>) {
+        // New kinds appear between the known ones.
+        let mut before = std::mem::take(&mut self.messages).into_iter().peekable();
+        for KindCount { kind, count, bytes, sent, .. } in counts {
+            let new = KindTotals { sent: *sent, received: *count, bytes: *bytes };
+            let (_, old) = before.next_if(|(known, _)| known == kind).unwrap_or_default();
+            if new != old {
+                let total = totals.entry(kind.clone()).or_default();
+                total.sent = total.sent.saturating_add(new.sent.saturating_sub(old.sent));
+                total.received = total.received.saturating_add(new.received.saturating_sub(old.received));
+                total.bytes = total.bytes.saturating_add(new.bytes.saturating_sub(old.bytes));
+            }
+            self.messages.push((kind.clone(), new));
+        }
+    }
+
+    /// What was sent on a connection since its counters were last read.
+    fn sent_since_last(&mut self, counters: &PeerTraffic) -> Traffic {
+        let Some(connection) = self.connections.get_mut(&ConnectionId(counters.connection)) else { return Traffic::default() };
+        let previous = std::mem::replace(&mut connection.traffic, *counters);
+        Traffic {
+            messages: counters.messages_out.saturating_sub(previous.messages_out),
+            bytes: counters.bytes_out.saturating_sub(previous.bytes_out),
+            ..Traffic::default()
+        }
+    }
+}
+
+/// The transfers of a preset's traffic.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PlannedTransfers {
+    /// All that were due so far.
+    pub count: u64,
+    /// Those that were not submitted, by reason.
+    pub missing: BTreeMap<String, u64>,
+}
+
+impl PlannedTransfers {
+    /// A transfer is due at a node.
+    pub(super) fn on_due(&mut self, is_running: bool) {
+        self.count += 1;
+        if !is_running {
+            self.add_missing("the paying node was down".to_owned());
+        }
+    }
+
+    pub(super) fn on_rejected(&mut self, reason: SubmitError) {
+        self.add_missing(match reason {
+            SubmitError::Mempool(PoolError::TooFarAhead { .. }) => {
+                format!("an account can have {POOL_ACCOUNT_CHAIN} pending transfers at most")
+            }
+            SubmitError::Mempool(PoolError::Unaffordable) => "the account could not pay for more pending transfers".to_owned(),
+            SubmitError::Mempool(PoolError::Full) => format!("the mempool was full: it holds {POOL_TRANSACTIONS} transactions"),
+            other => other.to_string(),
+        });
+    }
+
+    fn add_missing(&mut self, reason: String) {
+        *self.missing.entry(reason).or_default() += 1;
+    }
+}
+
+/// A fault that has begun, whether it has ended or not.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PastFault {
+    /// Its number, as the user knows it; `None` if it had no duration, such as a restart.
+    pub number: Option<u32>,
+    pub text: String,
+    pub at: Duration,
+    /// `None`: it lasts.
+    pub end: Option<Duration>,
+    /// The user injected it.
+    pub is_manual: bool,
+}

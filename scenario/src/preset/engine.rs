@@ -1,0 +1,28 @@
+//! The engine of a run: the simulation, or sockets.
+
+use crate::limits::{MAX_NODES, MAX_SIMULATED_NODES};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use strum::{EnumString, IntoStaticStr};
+
+/// What runs the nodes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, EnumString, IntoStaticStr)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+pub enum EngineKind {
+    /// Virtual time: the same seed gives the same run. Up to 20,000 nodes.
+    Simulation,
+    /// TCP on loopback in real time. Up to 200 nodes.
+    #[default]
+    Sockets,
+}
+
+impl EngineKind {
+    /// The highest number of nodes, and the reason for it.
+    pub(crate) fn max_nodes(self) -> (u32, &'static str) {
+        match self {
+            Self::Simulation => (MAX_SIMULATED_NODES, "all nodes share the memory of one process"),
+            Self::Sockets => (MAX_NODES, "each node has its own sockets and tasks; engine = \"simulation\" runs more"),
+        }
+    }
+}

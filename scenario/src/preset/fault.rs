@@ -1,0 +1,137 @@
+//! The faults that can be injected into a run.
+
+use crate::values::units::{clock_skew, format_duration};
+use crate::values::{LinkChange, Selection};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::time::Duration;
+
+/// A fault that can be injected. The variants without a tag have their own keys in the file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Fault {
+    /// The nodes stop working, but their connections stay open.
+    Pause(Selection),
+    /// The nodes end as with `kill -9`. Undone, they start again with their stored chains.
+    Kill(Selection),
+    /// The nodes start again with their stored chains. Running nodes are killed first. Cannot be undone.
+    Restart(Selection),
+    /// Nodes that did not run from the start are started. Cannot be undone.
+    Join(Selection),
+    /// The nodes disconnect from their peers and stop. Undone, they start again.
+    Leave(Selection),
+    /// The nodes cannot store anything.
+    DiskFull(Selection),
+    /// Links between nodes of different groups are cut. Nodes without a group form one more group.
+    #[serde(untagged)]
+    Partition {
+        #[serde(rename = "partition")]
+        groups: Vec<Selection>,
+    },
+    /// The clocks of `nodes` are wrong.
+    #[serde(untagged)]
+    ClockSkew {
+        /// The clocks of `nodes` are ahead ("5m") or behind ("-5m").
+        #[serde(rename = "clock_skew")]
+        #[schemars(schema_with = "clock_skew")]
+        millis: i64,
+        /// Nodes whose clocks are wrong.
+        nodes: Selection,
+    },
+    /// The conditions of links change.
+    #[serde(untagged)]
+    Link {
+        #[serde(flatten)]
+        change: LinkChange,
+        /// Nodes on one side of the links.
+        #[serde(default)]
+        from: Selection,
+        /// Nodes on the other side.
+        #[serde(default)]
+        to: Selection,
+        /// Changes only what `from` sends to `to`.
+        #[serde(default)]
+        one_way: bool,
+    },
+}
+
+impl Fault {
+    /// Cuts all links between these nodes and the others.
+    pub fn separate(nodes: impl IntoIterator<Item = u32>) -> Self {
+        Self::Partition { groups: vec![Selection::of_nodes(nodes)] }
+    }
+
+    /// Changes the link between two nodes in both directions, or all links of one.
+    pub fn link(from: u32, to: Option<u32>, change: LinkChange) -> Self {
+        Self::Link { change, from: from.into(), to: to.map_or(Selection::All, Selection::from), one_way: false }
+    }
+
+    /// Whether it changes conditions of links, and not nodes.
+    pub(crate) fn changes_links(&self) -> bool {
+        matches!(self, Self::Link { .. } | Self::Partition { .. })
+    }
+
+    /// All selections of nodes in the fault.
+    pub fn selections_mut(&mut self) -> Vec<&mut Selection> {
+        match self {
+            Self::Pause(nodes)
+            | Self::Kill(nodes)
+            | Self::Restart(nodes)
+            | Self::Join(nodes)
+            | Self::Leave(nodes)
+            | Self::DiskFull(nodes)
+            | Self::ClockSkew { nodes, .. } => vec![nodes],
+            Self::Partition { groups } => groups.iter_mut().collect(),
+            Self::Link { from, to, .. } => vec![from, to],
+        }
+    }
+}
+
+/// `loss 20% n5 -> n6`, `partition n0..n5 | n6..n11`, `kill n2`.
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Link { from, to, one_way, change } => {
+                write!(f, "{change} {from} {} {to}", if *one_way { "->" } else { "<->" })
+            }
+            Self::Partition { groups } => {
+                let mut sides: Vec<String> = groups.iter().map(Selection::to_string).collect();
+                if groups.len() == 1 {
+                    sides.push("rest".to_owned());
+                }
+                write!(f, "partition {}", sides.join(" | "))
+            }
+            Self::Pause(nodes) => write!(f, "pause {nodes}"),
+            Self::Kill(nodes) => write!(f, "kill {nodes}"),
+            Self::Restart(nodes) => write!(f, "restart {nodes}"),
+            Self::Join(nodes) => write!(f, "join {nodes}"),
+            Self::Leave(nodes) => write!(f, "leave {nodes}"),
+            Self::ClockSkew { nodes, millis } => {
+                let skew = format_duration(Duration::from_millis(millis.unsigned_abs()));
+                write!(f, "clock of {nodes} {skew} {}", if *millis < 0 { "behind" } else { "ahead" })
+            }
+            Self::DiskFull(nodes) => write!(f, "disk full on {nodes}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn faults_have_short_descriptions() {
+        let change = LinkChange {
+            latency: Some(Duration::from_millis(80)),
+            jitter: Some(Duration::from_millis(1_500)),
+            loss: Some(5_000),
+            bandwidth: Some(1_500_000),
+            ..LinkChange::default()
+        };
+        let fault = Fault::Link { from: Selection::of_nodes([5]), to: Selection::All, one_way: false, change };
+        assert_eq!(fault.to_string(), "latency 80ms, jitter 1s 500ms, loss 0.5%, bandwidth 1.5 MB/s n5 <-> all");
+        let skew = Fault::ClockSkew { nodes: Selection::of_nodes([1, 2, 3, 7]), millis: 90_000 };
+        assert_eq!(skew.to_string(), "clock of n1..n3, n7 1m 30s ahead");
+    }
+}

@@ -1,0 +1,100 @@
+//! The lessons in `presets/lessons`. Their pages are the only source of the texts and commands, for `rumormill lesson` and for the
+//! browser page.
+
+/// A page of the documentation.
+pub struct Page {
+    text: &'static str,
+    /// The speed on the dashboard, at which one can follow the blocks.
+    speed: &'static str,
+    /// What the answer is about, as pointers of `compare::ROWS`.
+    figures: &'static [&'static str],
+}
+
+macro_rules! pages {
+    ($($file:literal $speed:literal $figures:expr,)*) => {
+        [$(Page { text: include_str!(concat!(env!("PRESETS"), "/lessons/", $file, ".md")), speed: $speed, figures: &$figures }),*]
+    };
+}
+
+/// All lessons in their order.
+pub const PAGES: [Page; 10] = pages! {
+    "1-shortcuts" "4x" ["/blocks/p50_us", "/blocks/p95_us"],
+    "2-latency" "4x" ["/blocks/count", "/chain_growth", "/stale", "/blocks/p95_us"],
+    "3-block-time" "1x" ["/blocks/count", "/stale", "/stale_rate", "/blocks/p95_us"],
+    "4-announce-or-push" "4x" ["/transactions/count", "/transactions/p95_us", "/messages_sent", "/bytes_sent", "/duplicates"],
+    "5-packet-loss" "4x" ["/chain_growth", "/blocks/p95_us", "/lowest_height"],
+    "6-partition" "4x" ["/chain_growth", "/stale", "/events/reorg", "/reorg_depth"],
+    "7-number-of-peers" "4x" ["/blocks/p95_us", "/messages_sent", "/bytes_sent"],
+    "8-random-variation" "4x" ["/blocks/count", "/chain_growth", "/stale"],
+    "9-selfish-mining" "2x" ["/chain_growth", "/adversary_share", "/stale_rate"],
+    "10-eclipse" "20x" ["/chain_growth", "/lowest_height"],
+};
+
+/// The parts of a page.
+#[derive(Debug)]
+pub struct Lesson {
+    pub title: &'static str,
+    pub speed: &'static str,
+    pub introduction: &'static str,
+    pub question: &'static str,
+    /// Where the dashboard shows the answer.
+    pub hint: &'static str,
+    /// Without the name of the program.
+    pub commands: Vec<&'static str>,
+    pub figures: &'static [&'static str],
+    pub answer: &'static str,
+    /// What to try next.
+    pub next: &'static str,
+    /// What the run on the dashboard has in place of the preset's notes and expectations, which do not fit the changed settings: TOML
+    /// in a comment at the end of the page.
+    pub changes: Option<&'static str>,
+}
+
+impl Lesson {
+    pub fn parse(&Page { text, speed, figures }: &Page) -> Option<Self> {
+        let (heading, rest) = text.split_once("\n\n")?;
+        let (introduction, rest) = rest.split_once("**Predict**: ")?;
+        let (question, rest) = rest.split_once("\n\n**Watch**: ")?;
+        let (hint, rest) = rest.split_once("\n\n")?;
+        let blocks = rest.split("```sh\n").skip(1).filter_map(|block| block.split("```").next());
+        let commands = blocks.flat_map(str::lines).filter_map(|line| line.strip_prefix("rumormill ")).collect();
+        let (details, next) = rest.split_once("</details>")?;
+        // The table before it shows what `rumormill lesson` computes.
+        let (_, answer) = details.rsplit_once("```")?;
+        let (next, comment) = next.split_once("<!-- ").map_or((next, None), |(next, comment)| (next, Some(comment)));
+        let changes = comment.and_then(|comment| Some(comment.split_once('\n')?.1.split_once("-->")?.0));
+        let title = heading.split_once(": ")?.1;
+        Some(Self { title, speed, introduction, question, hint, commands, figures, answer, next, changes })
+    }
+
+    /// The first run with the changed setting, for the dashboard, which shows the question at the start.
+    pub fn watched(&self) -> Vec<String> {
+        let changed = self.commands.iter().rfind(|command| command.starts_with("cluster "));
+        let mut words = changed.into_iter().flat_map(|command| command.split(' '));
+        let mut arguments: Vec<_> = words.by_ref().take(2).collect();
+        // The setting of the lesson comes later, and also changes what the page has.
+        arguments.extend(self.changes.into_iter().flat_map(|changes| ["--set", changes]));
+        while let Some(word) = words.next() {
+            match word {
+                "--seeds" => {
+                    let first = words.next().and_then(|range| range.split("..").next());
+                    arguments.extend(["--seed", first.unwrap_or("1")]);
+                }
+                // The dashboard stays open until the user ends it.
+                "--report" | "--duration" => drop(words.next()),
+                _ => arguments.push(word),
+            }
+        }
+        let about = format!("about={} {}", self.question, self.hint).replace('\n', " ");
+        arguments.extend(["--engine", "simulation", "--speed", self.speed, "--set", &about]);
+        arguments.into_iter().map(str::to_owned).collect()
+    }
+}
+
+/// A part of a page without its links and emphasis.
+pub fn plain(text: &str) -> String {
+    let mut parts = text.split("](");
+    let first = parts.next().unwrap_or_default().to_owned();
+    let rest = parts.map(|part| part.split_once(')').map_or(part, |(_, after)| after));
+    std::iter::once(first.as_str()).chain(rest).collect::<String>().replace('[', "").replace("**", "")
+}

@@ -1,0 +1,210 @@
+//! A preset and network files: the names and warnings that follow from its file, and its own network as one.
+
+use super::Preset;
+use super::document::Node;
+use super::link_table::LinkTable;
+use super::read::{Reader, key_span};
+use crate::topology::formats::{self, Conditions, Link, Network};
+use crate::topology::{NetworkFile, components};
+use crate::values::toml_errors::Diagnostic;
+use crate::values::units::UNLIMITED;
+use rumormill_node::link::{LinkConditions, MILLION};
+use std::collections::HashMap;
+
+impl Preset {
+    /// The name of a node on the dashboard.
+    pub fn node_name(&self, node: u32) -> String {
+        self.topology.file().and_then(|file| file.name(node)).unwrap_or_else(|| format!("n{node}"))
+    }
+
+    /// The nodes and links of this preset, with the conditions that they have while no fault is active.
+    pub fn to_network(&self) -> Network {
+        let table = LinkTable::new(self);
+        let conditions = |from, to| {
+            let LinkConditions { latency, jitter, loss, bandwidth, cut, .. } = table.conditions(from, to);
+            let loss = if cut { MILLION } else { loss };
+            Conditions {
+                latency: Some(latency),
+                jitter: Some(jitter).filter(|jitter| !jitter.is_zero()),
+                loss: Some(loss).filter(|loss| *loss > 0),
+                bandwidth,
+            }
+        };
+        // With groups, a name in the file can be that of another node.
+        let file = self.topology.file().filter(|file| file.count() == self.nodes.count);
+        let name = |index| Some(file?.node(index)?.name.clone());
+        let node = |index| formats::Node {
+            name: name(index).unwrap_or_else(|| self.node_name(index)),
+            region: self.topology.region(index).map(|region| region.name.clone()),
+            hash_power: self.hash_rate(index).map(|rate| rate as f64),
+            upload: self.settings(index).bandwidth.or(self.relay.bandwidth).filter(|rate| *rate != UNLIMITED),
+            download: self.settings(index).download.filter(|rate| *rate != UNLIMITED),
+        };
+        let links = self.edges().into_iter().map(|(a, b)| Link { ends: (a, b), there: conditions(a, b), back: conditions(b, a) });
+        Network { nodes: (0..self.nodes.count).map(node).collect(), links: links.collect(), unused: Vec::new() }
+    }
+}
+
+/// Two names that differ only in how an accent is stored: within its letter, or as a character of its own, as some systems do.
+fn look_alikes<'n>(names: impl Iterator<Item = &'n str> + Clone) -> Option<[&'n str; 2]> {
+    let is_accent = |c: char| ('\u{300}'..='\u{36f}').contains(&c);
+    if !names.clone().any(|name| name.contains(is_accent)) {
+        return None;
+    }
+    let mut seen = HashMap::new();
+    names.into_iter().find_map(|name| {
+        let mut shape = String::new();
+        for c in name.chars() {
+            if is_accent(c) {
+                shape.pop();
+            }
+            shape.push(if c.is_ascii() { c } else { char::REPLACEMENT_CHARACTER });
+        }
+        seen.insert(shape, name).filter(|other| *other != name).map(|other| [other, name])
+    })
+}
+
+impl Reader<'_, '_> {
+    /// Warns of what a file contains without an effect.
+    pub fn check_network_file(&self, file: &NetworkFile, seek_peers: bool, table: &Node<'_>) {
+        let warn = |what: String, label: &str| {
+            self.report.add(Diagnostic::new(key_span(table, "file"), what).label(label).warning());
+        };
+        let unused = &file.network().unused;
+        if !unused.is_empty() {
+            warn(
+                format!("the file has values that are not used: {}", unused.join(", ")),
+                "docs/network-files.md lists the names",
+            );
+        }
+        if let Some([first, other]) = look_alikes(file.network().nodes.iter().map(|node| &*node.name)) {
+            warn(
+                format!("{first} and {other} are two nodes, whose names look the same"),
+                "the accents have two Unicode forms: write them in the same way",
+            );
+        }
+        if let Some(node) = components(&file.edges(), file.count()).get(1).filter(|_| !seek_peers) {
+            let [first, other] = [0, *node].map(|node| file.name(node).unwrap_or_default());
+            warn(format!("no path leads from {first} to {other}"), "add links, or set peer_exchange in [nodes]");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::preset::{EngineKind, PresetError};
+    use crate::report::preset_hash;
+    use std::time::Duration;
+
+    /// Reads a preset with a network file that has this text, and with more lines.
+    fn read(network: &str, more: &str) -> Result<Preset, PresetError> {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join("network.csv"), network).unwrap();
+        let preset = directory.path().join("mine.toml");
+        let start = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\ntopology = { file = \"network.csv\" }\n";
+        std::fs::write(&preset, format!("{start}{more}")).unwrap();
+        Preset::find(&preset.to_string_lossy())
+    }
+
+    #[test]
+    fn mistakes_in_the_file_are_reported_once() {
+        for (network, more, expected) in [
+            ("source,target,delay\na,b,x", "[nodes]", "network.csv:2:5: \"x\" is not a number: write a time such as 20 or 20ms"),
+            ("source,target\na,b", "nodes = { count = 3 }", "the file of the topology has 2 nodes: remove `count`"),
+            ("source,target\na,b", "nodes = { starts = \"c\" }", "\"c\" names no nodes"),
+            ("source,target\na,b", "seed = 2", "invalid TOML"),
+        ] {
+            let error = read(network, more).unwrap_err().to_string();
+            assert!(error.contains("has a mistake:") && error.contains(expected), "{error}");
+        }
+        let missing = Preset::parse("x", "title = \"T\"\nabout = \"A\"\nseed = 1\ntopology = { file = \"none.csv\" }\n[nodes]\n");
+        assert!(missing.unwrap_err().to_string().contains("none.csv: cannot read the network"));
+    }
+
+    #[test]
+    fn nodes_have_what_the_file_says() {
+        let network = "id,name,region,hash_power,upload,download,color\n1,ana,europe,30,8,80\n2,bob,us-east,10,,\n3,eve,us-east,,,\n\
+                       source,target,latency,weight,bandwidth\n1,2,,1,800\n2,3,7,,800";
+        let mining = "mining = { nodes = \"all\", block_time = \"1s\", tries_per_second = 100 }\nbandwidth = \"5 MB/s\"\n";
+        let mut preset = read(network, &format!("[nodes]\n{mining}[links]\nlatency = \"20ms\"\nloss = \"1%\"\n")).unwrap();
+        assert_eq!([0, 1, 2].map(|node| preset.hash_rate(node)), [Some(225), Some(75), None]);
+        assert_eq!([0, 1].map(|node| preset.settings(node).bandwidth), [Some(1_000_000), Some(5_000_000)]);
+        // The latency of the first link is that between the regions.
+        let expected = LinkConditions {
+            latency: Duration::from_micros(47_500),
+            loss: 10_000,
+            bandwidth: Some(100_000_000),
+            ..LinkConditions::default()
+        };
+        assert_eq!((preset.link(0, 1), preset.settings(0).download), (expected, Some(10_000_000)));
+        assert_eq!(preset.link(2, 1).latency, Duration::from_millis(7));
+        assert_eq!(preset.longest_round_trip(), Duration::from_millis(40));
+        assert_eq!(preset.warnings.len(), 0, "{:?}", preset.warnings);
+        // Only in a simulation, all peers together have the bandwidth of a download.
+        let towards_ana = |preset: &Preset| preset.link(1, 0).bandwidth;
+        assert_eq!(towards_ana(&preset), Some(100_000_000));
+        preset.engine = EngineKind::Sockets;
+        assert_eq!(towards_ana(&preset), Some(10_000_000));
+    }
+
+    #[test]
+    fn names_that_look_like_numbers_are_those_of_the_right_nodes() {
+        let names = |network| {
+            let preset = read(network, "[nodes]").unwrap();
+            (0..preset.nodes.count).map(|node| preset.node_name(node)).collect::<Vec<_>>()
+        };
+        assert_eq!(names("source,target\n0,1\n1,2"), ["n0", "n1", "n2"]);
+        assert_eq!(names("source,target\nn1,n2"), ["n0:n1", "n1:n2"]);
+    }
+
+    #[test]
+    fn parts_and_unused_values_are_warnings() {
+        let preset = read("source,target,latancy\na,b,5\nc,d,5", "[nodes]").unwrap();
+        let warnings = preset.warnings.join("\n");
+        assert!(warnings.contains("not used: latancy") && warnings.contains("no path leads from a to c"), "{warnings}");
+    }
+
+    #[test]
+    fn hash_of_a_preset_depends_on_the_network_and_not_on_its_directory() {
+        let hash = |network| preset_hash(&read(network, "[nodes]").unwrap());
+        assert_eq!(hash("source,target,ms\na,b,5"), hash("source,target,ms\na,b,5"));
+        assert_ne!(hash("source,target,ms\na,b,5"), hash("source,target,ms\na,b,6"));
+    }
+
+    #[test]
+    fn names_in_two_unicode_forms_are_a_warning() {
+        let warnings =
+            |other: &str| read(&format!("source,target\ncaf\u{e9},b\nb,{other}"), "[nodes]").unwrap().warnings.join("\n");
+        assert!(warnings("cafe\u{301}").contains("two Unicode forms"), "{}", warnings("cafe\u{301}"));
+        assert_eq!(warnings("cafe") + &warnings("c\u{301}afe"), "");
+    }
+
+    #[test]
+    fn changed_network_is_a_warning() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("network.csv");
+        let warnings = |network: &str, hash: &str| {
+            std::fs::write(&path, network).unwrap();
+            let start = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\n[nodes]\n[topology]\n";
+            let preset = Preset::parse("mine", &format!("{start}file = {:?}\n{hash}", path.to_string_lossy())).unwrap();
+            let saved = preset.to_toml().lines().find(|line| line.contains("sha256")).unwrap().to_owned();
+            (preset.warnings.join("\n"), saved)
+        };
+        let (_, saved) = warnings("source,target\na,b", "");
+        let hash = format!("sha256 = {}", saved.split("sha256 = ").nth(1).unwrap().trim_end_matches([' ', '}']));
+        assert_eq!(warnings("source,target\na,b", &hash).0, "");
+        assert!(warnings("source,target\na,b\n", &hash).0.contains("has changed since"));
+    }
+
+    #[test]
+    fn rounded_hash_power_is_a_warning() {
+        let warnings = |tries: u32| {
+            let mining = format!("[nodes]\nmining = {{ nodes = \"all\", block_time = \"1s\", tries_per_second = {tries} }}\n");
+            read("id,name,hash_power\n1,ana,999\n2,bob,1\nsource,target\n1,2", &mining).unwrap().warnings.join("\n")
+        };
+        assert!(warnings(50).contains("bob should make 0.10 tries per second, and makes 1"), "{}", warnings(50));
+        assert!(warnings(50).contains("set tries_per_second = 5000"), "{}", warnings(50));
+        assert_eq!(warnings(5_000), "");
+    }
+}

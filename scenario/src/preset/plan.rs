@@ -1,0 +1,124 @@
+//! What a run does, independent of the preset file: input of the fault scheduler, the expectation checker and the backends.
+
+use super::expectation::Expectation;
+use super::link_table::LinkTable;
+use super::{Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate};
+use crate::limits::{AGREEMENT_GRACE, MAX_MESHED, SETTLING_BLOCKS};
+use rumormill_node::link::LinkConditions;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+#[derive(Clone, Debug, Default)]
+pub struct Plan {
+    /// Number of nodes, running or not.
+    pub count: u32,
+    /// Nodes that do not run from the start. A [`Join`](super::Fault::Join) starts them.
+    pub late: BTreeSet<u32>,
+    pub adversaries: BTreeSet<u32>,
+    /// Conditions of each direction of each possible link without faults, by sender and receiver.
+    pub links: BTreeMap<(u32, u32), LinkConditions>,
+    /// The same for pairs of nodes without a link, which can be connected manually.
+    pub others: BTreeMap<(u32, u32), LinkConditions>,
+    /// Whether any node connects to peers beyond the links of the topology.
+    pub seeks_peers: bool,
+    pub timeline: Vec<TimelineEntry>,
+    pub random_faults: Vec<RandomFault>,
+    /// Sorted by time.
+    pub story: Vec<Moment>,
+    pub expectations: Vec<Expectation>,
+    /// Length of the run; `None` until it is stopped.
+    pub duration: Option<Duration>,
+    /// When the measures begin, if not at the start.
+    pub measure_from: Option<Duration>,
+    /// Seed of the traffic and of random faults.
+    pub seed: u64,
+    pub traffic: TrafficRate,
+    pub mines: bool,
+    /// Zero if no node mines.
+    pub block_time: Duration,
+    /// The honest node that can mine the first block at once, if the chain permits that.
+    pub first_miner: Option<u32>,
+    /// Names of the regions.
+    pub regions: Vec<String>,
+    /// The region of each node, counted from 1; 0 for none.
+    pub region_of: Vec<usize>,
+    /// Keep all blocks for a report with the whole block tree. Usually it has only those around forks.
+    pub keeps_tree: bool,
+    /// Keep when each node got each block, for [`Report::write_arrivals`](crate::report::Report::write_arrivals).
+    pub keeps_arrivals: bool,
+}
+
+/// Shortest default duration of a run.
+const DEFAULT_DURATION: Duration = Duration::from_secs(60);
+
+impl Plan {
+    pub fn new(preset: &Preset) -> Self {
+        let count = preset.nodes.count;
+        let edges = preset.edges().into_iter().flat_map(|(a, b)| [(a, b), (b, a)]);
+        let table = LinkTable::new(preset);
+        let conditions = |(from, to): (u32, u32)| ((from, to), table.conditions(from, to));
+        let mut links: BTreeMap<_, _> = edges.map(conditions).collect();
+        let mut others = BTreeMap::new();
+        if count <= MAX_MESHED {
+            let pairs = (0..count).flat_map(|from| (0..count).filter(move |to| *to != from).map(move |to| (from, to)));
+            others.extend(pairs.filter(|pair| !links.contains_key(pair)).map(conditions));
+            if preset.nodes.seek_peers() {
+                links.append(&mut others);
+            }
+        }
+        let mining = preset.nodes.mining.as_ref();
+        let searches = mining.is_some_and(|mining| mining.seal == Seal::Work) && preset.chain.blocks == 0;
+        let can_mine = |node: &u32| {
+            preset.nodes.starts.contains(*node) && preset.hash_rate(*node).is_some() && preset.attack(*node).is_none()
+        };
+        Self {
+            count,
+            late: (0..count).filter(|node| !preset.nodes.starts.contains(*node)).collect(),
+            adversaries: (0..count).filter(|node| preset.attack(*node).is_some()).collect(),
+            links,
+            others,
+            seeks_peers: preset.nodes.seek_peers(),
+            timeline: preset.timeline.clone(),
+            random_faults: preset.random_faults.clone(),
+            story: preset.story.clone(),
+            expectations: preset.expectations.clone(),
+            duration: preset.duration,
+            measure_from: preset.measure_from,
+            seed: preset.seed,
+            traffic: preset.traffic.clone(),
+            mines: mining.is_some_and(|mining| mining.nodes.iter(count).next().is_some()),
+            block_time: mining.map_or(Duration::ZERO, |mining| mining.block_time),
+            first_miner: (0..count).find(|node| searches && can_mine(node)),
+            region_of: (0..count).map(|node| preset.topology.region_index(node).map_or(0, |index| index + 1)).collect(),
+            regions: preset.topology.regions().iter().map(|region| region.name.clone()).collect(),
+            keeps_tree: false,
+            keeps_arrivals: false,
+        }
+    }
+
+    /// Conditions of what `from` sends to `to` without faults.
+    pub fn link(&self, from: u32, to: u32) -> LinkConditions {
+        self.links.get(&(from, to)).or_else(|| self.others.get(&(from, to))).copied().unwrap_or_default()
+    }
+
+    /// Whether an expectation depends on the counters of the nodes.
+    pub fn counts_traffic(&self) -> bool {
+        self.expectations.iter().any(|expectation| expectation.what.counts_traffic())
+    }
+
+    /// How long nodes may have different tips: blocks take time to spread, and of two found at once the next one decides.
+    pub fn settling_time(&self) -> Duration {
+        AGREEMENT_GRACE.max(self.block_time.saturating_mul(SETTLING_BLOCKS))
+    }
+
+    /// The duration of the run, by default long enough for all faults and expectations.
+    pub fn default_duration(&self) -> Duration {
+        let deadlines = self.expectations.iter().filter_map(Expectation::time);
+        let faults = self.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at));
+        let random = self.random_faults.iter().map(|fault| fault.until.unwrap_or(fault.at));
+        let moments = self.story.iter().map(|moment| moment.at);
+        let times = deadlines.chain(faults).chain(random).chain(moments);
+        let warm_up = self.measure_from.unwrap_or_default();
+        self.duration.unwrap_or_else(|| times.max().unwrap_or_default().max(warm_up.saturating_add(DEFAULT_DURATION)))
+    }
+}

@@ -1,0 +1,77 @@
+//! What had another name in an earlier release. Those names are accepted for good, but are neither in the schema nor in the
+//! documentation.
+
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+/// Keys of presets and of `node.toml`, each with the tables that it is in.
+const KEYS: &[(&[&str], &str, &str)] = &[
+    (&["adversary"], "behaviour", "behavior"),
+    (&["nodes", "group"], "timing", "profile"),
+    (&["timing"], "shortest_request", "shortest_timeout"),
+    (&["timing"], "longest_request", "longest_timeout"),
+];
+
+/// Values in presets.
+const VALUES: &[(&str, &str)] = &[
+    ("withholding", "selfish-mining"),
+    ("asked", "request-sent"),
+    ("pulse", "traffic-stats"),
+    ("transaction-refused", "transaction-rejected"),
+];
+
+/// Modules in log filters. They are replaced in this order, so a name can go through several releases.
+const MODULES: &[(&str, &str)] = &[
+    ("rumormill::net", "rumormill_node::net"),
+    ("rumormill::node", "rumormill_node::proto"),
+    ("rumormill::scenario", "rumormill_scenario"),
+    ("rumormill::telemetry", "rumormill_scenario::telemetry"),
+    ("rumormill_scenario::telemetry::recording", "rumormill_scenario::recording"),
+    ("rumormill_scenario::telemetry", "rumormill_scenario::recording"),
+    ("rumormill::cli", "rumormill::session"),
+];
+
+/// The current name of a key in a table.
+#[cfg(test)]
+pub fn current_key<'k>(table: &str, key: &'k str) -> &'k str {
+    let renamed = KEYS.iter().find(|(tables, earlier, _)| tables.contains(&table) && *earlier == key);
+    renamed.map_or(key, |(.., current)| current)
+}
+
+/// Gives the keys in a document their current names.
+pub fn rename_keys(document: &mut DeTable<'_>) {
+    for (name, value) in document.iter_mut() {
+        rename_in(name.get_ref(), value.get_mut());
+    }
+}
+
+/// The same in the value of a key.
+fn rename_in(name: &str, value: &mut DeValue<'_>) {
+    match value {
+        DeValue::Table(table) => {
+            let renamed = KEYS.iter().filter(|(tables, _, current)| tables.contains(&name) && !table.contains_key(*current));
+            for (_, earlier, current) in renamed.collect::<Vec<_>>() {
+                if let Some((key, value)) = table.remove_entry(*earlier) {
+                    table.insert(Spanned::new(key.span(), (*current).into()), value);
+                }
+            }
+            for (key, value) in table.iter_mut() {
+                // `--set` names an entry of a list by its number, as in `nodes.group.0.profile`.
+                let is_number = key.get_ref().parse::<usize>().is_ok();
+                rename_in(if is_number { name } else { key.get_ref() }, value.get_mut());
+            }
+        }
+        DeValue::Array(items) => items.iter_mut().for_each(|item| rename_in(name, item.get_mut())),
+        _ => {}
+    }
+}
+
+/// The current name of a value in a preset.
+pub fn current_value(name: &str) -> &str {
+    VALUES.iter().find(|(earlier, _)| *earlier == name).map_or(name, |(_, current)| current)
+}
+
+/// A log filter with the current names of modules.
+pub fn rename_modules(filter: &str) -> String {
+    MODULES.iter().fold(filter.to_owned(), |filter, (earlier, current)| filter.replace(earlier, current))
+}

@@ -1,0 +1,425 @@
+mod errors;
+
+use super::expectation::*;
+use super::schema::{Variant, names, schema};
+use super::*;
+use super::{AttackKind, Profile};
+use crate::topology::Topology;
+use crate::values::LinkChange;
+use crate::values::Selection;
+use rumormill_node::link::LinkConditions;
+use serde_json::Value;
+use std::time::Duration;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+fn parse(text: &str) -> Preset {
+    Preset::parse("mine", text).unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// A small preset with more tables after it.
+fn with(more: &str) -> Preset {
+    parse(&format!(
+        "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\n[nodes]\ncount = 12\n[topology]\nkind = \"ring\"\n{more}"
+    ))
+}
+
+fn nodes(text: &str) -> Selection {
+    text.parse().unwrap()
+}
+
+#[test]
+fn built_in_presets_are_valid_and_have_expectations() {
+    for (name, _) in BUILT_IN {
+        let preset = Preset::find(name).unwrap_or_else(|error| panic!("{error}"));
+        assert_eq!(&preset.name, name);
+        assert!(preset.about.len() > 40 && preset.about.ends_with('.'), "{name} needs a longer description");
+        assert!(preset.duration.is_some() && preset.expectations.len() >= 3, "{name} needs more expectations");
+        assert!(preset.expectations.iter().any(|expected| expected.what == What::SameTip), "{name} does not expect a common tip");
+        assert!(preset.nodes.mining.is_some());
+        assert_eq!(crate::topology::components(&preset.edges(), preset.nodes.count), [0]);
+    }
+}
+
+#[test]
+fn default_preset_is_a_ring_of_eight_nodes_on_sockets() {
+    let preset = Preset::find(DEFAULT).unwrap();
+    assert_eq!((preset.nodes.count, &preset.topology, preset.seed), (8, &Topology::Ring, 42));
+    assert_eq!(preset.engine, EngineKind::Sockets);
+    let mining = preset.nodes.mining.unwrap();
+    assert_eq!((mining.nodes.size(8), mining.tries_per_second), (8, 2_000));
+}
+
+#[test]
+fn omitted_keys_have_defaults() {
+    let preset = with("");
+    assert_eq!(
+        (preset.engine, preset.nodes.starts.clone(), preset.nodes.mining.clone()),
+        (EngineKind::Sockets, Selection::All, None)
+    );
+    assert_eq!((preset.chain.blocks, preset.chain.max_transactions), (0, 10_000));
+    assert!(preset.link(0, 1).is_clear() && preset.timeline.is_empty());
+    let simulated = with("[nodes.mining]\nnodes = \"n0\"\nblock_time = \"5s\"\n");
+    assert_eq!(simulated.nodes.mining.unwrap().tries_per_second, 2_000);
+    let preset = Preset::find("partition-heal").unwrap();
+    assert_eq!((preset.engine, preset.nodes.mining.unwrap().tries_per_second), (EngineKind::Simulation, 50));
+}
+
+#[test]
+fn groups_follow_the_other_nodes_and_have_their_own_settings() {
+    let preset = parse(
+        "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\n[topology]\nkind = \"mesh\"\n\
+         [nodes]\ncount = 2\nmax_inbound = 9\nmining = { nodes = \"all\", block_time = \"5s\" }\n\
+         [[nodes.group]]\nname = \"late\"\ncount = 1\nmining = false\njoins = \"30s\"\n\
+         [[nodes.group]]\nname = \"hubs\"\ncount = 2\nmax_inbound = 60\npeer_exchange = true\n\
+         [[timeline]]\nat = \"90s\"\nfault = { kill = \"late, n0\" }\n",
+    );
+    assert_eq!(preset.nodes.count, 5);
+    assert_eq!(preset.nodes.mining.as_ref().unwrap().nodes, nodes("n0..n1, n3..n4"));
+    assert_eq!(preset.nodes.starts, nodes("n0..n1, n3..n4"));
+    assert_eq!(
+        preset.timeline[0],
+        TimelineEntry { at: 30 * SECOND, fault: TimedFault { kind: Fault::Join(nodes("n2")), duration: None } }
+    );
+    assert_eq!(preset.timeline[1].fault.kind, Fault::Kill(nodes("n0, n2")));
+    assert_eq!(preset.group(4).unwrap().name, "hubs");
+    assert_eq!((preset.settings(0).max_inbound, preset.settings(0).peer_exchange), (Some(9), None));
+    assert_eq!((preset.settings(3).max_inbound, preset.settings(3).peer_exchange), (Some(60), Some(true)));
+}
+
+#[test]
+fn links_combine_profile_changes_and_rules() {
+    let preset = with(
+        "[links]\nprofile = \"home\"\nloss = 0.02\nbandwidth = \"1 Mbit/s\"\n\
+         [[links.between]]\nfrom = \"n0..n5\"\nto = \"n6..n11\"\nlatency = \"80ms\"\n\
+         [[links.between]]\nfrom = \"n0\"\nto = \"n6\"\none_way = true\nprofile = \"bad\"\ncut = true\n",
+    );
+    let home = LinkConditions { loss: 20_000, bandwidth: Some(125_000), ..Profile::Home.conditions() };
+    let far = LinkConditions { latency: Duration::from_millis(80), ..home };
+    assert_eq!(preset.link(0, 1), home);
+    assert_eq!((preset.link(1, 7), preset.link(7, 1)), (far, far));
+    assert_eq!(preset.link(0, 6), LinkConditions { cut: true, ..Profile::Bad.conditions() });
+    assert_eq!(preset.link(6, 0), far);
+}
+
+#[test]
+fn regions_have_latencies() {
+    let preset = Preset::find("world").unwrap();
+    let ms = |from, to| preset.link(from, to).latency.as_millis();
+    assert_eq!((ms(0, 1), ms(0, 6), ms(0, 12), ms(18, 30), ms(30, 18)), (5, 35, 47, 177, 177));
+    assert_eq!(preset.link(0, 12).loss, 1_000);
+}
+
+#[test]
+fn faults_are_parsed() {
+    let all = [
+        (
+            "partition = [[\"n0..n5\"], [\"n6\", \"n8\"]], for = \"60s\"",
+            Fault::Partition { groups: vec![nodes("n0..n5"), nodes("n6, n8")] },
+        ),
+        ("partition = [\"n0\"], for = \"60s\"", Fault::Partition { groups: vec![nodes("n0")] }),
+        ("pause = \"n1\", for = \"60s\"", Fault::Pause(nodes("n1"))),
+        ("kill = \"n3\", for = \"60s\"", Fault::Kill(nodes("n3"))),
+        ("leave = \"all\", for = \"60s\"", Fault::Leave(Selection::All)),
+        ("disk_full = \"n3\", for = \"60s\"", Fault::DiskFull(nodes("n3"))),
+        ("clock_skew = \"5m\", nodes = \"n2\", for = \"60s\"", Fault::ClockSkew { nodes: nodes("n2"), millis: 300_000 }),
+        ("clock_skew = \"-5m\", nodes = \"n2\", for = \"60s\"", Fault::ClockSkew { nodes: nodes("n2"), millis: -300_000 }),
+        (
+            "latency = \"200ms\", loss = \"2%\", from = \"n0\", to = \"n1\", one_way = true, for = \"60s\"",
+            Fault::Link {
+                from: nodes("n0"),
+                to: nodes("n1"),
+                one_way: true,
+                change: LinkChange { latency: Some(SECOND / 5), loss: Some(20_000), ..LinkChange::default() },
+            },
+        ),
+        (
+            "cut = true, for = \"60s\"",
+            Fault::Link {
+                from: Selection::All,
+                to: Selection::All,
+                one_way: false,
+                change: LinkChange { cut: Some(true), ..LinkChange::default() },
+            },
+        ),
+    ];
+    for (text, fault) in all {
+        let preset = with(&format!("[[timeline]]\nat = \"30s\"\nfault = {{ {text} }}\n"));
+        assert_eq!(
+            preset.timeline,
+            [TimelineEntry { at: 30 * SECOND, fault: TimedFault { kind: fault, duration: Some(60 * SECOND) } }],
+            "{text}"
+        );
+    }
+    let preset =
+        with("[[timeline]]\nat = \"9s\"\nfault = { restart = \"n1\" }\n[[timeline]]\nat = \"5s\"\nfault = { kill = \"n1\" }\n");
+    assert_eq!(preset.timeline.iter().map(|entry| entry.at.as_secs()).collect::<Vec<_>>(), [5, 9]);
+}
+
+/// The names of the variants of a table in a list.
+fn variant_names(key: &str) -> Vec<&'static str> {
+    Variant::all(&schema()["properties"][key]["items"]).iter().map(|variant| variant.tag().unwrap().1).collect()
+}
+
+#[test]
+fn attacks_and_expectations_are_parsed() {
+    let name = |value: serde_json::Value, tag: &str| value[tag].as_str().unwrap().to_owned();
+    for behavior in variant_names("adversary") {
+        let more = match behavior {
+            "slow" => "delay = \"2s\"\n",
+            "spam" => "messages_per_second = 7\n",
+            _ => "",
+        };
+        let preset = with(&format!("[[adversary]]\nnodes = \"n4\"\nbehavior = \"{behavior}\"\n{more}"));
+        assert_eq!(name(serde_json::to_value(&preset.adversaries[0].attack).unwrap(), "behavior"), behavior);
+        assert!(preset.attack(4).is_some() && preset.attack(5).is_none());
+    }
+    for what in variant_names("expect") {
+        let more = match what {
+            "same-tip" | "synced" | "transactions-mined" => "",
+            "events" => "kind = \"reorg\"\nat_most = 4\n",
+            "main-chain-share" | "stale-rate" => "at_most = \"40%\"\n",
+            "memory" | "bytes-per-block" => "at_most = \"1.5 MiB\"\n",
+            what if what.contains("propagation") => "at_most = \"300ms\"\n",
+            _ => "at_least = 1\nat_most = 2\n",
+        };
+        let preset = with(&format!("[[expect]]\nwhat = \"{what}\"\n{more}by = \"1m\"\n"));
+        assert_eq!(name(serde_json::to_value(&preset.expectations[0].what).unwrap(), "what"), what);
+        assert_eq!(preset.expectations[0].by, Some(60 * SECOND));
+    }
+    let bounds = |text: &str| with(&format!("[[expect]]\n{text}\n")).expectations.remove(0);
+    assert_eq!(bounds("what = \"memory\"\nat_most = \"1.5 MiB\"").at_most, Some(1_572_864.0));
+    assert_eq!(bounds("what = \"block-propagation-p95\"\nat_most = \"300ms\"").at_most, Some(0.3));
+    assert_eq!(bounds("what = \"reputation\"\nat_least = -2.5").at_least, Some(-2.5));
+    let when = |text: &str| with(&format!("[[expect]]\nwhat = \"same-tip\"\n{text}\n")).expectations[0].time();
+    assert_eq!((when("from = \"2m\""), when("")), (Some(120 * SECOND), None));
+}
+
+#[test]
+fn names_of_earlier_releases_are_accepted() {
+    let text = "title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"3m\"\nnodes = { count = 12 }\ntopology = { kind = \"ring\" }\n\
+                [[adversary]]\nnodes = \"n4\"\nbehaviour = \"withholding\"\n[[expect]]\nwhat = \"events\"\nkind = \"asked\"\nat_most = 9\n";
+    let preset = parse(text);
+    assert_eq!(preset.adversaries[0].attack, AttackKind::SelfishMining { followers: None, operator: None, strategy: Vec::new() });
+    assert_eq!(preset.expectations[0].what, What::Events { kind: "request-sent".to_owned() });
+    // They also change a value that is written with its current name, and the other way round.
+    for key in ["behavior", "behaviour"] {
+        let silent = |entry: &str| vec![format!("adversary.{entry}{key} = \"silent\""), "expect.0.kind = \"pulse\"".to_owned()];
+        for (text, changes) in [(text, silent("")), (&text.replace("behaviour", "behavior"), silent("0."))] {
+            let changed = read::read("mine", "mine", text, &changes).unwrap_or_else(|error| panic!("{error}"));
+            assert_eq!(changed.adversaries[0].attack, AttackKind::Silent);
+            assert_eq!(changed.expectations[0].what, What::Events { kind: "traffic-stats".to_owned() });
+        }
+    }
+    let group = text.replace("nodes = { count = 12 }", "nodes = { count = 12, group = [{ name = \"far\", count = 2 }] }");
+    let changed = read::read("mine", "mine", &group, &["nodes.group.0.timing = \"public\"".to_owned()]);
+    assert!(changed.unwrap_or_else(|error| panic!("{error}")).nodes.groups[0].settings.profile.is_some());
+    let twice = text.replace("behaviour", "behavior = \"silent\"\nbehaviour");
+    assert!(Preset::parse("mine", &twice).unwrap_err().to_string().contains("unknown key `behaviour`"));
+}
+
+#[test]
+fn rounded_shares_of_hash_power_are_scaled() {
+    let pools = |shares: &[&str], count: u32| {
+        let groups = (0..)
+            .zip(shares)
+            .map(|(pool, share)| format!("[[nodes.group]]\nname = \"pool{pool}\"\ncount = 2\nhash_power = \"{share}\"\n"));
+        Preset::parse(
+            "mine",
+            &format!(
+                "title = \"T\"\nabout = \"A\"\nseed = 1\ntopology = {{ kind = \"mesh\" }}\n[nodes]\ncount = {count}\n\
+                 mining = {{ nodes = \"all\", block_time = \"5s\", tries_per_second = 900 }}\n{}",
+                groups.collect::<String>()
+            ),
+        )
+    };
+    let rates = |preset: &Preset| (0..preset.nodes.count).map(|node| preset.hash_rate(node).unwrap()).collect::<Vec<_>>();
+    for shares in [["33.3%"; 3], ["33%"; 3], ["33.4%"; 3]] {
+        assert_eq!(rates(&pools(&shares, 0).unwrap()), [900; 6]);
+    }
+    // The rest is for the other miners.
+    assert_eq!(rates(&pools(&["49.9%", "49.9%"], 1).unwrap()), [9, 1_123, 1_123, 1_123, 1_123]);
+    for (shares, count, problem) in [
+        (["30%"; 3], 0, "less than 100%, but there are no other miners"),
+        (["36%"; 3], 0, "more than 100%"),
+        (["33.4%"; 3], 1, "more than 100%"),
+    ] {
+        let error = pools(&shares, count).unwrap_err().to_string();
+        assert!(error.contains(problem), "{error}");
+    }
+}
+
+#[test]
+fn honest_and_adversaries_select_nodes() {
+    let preset = with(
+        "[[adversary]]\nnodes = \"n3, n7\"\nbehavior = \"silent\"\n[[expect]]\nwhat = \"same-tip\"\nnodes = \"honest\"\n\
+         [[expect]]\nwhat = \"bans-of\"\nnodes = \"adversaries\"\nat_least = 1\n",
+    );
+    assert_eq!(preset.expectations[0].nodes, nodes("n0..n2, n4..n6, n8..n11"));
+    assert_eq!(preset.expectations[1].nodes, nodes("n3, n7"));
+}
+
+#[test]
+fn links_depend_on_the_seed() {
+    let edges = |seed| Preset { seed, ..Preset::find("small-world-50").unwrap() }.edges();
+    assert_eq!(edges(7), edges(7));
+    assert_ne!(edges(7), edges(8));
+}
+
+#[test]
+fn engine_rejects_too_many_nodes() {
+    let thousand = Preset::find("thousand").unwrap();
+    assert_eq!(thousand.rejected_by(EngineKind::Simulation), None);
+    let reason = thousand.rejected_by(EngineKind::Sockets).unwrap();
+    assert!(
+        reason.contains("thousand has 1000 nodes") && reason.contains("200 at most") && reason.contains("simulation"),
+        "{reason}"
+    );
+}
+
+/// The reference of a table: its variants, if they have names, and its keys.
+fn reference(table: &'static Value) -> String {
+    let variants = Variant::all(table);
+    let (mut named, mut keys) = (String::new(), Vec::<(&str, &Value, Vec<String>, &str)>::new());
+    for variant in &variants {
+        let name = variant.tag().map_or("", |(_, name)| name);
+        let mut own = Vec::new();
+        for (key, property) in variant.properties().filter(|(_, property)| property.get("const").is_none()) {
+            let wanted = document::wanted(property);
+            // The examples are in the table of values.
+            let range = wanted.rsplit_once(", ").filter(|(_, range)| range.contains(" to ")).map_or("", |(_, range)| range);
+            let wanted = match wanted.split_once(" such as ") {
+                Some((kind, _)) => format!("{kind} {range}").trim_end().to_owned(),
+                None => wanted,
+            };
+            if !variants.iter().all(|other| other.property(key).is_some()) {
+                own.push(format!("`{key}`"));
+            }
+            match keys.iter_mut().find(|(known, first, ..)| *known == key && first["description"] == property["description"]) {
+                Some((_, _, all, _)) if all.contains(&wanted) => {}
+                Some((_, _, all, _)) => all.push(wanted),
+                None => keys.push((key, property, vec![wanted], name)),
+            }
+        }
+        if !name.is_empty() {
+            named.push_str(&format!("| `{name}` | {} | {} |\n", own.join(", "), variant.0["description"].as_str().unwrap()));
+        }
+    }
+    let mut text = match variants[0].tag() {
+        Some((tag, _)) => format!("| `{tag}` | Own keys | Meaning |\n|---|---|---|\n{named}\n"),
+        None => String::new(),
+    };
+    text.push_str("| Key | Value | Default | Meaning |\n|---|---|---|---|\n");
+    for (key, property, wanted, name) in &keys {
+        let is_ambiguous = keys.iter().filter(|(other, ..)| other == key).count() > 1;
+        let of = if is_ambiguous { format!(" (`{name}`)") } else { String::new() };
+        let is_required =
+            |variant: &Variant<'_>| variant.property(key) == Some(property) && variant.required().any(|name| name == *key);
+        let default = match property.get("default") {
+            _ if variants.iter().any(is_required) => "required".to_owned(),
+            Some(default) => format!("`{default}`"),
+            None => String::new(),
+        };
+        let about = property["description"].as_str().unwrap_or_else(|| panic!("{key} has no description"));
+        // A row of a table is one line.
+        let about = about.replace('\n', " ");
+        text.push_str(&format!("| `{key}`{of} | {} | {default} | {about} |\n", wanted.join("; ")));
+    }
+    text
+}
+
+/// The names that a value can have, and their meaning.
+fn choices(schema: &Value) -> String {
+    let rows = schema["oneOf"].as_array().unwrap().iter();
+    let rows =
+        rows.map(|name| format!("| `{}` | {} |\n", name["const"].as_str().unwrap(), name["description"].as_str().unwrap()));
+    format!("| Name | Meaning |\n|---|---|\n{}", rows.collect::<String>())
+}
+
+/// Each `<!-- reference: PATH -->` in the documentation is followed by tables that derive from the types. To update them:
+/// `UPDATE_DOCS=1 cargo test -p rumormill-scenario reference_in_documentation`.
+#[test]
+fn reference_in_documentation_is_up_to_date() {
+    const MARKER: &str = "<!-- reference: ";
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/presets.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let mut sections = page.split(MARKER);
+    let mut updated = sections.next().unwrap().to_owned();
+    let mut count = 0;
+    for section in sections {
+        let (pointer, rest) = section.split_once(" -->\n").unwrap();
+        let (_, rest) = rest.split_once("<!-- end -->").unwrap();
+        let part = schema().pointer(pointer).unwrap_or_else(|| panic!("{pointer}"));
+        let tables = if names(part).is_some() { choices(part) } else { reference(part) };
+        updated.push_str(&format!("{MARKER}{pointer} -->\n{tables}<!-- end -->{rest}"));
+        count += 1;
+    }
+    assert!(count >= 12, "{count}");
+    if std::env::var_os("UPDATE_DOCS").is_some() {
+        std::fs::write(path, &updated).unwrap();
+    } else {
+        assert!(page == updated, "docs/presets.md is out of date: run this test with UPDATE_DOCS=1");
+    }
+    for (name, _) in BUILT_IN {
+        assert!(page.contains(&format!("`{name}`")), "docs/presets.md does not have the preset `{name}`");
+    }
+}
+
+#[test]
+fn examples_in_documentation_are_valid() {
+    let page = include_str!("../../../../docs/presets.md");
+    let mut blocks = 0;
+    for block in page.split("```toml\n").skip(1) {
+        let text = block.split("```").next().unwrap();
+        if text.contains("title =") {
+            parse(text);
+        } else {
+            // Fragments are for twelve nodes, of which the last one joins later.
+            let nodes = if text.contains("[nodes]") { "" } else { "[nodes]\ncount = 12\nstarts = \"n0..n10\"\n" };
+            let topology = if text.contains("[topology]") { "" } else { "[topology]\nkind = \"ring\"\n" };
+            parse(&format!("title = \"T\"\nabout = \"A\"\nseed = 1\nduration = \"10m\"\n{nodes}{topology}{text}"));
+        }
+        blocks += 1;
+    }
+    assert!(blocks >= 8, "only {blocks} examples");
+}
+
+#[test]
+fn values_can_be_changed_for_one_run() {
+    let changes = ["relay.fan_out = 5", "links.latency = \"70ms\"", "duration = \"9m\""].map(str::to_owned);
+    let (before, changed) = (Preset::find("mesh-16").unwrap(), Preset::find_with("mesh-16", &changes).unwrap());
+    assert_eq!((changed.relay.fan_out, changed.duration), (5, Some(540 * SECOND)));
+    assert_eq!(changed.links.change.latency, Some(Duration::from_millis(70)));
+    assert_eq!(changed.nodes, before.nodes, "other values stay");
+    let ring = Preset::find_with("small-world-50", &["topology.kind = \"ring\"".to_owned()]).unwrap();
+    assert_eq!(ring.topology, Topology::Ring, "the keys of the old topology do not");
+    let spam = Preset::find_with("selfish-mining", &["adversary = { behavior = \"spam\", messages_per_second = 50 }".to_owned()])
+        .unwrap();
+    assert!(spam.adversaries.iter().all(|some| matches!(some.attack, AttackKind::Spam { .. })));
+    let error =
+        Preset::find_with("mesh-16", &["relay.fanout = 5".to_owned(), "seed = \"x\"".to_owned()]).unwrap_err().to_string();
+    assert!(error.contains("2 mistakes") && error.contains("did you mean `fan_out`?"), "{error}");
+    assert!(error.contains("--> --set:1:7") && error.contains("--> --set:2:8"), "{error}");
+}
+
+#[test]
+fn fault_is_read_as_in_a_preset_and_in_words() {
+    let expected = TimedFault { kind: Fault::DiskFull(nodes("n3")), duration: Some(20 * SECOND) };
+    for text in ["disk_full = \"n3\", for = \"20s\"", "disk_full=n3 for=20s", "for=20s disk_full=n3"] {
+        assert_eq!(crate::read_fault(text, 4), Ok(expected.clone()), "{text}");
+    }
+    let partition = crate::read_fault("partition = [[\"n0..n1\"], [\"n2\"]]", 4).unwrap();
+    assert_eq!(partition.kind, Fault::Partition { groups: vec![nodes("n0..n1"), nodes("n2")] });
+    for (text, part) in [
+        ("kill=n4", "there is no n4; the last node is n3"),
+        ("kil=n3", "did you mean `kill`?"),
+        ("kill n3", "write KEY=VALUE"),
+        ("kill=n3 for=x", "wanted: a duration"),
+        ("for=3s", "such as kill=n3"),
+        ("", "such as kill=n3"),
+        ("} , x = {", "KEY=VALUE"),
+    ] {
+        let error = crate::read_fault(text, 4).unwrap_err();
+        assert!(error.contains(part), "{text}: {error}");
+    }
+}

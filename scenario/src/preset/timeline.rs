@@ -1,0 +1,154 @@
+//! The timeline of a preset: faults at fixed and at random times, and the scenes of its story.
+
+use super::Fault;
+use crate::limits::{MIN_FAULT_INTERVAL, MIN_SESSION};
+use crate::values::units::{duration, format_duration, node, truncate};
+use schemars::{JsonSchema, Schema};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::time::Duration;
+
+/// A fault at a time of the run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TimelineEntry {
+    /// Time since the start of the run.
+    #[schemars(schema_with = "duration")]
+    pub at: Duration,
+    /// The fault. Faults at the same time have an entry each.
+    pub fault: TimedFault,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TimedFault {
+    #[serde(flatten)]
+    pub kind: Fault,
+    /// How long the fault lasts. Default: to the end of the run.
+    #[serde(default, rename = "for")]
+    #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
+    pub duration: Option<Duration>,
+}
+
+/// A fault that repeats at random times, each time on one node. The seed of the run determines times and nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RandomFault {
+    /// When it can occur first.
+    #[serde(default)]
+    #[schemars(schema_with = "duration", extend("default" = "0s"))]
+    pub at: Duration,
+    #[serde(flatten)]
+    pub rate: FaultRate,
+    /// When it stops occurring. Default: at the end of the run.
+    #[serde(default)]
+    #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
+    pub until: Option<Duration>,
+    /// The fault. Each time, it hits one of its nodes; a change of links those of one node in `from`, and a partition all nodes.
+    pub fault: TimedFault,
+}
+
+/// How often a random fault occurs. The times between two of them have an exponential distribution.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+pub enum FaultRate {
+    Every {
+        /// Mean time between two of these faults, whatever the number of nodes.
+        #[schemars(schema_with = "duration", extend("minimum" = MIN_FAULT_INTERVAL.as_secs_f64()))]
+        every: Duration,
+    },
+    Session {
+        /// Mean time that each of the nodes runs until the fault hits it, again and again.
+        #[schemars(schema_with = "duration", extend("minimum" = MIN_SESSION.as_secs_f64()))]
+        session: Duration,
+    },
+}
+
+/// `kill n0..n9 for 10s, one of them about every 30s`.
+impl fmt::Display for RandomFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.fault.kind)?;
+        if let Some(duration) = self.fault.duration {
+            write!(f, " for {}", format_duration(duration))?;
+        }
+        match self.rate {
+            FaultRate::Every { every } if matches!(self.fault.kind, Fault::Partition { .. }) => {
+                write!(f, ", about every {}", format_duration(every))
+            }
+            FaultRate::Every { every } => write!(f, ", one of them about every {}", format_duration(every)),
+            FaultRate::Session { session } => write!(f, ", each after about {}", format_duration(session)),
+        }
+    }
+}
+
+/// Times of faults are rounded to this for a preset, because key presses are not more precise.
+const TIME_PRECISION: Duration = Duration::from_millis(100);
+
+impl TimelineEntry {
+    /// When the fault is undone.
+    pub fn end(&self) -> Option<Duration> {
+        Some(self.at.saturating_add(self.fault.duration?))
+    }
+
+    /// The entry with rounded times, as a preset contains it.
+    pub fn rounded(&self) -> Self {
+        let round = |time: Duration| truncate(time.saturating_add(TIME_PRECISION / 2), TIME_PRECISION);
+        // A preset cannot contain a fault without duration.
+        let duration = self.fault.duration.map(|duration| round(duration).max(TIME_PRECISION));
+        Self { at: round(self.at), fault: TimedFault { kind: self.fault.kind.clone(), duration } }
+    }
+}
+
+/// What the dashboard does at a moment.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Scene {
+    /// Explains what happens now. The dashboard shows it until the next note.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
+    /// Pauses a simulation on the dashboard, until a key continues it.
+    #[serde(skip_serializing_if = "is_false")]
+    pub pause: bool,
+    /// The view to open on the dashboard, such as "chain".
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub view: Option<String>,
+    /// The node to select on the dashboard.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "node")]
+    pub select: Option<u32>,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
+fn is_false(value: &bool) -> bool {
+    !value
+}
+
+/// An entry without any time is one that needs `at`. Serde tries the variants in their order, and so needs the other one.
+fn once_first(schema: &mut Schema) {
+    if let Some(variants) = schema.get_mut("anyOf").and_then(|variants| variants.as_array_mut()) {
+        variants.reverse();
+    }
+}
+
+/// A scene and its time.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Moment {
+    pub at: Duration,
+    #[serde(flatten)]
+    pub scene: Scene,
+}
+
+/// An entry of the timeline as a file has it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+#[schemars(transform = once_first)]
+pub(crate) enum TimelineItem {
+    Random(RandomFault),
+    /// A fault, a scene, or both.
+    Once {
+        /// Time since the start of the run.
+        #[schemars(schema_with = "duration")]
+        at: Duration,
+        /// The fault. Faults at the same time have an entry each.
+        fault: Option<TimedFault>,
+        #[serde(flatten)]
+        scene: Scene,
+    },
+}

@@ -1,0 +1,415 @@
+//! The lines of a recording, as described in `docs/recording.md`.
+
+use super::limits::{MAX_LINE_BYTES, VERSION};
+use crate::state::limits::NODES;
+use crate::state::{Record, RunInfo};
+use rumormill_node::proto::{NodeEvent, Time};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use serde_json::value::RawValue;
+use std::io;
+use std::time::Duration;
+
+/// Why a file cannot be played.
+#[derive(Debug, thiserror::Error)]
+pub enum RecordingError {
+    #[error("cannot read it: {0}")]
+    Io(#[from] io::Error),
+    #[error("cannot write the export: {0}")]
+    Write(#[source] io::Error),
+    #[error("it is not a recording of Rumormill: the header is missing. Record a run with --record FILE")]
+    NotARecording,
+    #[error("it ends within the header, so there is nothing to play: the run was interrupted at its start")]
+    Empty,
+    #[error(
+        "it has format version {found}, but this program plays version {VERSION}: replay it with {} rumormill, or record the run again",
+        if *found > u64::from(VERSION) { "a newer" } else { "an older" }
+    )]
+    Version { found: u64 },
+    #[error("line {line} is longer than {} MiB: this is not a recording of Rumormill", MAX_LINE_BYTES >> 20)]
+    LineTooLong { line: u64 },
+}
+
+impl RecordingError {
+    /// Whether the user has to choose another file.
+    pub fn is_argument(&self) -> bool {
+        match self {
+            Self::Io(error) | Self::Write(error) => matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::IsADirectory),
+            _ => true,
+        }
+    }
+}
+
+/// The value of the first field of the header.
+const MAGIC: &str = "recording";
+
+/// The first line.
+#[derive(Serialize)]
+struct Header<'a> {
+    rumormill: &'a str,
+    version: u32,
+    #[serde(flatten)]
+    run: &'a RunInfo,
+}
+
+impl RunInfo {
+    /// The first bytes of a header.
+    pub const HEADER_START: &[u8] = b"{\"rumormill\":\"";
+
+    /// Appends the header with a line feed.
+    pub(super) fn write(&self, out: &mut Vec<u8>) -> io::Result<()> {
+        serde_json::to_writer(&mut *out, &Header { rumormill: MAGIC, version: VERSION, run: self })?;
+        out.push(b'\n');
+        Ok(())
+    }
+
+    /// The header as it stands in a recording.
+    pub fn to_json(&self) -> Box<RawValue> {
+        to_json(|out| self.write(out))
+    }
+
+    /// Reads the header of a recording.
+    pub fn read(line: &[u8]) -> Result<Self, RecordingError> {
+        let header: Value = serde_json::from_slice(line).map_err(|_| RecordingError::NotARecording)?;
+        // Checked first, because the other fields may differ in other versions.
+        let version = header["version"].as_u64().filter(|_| header["rumormill"] == MAGIC).ok_or(RecordingError::NotARecording)?;
+        if version != u64::from(VERSION) {
+            return Err(RecordingError::Version { found: version });
+        }
+        let mut run = Self::deserialize(header).map_err(|_| RecordingError::NotARecording)?;
+        run.nodes.truncate(NODES);
+        run.roles.truncate(NODES);
+        Ok(run)
+    }
+}
+
+/// Either an event `e` of the node `n`, or a control `c`.
+#[derive(Serialize, Deserialize)]
+struct RawLine<E, C> {
+    t: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    n: Option<u32>,
+    #[serde(default = "Option::default", skip_serializing_if = "Option::is_none")]
+    e: Option<E>,
+    #[serde(default = "Option::default", skip_serializing_if = "Option::is_none")]
+    c: Option<C>,
+}
+
+impl Record {
+    /// Appends the line with a line feed.
+    pub(super) fn write(&self, start: Time, out: &mut Vec<u8>) -> io::Result<()> {
+        let t = self.at().0.saturating_sub(start.0);
+        let line = match self {
+            Self::Event(event) => RawLine { t, n: Some(event.node), e: Some(&event.event), c: None },
+            Self::Control { control, .. } => RawLine { t, n: None, e: None, c: Some(control) },
+        };
+        // Nothing is appended if this fails.
+        out.extend(serde_json::to_vec(&line)?);
+        out.push(b'\n');
+        Ok(())
+    }
+
+    /// The line as it stands in a recording that begins at `start`.
+    pub fn to_json(&self, start: Time) -> Box<RawValue> {
+        to_json(|out| self.write(start, out))
+    }
+
+    /// Returns `None` if the line is invalid.
+    pub fn read(start: Time, line: &[u8]) -> Option<Self> {
+        let RawLine { t, n, e, c } = serde_json::from_slice(line).ok()?;
+        let at = Time(start.0.checked_add(t)?);
+        match (e, c) {
+            (Some(event), None) => Some(Self::Event(NodeEvent { at, node: n.unwrap_or_default(), event })),
+            (None, Some(control)) => Some(Self::Control { at, control }),
+            _ => None,
+        }
+    }
+}
+
+fn to_json(write: impl FnOnce(&mut Vec<u8>) -> io::Result<()>) -> Box<RawValue> {
+    let mut out = Vec::new();
+    // The types of a line cannot fail to serialize.
+    let _ = write(&mut out);
+    RawValue::from_string(String::from_utf8_lossy(out.trim_ascii_end()).into_owned()).unwrap_or_default()
+}
+
+/// Extracts the time of a line and the name of its event or control without parsing the rest. Returns `None` for lines of other
+/// writers, whose fields may have another order.
+pub fn peek(line: &[u8]) -> Option<(Duration, &[u8])> {
+    let (t, rest) = split_number(line.strip_prefix(b"{\"t\":")?)?;
+    let name = match rest.strip_prefix(b",\"c\":{\"control\":\"") {
+        Some(name) => name,
+        None => split_number(rest.strip_prefix(b",\"n\":")?)?.1.strip_prefix(b",\"e\":{\"event\":\"")?,
+    };
+    let end = name.iter().position(|byte| *byte == b'"')?;
+    // A truncated line can be followed by another one without a line feed.
+    (line.last() == Some(&b'}')).then_some((Duration::from_micros(t), &name[..end]))
+}
+
+/// Splits off the number at the start.
+fn split_number(text: &[u8]) -> Option<(u64, &[u8])> {
+    let (digits, rest) = text.split_at(text.iter().position(|byte| !byte.is_ascii_digit())?);
+    Some((std::str::from_utf8(digits).ok()?.parse().ok()?, rest))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::preset::NodeRole;
+    use crate::state::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, TimelineLine};
+    use crate::state::model::{FaultKind, Verdict};
+    use crate::state::{LinkLine, RunEvent};
+    use rumormill_node::chain::{BlockError, BlockId, ChainId, ExecutionError, Hash256, NodeId, PoolError, Transfer, TxId};
+    use rumormill_node::proto::{
+        BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, Event, Failure, KindCount,
+        Misbehavior, NamedCount, OutboxStats, PeerDownloads, PeerTraffic, ReputationReason, Requested, SubmitError, SyncPhase,
+    };
+
+    const START: Time = Time(1_700_000_000_000_000);
+
+    fn every_event() -> Vec<Event> {
+        let (id, block, connection) = (NodeId([7; 32]), BlockId([9; 32]), ConnectionId(u64::MAX));
+        let address = "[::1]:8080".parse().unwrap();
+        let text = "line\nbreak \"quoted\" \u{1f980}".to_owned();
+        let time = Duration::new(3, 141_592_653);
+        let (parent, from, transactions) = (BlockId([8; 32]), Some(connection), 2);
+        vec![
+            Event::Started { id, height: 1, tip: block, balance: u64::MAX, max_peers: 40, mining: None },
+            Event::Listening { address },
+            Event::Mapped { address },
+            Event::Unmapped { address },
+            Event::Connecting { address },
+            Event::DialFailed { address, reason: DialError::Failed(text.clone()), retry_in: time },
+            Event::Connected { connection, address, direction: Direction::Inbound, peer: id },
+            Event::NewPeer { connection, peer: id, address, agent: text.clone(), version: 1, height: 3 },
+            Event::Disconnected {
+                connection,
+                peer: id,
+                address,
+                reason: DisconnectReason::Network(text.clone()),
+                query: true,
+                traffic: PeerTraffic::default(),
+            },
+            Event::RoundTrip { connection, time },
+            Event::PeerHeight { connection, height: 8 },
+            Event::Reputation {
+                connection,
+                peer: id,
+                delta: -2_000,
+                value: -10_000,
+                reason: ReputationReason::Misbehavior(Misbehavior::Spam),
+            },
+            Event::Banned { peer: id, reason: BanReason::Misbehavior(Misbehavior::Spam), time },
+            Event::Unbanned { peer: id },
+            Event::AddressBanned { address: address.ip(), reason: BanReason::UserRequest, time },
+            Event::AddressUnbanned { address: address.ip() },
+            Event::Health { scores: vec![(connection, 87)] },
+            Event::Connectivity { known: 3, tried: 2, counts: vec![NamedCount { name: "bootstrap dials".into(), count: 5 }] },
+            Event::Loss { connection, sent: 9, lost: 1 },
+            Event::AddressesReceived { connection, count: 2, known: 3 },
+            Event::BlockMined { id: block, parent, height: 1, transactions, size: 700, difficulty: 100, reward: 5_000 },
+            Event::BlockReceived {
+                id: block,
+                parent,
+                height: 1,
+                transactions,
+                size: 700,
+                difficulty: 100,
+                miner: id.account(),
+                connection,
+                peer: id,
+            },
+            Event::Transfers {
+                id: block,
+                transfers: vec![Transfer {
+                    chain: ChainId(7),
+                    from: id.account(),
+                    to: id.account(),
+                    amount: 5,
+                    fee: 1,
+                    nonce: 3,
+                }],
+            },
+            Event::TipChanged { id: block, height: 1, balance: 5, transactions: 6 },
+            Event::Reorg { depth: 2, fork_height: 3, old_tip: block, new_tip: block },
+            Event::BlockInvalid {
+                id: block,
+                reason: BlockError::Execution { index: 1, error: ExecutionError::InsufficientBalance(2) },
+            },
+            Event::TransactionAccepted { id: TxId([1; 32]), from },
+            Event::TransactionRejected {
+                id: TxId([1; 32]),
+                reason: SubmitError::Mempool(PoolError::Stale { nonce: 1, account: 2 }),
+            },
+            Event::RequestSent { connection, request: Requested::Transactions(2) },
+            Event::Mining { height: 3, difficulty: u64::MAX },
+            Event::Sync {
+                phase: SyncPhase::Validating,
+                height: 1,
+                headers: 2,
+                target: 3,
+                downloaded: 4,
+                from,
+                state: None,
+                history: 0,
+            },
+            Event::Downloads {
+                peers: vec![PeerDownloads { connection, requested: 3, window: 16 }],
+                requested: vec![(1, 2), (4, 4)],
+                downloaded: vec![(3, 3)],
+            },
+            Event::TrafficStats {
+                peers: vec![PeerTraffic {
+                    connection: 1,
+                    bytes_in: 2,
+                    bytes_out: 3,
+                    messages_in: 4,
+                    messages_out: 5,
+                    rate_used: 0,
+                    receipt: None,
+                }],
+                duplicates: 1,
+                mempool: 2,
+                mempool_bytes: 3,
+                messages: vec![KindCount {
+                    kind: "ping".into(),
+                    count: 3,
+                    bytes: 63,
+                    sent: 2,
+                    duplicates: 1,
+                    dropped: [(DropReason::RateLimited, 1)].into(),
+                }],
+                peer_bandwidth: None,
+                condition: Condition { is_first: true, failures: vec![Failure { part: "store".into(), error: text.clone() }] },
+            },
+            Event::Statistics { blocks: 1, transactions: 2, balance: 3, peers: 4, mempool: 5, unstored: 0 },
+            Event::Outbox { connection, stats: OutboxStats { messages: 3, bytes: 4, age: Duration::from_millis(5), dropped: 6 } },
+            Event::Dropped { id: Hash256([9; 32]), connection, reason: DropReason::Duplicate },
+            Event::Warning { text },
+            Event::Stopped,
+        ]
+    }
+
+    #[test]
+    fn links_of_older_recordings_are_read() {
+        let line = |conditions: &str| {
+            format!(
+                r#"{{"t":1,"c":{{"control":"links","links":[{{"from":0,"to":1,"there":{conditions},"back":{conditions}}}]}}}}"#
+            )
+        };
+        let old = r#"{"latency":{"secs":0,"nanos":5000000},"jitter":{"secs":0,"nanos":0},"loss":7,"bandwidth":null,"cut":false}"#;
+        let Some(Record::Control { control: RunEvent::Links { links }, .. }) = Record::read(Time(0), line(old).as_bytes()) else {
+            panic!("not read")
+        };
+        let expected = LinkConditions { latency: Duration::from_millis(5), loss: 7, ..LinkConditions::default() };
+        assert_eq!((links[0].there, links[0].back), (expected, expected));
+    }
+
+    #[test]
+    fn kinds_of_faults_of_other_versions_are_read() {
+        let fault = r#"{"number":1,"kind":"KIND","text":"x","since":{"secs":1,"nanos":0}}"#;
+        for (kind, expected) in [("loss", FaultKind::Loss), ("other", FaultKind::Other), ("new", FaultKind::Other)] {
+            let line = format!(r#"{{"t":1,"c":{{"control":"faults","faults":[{}]}}}}"#, fault.replace("KIND", kind));
+            let Some(Record::Control { control: RunEvent::Faults { faults }, .. }) = Record::read(Time(0), line.as_bytes())
+            else {
+                panic!("not read")
+            };
+            assert_eq!(faults[0].kind, expected);
+        }
+    }
+
+    fn every_control() -> Vec<RunEvent> {
+        let text = "n1 -> n2".to_owned();
+        let at = Duration::from_micros(1_500_001);
+        let preset = "at = 1".to_owned();
+        let (kind, nodes) = (FaultKind::Kill, vec![1, 2]);
+        let fault = FaultLine { number: 1, kind, nodes, text: text.clone(), preset, since: at, until: Some(at) };
+        vec![
+            RunEvent::Faults { faults: vec![fault.clone(), FaultLine { nodes: Vec::new(), until: None, ..fault }] },
+            RunEvent::Cuts { pairs: vec![(0, 1), (3, 2)] },
+            RunEvent::Timeline { lines: vec![TimelineLine { at, text: text.clone(), done: true }] },
+            RunEvent::Expectations {
+                lines: vec![ExpectationLine { text: text.clone(), verdict: Verdict::Missed, measured: text.clone() }],
+            },
+            RunEvent::Clock { mode: ClockMode::Paused, speed_percent: 250 },
+            RunEvent::Links { links: vec![LinkLine { from: 1, to: 2, ..Default::default() }] },
+            RunEvent::Down { node: 3, reason: text.clone() },
+            RunEvent::Paused { node: 3, paused: true },
+            RunEvent::Log { level: LogLevel::Warn, node: None, target: "net".to_owned(), text: text.clone() },
+            RunEvent::Notice { text },
+            RunEvent::Lost { count: 9 },
+            RunEvent::End,
+        ]
+    }
+
+    #[test]
+    fn lines_are_read_as_written() {
+        let events = every_event().into_iter().map(|event| Record::Event(NodeEvent { at: Time(START.0 + 17), node: 3, event }));
+        let controls = every_control().into_iter().map(|control| Record::Control { at: Time(START.0), control });
+        for line in events.chain(controls) {
+            let mut out = Vec::new();
+            line.write(START, &mut out).unwrap();
+            assert_eq!(out.pop(), Some(b'\n'));
+            assert!(!out.contains(&b'\n'));
+            assert_eq!(Record::read(START, &out).as_ref(), Some(&line));
+            let (at, name) = peek(&out).unwrap();
+            assert_eq!(at, line.at().since(START));
+            let whole: serde_json::Value = serde_json::from_slice(&out).unwrap();
+            let full = whole["e"]["event"].as_str().or(whole["c"]["control"].as_str()).unwrap();
+            assert_eq!(name, full.as_bytes());
+        }
+    }
+
+    #[test]
+    fn invalid_lines_are_rejected() {
+        for line in [
+            "",
+            "{}",
+            "null",
+            "{\"t\":1}",
+            "{\"t\":-1,\"n\":0,\"e\":{\"event\":\"stopped\"}}",
+            "{\"t\":18446744073709551615,\"n\":0,\"e\":{\"event\":\"stopped\"}}",
+            "{\"t\":1,\"n\":0,\"e\":{\"event\":\"stopped\"},\"c\":{\"control\":\"end\"}}",
+            "{\"t\":1,\"n\":0,\"e\":{\"event\":\"unknown\"}}",
+            "\u{0}\u{0}\u{0}",
+        ] {
+            assert_eq!(Record::read(START, line.as_bytes()), None, "{line}");
+        }
+        assert_eq!(peek(b"{\"t\":1,\"n\":0,\"e\":{\"event\":\"sto{\"t\":1"), None);
+    }
+
+    #[test]
+    fn header_is_read_as_written() {
+        let run = RunInfo {
+            title: "ring \"8\"".to_owned(),
+            about: "Eight nodes.".to_owned(),
+            preset: Some("ring-8".to_owned()),
+            seed: Some(u64::MAX),
+            engine: "simulation".to_owned(),
+            start: START,
+            speed_percent: 400,
+            nodes: vec!["n0".to_owned(), "n1".to_owned()],
+            roles: vec![NodeRole { node: 1, group: Some("europe".to_owned()), adversary: Some("spam".to_owned()) }],
+        };
+        let mut out = Vec::new();
+        run.write(&mut out).unwrap();
+        assert!(out.starts_with(RunInfo::HEADER_START));
+        assert_eq!(RunInfo::read(&out).unwrap(), run);
+    }
+
+    #[test]
+    fn other_files_and_versions_are_rejected() {
+        let error = |text: &str| RunInfo::read(text.as_bytes()).unwrap_err();
+        for text in
+            ["", "{}", "[1]", "hello", "{\"at\":\"2026\",\"event\":\"started\"}", "{\"rumormill\":\"preset\",\"version\":1}"]
+        {
+            assert!(matches!(error(text), RecordingError::NotARecording), "{text}");
+        }
+        // Other fields may have changed in a newer version.
+        for (version, hint) in [(VERSION + 1, "a newer rumormill"), (VERSION - 1, "an older rumormill")] {
+            let error = error(&format!("{{\"rumormill\":\"recording\",\"version\":{version},\"start\":\"noon\"}}"));
+            assert!(matches!(error, RecordingError::Version { found } if found == u64::from(version)) && error.is_argument());
+            assert!(error.to_string().contains(hint), "{error}");
+        }
+    }
+}

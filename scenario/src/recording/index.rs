@@ -1,0 +1,188 @@
+//! A pass over a recording that determines its length and its marks: notable moments to jump to. Only lines that can be marks are
+//! parsed, so the pass is about as fast as the disk.
+
+use super::RecordingError;
+use super::format::peek;
+use super::limits::{MARK_GAP, MARKS};
+use super::reader::{Position, Reader};
+use crate::preset::Scene;
+use crate::state::model::FaultLine;
+use crate::state::{Names, Record, RunEvent};
+use rumormill_node::proto::{Event, NodeEvent};
+use std::collections::BTreeSet;
+use std::mem::discriminant;
+use std::time::Duration;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Index {
+    /// Run time of the last line.
+    pub length: Duration,
+    /// The end of the last complete line.
+    pub end: Position,
+    pub marks: Vec<(Duration, String)>,
+    /// The file ends in the middle of a line.
+    pub truncated: bool,
+}
+
+impl Index {
+    /// Reads all lines after the header.
+    pub fn build(reader: &mut Reader) -> Result<Self, RecordingError> {
+        let start = reader.run.start;
+        let mut marks = Marks { names: Names::new(&reader.run.nodes), gap: MARK_GAP, ..Marks::default() };
+        let (mut end, mut length) = (reader.position, Duration::ZERO);
+        let mut has_invalid_line = false;
+        while let Some(raw) = reader.next_raw()? {
+            let peeked = peek(raw);
+            if let Some((at, name)) = peeked
+                && !marks.needs(name)
+            {
+                length = length.max(at);
+            } else if let Some(line) = Record::read(start, raw) {
+                // Events of nodes on different threads can be slightly out of order.
+                length = length.max(line.at().since(start));
+                marks.add_line(length, &line);
+            } else {
+                has_invalid_line = true;
+                break;
+            }
+            end = reader.position;
+        }
+        Ok(Self { length, end, marks: marks.into_list(), truncated: has_invalid_line || reader.is_truncated })
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    FirstBlock,
+    Fault,
+    Down,
+    Ban,
+    Reorg { depth: u64 },
+    Paused,
+    Lost,
+    Disconnect,
+    Note,
+}
+
+struct Mark {
+    at: Duration,
+    kind: Kind,
+    text: String,
+    /// Marks that were combined with this one.
+    more: u64,
+}
+
+#[derive(Default)]
+struct Marks {
+    list: Vec<Mark>,
+    names: Names,
+    /// Numbers of the active faults.
+    faults: BTreeSet<u32>,
+    has_block: bool,
+    /// When there are too many marks, those of disconnects are removed first.
+    omits_disconnects: bool,
+    /// Marks of the same kind within this time are combined.
+    gap: Duration,
+}
+
+impl Marks {
+    /// Whether events or controls of this name can become marks.
+    fn needs(&self, name: &[u8]) -> bool {
+        match name {
+            b"started" | b"reorg" | b"banned" | b"stopped" | b"faults" | b"down" | b"paused" | b"lost" | b"scene" => true,
+            b"block-mined" | b"block-received" => !self.has_block,
+            b"disconnected" => !self.omits_disconnects,
+            _ => false,
+        }
+    }
+
+    fn into_list(self) -> Vec<(Duration, String)> {
+        let text = |Mark { kind, text, more, .. }| match (kind, more) {
+            (Kind::Reorg { depth }, 0) => format!("{text}, depth {depth}"),
+            (_, 0) => text,
+            // The depths differ.
+            (Kind::Reorg { .. }, _) => format!("{text} and {more} more"),
+            _ => format!("{text} (and {more} more)"),
+        };
+        self.list.into_iter().map(|mark| (mark.at, text(mark))).collect()
+    }
+
+    fn add_line(&mut self, at: Duration, line: &Record) {
+        if let Record::Event(NodeEvent { node, event: Event::Started { id, .. }, .. }) = line {
+            self.names.set_id(*node, *id);
+        }
+        let names = &self.names;
+        let (kind, text) = match line {
+            Record::Event(NodeEvent { node, event, .. }) => {
+                let name = names.node(*node);
+                match event {
+                    Event::BlockMined { height, .. } if !self.has_block => {
+                        (Kind::FirstBlock, format!("first block: {height}, mined by {name}"))
+                    }
+                    Event::BlockReceived { height, .. } if !self.has_block => {
+                        (Kind::FirstBlock, format!("first block: {height}, received by {name}"))
+                    }
+                    Event::Reorg { depth, .. } => (Kind::Reorg { depth: *depth }, format!("{name} reorg")),
+                    Event::Banned { peer, reason, .. } => (Kind::Ban, format!("{name} banned {}: {reason}", names.peer(peer))),
+                    Event::Stopped => (Kind::Down, format!("{name} stopped")),
+                    Event::Disconnected { peer, reason, .. } if !reason.is_orderly() => {
+                        (Kind::Disconnect, format!("{name} lost {}: {reason}", names.peer(peer)))
+                    }
+                    _ => return,
+                }
+            }
+            Record::Control { control, .. } => match control {
+                RunEvent::Faults { faults } => return self.add_faults(at, faults),
+                RunEvent::Down { node, reason } => (Kind::Down, format!("{} down: {reason}", names.node(*node))),
+                RunEvent::Paused { node, paused: true } => (Kind::Paused, format!("{} paused", names.node(*node))),
+                RunEvent::Lost { count } => (Kind::Lost, format!("{count} events are missing")),
+                RunEvent::Scene(Scene { note: Some(note), .. }) => return self.push(at, Kind::Note, note.clone()),
+                _ => return,
+            },
+        };
+        self.has_block |= kind == Kind::FirstBlock;
+        match self.similar(at, kind) {
+            Some(mark) => mark.more += 1,
+            None => self.push(at, kind, text),
+        }
+    }
+
+    fn add_faults(&mut self, at: Duration, faults: &[FaultLine]) {
+        let numbers = faults.iter().map(|fault| fault.number).collect();
+        let before = std::mem::replace(&mut self.faults, numbers);
+        for fault in faults.iter().filter(|fault| !before.contains(&fault.number)) {
+            self.push(at, Kind::Fault, format!("fault: {}", fault.text));
+        }
+        if faults.is_empty() && !before.is_empty() {
+            self.push(at, Kind::Fault, "all faults ended".to_owned());
+        }
+    }
+
+    /// The last mark of the same kind, if there is one shortly before.
+    fn similar(&mut self, at: Duration, kind: Kind) -> Option<&mut Mark> {
+        let mut recent = self.list.iter_mut().rev().take_while(|mark| at.saturating_sub(mark.at) < self.gap);
+        recent.find(|mark| discriminant(&mark.kind) == discriminant(&kind))
+    }
+
+    fn push(&mut self, at: Duration, kind: Kind, text: String) {
+        self.list.push(Mark { at, kind, text, more: 0 });
+        if self.list.len() > MARKS {
+            self.thin_out();
+        }
+    }
+
+    /// Removes disconnects, then combines marks over longer and longer times.
+    fn thin_out(&mut self) {
+        self.omits_disconnects = true;
+        self.list.retain(|mark| mark.kind != Kind::Disconnect);
+        while self.list.len() > MARKS / 2 {
+            self.gap *= 2;
+            for mark in std::mem::take(&mut self.list) {
+                match self.similar(mark.at, mark.kind) {
+                    Some(other) => other.more += 1 + mark.more,
+                    None => self.list.push(mark),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,311 @@
+//! Plays a recording at any speed, step by step, or from any moment.
+//!
+//! The state at a moment results from all lines before it. To seek quickly, the player keeps checkpoints: copies of the state at
+//! regular distances. While there is time, it reads ahead to create them for the whole file.
+
+use super::RecordingError;
+use super::index::Index;
+use super::limits::{CHECKPOINT_LINES, CHECKPOINT_NODES, CHECKPOINTS, SEEK_LINES};
+use super::reader::{Position, Reader};
+use crate::measure::SpeedMeter;
+use crate::state::limits::SPEEDS;
+use crate::state::model::{Abilities, ClockMode, Load, LogLevel, Recording, Snapshot, UserCommand};
+use crate::state::{Record, RunEvent, RunState};
+use crate::values::Speed;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub struct Player {
+    index: Index,
+    playhead: Playhead,
+    /// Reads ahead to create checkpoints.
+    read_ahead: Playhead,
+    /// The run time that is shown.
+    at: Duration,
+    /// The target of a seek.
+    seeking_to: Option<Duration>,
+    paused: bool,
+    pub speed: Speed,
+    /// The player's own notice, shown instead of the recorded one.
+    notice: Option<(Duration, String)>,
+    speed_meter: SpeedMeter,
+    /// Run time played since the speed was measured.
+    unmeasured: Duration,
+    /// By the number of the next line. The first one is at the start.
+    checkpoints: BTreeMap<u64, Checkpoint>,
+    /// Lines between two checkpoints.
+    interval: u64,
+}
+
+impl Player {
+    /// Opens a recording at its start. Omits log lines that are more verbose than `log_level`.
+    ///
+    /// # Errors
+    /// See [`RecordingError`].
+    pub fn open(path: &Path, log_level: LogLevel) -> Result<Self, RecordingError> {
+        Self::new(|| Reader::open(path), log_level)
+    }
+
+    /// The same for what `open` reads. It is called several times, because the player reads at several places.
+    ///
+    /// # Errors
+    /// See [`RecordingError`].
+    pub fn new(open: impl Fn() -> Result<Reader, RecordingError>, log_level: LogLevel) -> Result<Self, RecordingError> {
+        let mut reader = open()?;
+        let nodes = u64::try_from(reader.run.nodes.len().max(1)).unwrap_or(u64::MAX);
+        let checkpoints = (CHECKPOINT_NODES as u64 / nodes).clamp(CHECKPOINTS.0 as u64, CHECKPOINTS.1 as u64);
+        let index = Index::build(&mut reader)?;
+        let playhead = Playhead::new(open()?, index.end, log_level);
+        Ok(Self {
+            read_ahead: Playhead::new(open()?, index.end, log_level),
+            at: Duration::ZERO,
+            seeking_to: None,
+            paused: false,
+            speed: Speed::REAL,
+            notice: None,
+            speed_meter: SpeedMeter::default(),
+            unmeasured: Duration::ZERO,
+            checkpoints: BTreeMap::from([(playhead.position().line, playhead.checkpoint())]),
+            interval: index.end.line.div_ceil(checkpoints).max(CHECKPOINT_LINES),
+            playhead,
+            index,
+        })
+    }
+
+    fn recording(&self) -> Recording {
+        let Index { length, marks, truncated, end } = &self.index;
+        Recording { length: *length, marks: marks.clone(), truncated: *truncated || self.playhead.end != *end }
+    }
+
+    pub fn has_ended(&self) -> bool {
+        self.seeking_to.is_none() && self.at >= self.index.length
+    }
+
+    /// Whether [`Player::advance`] continues a seek.
+    pub fn is_seeking(&self) -> bool {
+        self.seeking_to.is_some()
+    }
+
+    /// Measures the speed, and sets the load, for the next snapshot. `real` is the real time since the last call.
+    pub fn measure(&mut self, real: Duration, load: Load) {
+        let played = std::mem::take(&mut self.unmeasured);
+        let percent = if self.is_seeking() { None } else { self.speed_meter.add(real, played) };
+        let base = &mut self.playhead.observer.base;
+        (base.clock.measured_percent, base.load) = (percent, load);
+    }
+
+    /// Handles a command of the user.
+    ///
+    /// # Errors
+    /// [`RecordingError::Io`].
+    pub fn handle(&mut self, command: &UserCommand) -> Result<(), RecordingError> {
+        self.notice = None;
+        match command {
+            UserCommand::TogglePause if !self.paused && self.has_ended() => {
+                self.set_notice("this is the end of the recording: seek back first")
+            }
+            UserCommand::TogglePause => self.paused = !self.paused,
+            UserCommand::Step => {
+                self.paused = true;
+                if let Some(next) = self.playhead.next_time()? {
+                    self.playhead.play(&mut self.checkpoints, self.interval);
+                    self.at = self.at.max(next);
+                } else {
+                    self.at = self.index.length;
+                    self.set_notice("this is the end of the recording");
+                }
+            }
+            UserCommand::Speed(percent) => self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1)),
+            UserCommand::Seek(to) => self.begin_seek(*to)?,
+            UserCommand::Quit => {}
+            _ => self.set_notice("a recording cannot be changed"),
+        }
+        Ok(())
+    }
+
+    /// Continues a seek, or plays for some real time at the current speed.
+    ///
+    /// # Errors
+    /// [`RecordingError::Io`].
+    pub fn advance(&mut self, real: Duration) -> Result<(), RecordingError> {
+        if let Some(target) = self.seeking_to {
+            (self.speed_meter, self.unmeasured) = (SpeedMeter::default(), Duration::ZERO);
+            if self.play(target, SEEK_LINES)? {
+                self.seeking_to = None;
+                self.at = target.min(self.index.length);
+                self.notice = None;
+            } else {
+                self.at = self.playhead.played;
+            }
+        } else if !self.paused && self.at < self.index.length {
+            let to = self.at.saturating_add(self.speed.run_time(real)).min(self.index.length);
+            self.play(to, u64::MAX)?;
+            let to = if self.paused { self.playhead.played } else { to.min(self.index.length) };
+            self.unmeasured = self.unmeasured.saturating_add(to.saturating_sub(self.at));
+            self.at = to;
+        }
+        Ok(())
+    }
+
+    /// Seeks without interruption.
+    ///
+    /// # Errors
+    /// [`RecordingError::Io`].
+    pub fn seek(&mut self, to: Duration) -> Result<(), RecordingError> {
+        self.begin_seek(to)?;
+        while self.seeking_to.is_some() {
+            self.advance(Duration::ZERO)?;
+        }
+        Ok(())
+    }
+
+    /// Reads ahead for about ten milliseconds to create checkpoints. Returns `false` when there are enough.
+    ///
+    /// # Errors
+    /// [`RecordingError::Io`].
+    pub fn read_ahead(&mut self) -> Result<bool, RecordingError> {
+        for _ in 0..SEEK_LINES {
+            if self.read_ahead.next_time()?.is_none() {
+                return Ok(false);
+            }
+            self.read_ahead.play(&mut self.checkpoints, self.interval);
+        }
+        Ok(true)
+    }
+
+    pub fn snapshot(&mut self) -> Arc<Snapshot> {
+        let recording = self.recording();
+        let mode = match self.seeking_to {
+            None if self.paused => ClockMode::Paused,
+            None if self.has_ended() => ClockMode::Ended,
+            _ => ClockMode::Live,
+        };
+        let base = &mut self.playhead.observer.base;
+        base.controls = Abilities { pause: true, step: true, speed: true, ..Abilities::default() };
+        base.recording = Some(recording);
+        (base.clock.mode, base.clock.speed_percent) = (mode, self.speed.percent());
+        let recorded_notice = base.notice.clone();
+        base.notice = self.notice.clone().or(base.notice.take());
+        let snapshot = self.playhead.observer.snapshot(self.playhead.reader.run.start + self.at);
+        self.playhead.observer.base.notice = recorded_notice;
+        snapshot
+    }
+
+    fn set_notice(&mut self, text: &str) {
+        self.notice = Some((self.at, text.to_owned()));
+    }
+
+    fn begin_seek(&mut self, to: Duration) -> Result<(), RecordingError> {
+        let to = to.min(self.index.length);
+        let line = self.playhead.position().line;
+        if let Some(checkpoint) = self.checkpoints.values().rev().find(|checkpoint| checkpoint.updated_until <= to)
+            && (to < self.at || checkpoint.position.line > line)
+        {
+            self.playhead.restore(checkpoint)?;
+        }
+        self.seeking_to = Some(to);
+        self.set_notice(&format!("seeking to {}", humantime::format_duration(Duration::from_secs(to.as_secs()))));
+        Ok(())
+    }
+
+    /// Plays up to `max` lines until a moment. Returns whether the moment is reached.
+    fn play(&mut self, to: Duration, max: u64) -> Result<bool, RecordingError> {
+        for _ in 0..max {
+            if self.playhead.next_time()?.is_none_or(|next| next > to) {
+                if self.playhead.next.is_none() && self.playhead.end != self.index.end {
+                    // An invalid line, which was not parsed for the index.
+                    self.index.length = self.index.length.min(self.playhead.played);
+                }
+                return Ok(true);
+            }
+            let scene = match &self.playhead.next {
+                Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) => scene.pause,
+                _ => false,
+            };
+            self.playhead.play(&mut self.checkpoints, self.interval);
+            if scene && self.seeking_to.is_none() {
+                self.paused = true;
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+/// The state after some line.
+struct Playhead {
+    reader: Reader,
+    observer: RunState,
+    /// The end of the last valid line.
+    end: Position,
+    /// The highest run time of the played lines.
+    played: Duration,
+    /// The next line, if it has been read, with its position and run time.
+    next: Option<(Position, Duration, Record)>,
+}
+
+/// A copy of the state before some line.
+struct Checkpoint {
+    position: Position,
+    played: Duration,
+    /// Seeks to earlier moments cannot use the checkpoint.
+    updated_until: Duration,
+    observer: RunState,
+}
+
+impl Playhead {
+    fn new(reader: Reader, end: Position, log_level: LogLevel) -> Self {
+        let mut observer = RunState::new(&reader.run);
+        observer.log_level = log_level;
+        Self { reader, observer, end, played: Duration::ZERO, next: None }
+    }
+
+    /// The run time of the next line; `None` at the end.
+    fn next_time(&mut self) -> Result<Option<Duration>, RecordingError> {
+        if self.next.is_none() && self.reader.position.offset < self.end.offset {
+            let position = self.reader.position;
+            match self.reader.next()? {
+                Some(line) => self.next = Some((position, line.at().since(self.reader.run.start).max(self.played), line)),
+                None => self.end = position,
+            }
+        }
+        Ok(self.next.as_ref().map(|(_, at, _)| *at))
+    }
+
+    /// Plays the next line, which [`Playhead::next_time`] has read. Adds a checkpoint before it if the last one is `interval` lines
+    /// away.
+    fn play(&mut self, checkpoints: &mut BTreeMap<u64, Checkpoint>, interval: u64) {
+        let line = self.position().line;
+        if checkpoints.range(..=line).next_back().is_none_or(|(last, _)| line - last >= interval) {
+            checkpoints.insert(line, self.checkpoint());
+        }
+        let Some((_, at, line)) = self.next.take() else { return };
+        self.played = at;
+        self.observer.update(&line);
+    }
+
+    fn position(&self) -> Position {
+        self.next.as_ref().map_or_else(|| self.reader.position, |(position, ..)| *position)
+    }
+
+    fn checkpoint(&self) -> Checkpoint {
+        let updated_until = self.played.max(self.observer.updated_until());
+        Checkpoint { position: self.position(), played: self.played, updated_until, observer: self.observer.clone() }
+    }
+
+    fn restore(&mut self, checkpoint: &Checkpoint) -> Result<(), RecordingError> {
+        self.reader.seek(checkpoint.position)?;
+        let generation = self.observer.base.generation;
+        self.observer.clone_from(&checkpoint.observer);
+        // Must rise even after a seek back.
+        self.observer.base.generation = generation;
+        self.played = checkpoint.played;
+        self.next = None;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,135 @@
+//! Exports a recording as a log with vector clocks for [ShiViz](https://bestchai.bitbucket.io/shiviz/).
+//!
+//! A node's clock is merged with that of the sender when a block, transaction or published message arrives. These are the
+//! messages that carry causality; pings and requests would only add lines.
+
+use super::RecordingError;
+use super::reader::Reader;
+use crate::state::Record;
+use crate::state::labels::{Names, describe};
+use rumormill_node::chain::{Hash256, NodeId};
+use rumormill_node::proto::{ConnectionId, Event};
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::io::Write;
+
+/// Items whose clocks are kept. Later arrivals of an older one start without the sender's clock.
+const ITEMS: usize = 100_000;
+
+/// The expression with which ShiViz reads the log. It is the default of its page.
+pub const EXPRESSION: &str = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})";
+
+type Clock = BTreeMap<u32, u64>;
+
+#[derive(Default)]
+struct Clocks {
+    nodes: HashMap<u32, Clock>,
+    /// The clock of a node when it got an item.
+    items: HashMap<(u32, Hash256), Clock>,
+    order: VecDeque<(u32, Hash256)>,
+    connections: HashMap<(u32, ConnectionId), NodeId>,
+}
+
+impl Clocks {
+    /// Advances the clock of a node, which got `item` from the node `from`.
+    fn advance(&mut self, node: u32, item: Option<Hash256>, from: Option<u32>) -> &Clock {
+        let clock = self.nodes.entry(node).or_default();
+        *clock.entry(node).or_default() += 1;
+        if let Some(item) = item {
+            if let Some(sent) = from.and_then(|from| self.items.get(&(from, item))) {
+                for (node, count) in sent {
+                    let known = clock.entry(*node).or_default();
+                    *known = (*known).max(*count);
+                }
+            }
+            self.items.insert((node, item), clock.clone());
+            self.order.push_back((node, item));
+            if self.order.len() > ITEMS
+                && let Some(oldest) = self.order.pop_front()
+            {
+                self.items.remove(&oldest);
+            }
+        }
+        clock
+    }
+}
+
+/// Writes the log. Returns the number of events in it.
+///
+/// # Errors
+/// Those of reading and writing.
+pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, RecordingError> {
+    let mut names = Names::new(&reader.run.nodes);
+    let (mut clocks, mut count) = (Clocks::default(), 0);
+    while let Some(line) = reader.next()? {
+        let Record::Event(event) = line else { continue };
+        let node = event.node;
+        let peer = |connection: &ConnectionId| clocks.connections.get(&(node, *connection)).and_then(|peer| names.index_of(peer));
+        let (item, from) = match &event.event {
+            Event::Started { id, .. } => {
+                names.set_id(node, *id);
+                (None, None)
+            }
+            Event::Connected { connection, peer, .. } => {
+                clocks.connections.insert((node, *connection), *peer);
+                continue;
+            }
+            Event::BlockMined { id, .. } => (Some(Hash256(id.0)), None),
+            Event::BlockReceived { id, peer, .. } => (Some(Hash256(id.0)), names.index_of(peer)),
+            Event::TransactionAccepted { id, from } => (Some(Hash256(id.0)), from.as_ref().and_then(peer)),
+            Event::Published { id, from, .. } => (Some(*id), from.as_ref().and_then(peer)),
+            Event::Reorg { .. } | Event::Banned { .. } | Event::Custom { .. } | Event::Stopped => (None, None),
+            _ => continue,
+        };
+        let peer_name = |connection: ConnectionId| {
+            clocks
+                .connections
+                .get(&(node, connection))
+                .map_or_else(|| format!("connection {}", connection.0), |peer| names.peer(peer))
+        };
+        let text = describe(&event.event, &names, &peer_name).replace('\n', " ");
+        let host = |node: u32| names.node(node).replace(char::is_whitespace, "_");
+        let clock: BTreeMap<String, u64> =
+            clocks.advance(node, item, from).iter().map(|(node, count)| (host(*node), *count)).collect();
+        writeln!(out, "{text}\n{} {}", host(node), serde_json::json!(clock)).map_err(RecordingError::Write)?;
+        count += 1;
+    }
+    Ok(count)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::RunInfo;
+    use rumormill_node::chain::BlockId;
+    use rumormill_node::proto::{NodeEvent, Time};
+
+    #[test]
+    fn clocks_follow_a_block() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("run.jsonl");
+        let id = |node: u32| NodeId([node as u8 + 1; 32]);
+        let (block, tip) = (BlockId([9; 32]), BlockId::default());
+        let mined = Event::BlockMined { id: block, parent: tip, height: 1, transactions: 0, size: 0, difficulty: 100, reward: 0 };
+        let received = |from| Event::BlockReceived {
+            id: block,
+            parent: tip,
+            height: 1,
+            transactions: 0,
+            size: 0,
+            difficulty: 100,
+            miner: id(0).account(),
+            connection: ConnectionId(1),
+            peer: id(from),
+        };
+        let started = |node| Event::Started { id: id(node), height: 0, tip, balance: 0, max_peers: 1, mining: None };
+        let run = RunInfo { nodes: vec!["a".to_owned(), "b c".to_owned(), "d".to_owned()], ..RunInfo::default() };
+        let events = [(0, started(0)), (1, started(1)), (2, started(2)), (0, mined), (1, received(0)), (2, received(1))];
+        let lines = events.map(|(node, event)| Record::Event(NodeEvent { at: Time(1), node, event }).to_json(Time(0)));
+        let text: Vec<_> = std::iter::once(run.to_json()).chain(lines).map(|line| format!("{}\n", line.get())).collect();
+        std::fs::write(&path, text.concat()).unwrap();
+        let mut log = Vec::new();
+        assert_eq!(export(&mut Reader::open(&path).unwrap(), &mut log).unwrap(), 6);
+        let log = String::from_utf8(log).unwrap();
+        assert_eq!(log.lines().last().unwrap(), r#"d {"a":2,"b_c":2,"d":2}"#, "{log}");
+    }
+}

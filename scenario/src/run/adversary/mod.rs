@@ -1,0 +1,56 @@
+//! Misbehaving nodes: an honest node wrapped in an attack that changes its inputs and outputs.
+//!
+//! Attacks know no driver. They use inputs, outputs, the time and a seeded generator, so they run on every backend and repeat
+//! from a seed.
+
+mod adversarial_node;
+mod colluders;
+mod equivocation;
+mod headers;
+mod invalid_data;
+mod limits;
+mod selfish_mining;
+mod slow;
+mod spam;
+
+use crate::preset::AttackKind;
+use adversarial_node::{AdversarialNode, Attack};
+use colluders::{Colluders, Eclipse, Sybil};
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{BehaviorWrapper, NodeBehavior};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// The ids of all nodes that take part in an attack together.
+pub type ColluderIds = Arc<BTreeSet<NodeId>>;
+
+/// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this one. A restarted node repeats
+/// its attack from `seed`.
+///
+/// [`AttackKind::SlowLoris`] delays each message by the time that its bytes would take. On sockets, the driver also writes them
+/// one by one.
+pub fn wrapper(kind: AttackKind, seed: u64, colluders: ColluderIds) -> BehaviorWrapper {
+    Arc::new(move |node| -> Box<dyn NodeBehavior> { Box::new(AdversarialNode::new(node, attack(&kind, &colluders), seed)) })
+}
+
+fn attack(kind: &AttackKind, colluders: &ColluderIds) -> Box<dyn Attack> {
+    match kind {
+        AttackKind::Silent => Box::new(slow::Silent),
+        AttackKind::Slow { delay } => Box::new(slow::Slow::new(Some(*delay))),
+        AttackKind::SlowLoris => Box::new(slow::Slow::new(None)),
+        AttackKind::Spam { messages_per_second } => Box::new(spam::Spam { rate: *messages_per_second, bursts: 0 }),
+        AttackKind::InvalidBlocks => Box::new(invalid_data::InvalidBlocks),
+        AttackKind::InvalidTransactions => Box::new(invalid_data::InvalidTransactions),
+        AttackKind::HeaderFlood => Box::new(headers::HeaderFlood::default()),
+        AttackKind::WithheldBodies => Box::new(headers::WithheldBodies::default()),
+        AttackKind::SelfishMining { strategy, .. } => Box::new(selfish_mining::SelfishMining::new(colluders, strategy.clone())),
+        AttackKind::Equivocation => Box::new(equivocation::Equivocation::default()),
+        AttackKind::StaleAnnouncer => Box::new(spam::StaleAnnouncer),
+        AttackKind::BanBaiting => Box::new(invalid_data::BanBaiting::default()),
+        AttackKind::Eclipse { .. } => Box::new(Eclipse { colluders: Colluders::new(colluders) }),
+        AttackKind::Sybil { .. } => Box::new(Sybil::new(colluders)),
+    }
+}
+
+#[cfg(test)]
+mod tests;

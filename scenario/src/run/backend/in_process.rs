@@ -1,0 +1,152 @@
+//! Nodes on sockets in this process. A child process runs its one node in the same way.
+
+use super::NodeAction;
+use super::sockets::{Launcher, NodeStart, RunningNode};
+use crate::run::node_factory::{NodeFactory, NodePlan};
+use rumormill_node::Node;
+use rumormill_node::chain::NodeId;
+use rumormill_node::net::{NodeClient, StartError, Workers};
+use rumormill_node::proto::{Command, EventSink};
+use rumormill_node::store::{AddressFile, DiskSwitch, SharedStore, Store};
+use rumormill_node::util::lock;
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
+use tokio::runtime::Handle;
+
+/// Makes the random seeds of a node's runs differ.
+const RUN_SEED_FACTOR: u64 = 0xd1b5_4a32_d192_ed03;
+
+/// Where a node keeps its data; outlives the node.
+#[derive(Clone)]
+pub(super) struct Storage {
+    pub store: SharedStore,
+    pub addresses: AddressFile,
+    pub disk: DiskSwitch,
+}
+
+impl Storage {
+    /// Errors name the store by its `path`.
+    pub fn new(store: Box<dyn Store>, addresses: AddressFile, path: PathBuf) -> Self {
+        let disk = DiskSwitch::default();
+        let store = SharedStore::new(store).with_disk(disk.clone(), path);
+        Self { store, addresses: addresses.with_disk(disk.clone()), disk }
+    }
+}
+
+/// A node of a scenario on sockets in this process.
+pub(super) struct LocalNode {
+    pub handle: Node,
+    runtime: Handle,
+    ids: Arc<[NodeId]>,
+    disk: DiskSwitch,
+}
+
+impl LocalNode {
+    pub async fn start(
+        factory: &NodeFactory,
+        start: &NodeStart,
+        events: EventSink,
+        storage: Storage,
+        workers: Workers,
+    ) -> Result<Self, StartError> {
+        let NodePlan { config, keys, behavior, slow_writes, seed } = factory.node(start.node, start.bootstrap.clone());
+        let Storage { store, addresses, disk } = storage;
+        disk.set_full(start.disk_full);
+        let mut builder = Node::builder(factory.spec.clone())
+            .config(config)
+            .keys(keys)
+            .listen(start.address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))))
+            .store(Box::new(store))
+            .address_file(addresses)
+            .seed(seed ^ start.run.wrapping_mul(RUN_SEED_FACTOR))
+            .event_sink(start.node, events)
+            .workers(workers);
+        if let Some(wrapper) = behavior {
+            builder = builder.behavior(wrapper);
+        }
+        let handle = builder.spawn().await?;
+        handle.set_slow_writes(slow_writes);
+        let node = Self { handle, runtime: Handle::current(), ids: factory.ids.clone(), disk };
+        for (to, conditions) in &start.links {
+            node.control(NodeAction::SetLink { to: *to, conditions: *conditions });
+        }
+        Ok(node)
+    }
+}
+
+impl RunningNode for LocalNode {
+    fn control(&self, control: NodeAction) {
+        match control {
+            NodeAction::SetLink { to, conditions } => {
+                if let Some(peer) = self.ids.get(to as usize) {
+                    self.handle.set_link(*peer, conditions);
+                }
+            }
+            // The backend does that.
+            NodeAction::Start | NodeAction::Kill => {}
+            NodeAction::Pause(paused) => self.handle.set_paused(paused),
+            NodeAction::DiskFull(full) => self.disk.set_full(full),
+            NodeAction::Command(command) => {
+                if matches!(command, Command::Shutdown) {
+                    self.handle.set_paused(false);
+                }
+                self.handle.command(command);
+            }
+        }
+    }
+
+    fn kill(self: Box<Self>) {
+        self.runtime.block_on(self.handle.kill());
+    }
+
+    fn wait(self: Box<Self>, deadline: Instant) {
+        let stop = self.handle.stop();
+        // A node that misses the deadline ends with this process.
+        let _ = self.runtime.block_on(async { tokio::time::timeout_at(deadline.into(), stop).await });
+    }
+}
+
+/// Sends queries to the nodes of this process, by index.
+#[derive(Clone, Default)]
+pub struct NodeClients(Arc<Mutex<BTreeMap<u32, NodeClient>>>);
+
+impl NodeClients {
+    /// Adds a node that has started, in place of the one before.
+    pub fn insert(&self, node: u32, client: NodeClient) {
+        lock(&self.0).insert(node, client);
+    }
+
+    pub fn get(&self, node: u32) -> Option<NodeClient> {
+        lock(&self.0).get(&node).cloned()
+    }
+
+    pub fn all(&self) -> Vec<(u32, NodeClient)> {
+        lock(&self.0).iter().map(|(node, client)| (*node, client.clone())).collect()
+    }
+
+    /// Whether no node has ever started.
+    pub fn is_empty(&self) -> bool {
+        lock(&self.0).is_empty()
+    }
+}
+
+/// Creates the data of all nodes in memory.
+pub(super) fn storage(factory: &NodeFactory) -> Vec<Storage> {
+    let create = |node| Storage::new(Box::new(factory.store(node)), AddressFile::in_memory(), PathBuf::from(format!("n{node}")));
+    (0..factory.preset.nodes.count).map(create).collect()
+}
+
+/// Starts nodes in this process.
+pub(super) fn launcher(storage: Vec<Storage>, clients: NodeClients, workers: Workers, runtime: Handle) -> Launcher {
+    Box::new(move |factory, start, events| {
+        let storage = storage.get(start.node as usize).ok_or("the node does not exist")?;
+        let node = LocalNode::start(factory, start, events, storage.clone(), workers.clone());
+        let node = runtime.block_on(node).map_err(|error| error.to_string())?;
+        let address = node.handle.address().ok_or("the node does not listen")?;
+        clients.insert(start.node, NodeClient::clone(&node.handle));
+        Ok((Box::new(node), address))
+    })
+}

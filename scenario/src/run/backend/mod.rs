@@ -1,0 +1,177 @@
+//! Runs the nodes of a scenario: in virtual time, on sockets in this process, or on sockets in a process per node.
+
+#[cfg(feature = "tcp")]
+mod in_process;
+#[cfg(feature = "tcp")]
+mod processes;
+mod simulation;
+#[cfg(feature = "tcp")]
+mod sockets;
+
+#[cfg(feature = "tcp")]
+pub use in_process::NodeClients;
+#[cfg(feature = "tcp")]
+pub use processes::{CHILD_COMMAND, RunDirectory, read_setup, run_child};
+pub use simulation::SimulationBackend;
+#[cfg(feature = "tcp")]
+pub use sockets::SocketBackend;
+
+use crate::preset::EngineKind;
+use crate::preset::traffic::Payment;
+use rumormill_node::chain::{Hash256, NodeId};
+use rumormill_node::link::LinkConditions;
+use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
+use rumormill_node::store::SharedStore;
+use std::net::SocketAddr;
+use std::time::Duration;
+use web_time::SystemTime;
+
+/// The time of runs in real time, as in the events of their nodes. It never goes back, unlike the system clock.
+pub fn system_time() -> Time {
+    #[cfg(feature = "tcp")]
+    return rumormill_node::net::node_time();
+    #[cfg(not(feature = "tcp"))]
+    clock_time()
+}
+
+/// How far [`system_time`] is ahead of the system clock, because that was set back.
+pub fn clock_lead() -> Duration {
+    system_time().since(clock_time())
+}
+
+/// The system clock, for the times of blocks.
+pub(crate) fn clock_time() -> Time {
+    let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    Time(u64::try_from(since_epoch.as_micros()).unwrap_or(u64::MAX))
+}
+
+/// What the fault scheduler has a backend do. Nodes are named by index.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Action {
+    Control(u32, NodeAction),
+    Transfer(Payment),
+}
+
+impl Action {
+    /// Whether nodes may reach other ones afterwards than before.
+    pub(super) fn changes_network(&self) -> bool {
+        !matches!(self, Self::Transfer(_) | Self::Control(_, NodeAction::Command(Command::Publish { .. })))
+    }
+}
+
+/// Starts, ends or changes a node, or the conditions around it.
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeAction {
+    /// Starts a node that is not running, from what its store holds.
+    Start,
+    /// Ends a node as `kill -9` does.
+    Kill,
+    /// Sets the conditions of the link for what the node sends to the node with index `to`.
+    SetLink {
+        to: u32,
+        conditions: LinkConditions,
+    },
+    Pause(bool),
+    /// Makes the node's store fail every commit, or work again.
+    DiskFull(bool),
+    /// [`Command::Shutdown`] resumes a paused node first.
+    Command(Command),
+}
+
+/// Runs a cluster's nodes. Operations on a node that does not exist are ignored.
+pub trait Backend {
+    fn kind(&self) -> EngineKind;
+
+    /// Sets where the nodes' events go. Call it before any node starts.
+    fn set_events(&mut self, events: EventSink);
+
+    /// Sets what decides on the threads of the nodes which events are reported. Without it, and in real time, all are.
+    fn set_event_filter(&mut self, _filter: EventFilter) {}
+
+    /// When the run began, by the clock of its events.
+    fn start_time(&self) -> Time;
+
+    /// How long the run has lasted; virtual time in a simulation.
+    fn elapsed(&self) -> Duration;
+
+    /// Simulates up to `until`. Calls `_proceed` every few milliseconds, while other threads continue, and stops if it returns false.
+    /// True once everything up to `until` has happened.
+    ///
+    /// On sockets, time passes by itself: this only compares clocks.
+    fn run_until(&mut self, until: Duration, _proceed: &mut dyn FnMut() -> bool) -> bool {
+        self.elapsed() >= until
+    }
+
+    /// When the next simulated event is due.
+    fn next(&self) -> Option<Duration> {
+        None
+    }
+
+    /// Processes the next simulated event. False if there is none.
+    fn step(&mut self) -> bool {
+        false
+    }
+
+    /// Changes a node. Everything except commands also applies to a node that is not running.
+    ///
+    /// # Errors
+    /// Why the node could not start.
+    fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String>;
+
+    /// Has a node report counters. In a simulation, their events follow at once.
+    fn read(&mut self, node: u32, counters: Counters) {
+        // Only a start can fail.
+        let _ = self.control(node, NodeAction::Command(Command::Read(counters)));
+    }
+
+    /// A node's id, whether it runs or not.
+    fn id(&self, node: u32) -> Option<NodeId>;
+
+    /// Where a node listens, or listened last.
+    fn address(&self, node: u32) -> Option<SocketAddr>;
+
+    /// Nodes that ended unexpectedly since the last call, with the reason.
+    fn take_failed(&mut self) -> Vec<(u32, String)> {
+        Vec::new()
+    }
+
+    /// Resident memory of other processes that run nodes, in bytes.
+    fn memory(&self) -> u64 {
+        0
+    }
+
+    /// The hash of the whole history, if the backend is deterministic.
+    fn trace_hash(&self) -> Option<Hash256> {
+        None
+    }
+
+    /// The stored chains of all nodes, by index; empty if they are not in this process.
+    fn stores(&self) -> &[SharedStore] {
+        &[]
+    }
+
+    /// Access to the nodes of this process; empty in a simulation.
+    #[cfg(feature = "tcp")]
+    fn clients(&self) -> NodeClients {
+        NodeClients::default()
+    }
+
+    /// Shuts all nodes down.
+    fn stop(&mut self);
+
+    /// Performs one action of the fault scheduler.
+    ///
+    /// # Errors
+    /// Those of [`Backend::control`].
+    fn apply(&mut self, action: &Action) -> Result<(), String> {
+        match action {
+            Action::Control(node, control) => self.control(*node, control.clone()),
+            Action::Transfer(Payment { from, to, amount, fee, .. }) => {
+                let Some(to) = self.id(*to) else { return Ok(()) };
+                let transfer = Command::Transfer { to: to.account(), amount: *amount, fee: *fee };
+                self.control(*from, NodeAction::Command(transfer))
+            }
+        }
+    }
+}

@@ -1,0 +1,159 @@
+//! Nodes in their own processes, so that `kill -9` is real.
+//!
+//! The launcher starts its own program again for each node and communicates over standard input and output: JSON lines, requests
+//! in, events out. A child exits when its input closes, so none outlives the launcher, however that ends.
+
+mod child;
+mod process;
+
+pub use child::{read_setup, run_child};
+
+use super::sockets::{Launcher, NodeStart};
+use super::system_time;
+use crate::limits::MAX_CHANNEL_LINE;
+use crate::preset::Preset;
+use process::Process;
+use rumormill_node::proto::{NodeEvent, Time};
+use rumormill_node::store::limits::LOCK_FILE;
+use rumormill_node::store::{DataDirectory, StoreError};
+use std::borrow::Cow;
+use std::fs::{self, File};
+use std::io::{self, BufRead, ErrorKind, Read};
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+/// The hidden subcommand that starts a node's process. Its name is not similar to words that clap could correct.
+pub const CHILD_COMMAND: &str = "_child";
+
+/// Starts each node as a process of `program`, with its data in `directory`. `start_ms` is when the run began.
+pub(super) fn launcher(preset: &Preset, start_ms: u64, program: PathBuf, directory: RunDirectory) -> Launcher {
+    let (name, preset) = (preset.name.clone(), preset.to_toml());
+    Box::new(move |_, start, events| {
+        let data = directory.path.join(format!("n{}", start.node));
+        let stderr = data.with_extension("errors");
+        let (name, preset, now) = (name.clone(), preset.clone(), system_time());
+        let setup = ChildSetup { name, preset, start_ms, now, directory: data, start: start.clone() };
+        let (process, address) = Process::start(&program, &setup, &stderr, events)?;
+        Ok((Box::new(process), address))
+    })
+}
+
+/// The channel's first line: everything from which the child builds the same node as the launcher would. Each further line is a
+/// [`NodeAction`](super::NodeAction).
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ChildSetup {
+    /// The preset's name.
+    pub name: String,
+    /// The preset, as TOML.
+    pub preset: String,
+    /// When the run began, in Unix milliseconds. The genesis time follows from it.
+    pub start_ms: u64,
+    /// The time by the clock of the run, which never goes back.
+    pub now: Time,
+    /// The node's data directory.
+    pub directory: PathBuf,
+    pub start: NodeStart,
+}
+
+/// A line from the child.
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[expect(clippy::large_enum_variant, reason = "almost all are events")]
+pub enum Response<'a> {
+    /// The address on which the node listens, or why it could not start.
+    Started(Result<SocketAddr, String>),
+    Event(Cow<'a, NodeEvent>),
+}
+
+/// Encodes a value as a line.
+pub fn to_line(value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
+    let mut line = serde_json::to_vec(value)?;
+    line.push(b'\n');
+    match line.len() > MAX_CHANNEL_LINE {
+        true => Err(line_too_long()),
+        false => Ok(line),
+    }
+}
+
+/// Reads the next line into `line`, without its line break. False at the end of the channel; an incomplete last line is ignored.
+pub fn read_line(reader: &mut impl BufRead, line: &mut Vec<u8>) -> io::Result<bool> {
+    line.clear();
+    reader.by_ref().take(MAX_CHANNEL_LINE as u64).read_until(b'\n', line)?;
+    match line.pop() {
+        Some(b'\n') => Ok(true),
+        Some(_) if line.len() + 1 >= MAX_CHANNEL_LINE => Err(line_too_long()),
+        _ => Ok(false),
+    }
+}
+
+fn line_too_long() -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, format!("a line of the control channel is longer than {MAX_CHANNEL_LINE} bytes"))
+}
+
+const PREFIX: &str = "rumormill-cluster-";
+
+/// A run's directory, accessible to its owner only. Dropping it removes the directory. The next run removes the directories of
+/// killed launchers.
+#[derive(Debug)]
+pub struct RunDirectory {
+    pub path: PathBuf,
+    /// Held during the run: a directory without a lock is abandoned.
+    lock: Option<DataDirectory>,
+}
+
+impl RunDirectory {
+    /// Creates a new directory in `parent`.
+    ///
+    /// # Errors
+    /// [`StoreError`] if `parent` is not writable.
+    pub fn create(parent: &Path) -> Result<Self, StoreError> {
+        // The name must not be predictable: every user can write to the temporary directory.
+        let number = getrandom::u64().map_err(|error| StoreError::NotWritable {
+            path: parent.to_owned(),
+            reason: format!("the system provides no random number for the name: {error}"),
+        })?;
+        let path = parent.join(format!("{PREFIX}{}-{number:016x}", std::process::id()));
+        let lock = DataDirectory::open(&path)?;
+        Ok(Self { path, lock: Some(lock) })
+    }
+
+    /// Removes abandoned directories next to this one, and returns their paths.
+    pub fn remove_abandoned(&self) -> Vec<PathBuf> {
+        let parent = self.path.parent().and_then(|parent| fs::read_dir(parent).ok());
+        let paths = parent.into_iter().flatten().flatten().map(|entry| entry.path());
+        paths.filter(|path| self.is_abandoned(path) && fs::remove_dir_all(path).is_ok()).collect()
+    }
+
+    /// Whether `path` is the directory of a run of this user that has ended. An empty lock file belongs to a directory that is
+    /// being created.
+    fn is_abandoned(&self, path: &Path) -> bool {
+        let has_prefix = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX));
+        let lock = path.join(LOCK_FILE);
+        let is_own = || Some(owner(&self.path)? == owner(path)? && fs::symlink_metadata(path).ok()?.is_dir());
+        let is_complete = || fs::symlink_metadata(&lock).is_ok_and(|file| file.is_file() && file.len() > 0);
+        let is_unlocked = || File::open(&lock).is_ok_and(|file| file.try_lock().is_ok());
+        has_prefix && path != self.path && is_own() == Some(true) && is_complete() && is_unlocked()
+    }
+}
+
+/// The owner's user id, on systems where files have one.
+fn owner(path: &Path) -> Option<u32> {
+    let metadata = fs::symlink_metadata(path).ok()?;
+    #[cfg(unix)]
+    return Some(std::os::unix::fs::MetadataExt::uid(&metadata));
+    #[cfg(not(unix))]
+    return Some(u32::from(metadata.is_symlink()));
+}
+
+impl Drop for RunDirectory {
+    fn drop(&mut self) {
+        // Some systems do not remove open files.
+        self.lock = None;
+        // On failure, the next run tries again.
+        let _ = fs::remove_dir_all(&self.path);
+    }
+}
+
+#[cfg(test)]
+mod tests;

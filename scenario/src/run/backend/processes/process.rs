@@ -1,0 +1,171 @@
+//! The launcher's side of a node's process: starts it, sends requests, receives events, and makes sure that it ends.
+
+use super::{CHILD_COMMAND, ChildSetup, Response, read_line, to_line};
+use crate::limits::{CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL};
+use crate::measure::resident_memory;
+use crate::run::backend::NodeAction;
+use crate::run::backend::sockets::RunningNode;
+use rumormill_node::proto::{EventSink, NodeEvent};
+use rumormill_node::util::{lock, sanitize};
+use std::fs::File;
+use std::io::{BufReader, Read, Seek, SeekFrom, Write};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::process::{Child, ChildStdout, Command, Stdio};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
+use std::sync::{Arc, Mutex};
+use std::thread::{self, JoinHandle};
+use std::time::Instant;
+
+/// A node's process. Dropping it kills and reaps it.
+pub struct Process {
+    shared: Arc<Shared>,
+    requests: SyncSender<Vec<u8>>,
+    /// The result of the start. Closes once the process has been reaped.
+    start_result: Receiver<Result<SocketAddr, String>>,
+    reader: Option<JoinHandle<()>>,
+}
+
+struct Shared {
+    child: Mutex<Child>,
+    /// Why the launcher killed it, or how it exited.
+    exit_reason: Mutex<Option<String>>,
+}
+
+impl Shared {
+    /// Kills the process. The first reason given is kept.
+    fn kill(&self, reason: Option<String>) {
+        if let Some(reason) = reason {
+            lock(&self.exit_reason).get_or_insert(reason);
+        }
+        // Fails if it has exited. Its process id is not reused before it is reaped.
+        let _ = lock(&self.child).kill();
+    }
+}
+
+impl Process {
+    /// Starts a node's process and waits until the node listens. Returns the address, or why the node did not start. The
+    /// process's standard error goes to the file `stderr`.
+    pub fn start(program: &Path, setup: &ChildSetup, stderr: &Path, events: EventSink) -> Result<(Self, SocketAddr), String> {
+        let first_line = to_line(setup).map_err(|error| error.to_string())?;
+        let log = File::create(stderr).map_err(|error| format!("cannot write {}: {error}", stderr.display()))?;
+        let mut command = Command::new(program);
+        command.arg(CHILD_COMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
+        let mut child = command.spawn().map_err(|error| format!("cannot start {}: {error}", program.display()))?;
+        let (input, output) = (child.stdin.take(), child.stdout.take());
+        let shared = Arc::new(Shared { child: Mutex::new(child), exit_reason: Mutex::new(None) });
+        let (requests, request_receiver) = sync_channel(CHILD_REQUESTS);
+        let (started, start_result) = sync_channel(1);
+        // Dropping `process` kills the child on every early return.
+        let mut process = Self { shared: Arc::clone(&shared), requests, start_result, reader: None };
+        let (Some(mut input), Some(output)) = (input, output) else { return Err("it has no control channel".to_owned()) };
+        let thread_error = |error: std::io::Error| format!("cannot start a thread: {error}");
+        let (node, stderr) = (setup.start.node, stderr.to_owned());
+        let read = move || read_responses(output, node, &shared, &started, &events, &stderr);
+        let reader = thread::Builder::new().name(format!("n{node} events")).spawn(read);
+        process.reader = Some(reader.map_err(thread_error)?);
+        // Writes requests until the process exits or its [`Process`] is dropped.
+        let write = move || drop(request_receiver.iter().try_for_each(|line: Vec<u8>| input.write_all(&line)));
+        thread::Builder::new().name(format!("n{node} requests")).spawn(write).map_err(thread_error)?;
+        let _ = process.requests.try_send(first_line);
+        match process.start_result.recv_timeout(CHILD_START_TIMEOUT) {
+            Ok(Ok(address)) => Ok((process, address)),
+            Ok(Err(reason)) => Err(reason),
+            Err(RecvTimeoutError::Disconnected) => Err(process.reap().unwrap_or_default()),
+            Err(RecvTimeoutError::Timeout) => Err(format!(
+                "its process did not start within {} s; reduce the load on this machine",
+                CHILD_START_TIMEOUT.as_secs()
+            )),
+        }
+    }
+
+    /// Kills the process if it still runs, and waits for its end. Returns how it ended.
+    fn reap(&mut self) -> Option<String> {
+        self.shared.kill(None);
+        if let Some(reader) = self.reader.take() {
+            // The panic hook has reported a panic in it.
+            let _ = reader.join();
+        }
+        lock(&self.shared.exit_reason).take()
+    }
+}
+
+impl RunningNode for Process {
+    /// Kills a process that has read nothing for so long that the queue is full.
+    fn control(&self, control: NodeAction) {
+        let Ok(line) = to_line(&control) else { return };
+        if let Err(TrySendError::Full(_)) = self.requests.try_send(line) {
+            self.shared.kill(Some(format!("its process was killed: it did not read {CHILD_REQUESTS} requests")));
+        }
+    }
+
+    fn exit_reason(&mut self) -> Option<String> {
+        let has_exited = self.reader.as_ref().is_none_or(JoinHandle::is_finished);
+        has_exited.then(|| self.reap().unwrap_or_default())
+    }
+
+    fn memory(&self) -> u64 {
+        resident_memory(lock(&self.shared.child).id()).unwrap_or_default()
+    }
+
+    /// Once this returns the process is gone, and all its events have been received.
+    fn kill(mut self: Box<Self>) {
+        self.reap();
+    }
+
+    fn wait(mut self: Box<Self>, deadline: Instant) {
+        // Nothing more is sent: this returns when the other end is dropped, or at the deadline.
+        let _ = self.start_result.recv_timeout(deadline.saturating_duration_since(Instant::now()));
+        self.reap();
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.reap();
+        // Needed if the reader thread, which reaps the child otherwise, could not be started.
+        let _ = lock(&self.shared.child).wait();
+    }
+}
+
+/// Reads responses until the channel ends, and reaps the process.
+fn read_responses(
+    output: ChildStdout,
+    node: u32,
+    shared: &Shared,
+    started: &SyncSender<Result<SocketAddr, String>>,
+    events: &EventSink,
+    stderr: &Path,
+) {
+    let (mut output, mut line) = (BufReader::new(output), Vec::new());
+    let kill_reason = loop {
+        match read_line(&mut output, &mut line) {
+            Ok(true) => match serde_json::from_slice(&line) {
+                Ok(Response::Started(result)) => drop(started.try_send(result)),
+                Ok(Response::Event(event)) => events(NodeEvent { node, ..event.into_owned() }),
+                Err(error) => break Some(format!("its process was killed: it sent an invalid response ({error})")),
+            },
+            Ok(false) => break None,
+            Err(error) => break Some(format!("its process was killed: {error}")),
+        }
+    };
+    // A process without its channel is useless, and would not exit by itself if it only closed its output.
+    shared.kill(kill_reason);
+    let status = lock(&shared.child).wait();
+    let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
+    let message = last_line(stderr).map_or_else(String::new, |line| format!(": {line}"));
+    lock(&shared.exit_reason).get_or_insert_with(|| format!("its process ended ({status}){message}"));
+}
+
+/// The last line of a process's standard error that is not blank.
+fn last_line(stderr: &Path) -> Option<String> {
+    let mut file = File::open(stderr).ok()?;
+    let length = file.metadata().ok()?.len();
+    file.seek(SeekFrom::Start(length.saturating_sub(CHILD_STDERR_TAIL))).ok()?;
+    let mut bytes = Vec::new();
+    file.take(CHILD_STDERR_TAIL).read_to_end(&mut bytes).ok()?;
+    let text = String::from_utf8_lossy(&bytes).into_owned();
+    let line = text.lines().rev().find(|line| !line.trim().is_empty())?;
+    // The line is shown in a terminal: control characters must not reach it.
+    Some(sanitize(line))
+}

@@ -1,0 +1,144 @@
+//! The backend in virtual time.
+
+use super::{Backend, NodeAction};
+use crate::limits::MAX_MESHED;
+use crate::preset::{EngineKind, Settings, Uploads};
+use crate::run::node_factory::{NodeFactory, NodePlan};
+use crate::values::units::UNLIMITED;
+use rumormill_node::chain::{Hash256, NodeId};
+use rumormill_node::link::LinkConditions;
+use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
+use rumormill_node::sim::Simulation;
+use rumormill_node::store::SharedStore;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Nodes in virtual time: the same seed gives the same history.
+pub struct SimulationBackend {
+    simulation: Simulation,
+    ids: Arc<[NodeId]>,
+    stores: Vec<SharedStore>,
+    start: Time,
+}
+
+impl SimulationBackend {
+    /// Creates the nodes; none of them is running yet.
+    pub fn new(factory: &NodeFactory) -> Self {
+        let mut simulation = Simulation::new(factory.spec.clone(), factory.preset.seed);
+        if factory.preset.nodes.count > MAX_MESHED {
+            // The fault scheduler sets only the links of the topology. The others get the lowest latency among them: without any, the
+            // simulation would have to synchronize its nodes every 50 µs.
+            simulation.set_links(LinkConditions { latency: factory.lowest_latency(), ..LinkConditions::default() });
+        }
+        simulation.set_block_padding(factory.preset.chain.padding.map_or(0, |bytes| bytes as usize));
+        simulation.set_validation_time(factory.preset.chain.validation_time.unwrap_or_default());
+        // The preloaded chain lies in the simulation's past.
+        simulation.run_for(factory.history);
+        let mut stores = Vec::new();
+        for index in 0..factory.preset.nodes.count {
+            // Of two linked nodes the one with the higher index dials.
+            let dialed = factory.neighbors(index).iter().filter(|peer| **peer < index);
+            let bootstrap = dialed.map(|peer| simulation.address_of(*peer as usize)).collect();
+            let NodePlan { config, keys, behavior, .. } = factory.node(index, bootstrap);
+            let store = SharedStore::new(Box::new(factory.store(index)));
+            stores.push(store.clone());
+            let place = simulation.add_stopped(config, keys, Box::new(store));
+            if let Some(network) = factory.preset.network(index) {
+                simulation.set_network(place, network);
+            }
+            let Settings { uploads, download, .. } = factory.preset.settings(index);
+            simulation.set_sequential_uploads(place, uploads == Some(Uploads::Sequential));
+            simulation.set_download_bandwidth(place, download.filter(|rate| *rate != UNLIMITED));
+            simulation.set_behavior(place, behavior);
+        }
+        Self { start: simulation.now(), simulation, ids: factory.ids.clone(), stores }
+    }
+
+    /// Sets the number of threads, which does not change the results.
+    pub fn set_threads(&mut self, count: usize) {
+        self.simulation.set_threads(count);
+    }
+
+    pub fn simulation(&self) -> &Simulation {
+        &self.simulation
+    }
+}
+
+impl Backend for SimulationBackend {
+    fn kind(&self) -> EngineKind {
+        EngineKind::Simulation
+    }
+
+    fn set_events(&mut self, events: EventSink) {
+        self.simulation.set_events(events);
+    }
+
+    fn set_event_filter(&mut self, filter: EventFilter) {
+        self.simulation.set_event_filter(filter);
+    }
+
+    fn start_time(&self) -> Time {
+        self.start
+    }
+
+    fn elapsed(&self) -> Duration {
+        self.simulation.now().since(self.start)
+    }
+
+    fn run_until(&mut self, until: Duration, proceed: &mut dyn FnMut() -> bool) -> bool {
+        self.simulation.run_to(self.start + until, proceed)
+    }
+
+    fn next(&self) -> Option<Duration> {
+        self.simulation.next().map(|next| next.since(self.start))
+    }
+
+    fn step(&mut self) -> bool {
+        self.simulation.step()
+    }
+
+    fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String> {
+        let index = node as usize;
+        match control {
+            NodeAction::Start => {
+                // The simulation keeps the state of a node that was shut down.
+                self.simulation.kill(index);
+                self.simulation.restart(index).map_err(|error| error.to_string())?;
+            }
+            NodeAction::Kill => self.simulation.kill(index),
+            NodeAction::SetLink { to, conditions } => self.simulation.set_link(index, to as usize, conditions),
+            NodeAction::Pause(paused) => self.simulation.set_paused(index, paused),
+            NodeAction::DiskFull(full) => self.simulation.set_disk_full(index, full),
+            NodeAction::Command(command) => {
+                if matches!(command, Command::Shutdown) {
+                    self.simulation.set_paused(index, false);
+                }
+                self.simulation.command(index, command);
+            }
+        }
+        Ok(())
+    }
+
+    fn read(&mut self, node: u32, counters: Counters) {
+        self.simulation.read(node as usize, counters);
+    }
+
+    fn id(&self, node: u32) -> Option<NodeId> {
+        self.ids.get(node as usize).copied()
+    }
+
+    fn address(&self, node: u32) -> Option<SocketAddr> {
+        self.id(node).map(|_| Simulation::address(node as usize))
+    }
+
+    fn trace_hash(&self) -> Option<Hash256> {
+        Some(self.simulation.trace_hash())
+    }
+
+    fn stores(&self) -> &[SharedStore] {
+        &self.stores
+    }
+
+    fn stop(&mut self) {}
+}

@@ -1,0 +1,218 @@
+//! The backend on loopback sockets, in real time. A [`Launcher`] decides whether a node runs in this process or in a separate
+//! one.
+
+use super::processes::{self, RunDirectory};
+use super::{Backend, NodeAction, NodeClients, clock_time, in_process, system_time};
+use crate::limits::STOP;
+use crate::preset::{EngineKind, Preset};
+use crate::run::node_factory::NodeFactory;
+use rumormill_node::chain::NodeId;
+use rumormill_node::link::LinkConditions;
+use rumormill_node::net::Workers;
+use rumormill_node::proto::{Command, EventSink, ProtocolFactories, Time};
+use rumormill_node::store::SharedStore;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
+
+/// How to start a node this time.
+#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct NodeStart {
+    pub node: u32,
+    /// How often the node has been started, this time included: each time it gets another random seed.
+    pub run: u64,
+    /// Where the node listened first, so that it listens there again; `None`: on any free port.
+    pub address: Option<SocketAddr>,
+    /// Neighbors that were listening when this node first started.
+    pub bootstrap: Vec<SocketAddr>,
+    /// Link conditions for what the node sends, by receiver.
+    pub links: BTreeMap<u32, LinkConditions>,
+    pub disk_full: bool,
+}
+
+/// Starts a node. Returns it and the address on which it listens, or the reason why it cannot start.
+pub(super) type Launcher = Box<dyn Fn(&NodeFactory, &NodeStart, EventSink) -> Result<(Box<dyn RunningNode>, SocketAddr), String>>;
+
+/// A node on sockets, in this process or in a separate one.
+pub(super) trait RunningNode {
+    fn control(&self, control: NodeAction);
+    /// How the node's process ended, if it has.
+    fn exit_reason(&mut self) -> Option<String> {
+        None
+    }
+    /// Resident memory of the node's own process, in bytes.
+    fn memory(&self) -> u64 {
+        0
+    }
+    fn kill(self: Box<Self>);
+    /// Waits until a node that was shut down has ended; ends it at `deadline`.
+    fn wait(self: Box<Self>, deadline: Instant);
+}
+
+#[derive(Default)]
+struct Slot {
+    running: Option<Box<dyn RunningNode>>,
+    start: NodeStart,
+    /// The node is shutting down, so its end is expected.
+    shutting_down: bool,
+}
+
+/// Nodes on loopback ports that the system picks, in real time.
+///
+/// Do not use it inside the runtime: it blocks. Dropping it ends all nodes and removes the data of their processes.
+pub struct SocketBackend {
+    // Dropped before the launcher, which owns the directory of their data.
+    nodes: Vec<Slot>,
+    launcher: Launcher,
+    factory: NodeFactory,
+    /// Of nodes in this process.
+    stores: Vec<SharedStore>,
+    clients: NodeClients,
+    start: Time,
+    events: EventSink,
+}
+
+impl SocketBackend {
+    /// Creates nodes in this process; none of them is running yet.
+    pub fn in_process(preset: &Preset, protocols: ProtocolFactories, workers: Workers, runtime: Handle) -> Self {
+        let (mut stores, clients) = (Vec::new(), NodeClients::default());
+        let mut backend = Self::new(preset, |factory, _| {
+            let storage = in_process::storage(factory);
+            stores = storage.iter().map(|storage| storage.store.clone()).collect();
+            in_process::launcher(storage, clients.clone(), workers, runtime)
+        });
+        backend.factory.protocols = protocols;
+        Self { stores, clients, ..backend }
+    }
+
+    /// Creates nodes that run as processes of `program`, which is this one, and keep their data in `directory`. None of them is
+    /// running yet.
+    pub fn processes(preset: &Preset, program: PathBuf, directory: RunDirectory) -> Self {
+        Self::new(preset, |_, start_ms| processes::launcher(preset, start_ms, program, directory))
+    }
+
+    fn new(preset: &Preset, launcher: impl FnOnce(&NodeFactory, u64) -> Launcher) -> Self {
+        let genesis_time = clock_time().as_millis();
+        let factory = NodeFactory::new(preset, Some(genesis_time));
+        // This may mine the chain that the nodes start with, so the run starts only afterwards.
+        let launcher = launcher(&factory, genesis_time);
+        let slot = |node| Slot { start: NodeStart { node, ..NodeStart::default() }, ..Slot::default() };
+        Self {
+            nodes: (0..preset.nodes.count).map(slot).collect(),
+            launcher,
+            factory,
+            stores: Vec::new(),
+            clients: NodeClients::default(),
+            start: system_time(),
+            events: Arc::new(|_| {}),
+        }
+    }
+
+    /// A node's port is known only once it listens: of two linked nodes, the one that starts later for the first time dials.
+    fn launch(&mut self, node: u32) -> Result<(), String> {
+        let neighbors = self.factory.neighbors(node).iter().filter_map(|peer| self.address(*peer)).collect();
+        let Some(slot) = self.nodes.get_mut(node as usize) else { return Ok(()) };
+        if let Some(previous) = slot.running.take() {
+            // It was shut down, but may not have ended yet.
+            previous.control(NodeAction::Command(Command::Shutdown));
+            previous.wait(Instant::now() + STOP);
+        }
+        if slot.start.run == 0 {
+            slot.start.bootstrap = neighbors;
+        }
+        slot.start.run += 1;
+        slot.shutting_down = false;
+        let (running, address) = (self.launcher)(&self.factory, &slot.start, self.events.clone())?;
+        slot.running = Some(running);
+        slot.start.address = Some(address);
+        Ok(())
+    }
+}
+
+impl Backend for SocketBackend {
+    fn kind(&self) -> EngineKind {
+        EngineKind::Sockets
+    }
+
+    fn set_events(&mut self, events: EventSink) {
+        self.events = events;
+    }
+
+    fn start_time(&self) -> Time {
+        self.start
+    }
+
+    fn elapsed(&self) -> Duration {
+        system_time().since(self.start)
+    }
+
+    fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String> {
+        let Some(slot) = self.nodes.get_mut(node as usize) else { return Ok(()) };
+        match control {
+            NodeAction::Start => return self.launch(node),
+            NodeAction::Kill => {
+                if let Some(running) = slot.running.take() {
+                    running.kill();
+                }
+            }
+            NodeAction::SetLink { to, conditions } => {
+                slot.start.links.insert(to, conditions);
+            }
+            NodeAction::DiskFull(full) => slot.start.disk_full = full,
+            NodeAction::Command(Command::Shutdown) => slot.shutting_down = true,
+            NodeAction::Pause(_) | NodeAction::Command(_) => {}
+        }
+        if let Some(running) = &slot.running {
+            running.control(control);
+        }
+        Ok(())
+    }
+
+    fn id(&self, node: u32) -> Option<NodeId> {
+        self.factory.ids.get(node as usize).copied()
+    }
+
+    fn address(&self, node: u32) -> Option<SocketAddr> {
+        self.nodes.get(node as usize)?.start.address
+    }
+
+    fn take_failed(&mut self) -> Vec<(u32, String)> {
+        let mut failed = Vec::new();
+        for (node, slot) in (0..).zip(&mut self.nodes) {
+            if let Some(reason) = slot.running.as_mut().and_then(|running| running.exit_reason()) {
+                slot.running = None;
+                if !slot.shutting_down {
+                    failed.push((node, reason));
+                }
+            }
+        }
+        failed
+    }
+
+    fn memory(&self) -> u64 {
+        self.nodes.iter().filter_map(|slot| slot.running.as_ref()).map(|running| running.memory()).sum()
+    }
+
+    fn stores(&self) -> &[SharedStore] {
+        &self.stores
+    }
+
+    fn clients(&self) -> NodeClients {
+        self.clients.clone()
+    }
+
+    fn stop(&mut self) {
+        let running: Vec<_> = self.nodes.iter_mut().filter_map(|slot| slot.running.take()).collect();
+        for node in &running {
+            node.control(NodeAction::Command(Command::Shutdown));
+        }
+        // They stop in parallel, so they share one deadline.
+        let deadline = Instant::now() + STOP;
+        for node in running {
+            node.wait(deadline);
+        }
+    }
+}

@@ -1,0 +1,335 @@
+//! Dashboard commands: carries them out in a run, or translates them for a single node.
+
+use super::backend::NodeAction;
+use super::runner::ScenarioRunner;
+use crate::preset::{EngineKind, Fault, Preset, TimelineEntry};
+use crate::state::RunEvent;
+use crate::state::model::{Abilities, UserCommand};
+use crate::values::format::coins;
+use crate::values::{PEER_FORMAT, PeerAddress, Selection, Speed, connects};
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::Command;
+use rumormill_node::store::{MemoryStore, SharedStore, Store};
+use std::fs::File;
+use std::io::{ErrorKind, Write};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::Path;
+use std::time::Duration;
+use tokio::sync::oneshot;
+use web_time::Instant;
+
+/// A command, and who waits for its result: what was done, or why it was not.
+pub struct CommandRequest {
+    command: UserCommand,
+    reply: Option<oneshot::Sender<Result<String, String>>>,
+}
+
+impl CommandRequest {
+    pub fn with_reply(command: UserCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
+        let (reply, result) = oneshot::channel();
+        (Self { command, reply: Some(reply) }, result)
+    }
+}
+
+impl From<UserCommand> for CommandRequest {
+    fn from(command: UserCommand) -> Self {
+        Self { command, reply: None }
+    }
+}
+
+/// The commands that a run on this engine supports.
+pub fn supported_controls(engine: EngineKind, readonly: bool) -> Abilities {
+    let is_simulation = engine == EngineKind::Simulation;
+    Abilities {
+        faults: !readonly,
+        peers: !readonly,
+        pause: is_simulation,
+        step: is_simulation,
+        speed: is_simulation,
+        joining: false,
+    }
+}
+
+impl ScenarioRunner<'_> {
+    /// Carries out a command, and shows what was done or why it was not.
+    pub fn handle_command(&mut self, request: CommandRequest) {
+        let Some(result) = self.run_command(&request.command) else { return };
+        let (Ok(text) | Err(text)) = &result;
+        self.observer.control(self.now(), RunEvent::Notice { text: text.clone() });
+        if let Some(reply) = request.reply {
+            // The caller may have given up.
+            let _ = reply.send(result);
+        }
+    }
+
+    fn save_chains(&mut self) -> Result<String, String> {
+        let chains: Result<Vec<_>, _> = self.backend.stores().iter().map(SharedStore::copy).collect();
+        let chains = chains.map_err(|error| error.to_string())?;
+        if chains.is_empty() {
+            return Err("only nodes in this process have snapshots: omit --processes".to_owned());
+        }
+        self.snapshots.push(chains);
+        Ok(format!("saved snapshot {}", self.snapshots.len()))
+    }
+
+    fn restore_chains(&mut self, number: Option<usize>) -> Result<String, String> {
+        let number = number.unwrap_or(self.snapshots.len());
+        let chains = number.checked_sub(1).and_then(|index| self.snapshots.get(index));
+        let chains = chains.cloned().ok_or_else(|| match self.snapshots.len() {
+            0 => "there is no snapshot yet: use lab_snapshot first".to_owned(),
+            count => format!("there is no snapshot {number}: choose 1 to {count}"),
+        })?;
+        self.inject(Fault::Kill(Selection::All), None)?;
+        for (store, chain) in self.backend.stores().iter().zip(&chains) {
+            let mut restored = MemoryStore::new();
+            // A store in memory cannot fail.
+            chain.iter().for_each(|chain| drop(restored.commit(chain)));
+            store.replace(Box::new(restored));
+        }
+        self.inject(Fault::Restart(Selection::All), None)?;
+        Ok(format!("restarted all nodes with snapshot {number}"))
+    }
+
+    /// Returns `None` for commands without a result.
+    fn run_command(&mut self, command: &UserCommand) -> Option<Result<String, String>> {
+        let elapsed = self.backend.elapsed();
+        let supported = supported_controls(self.backend.kind(), self.settings.readonly);
+        let result = match command {
+            // The console ends the run; only a replay can seek.
+            UserCommand::Quit | UserCommand::Seek(_) => return None,
+            UserCommand::TogglePause | UserCommand::Step | UserCommand::Speed(_) if !supported.pause => {
+                Err("only virtual time can be paused, stepped and sped up: use --engine simulation".to_owned())
+            }
+            UserCommand::TogglePause => {
+                self.set_pace(self.pace.speed, !self.pace.is_paused);
+                Ok(if self.pace.is_paused { "paused" } else { "resumed" }.to_owned())
+            }
+            UserCommand::Speed(percent) => {
+                self.set_pace(Speed::new(*percent), self.pace.is_paused);
+                Ok(format!("speed {}", self.pace.speed))
+            }
+            UserCommand::Step if self.pace.is_paused => {
+                self.step();
+                return None;
+            }
+            UserCommand::Step => Err("pause the run first".to_owned()),
+            UserCommand::SavePreset => self.save_preset(),
+            UserCommand::Topology(_) => Err("the preset decides how the nodes of a cluster are linked".to_owned()),
+            _ if !supported.faults => Err("this run is read-only (--readonly)".to_owned()),
+            UserCommand::SaveChains => self.save_chains(),
+            UserCommand::RestoreChains(number) => self.restore_chains(*number),
+            UserCommand::Inject(fault) => self.inject(fault.kind.clone(), fault.duration),
+            UserCommand::Resume(node) => self.change_faults(|faults| faults.resume(elapsed, *node)),
+            UserCommand::Undo(number) => self.change_faults(|faults| faults.undo(elapsed, *number)),
+            UserCommand::ClearFaults => self.change_faults(|faults| {
+                Ok(match faults.undo_all(elapsed) {
+                    1 => "undid the only fault".to_owned(),
+                    count => format!("undid all {count} faults"),
+                })
+            }),
+            _ => match node_command(command, |node| self.backend.address(node)) {
+                Some(command) => command.and_then(|command| self.send_node_command(command)),
+                None => return None,
+            },
+        };
+        Some(result)
+    }
+
+    pub(super) fn set_pace(&mut self, speed: Speed, paused: bool) {
+        self.pace.set(speed, paused, Instant::now(), self.backend.elapsed());
+        self.publish_clock();
+    }
+
+    fn inject(&mut self, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
+        let elapsed = self.backend.elapsed();
+        self.change_faults(|faults| faults.inject(elapsed, fault, duration))
+    }
+
+    fn send_node_command(&mut self, command: NodeCommand) -> Result<String, String> {
+        let NodeCommand { node, command, description } = command;
+        self.faults.check_running(node)?;
+        self.has_node_commands = true;
+        self.backend.control(node, NodeAction::Command(command))?;
+        Ok(format!("n{node} {description}"))
+    }
+
+    fn save_preset(&self) -> Result<String, String> {
+        match (self.faults.manual_faults(), self.has_node_commands) {
+            ([], true) => Err("nothing to save: a preset cannot contain commands to single peers".to_owned()),
+            ([], false) => Err("nothing to save: there are no manual faults".to_owned()),
+            (faults, true) => Ok(format!("{}; without the commands to single peers", (self.save)(faults))),
+            (faults, false) => Ok((self.save)(faults)),
+        }
+    }
+}
+
+/// A dashboard command about a node's peers, translated for the node.
+pub struct NodeCommand {
+    pub node: u32,
+    pub command: Command,
+    /// What the node does, to follow its name: `connects to 127.0.0.1:8081`.
+    pub description: String,
+}
+
+/// Bytes of the message that a user can publish for a test.
+const TEST_MESSAGE: usize = 1_024;
+
+/// Translates a dashboard command if it is about a node's peers. `address` returns where a node of this cluster listens.
+///
+/// # Errors
+/// A message for the user, if an address or id is invalid.
+pub fn node_command(command: &UserCommand, address: impl Fn(u32) -> Option<SocketAddr>) -> Option<Result<NodeCommand, String>> {
+    let parse_id = |id: &str| id.parse::<NodeId>().map_err(|_| "no peer has this id".to_owned());
+    let (node, translated) = match command {
+        UserCommand::Publish(node) => {
+            let message = Command::Publish { topic: "test".to_owned(), kind: "message".to_owned(), data: vec![0; TEST_MESSAGE] };
+            (node, Ok((message, "publishes a message of 1 KiB; view 4 shows its path".to_owned())))
+        }
+        UserCommand::Pay { node, to, name, amount } => {
+            let pay = |id: NodeId| {
+                let transfer = Command::Transfer { to: id.account(), amount: *amount, fee: 1 };
+                (transfer, format!("pays {} coins to {}", coins(*amount), called(&id, name)))
+            };
+            (node, parse_id(to).map(pay))
+        }
+        UserCommand::Connect { node, address: text } => {
+            let connect = |address| (Command::Connect(address), format!("connects to {address}, and reconnects if it has to"));
+            (node, parse_address(text, address).map(connect))
+        }
+        UserCommand::Disconnect { node, id, name } => {
+            (node, parse_id(id).map(|peer| (Command::Disconnect(peer), format!("disconnects from {}", called(&peer, name)))))
+        }
+        UserCommand::Ban { node, id, name, duration } => {
+            (node, parse_id(id).map(|peer| (Command::Ban { peer, time: *duration }, format!("bans {}", called(&peer, name)))))
+        }
+        UserCommand::Unban { node, id, name } => {
+            let address = id.parse::<IpAddr>().map(|address| (Command::UnbanAddress(address), format!("unbans {address}")));
+            let unban = |peer: NodeId| (Command::Unban(peer), format!("unbans {}", called(&peer, name)));
+            (node, address.or_else(|_| parse_id(id).map(unban)))
+        }
+        _ => return None,
+    };
+    Some(translated.map(|(command, description)| NodeCommand { node: *node, command, description }))
+}
+
+/// What the user calls a peer. Whole ids are shortened.
+fn called(id: &NodeId, name: &str) -> String {
+    if name == id.to_string() { id.short() } else { name.to_owned() }
+}
+
+/// Parses an address with a port, or the name of a node in this cluster.
+fn parse_address(text: &str, address: impl Fn(u32) -> Option<SocketAddr>) -> Result<SocketAddr, String> {
+    if let Some(index) = text.strip_prefix('n').and_then(|digits| digits.parse().ok()) {
+        return address(index).ok_or_else(|| format!("no {text} listens here: {PEER_FORMAT}"));
+    }
+    let peer: PeerAddress = text.parse().map_err(|error| format!("{text:?}: {error}"))?;
+    let local = (peer.host == "localhost").then(|| SocketAddr::from((Ipv4Addr::LOCALHOST, peer.port)));
+    // Names are resolved when a node starts with them.
+    peer.socket_address().or(local).ok_or_else(|| format!("{text:?} is a name: write the address, as in 127.0.0.1:8080"))
+}
+
+/// File names tried for a saved preset.
+const MAX_SAVED_PRESETS: u32 = 100;
+
+/// How long a saved preset runs after its last fault: a node that was down redials within half a minute.
+const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
+
+/// A preset with the manual faults on its timeline, as TOML, and a remark for the user about those that it cannot contain.
+pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String, String) {
+    let edges = preset.edges();
+    // A fault on a manually connected link has no effect in a new run.
+    let has_effect = |fault: &Fault| {
+        let Fault::Link { from, to, .. } = fault else { return true };
+        preset.nodes.seek_peers() || edges.iter().any(|pair| connects(from, to, false, *pair))
+    };
+    let (kept, omitted): (Vec<_>, Vec<_>) = manual.iter().partition(|entry| has_effect(&entry.fault.kind));
+    let omitted = match omitted.len() {
+        0 => String::new(),
+        1 => ", without the fault on a manually connected link".to_owned(),
+        count => format!(", without {count} faults on manually connected links"),
+    };
+    let mut saved = preset.clone();
+    saved.title.push_str(", with manual faults");
+    saved.timeline.extend(kept.into_iter().map(TimelineEntry::rounded));
+    saved.timeline.sort_by_key(|entry| entry.at);
+    // On the dashboard, a run continues after the preset's end, but a preset must end after its last fault.
+    let last_fault_end = saved.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at)).max();
+    if let (Some(duration), Some(end)) = (&mut saved.duration, last_fault_end)
+        && *duration < end
+    {
+        *duration = Duration::from_secs(end.saturating_add(TIME_AFTER_LAST_FAULT).as_secs());
+    }
+    (saved.to_toml(), omitted)
+}
+
+/// Saves a preset with the manual faults on its timeline as a new file in `directory`. Returns a message for the
+/// user.
+pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) -> String {
+    let (text, omitted) = preset_with_faults(preset, manual);
+    for number in 1..=MAX_SAVED_PRESETS {
+        let suffix = if number == 1 { String::new() } else { format!("-{number}") };
+        let path = directory.join(format!("{}-manual{suffix}.toml", preset.name));
+        // Never overwrites a file.
+        match File::create_new(&path).and_then(|mut file| file.write_all(text.as_bytes())) {
+            Ok(()) => return format!("saved as {}{omitted}", path.display()),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            Err(error) => return format!("cannot save {}: {error}", path.display()),
+        }
+    }
+    format!("cannot save: there are {MAX_SAVED_PRESETS} presets with this name already; remove some")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn connect(text: &str) -> Result<SocketAddr, String> {
+        let command = UserCommand::Connect { node: 3, address: text.to_owned() };
+        let address = |index| (index == 5).then(|| SocketAddr::from(([10, 0, 0, 5], 8080)));
+        match node_command(&command, address).unwrap()?.command {
+            Command::Connect(address) => Ok(address),
+            _ => Err("another command".to_owned()),
+        }
+    }
+
+    #[test]
+    fn connect_takes_an_address_or_a_node_name() {
+        assert_eq!(connect("127.0.0.1:8081"), Ok("127.0.0.1:8081".parse().unwrap()));
+        assert_eq!(connect("[::1]:8081"), Ok("[::1]:8081".parse().unwrap()));
+        assert_eq!(connect("localhost:8081"), Ok("127.0.0.1:8081".parse().unwrap()));
+        assert_eq!(connect("n5"), Ok("10.0.0.5:8080".parse().unwrap()));
+        for invalid in ["n6", "", "8081", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "n-1", "example.org:8080", "\u{202e}"] {
+            let error = connect(invalid).unwrap_err();
+            assert!(error.contains("as in 127.0.0.1:8080") || error.contains("from 1 to 65535"), "{invalid:?}: {error}");
+        }
+    }
+
+    #[test]
+    fn unban_takes_a_peer_id_or_an_ip_address() {
+        let id = NodeId([0xab; 32]).to_string();
+        let unban = |id: &str| {
+            node_command(&UserCommand::Unban { node: 1, id: id.to_owned(), name: "bob".to_owned() }, |_| None).unwrap()
+        };
+        assert!(matches!(unban(&id).unwrap().command, Command::Unban(peer) if peer == NodeId([0xab; 32])));
+        assert!(matches!(unban("10.0.0.1").unwrap().command, Command::UnbanAddress(_)));
+        assert!(unban("ab").is_err());
+        assert!(unban(&"ä".repeat(32)).is_err());
+        assert_eq!(unban(&id).unwrap().description, "unbans bob");
+        let ban = UserCommand::Ban { node: 2, name: id.clone(), id, duration: None };
+        let ban = node_command(&ban, |_| None).unwrap().unwrap();
+        assert!(matches!(ban.command, Command::Ban { time: None, .. }));
+        assert_eq!((ban.node, ban.description.as_str()), (2, "bans abababab"));
+        assert!(node_command(&UserCommand::Step, |_| None).is_none());
+    }
+
+    #[test]
+    fn receiver_of_a_payment_is_called_as_the_user_does() {
+        let account = "ab".repeat(32);
+        let description = |name: &str| {
+            let pay = UserCommand::Pay { node: 0, to: account.clone(), name: name.to_owned(), amount: 250 };
+            node_command(&pay, |_| None).unwrap().unwrap().description
+        };
+        assert_eq!(description("bob"), "pays 2.50 coins to bob");
+        assert_eq!(description(&account), "pays 2.50 coins to abababab");
+    }
+}

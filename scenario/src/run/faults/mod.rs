@@ -1,0 +1,353 @@
+//! The fault scheduler: applies the scenario's timeline, manual faults and traffic to a network.
+//!
+//! It is a state machine without a clock, so it behaves the same on every backend. The state of links and nodes always follows
+//! from the plan and the active faults, in the order in which they began. When a fault ends, the effects of the others remain.
+
+mod network_state;
+mod random;
+mod status;
+mod traffic;
+
+#[cfg(test)]
+mod tests;
+
+use super::backend::{Action, NodeAction};
+use crate::limits::{MAX_FAULTS, MAX_MESHED};
+use crate::measure::PastFault;
+use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
+use crate::values::units::format_duration;
+use crate::values::{Selection, connects};
+use network_state::{NetworkState, links_with_faults, nodes_with_faults};
+use random::RandomFaults;
+use rumormill_node::link::LinkConditions;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use traffic::Traffic;
+
+/// A fault that has begun and not ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct ActiveFault {
+    /// Shown to the user; unique within a run.
+    number: u32,
+    entry: TimelineEntry,
+    /// Nodes that it no longer keeps down, because they were started again.
+    released: BTreeSet<u32>,
+    /// Its index among the manual faults; `None` for one of the timeline.
+    manual_index: Option<usize>,
+    /// Its index in the history.
+    index: usize,
+    /// The entry as a line of a preset.
+    preset: String,
+}
+
+pub struct FaultScheduler {
+    /// The number of nodes.
+    count: u32,
+    /// Link conditions without faults, also of pairs that are not linked.
+    default_links: BTreeMap<(u32, u32), LinkConditions>,
+    /// The pairs that are or were linked, or may connect by themselves.
+    linked: BTreeSet<(u32, u32)>,
+    /// Nodes may make links that no partition cuts.
+    partitions_leak: bool,
+    timeline: Vec<TimelineEntry>,
+    /// Index of the next entry of the timeline.
+    next_entry: usize,
+    /// No new faults begin after the end of the run, while the nodes may still agree.
+    is_in_grace_period: bool,
+    random: RandomFaults,
+    /// In the order in which they began.
+    active: Vec<ActiveFault>,
+    last_number: u32,
+    /// Nodes that run if no fault keeps them down.
+    should_run: BTreeSet<u32>,
+    /// The state that the backend has after all actions so far.
+    applied: NetworkState,
+    traffic: Traffic,
+    manual: Vec<TimelineEntry>,
+    history: Vec<PastFault>,
+    /// What the backend has to do, until the caller takes it.
+    pub actions: Vec<Action>,
+    /// What happened on the timeline, until the caller takes it.
+    pub messages: Vec<String>,
+}
+
+impl FaultScheduler {
+    /// Expects a backend on which no node runs and no link has conditions.
+    pub fn new(plan: &Plan) -> Self {
+        let mut timeline = plan.timeline.clone();
+        // The sort is stable: entries for the same time keep their order.
+        timeline.sort_by_key(|entry| entry.at);
+        Self {
+            count: plan.count,
+            default_links: plan.links.iter().chain(&plan.others).map(|(pair, conditions)| (*pair, *conditions)).collect(),
+            linked: plan.links.keys().copied().collect(),
+            partitions_leak: plan.seeks_peers && plan.count > MAX_MESHED,
+            timeline,
+            next_entry: 0,
+            is_in_grace_period: false,
+            random: RandomFaults::new(plan),
+            active: Vec::new(),
+            last_number: 0,
+            should_run: (0..plan.count).filter(|node| !plan.late.contains(node)).collect(),
+            applied: NetworkState { links: BTreeMap::new(), nodes: nodes_with_faults(plan.count, &BTreeSet::new(), &[]) },
+            traffic: Traffic::new(plan),
+            manual: Vec::new(),
+            history: Vec::new(),
+            actions: Vec::new(),
+            messages: Vec::new(),
+        }
+    }
+
+    /// Sets the links and starts the nodes.
+    pub fn start(&mut self) {
+        self.update_network(true);
+        self.advance(Duration::ZERO);
+    }
+
+    /// More nodes joined the run. Faults apply to all links that they may make.
+    pub fn add_nodes(&mut self, count: u32) {
+        if count <= self.count {
+            return;
+        }
+        for new in self.count..count {
+            for other in 0..new {
+                self.default_links.insert((new, other), LinkConditions::default());
+                self.default_links.insert((other, new), LinkConditions::default());
+            }
+            self.should_run.insert(new);
+        }
+        self.count = count;
+        self.update_network(true);
+    }
+
+    /// Records that two nodes are connected, so that faults apply to their link. Returns whether it is new.
+    pub fn add_link(&mut self, a: u32, b: u32) -> bool {
+        let mut add = |pair| {
+            // In a large network, pairs without a link have no conditions yet.
+            let conditions = self.default_links.entry(pair).or_default();
+            self.applied.links.entry(pair).or_insert(*conditions);
+            self.linked.insert(pair)
+        };
+        add((a, b)) | add((b, a))
+    }
+
+    /// When [`FaultScheduler::advance`] has to be called next.
+    pub fn next_due(&self) -> Option<Duration> {
+        let expiry = self.active.iter().filter_map(|active| active.entry.end()).min();
+        let entry = self.timeline.get(self.next_entry).map(|entry| entry.at);
+        let new = [entry, self.random.next_due()].map(|due| due.filter(|_| !self.is_in_grace_period));
+        new.into_iter().chain([expiry, self.traffic.next_due()]).flatten().min()
+    }
+
+    /// Processes everything that is due, in order of time.
+    pub fn advance(&mut self, elapsed: Duration) {
+        while let Some(at) = self.next_due().filter(|at| *at <= elapsed) {
+            for active in self.end_faults(at, |active| active.entry.end().is_some_and(|end| end <= at)) {
+                self.messages.push(format!("fault #{} ended: {}", active.number, active.entry.fault.kind));
+            }
+            while !self.is_in_grace_period
+                && let Some(entry) = self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
+            {
+                self.next_entry += 1;
+                let message = self.begin_fault(entry, None);
+                self.messages.push(message);
+            }
+            while !self.is_in_grace_period
+                && let Some(occurrence) = self.random.take_due(at)
+            {
+                if let Some(entry) = self.random.entry(&occurrence, self.count, |fault, node| self.can_hit(fault, node)) {
+                    let message = self.begin_fault(entry, None);
+                    self.messages.push(message);
+                }
+            }
+            self.actions.extend(self.traffic.take_due(at));
+        }
+    }
+
+    /// Begins no new faults and traffic, so that the nodes can agree.
+    pub fn begin_grace_period(&mut self) {
+        self.is_in_grace_period = true;
+        self.traffic.pause();
+    }
+
+    /// The run goes on, with the faults that were due in the meantime.
+    pub fn end_grace_period(&mut self, elapsed: Duration) {
+        self.is_in_grace_period = false;
+        self.traffic.resume(elapsed);
+    }
+
+    /// Injects a manual fault. Returns a description of what was done.
+    ///
+    /// # Errors
+    /// A message for the user if it would have no effect.
+    pub fn inject(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
+        self.check(&fault)?;
+        let entry = TimelineEntry { at: elapsed, fault: TimedFault { kind: fault, duration } };
+        self.manual.push(entry.clone());
+        Ok(self.begin_fault(entry, Some(self.manual.len() - 1)))
+    }
+
+    /// Ends the pause of a node. Returns a description of what was done.
+    ///
+    /// # Errors
+    /// A message for the user if the node is not paused, or by the scenario.
+    pub fn resume(&mut self, elapsed: Duration, node: u32) -> Result<String, String> {
+        let is_pause = |active: &&ActiveFault| matches!(&active.entry.fault.kind, Fault::Pause(nodes) if nodes.contains(node));
+        let mut pauses = self.active.iter().rev().filter(is_pause);
+        // A manual pause can be ended even while the scenario pauses the node, too.
+        let pause = pauses.clone().find(|active| active.manual_index.is_some()).or_else(|| pauses.next());
+        match pause.map(|active| (active.number, active.manual_index)) {
+            Some((number, Some(_))) => self.undo(elapsed, Some(number)),
+            Some((number, None)) => Err(format!("n{node} is paused by fault #{number} of the scenario: undo that one")),
+            None => Err(format!("n{node} is not paused")),
+        }
+    }
+
+    /// Ends the fault with this number, or the latest one. Returns a description of what was done.
+    ///
+    /// # Errors
+    /// A message for the user if there is no such fault.
+    pub fn undo(&mut self, elapsed: Duration, number: Option<u32>) -> Result<String, String> {
+        let latest = self.active.last().map(|active| active.number);
+        let number = number.or(latest).ok_or("no fault is active: there is nothing to undo")?;
+        match self.end_faults(elapsed, |active| active.number == number).pop() {
+            Some(ended) => Ok(format!("undid fault #{number}: {}", ended.entry.fault.kind)),
+            None => Err(format!("fault #{number} is not active: choose one from the list of faults")),
+        }
+    }
+
+    /// Ends all faults. Returns how many there were.
+    pub fn undo_all(&mut self, elapsed: Duration) -> usize {
+        self.end_faults(elapsed, |_| true).len()
+    }
+
+    /// The manual faults as entries of a timeline. One that was undone has the duration that it had.
+    pub fn manual_faults(&self) -> &[TimelineEntry] {
+        &self.manual
+    }
+
+    /// All faults that have begun, in order of time.
+    pub fn history(&self) -> &[PastFault] {
+        &self.history
+    }
+
+    pub fn is_running(&self, node: u32) -> bool {
+        self.applied.is_running(node)
+    }
+
+    /// # Errors
+    /// A message for the user if the node is down.
+    pub fn check_running(&self, node: u32) -> Result<(), String> {
+        if self.is_running(node) { Ok(()) } else { Err(format!("n{node} is down already: restart it first")) }
+    }
+
+    /// Whether a fault would have an effect on a node.
+    fn can_hit(&self, fault: &Fault, node: u32) -> bool {
+        match fault {
+            Fault::Join(_) => !self.should_run.contains(&node),
+            Fault::Pause(_) => self.applied.is_responsive(node),
+            _ => self.is_running(node),
+        }
+    }
+
+    fn check(&self, fault: &Fault) -> Result<(), String> {
+        if self.active.len() >= MAX_FAULTS {
+            return Err(format!("{MAX_FAULTS} faults are active already: undo some first"));
+        }
+        let highest = fault.clone().selections_mut().into_iter().filter_map(|nodes| nodes.highest()).max();
+        if let Some(node) = highest.filter(|node| *node >= self.count) {
+            return Err(format!("there is no n{node}: choose another node"));
+        }
+        match fault {
+            Fault::Link { from, to, one_way, .. } if !self.linked.iter().any(|pair| connects(from, to, *one_way, *pair)) => {
+                Err(format!("no link goes from {from} to {to}: choose two nodes that are linked"))
+            }
+            // Nodes would connect around the partition.
+            Fault::Partition { .. } if self.partitions_leak => Err(format!(
+                "nodes that look for peers can bypass a partition in a network of more than {MAX_MESHED} nodes: use a smaller network"
+            )),
+            Fault::Kill(nodes) | Fault::Leave(nodes) | Fault::Pause(nodes) => match nodes.iter(self.count).next() {
+                Some(first) if !nodes.iter(self.count).any(|node| self.is_running(node)) => self.check_running(first),
+                _ => Ok(()),
+            },
+            _ => Ok(()),
+        }
+    }
+
+    fn begin_fault(&mut self, entry: TimelineEntry, manual_index: Option<usize>) -> String {
+        let mut description = entry.fault.kind.to_string();
+        let (at, text, changes_links) = (entry.at, description.clone(), entry.fault.kind.changes_links());
+        let stays_active = match &entry.fault.kind {
+            Fault::Restart(nodes) => {
+                for node in nodes.iter(self.count) {
+                    if self.is_running(node) {
+                        self.actions.push(Action::Control(node, NodeAction::Kill));
+                        self.applied.set_killed(node);
+                    }
+                }
+                self.release(at, nodes);
+                false
+            }
+            Fault::Join(nodes) => {
+                self.release(at, nodes);
+                entry.fault.duration.is_some()
+            }
+            _ => true,
+        };
+        let (number, end) = if stays_active { (Some(self.last_number + 1), None) } else { (None, Some(at)) };
+        self.history.push(PastFault { number, text, at, end, is_manual: manual_index.is_some() });
+        if stays_active {
+            self.last_number += 1;
+            description = format!("fault #{}: {description}", self.last_number);
+            if let Some(duration) = entry.fault.duration {
+                description.push_str(&format!(" for {}", format_duration(duration)));
+            }
+            let (number, index, preset) = (self.last_number, self.history.len() - 1, entry.rounded().to_toml());
+            self.active.push(ActiveFault { number, entry, released: BTreeSet::new(), manual_index, index, preset });
+        }
+        self.update_network(changes_links);
+        description
+    }
+
+    /// Ends these faults, and returns them.
+    fn end_faults(&mut self, at: Duration, is_over: impl Fn(&ActiveFault) -> bool) -> Vec<ActiveFault> {
+        let ended: Vec<_> = self.active.extract_if(.., |active| is_over(active)).collect();
+        for active in &ended {
+            self.history[active.index].end = Some(at);
+            if let Some(entry) = active.manual_index.and_then(|index| self.manual.get_mut(index)) {
+                entry.fault.duration = Some(at.saturating_sub(entry.at));
+            }
+            // Nodes that joined for a limited time leave.
+            if let Fault::Join(nodes) = &active.entry.fault.kind {
+                self.should_run.retain(|node| !nodes.contains(*node));
+            }
+        }
+        if !ended.is_empty() {
+            self.update_network(ended.iter().any(|active| active.entry.fault.kind.changes_links()));
+        }
+        ended
+    }
+
+    /// These nodes run from now on: no fault keeps them down any more. A fault that keeps no node down ends.
+    fn release(&mut self, at: Duration, nodes: &Selection) {
+        let count = self.count;
+        self.should_run.extend(nodes.iter(count));
+        self.active.retain_mut(|active| {
+            let (Fault::Kill(down) | Fault::Leave(down)) = &active.entry.fault.kind else { return true };
+            active.released.extend(down.iter(count).filter(|node| nodes.contains(*node)));
+            let stays = down.iter(count).any(|node| !active.released.contains(&node));
+            if !stays {
+                self.history[active.index].end = Some(at);
+            }
+            stays
+        });
+    }
+
+    /// Adds the actions that lead from the current state of the network to the one that the active faults require.
+    fn update_network(&mut self, changes_links: bool) {
+        let nodes = nodes_with_faults(self.count, &self.should_run, &self.active);
+        // In a large network, the links take most of the time.
+        let links = changes_links.then(|| links_with_faults(self.count, self.default_links.clone(), &self.active));
+        self.applied.change_to(nodes, links, &mut self.actions);
+    }
+}

@@ -1,0 +1,152 @@
+//! The state of links and nodes that follows from the active faults, and the actions that lead from one state to another.
+
+use super::ActiveFault;
+use crate::preset::Fault;
+use crate::run::backend::{Action, NodeAction};
+use crate::values::{Selection, connects};
+use rumormill_node::link::LinkConditions;
+use rumormill_node::proto::Command;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Whether a node runs, and how it ended if not.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Lifecycle {
+    /// Not started yet, or shut down.
+    #[default]
+    Stopped,
+    Running,
+    Killed,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct NodeState {
+    run: Lifecycle,
+    paused: bool,
+    disk_full: bool,
+    clock_skew_ms: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct NetworkState {
+    pub(super) links: BTreeMap<(u32, u32), LinkConditions>,
+    pub(super) nodes: Vec<NodeState>,
+}
+
+/// The state of the nodes with these faults. `should_run` contains the nodes that run without them.
+pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, faults: &[ActiveFault]) -> Vec<NodeState> {
+    let run_state = |node| if should_run.contains(&node) { Lifecycle::Running } else { Lifecycle::Stopped };
+    // Only a running node can end.
+    let end = |node: &mut NodeState, how| node.run = if node.run == Lifecycle::Running { how } else { node.run };
+    let mut nodes: Vec<_> = (0..count).map(|node| NodeState { run: run_state(node), ..NodeState::default() }).collect();
+    for active in faults {
+        let mut change_nodes = |selection: &Selection, change: &dyn Fn(&mut NodeState)| {
+            for index in selection.iter(count).filter(|index| !active.released.contains(index)) {
+                change(&mut nodes[index as usize]);
+            }
+        };
+        match &active.entry.fault.kind {
+            Fault::Pause(nodes) => change_nodes(nodes, &|node| node.paused = true),
+            Fault::DiskFull(nodes) => change_nodes(nodes, &|node| node.disk_full = true),
+            Fault::Kill(nodes) => change_nodes(nodes, &|node| end(node, Lifecycle::Killed)),
+            Fault::Leave(nodes) => change_nodes(nodes, &|node| end(node, Lifecycle::Stopped)),
+            Fault::ClockSkew { nodes, millis } => change_nodes(nodes, &|node| node.clock_skew_ms = *millis),
+            // The first two change `should_run` when they begin, and the others only links.
+            Fault::Restart(_) | Fault::Join(_) | Fault::Link { .. } | Fault::Partition { .. } => {}
+        }
+    }
+    nodes
+}
+
+/// The conditions of `links` with these faults.
+pub(super) fn links_with_faults(
+    count: u32,
+    mut links: BTreeMap<(u32, u32), LinkConditions>,
+    faults: &[ActiveFault],
+) -> BTreeMap<(u32, u32), LinkConditions> {
+    for active in faults {
+        match &active.entry.fault.kind {
+            Fault::Link { from, to, one_way, change } => {
+                for (pair, conditions) in &mut links {
+                    if connects(from, to, *one_way, *pair) {
+                        *conditions = change.apply(*conditions);
+                    }
+                }
+            }
+            Fault::Partition { groups } => {
+                // Nodes in no group form one more.
+                let group = |node| groups.iter().position(|group| group.contains(node)).unwrap_or(groups.len());
+                let groups: Vec<_> = (0..count).map(group).collect();
+                for ((from, to), conditions) in &mut links {
+                    conditions.cut |= groups.get(*from as usize) != groups.get(*to as usize);
+                }
+            }
+            _ => {}
+        }
+    }
+    links
+}
+
+impl NetworkState {
+    pub(super) fn is_running(&self, node: u32) -> bool {
+        self.nodes.get(node as usize).is_some_and(|node| node.run == Lifecycle::Running)
+    }
+
+    /// Whether the node runs and is not paused.
+    pub(super) fn is_responsive(&self, node: u32) -> bool {
+        self.nodes.get(node as usize).is_some_and(|node| node.run == Lifecycle::Running && !node.paused)
+    }
+
+    pub(super) fn set_killed(&mut self, node: u32) {
+        if let Some(node) = self.nodes.get_mut(node as usize) {
+            node.run = Lifecycle::Killed;
+        }
+    }
+
+    /// Changes to this state, and adds the actions that do the same to the backend. Without `target_links`, the links stay.
+    ///
+    /// Nodes end first, then links change, then nodes start: no node uses a link that should no longer exist.
+    pub(super) fn change_to(
+        &mut self,
+        target_nodes: Vec<NodeState>,
+        target_links: Option<BTreeMap<(u32, u32), LinkConditions>>,
+        actions: &mut Vec<Action>,
+    ) {
+        let nodes = || (0..).zip(self.nodes.iter().zip(&target_nodes));
+        for (index, (current, target)) in nodes() {
+            if current.run == Lifecycle::Running && target.run != Lifecycle::Running {
+                actions.push(match target.run {
+                    Lifecycle::Killed => Action::Control(index, NodeAction::Kill),
+                    _ => Action::Control(index, NodeAction::Command(Command::Shutdown)),
+                });
+            }
+        }
+        for ((from, to), conditions) in target_links.iter().flatten() {
+            if self.links.get(&(*from, *to)).copied().unwrap_or_default() != *conditions {
+                actions.push(Action::Control(*from, NodeAction::SetLink { to: *to, conditions: *conditions }));
+            }
+        }
+        for (index, (current, target)) in nodes() {
+            let starts = current.run != Lifecycle::Running && target.run == Lifecycle::Running;
+            // The disk keeps its state while the node is down, so it is set before the start.
+            if current.disk_full != target.disk_full {
+                actions.push(Action::Control(index, NodeAction::DiskFull(target.disk_full)));
+            }
+            if starts {
+                actions.push(Action::Control(index, NodeAction::Start));
+            }
+            if current.paused != target.paused || (starts && target.paused) {
+                actions.push(Action::Control(index, NodeAction::Pause(target.paused)));
+            }
+            // A restarted node has no clock skew.
+            let skew_changes = current.clock_skew_ms != target.clock_skew_ms || (starts && target.clock_skew_ms != 0);
+            if target.run == Lifecycle::Running && skew_changes {
+                let command = Command::SkewClock { millis: target.clock_skew_ms };
+                actions.push(Action::Control(index, NodeAction::Command(command)));
+            }
+        }
+        self.nodes = target_nodes;
+        if let Some(links) = target_links {
+            self.links = links;
+        }
+    }
+}

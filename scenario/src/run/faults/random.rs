@@ -1,0 +1,110 @@
+//! Random faults: when each of them occurs, and which node it hits.
+//!
+//! The times follow from the seed alone, and the node also from which nodes run. So a run repeats exactly, and a fault that the user
+//! injects does not shift later ones.
+
+use crate::preset::traffic::exponential;
+use crate::preset::{Fault, FaultRate, Plan, RandomFault, TimedFault, TimelineEntry};
+use crate::values::Selection;
+use crate::values::units::truncate;
+use rand::rngs::ChaCha8Rng;
+use rand::{Rng, SeedableRng};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Precision of the times, as people write them.
+const PRECISION: Duration = Duration::from_millis(1);
+
+/// One time that a fault occurs. They are sorted by time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Occurrence {
+    at: Duration,
+    /// Position of the fault.
+    fault: usize,
+    /// The node whose session ends; `None`: any node of the fault.
+    node: Option<u32>,
+    /// Occurrences before it.
+    number: u64,
+    /// Determines the node.
+    choice: u64,
+}
+
+pub(super) struct RandomFaults {
+    seed: u64,
+    faults: Vec<RandomFault>,
+    next: BTreeSet<Occurrence>,
+}
+
+impl RandomFaults {
+    pub(super) fn new(plan: &Plan) -> Self {
+        let mut random = Self { seed: plan.seed, faults: plan.random_faults.clone(), next: BTreeSet::new() };
+        for (position, RandomFault { at, rate, fault, .. }) in plan.random_faults.iter().enumerate() {
+            let nodes = target(&mut fault.kind.clone()).map_or_else(Vec::new, |nodes| nodes.iter(plan.count).collect());
+            match rate {
+                FaultRate::Every { .. } => random.schedule(*at, position, None, 0),
+                FaultRate::Session { .. } => nodes.into_iter().for_each(|node| random.schedule(*at, position, Some(node), 0)),
+            }
+        }
+        random
+    }
+
+    fn schedule(&mut self, last: Duration, fault: usize, node: Option<u32>, number: u64) {
+        let RandomFault { rate, until, .. } = &self.faults[fault];
+        let (FaultRate::Every { every: mean } | FaultRate::Session { session: mean }) = rate;
+        // Each occurrence has its own generator, so that none depends on how many there were of others.
+        let words = [self.seed ^ u64::from_le_bytes(*b"faults  "), fault as u64, node.map_or(u64::MAX, u64::from), number];
+        let mut key = [0; 32];
+        key.chunks_exact_mut(8).zip(words).for_each(|(bytes, word)| bytes.copy_from_slice(&word.to_le_bytes()));
+        let mut random = ChaCha8Rng::from_seed(key);
+        let at = last.saturating_add(truncate(exponential(&mut random, mean.as_secs_f64()), PRECISION));
+        if until.is_none_or(|until| at < until) {
+            self.next.insert(Occurrence { at, fault, node, number, choice: random.next_u64() });
+        }
+    }
+
+    pub(super) fn faults(&self) -> &[RandomFault] {
+        &self.faults
+    }
+
+    pub(super) fn next_due(&self) -> Option<Duration> {
+        self.next.first().map(|occurrence| occurrence.at)
+    }
+
+    /// Takes the next occurrence if it is due, and schedules the one after it.
+    pub(super) fn take_due(&mut self, now: Duration) -> Option<Occurrence> {
+        self.next_due().filter(|at| *at <= now)?;
+        let occurrence = self.next.pop_first()?;
+        let Occurrence { at, fault, node, number, .. } = occurrence;
+        // The next session begins when the node is back.
+        let pause = node.and(self.faults[fault].fault.duration).unwrap_or_default();
+        self.schedule(at.saturating_add(pause), fault, node, number + 1);
+        Some(occurrence)
+    }
+
+    /// The fault of an occurrence among `count` nodes. `can_hit` says whether a fault has an effect on a node; `None` if it has none on
+    /// any of them.
+    pub(super) fn entry(
+        &self,
+        occurrence: &Occurrence,
+        count: u32,
+        can_hit: impl Fn(&Fault, u32) -> bool,
+    ) -> Option<TimelineEntry> {
+        let TimedFault { kind, duration } = &self.faults[occurrence.fault].fault;
+        let mut hit = kind.clone();
+        if let Some(nodes) = target(&mut hit) {
+            let candidates: Vec<u32> = match occurrence.node {
+                Some(node) => vec![node],
+                None => nodes.iter(count).collect(),
+            };
+            let candidates: Vec<u32> = candidates.into_iter().filter(|node| can_hit(kind, *node)).collect();
+            let position = occurrence.choice.checked_rem(candidates.len() as u64)?;
+            *nodes = candidates[position as usize].into();
+        }
+        Some(TimelineEntry { at: occurrence.at, fault: TimedFault { kind: hit, duration: *duration } })
+    }
+}
+
+/// The nodes of which a fault hits one at a time; `None` for a partition.
+fn target(fault: &mut Fault) -> Option<&mut Selection> {
+    if matches!(fault, Fault::Partition { .. }) { None } else { fault.selections_mut().into_iter().next() }
+}

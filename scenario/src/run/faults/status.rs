@@ -1,0 +1,113 @@
+//! What the dashboard shows of the fault scheduler.
+
+use super::{ActiveFault, FaultScheduler};
+use crate::preset::{Fault, TimelineEntry};
+use crate::state::LinkLine;
+use crate::state::model::{self, FaultKind, TimelineLine};
+use crate::topology::lowest_reachable;
+use crate::values::LinkChange;
+use crate::values::units::{format_duration, truncate};
+use rumormill_node::link::LinkConditions;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// What a change of a link does first of all.
+fn link_kind(change: &LinkChange) -> FaultKind {
+    match change {
+        LinkChange { latency: Some(_), .. } => FaultKind::Latency,
+        LinkChange { loss: Some(_), .. } => FaultKind::Loss,
+        LinkChange { bandwidth: Some(_), .. } => FaultKind::Bandwidth,
+        _ => FaultKind::Other,
+    }
+}
+
+impl FaultScheduler {
+    pub fn faults(&self) -> Vec<model::FaultLine> {
+        let line = |active: &ActiveFault| {
+            let entry = &active.entry;
+            let (kind, nodes) = match &entry.fault.kind {
+                Fault::Kill(nodes) => (FaultKind::Kill, vec![nodes]),
+                Fault::Pause(nodes) => (FaultKind::Pause, vec![nodes]),
+                Fault::Partition { groups } => (FaultKind::Partition, groups.iter().collect()),
+                Fault::Link { from, to, change, .. } if change.cut == Some(true) => (FaultKind::Cut, vec![from, to]),
+                Fault::Link { change, .. } => (link_kind(change), Vec::new()),
+                _ => (FaultKind::Other, Vec::new()),
+            };
+            let nodes: BTreeSet<u32> = nodes.into_iter().flat_map(|nodes| nodes.iter(self.count)).collect();
+            let nodes = nodes.into_iter().filter(|node| !active.released.contains(node));
+            model::FaultLine {
+                number: active.number,
+                kind,
+                nodes: nodes.collect(),
+                text: entry.fault.kind.to_string(),
+                preset: active.preset.clone(),
+                since: entry.at,
+                until: entry.end(),
+            }
+        };
+        self.active.iter().map(line).collect()
+    }
+
+    /// Why a killed node is down.
+    pub fn kill_reason(&self, node: u32) -> String {
+        let kills = |active: &&ActiveFault| matches!(&active.entry.fault.kind, Fault::Kill(nodes) if nodes.contains(node));
+        match self.active.iter().rev().find(kills) {
+            Some(active) if active.manual_index.is_some() => format!("killed manually (fault #{})", active.number),
+            Some(active) => format!("killed by the scenario (fault #{})", active.number),
+            None => "killed by a fault".to_owned(),
+        }
+    }
+
+    /// The scenario's timeline and the manual faults, by time.
+    pub fn timeline_lines(&self, elapsed: Duration) -> Vec<TimelineLine> {
+        // Tenths of a second, to save room in a table.
+        let shorten = |time| if time < Duration::from_secs(1) { time } else { truncate(time, Duration::from_millis(100)) };
+        let line = |entry: &TimelineEntry, suffix: &str| {
+            let duration =
+                entry.fault.duration.map_or_else(String::new, |duration| format!(" for {}", format_duration(shorten(duration))));
+            TimelineLine { at: entry.at, text: format!("{}{duration}{suffix}", entry.fault.kind), done: entry.at <= elapsed }
+        };
+        let scheduled = self.timeline.iter().map(|entry| line(entry, ""));
+        let random = self.random.faults().iter().map(|fault| TimelineLine {
+            at: fault.at,
+            text: fault.to_string(),
+            done: fault.until.is_some_and(|until| until <= elapsed),
+        });
+        let manual = self.manual.iter().map(|entry| line(entry, ", manual"));
+        let mut lines: Vec<_> = scheduled.chain(random).chain(manual).collect();
+        lines.sort_by_key(|line| line.at);
+        lines
+    }
+
+    /// The conditions of links that exist. The scheduler also sets them for other pairs, whose nodes may connect later.
+    fn existing_links(&self) -> impl Iterator<Item = (&(u32, u32), &LinkConditions)> {
+        self.linked.iter().filter_map(|pair| Some((pair, self.applied.links.get(pair)?)))
+    }
+
+    /// The pairs of linked nodes of which at least one direction is cut.
+    pub fn cut_links(&self) -> BTreeSet<(u32, u32)> {
+        let cut = self.existing_links().filter(|(_, conditions)| conditions.cut);
+        cut.map(|((from, to), _)| (*from.min(to), *from.max(to))).collect()
+    }
+
+    /// The group of each node: nodes of different groups cannot reach each other, not even through others. A node that is down or
+    /// paused is alone in its group.
+    pub fn groups(&self) -> Vec<u32> {
+        let cut = self.cut_links();
+        let works = |(from, to): &(u32, u32)| {
+            from < to && self.applied.is_responsive(*from) && self.applied.is_responsive(*to) && !cut.contains(&(*from, *to))
+        };
+        let links: Vec<_> = self.existing_links().map(|(pair, _)| *pair).filter(works).collect();
+        lowest_reachable(&links, self.count)
+    }
+
+    /// The links with conditions, each with both directions.
+    pub fn link_lines(&self) -> Vec<LinkLine> {
+        let mut links: BTreeMap<(u32, u32), (LinkConditions, LinkConditions)> = BTreeMap::new();
+        for ((from, to), conditions) in self.existing_links().filter(|(_, conditions)| !conditions.is_clear()) {
+            let (there, back) = links.entry((*from.min(to), *from.max(to))).or_default();
+            *(if from < to { there } else { back }) = *conditions;
+        }
+        links.into_iter().map(|((from, to), (there, back))| LinkLine { from, to, there, back }).collect()
+    }
+}

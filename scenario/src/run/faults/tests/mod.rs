@@ -1,0 +1,363 @@
+use super::*;
+use crate::preset::TrafficRate;
+use crate::run::backend::NodeAction;
+use crate::state::model::FaultKind;
+use crate::values::LinkChange;
+use rumormill_node::proto::Command;
+
+mod random;
+
+const S: Duration = Duration::from_secs(1);
+const MS: Duration = Duration::from_millis(1);
+
+fn base() -> LinkConditions {
+    LinkConditions { latency: 10 * MS, ..Default::default() }
+}
+
+/// Four nodes, each linked to each.
+fn plan() -> Plan {
+    let pairs = (0..4).flat_map(|from| (0..4).filter(move |to| *to != from).map(move |to| (from, to)));
+    Plan { count: 4, links: pairs.map(|pair| (pair, base())).collect(), ..Plan::default() }
+}
+
+fn started(plan: &Plan) -> FaultScheduler {
+    let mut scheduler = FaultScheduler::new(plan);
+    scheduler.start();
+    scheduler.actions.clear();
+    scheduler
+}
+
+fn change(from: u32, to: u32, change: LinkChange) -> Fault {
+    Fault::Link { from: nodes([from]), to: nodes([to]), one_way: true, change }
+}
+
+fn nodes(nodes: impl IntoIterator<Item = u32>) -> Selection {
+    Selection::of_nodes(nodes)
+}
+
+fn shutdown(node: u32) -> Action {
+    Action::Control(node, NodeAction::Command(Command::Shutdown))
+}
+
+fn set_link(from: u32, to: u32, conditions: LinkConditions) -> Action {
+    Action::Control(from, NodeAction::SetLink { to, conditions })
+}
+
+fn pause(node: u32, paused: bool) -> Action {
+    Action::Control(node, NodeAction::Pause(paused))
+}
+
+fn disk_full(node: u32, full: bool) -> Action {
+    Action::Control(node, NodeAction::DiskFull(full))
+}
+
+fn skew(node: u32, millis: i64) -> Action {
+    Action::Control(node, NodeAction::Command(Command::SkewClock { millis }))
+}
+
+fn latency(ms: u32) -> LinkChange {
+    LinkChange { latency: Some(ms * MS), ..Default::default() }
+}
+
+fn loss(parts: u32) -> LinkChange {
+    LinkChange { loss: Some(parts), ..Default::default() }
+}
+
+fn entry(at: u32, fault: Fault, duration: Option<u32>) -> TimelineEntry {
+    TimelineEntry { at: at * S, fault: TimedFault { kind: fault, duration: duration.map(|duration| duration * S) } }
+}
+
+#[test]
+fn links_are_set_before_nodes_start() {
+    let mut plan = plan();
+    plan.late.insert(3);
+    let mut scheduler = FaultScheduler::new(&plan);
+    scheduler.start();
+    let actions = &scheduler.actions;
+    assert_eq!(actions.len(), 12 + 3);
+    assert_eq!(actions[0], set_link(0, 1, base()));
+    assert_eq!(
+        actions[12..],
+        [Action::Control(0, NodeAction::Start), Action::Control(1, NodeAction::Start), Action::Control(2, NodeAction::Start)]
+    );
+    assert!(scheduler.is_running(2) && !scheduler.is_running(3));
+}
+
+#[test]
+fn ending_a_link_fault_keeps_overlapping_ones() {
+    let mut scheduler = started(&plan());
+    scheduler.inject(S, change(0, 1, latency(100)), None).unwrap();
+    scheduler.inject(S, change(0, 1, loss(200_000)), None).unwrap();
+    let description = scheduler.inject(S, change(0, 1, latency(300)), None).unwrap();
+    assert_eq!(description, "fault #3: latency 300ms n0 -> n1");
+    let link = |scheduler: &FaultScheduler| scheduler.applied.links[&(0, 1)];
+    assert_eq!(link(&scheduler), LinkConditions { latency: 300 * MS, loss: 200_000, ..base() });
+    scheduler.undo(S, Some(3)).unwrap();
+    assert_eq!(link(&scheduler), LinkConditions { latency: 100 * MS, loss: 200_000, ..base() });
+    scheduler.undo(S, Some(1)).unwrap();
+    assert_eq!(link(&scheduler), LinkConditions { loss: 200_000, ..base() });
+    scheduler.actions.clear();
+    assert_eq!(scheduler.undo(S, None).unwrap(), "undid fault #2: loss 20% n0 -> n1");
+    assert_eq!(scheduler.actions, [set_link(0, 1, base())]);
+    assert_eq!(scheduler.undo(S, None), Err("no fault is active: there is nothing to undo".into()));
+    assert_eq!(scheduler.undo(S, Some(2)), Err("fault #2 is not active: choose one from the list of faults".into()));
+    assert_eq!(scheduler.applied.links[&(1, 0)], base());
+}
+
+#[test]
+fn cut_outlasts_an_overlapping_partition() {
+    let mut scheduler = started(&plan());
+    let cut = LinkChange { cut: Some(true), ..Default::default() };
+    scheduler.inject(S, change(0, 2, cut), None).unwrap();
+    scheduler.inject(S, Fault::Partition { groups: vec![nodes([0, 1])] }, Some(5 * S)).unwrap();
+    assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 2), (0, 3), (1, 2), (1, 3)]);
+    scheduler.advance(6 * S);
+    assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 2)]);
+    assert_eq!(scheduler.messages, ["fault #2 ended: partition n0..n1 | rest"]);
+}
+
+#[test]
+fn partition_separates_all_groups_and_the_rest() {
+    let mut plan = plan();
+    plan.timeline = vec![entry(2, Fault::Partition { groups: vec![nodes([0]), nodes([1])] }, None)];
+    let mut scheduler = started(&plan);
+    scheduler.advance(2 * S);
+    assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 1), (0, 2), (0, 3), (1, 2), (1, 3)]);
+}
+
+#[test]
+fn partition_applies_to_links_made_later() {
+    let mut plan = plan();
+    (plan.links, plan.others) = plan.links.into_iter().partition(|((from, to), _)| from.abs_diff(*to) == 1);
+    let mut scheduler = started(&plan);
+    scheduler.inject(S, Fault::Partition { groups: vec![nodes([0])] }, None).unwrap();
+    let cut = |from, to| set_link(from, to, LinkConditions { cut: true, ..base() });
+    for pair in [(0, 1), (0, 2), (0, 3), (3, 0)] {
+        assert!(scheduler.actions.contains(&cut(pair.0, pair.1)), "{pair:?}");
+    }
+    let cuts = |scheduler: &FaultScheduler| scheduler.cut_links().into_iter().collect::<Vec<_>>();
+    assert_eq!(cuts(&scheduler), [(0, 1)], "pairs without a link are not listed");
+    assert!(scheduler.inject(S, change(0, 2, loss(1)), None).is_err());
+    assert!(scheduler.add_link(0, 2) && !scheduler.add_link(2, 0));
+    assert_eq!(cuts(&scheduler), [(0, 1), (0, 2)]);
+    assert!(scheduler.inject(S, change(0, 2, loss(1)), None).is_ok());
+}
+
+#[test]
+fn partition_of_a_large_network_cuts_known_links() {
+    let mut scheduler = started(&Plan { count: MAX_MESHED + 2, links: [((0, 1), base()), ((1, 0), base())].into(), ..plan() });
+    assert!(scheduler.add_link(0, 301) && !scheduler.add_link(301, 0));
+    scheduler.inject(S, Fault::Partition { groups: vec![nodes([0])] }, None).unwrap();
+    assert_eq!(scheduler.cut_links().into_iter().collect::<Vec<_>>(), [(0, 1), (0, 301)]);
+    assert_eq!(scheduler.actions.len(), 4);
+}
+
+#[test]
+fn timeline_faults_begin_and_end_on_time() {
+    let mut plan = plan();
+    plan.timeline = vec![entry(5, Fault::Pause(nodes([2])), Some(3)), entry(2, Fault::Kill(nodes([1])), Some(4))];
+    let mut scheduler = started(&plan);
+    let mut due = Vec::new();
+    while let Some(at) = scheduler.next_due() {
+        due.push(at);
+        scheduler.advance(at);
+    }
+    assert_eq!(due, [2 * S, 5 * S, 6 * S, 8 * S]);
+    assert_eq!(
+        scheduler.actions,
+        [Action::Control(1, NodeAction::Kill), pause(2, true), Action::Control(1, NodeAction::Start), pause(2, false)]
+    );
+}
+
+#[test]
+fn actions_do_not_depend_on_the_size_of_time_steps() {
+    let mut plan = Plan { seed: 3, traffic: TrafficRate { transactions_per_second: 5.0, ..TrafficRate::default() }, ..plan() };
+    plan.timeline = vec![entry(1, Fault::Kill(nodes([1])), Some(1)), entry(3, change(0, 1, loss(5)), Some(2))];
+    let (mut small_steps, mut one_step) = (started(&plan), started(&plan));
+    while let Some(at) = small_steps.next_due().filter(|at| *at <= 10 * S) {
+        small_steps.advance(at);
+    }
+    one_step.advance(10 * S);
+    assert!(small_steps.actions.len() > 20);
+    assert_eq!(small_steps.actions, one_step.actions);
+}
+
+#[test]
+fn restart_ends_the_kill_of_a_node() {
+    let mut scheduler = started(&plan());
+    scheduler.inject(S, Fault::Kill(nodes([1, 2])), Some(10 * S)).unwrap();
+    assert_eq!(scheduler.inject(S, Fault::Kill(nodes([1])), None), Err("n1 is down already: restart it first".into()));
+    scheduler.inject(2 * S, Fault::Restart(nodes([1])), None).unwrap();
+    assert_eq!(
+        scheduler.actions,
+        [Action::Control(1, NodeAction::Kill), Action::Control(2, NodeAction::Kill), Action::Control(1, NodeAction::Start)]
+    );
+    assert_eq!(scheduler.active.len(), 1, "n2 is still down");
+    scheduler.inject(3 * S, Fault::Restart(nodes([2])), None).unwrap();
+    assert!(scheduler.active.is_empty());
+    scheduler.actions.clear();
+    scheduler.inject(4 * S, Fault::Restart(nodes([2])), None).unwrap();
+    assert_eq!(
+        scheduler.actions,
+        [Action::Control(2, NodeAction::Kill), Action::Control(2, NodeAction::Start)],
+        "a running node is killed first"
+    );
+    scheduler.advance(20 * S);
+    assert_eq!(scheduler.actions.len(), 2, "the kill has ended already");
+}
+
+#[test]
+fn node_that_joined_for_a_time_shuts_down() {
+    let mut plan = plan();
+    plan.late.insert(3);
+    plan.timeline = vec![entry(1, Fault::Join(nodes([3])), Some(2)), entry(5, Fault::Leave(nodes([0])), Some(1))];
+    let mut scheduler = started(&plan);
+    scheduler.advance(10 * S);
+    assert_eq!(
+        scheduler.actions,
+        [Action::Control(3, NodeAction::Start), shutdown(3), shutdown(0), Action::Control(0, NodeAction::Start)]
+    );
+}
+
+#[test]
+fn restarted_node_keeps_its_active_faults() {
+    let mut scheduler = started(&plan());
+    scheduler.inject(S, Fault::ClockSkew { nodes: nodes([1]), millis: -90_000 }, None).unwrap();
+    scheduler.inject(S, Fault::Pause(nodes([1])), None).unwrap();
+    scheduler.inject(S, Fault::DiskFull(nodes([1])), Some(S)).unwrap();
+    scheduler.actions.clear();
+    scheduler.inject(S, Fault::Restart(nodes([1])), None).unwrap();
+    assert_eq!(
+        scheduler.actions,
+        [Action::Control(1, NodeAction::Kill), Action::Control(1, NodeAction::Start), pause(1, true), skew(1, -90_000)]
+    );
+    scheduler.actions.clear();
+    assert_eq!(scheduler.undo_all(2 * S), 3);
+    assert_eq!(scheduler.actions, [disk_full(1, false), pause(1, false), skew(1, 0)]);
+}
+
+#[test]
+fn paused_node_is_resumed() {
+    let mut scheduler = started(&plan());
+    assert_eq!(scheduler.inject(S, Fault::Pause(nodes([2])), Some(30 * S)).unwrap(), "fault #1: pause n2 for 30s");
+    assert_eq!(scheduler.resume(4 * S, 2).unwrap(), "undid fault #1: pause n2");
+    assert_eq!(scheduler.actions, [pause(2, true), pause(2, false)]);
+    assert_eq!(scheduler.manual_faults(), [entry(1, Fault::Pause(nodes([2])), Some(3))]);
+    assert_eq!(scheduler.resume(5 * S, 2).unwrap_err(), "n2 is not paused");
+}
+
+#[test]
+fn pause_of_the_scenario_ends_only_with_its_fault() {
+    let mut plan = plan();
+    plan.timeline = vec![entry(1, Fault::Pause(Selection::All), Some(9))];
+    let mut scheduler = started(&plan);
+    scheduler.inject(Duration::ZERO, Fault::Pause(nodes([3])), None).unwrap();
+    scheduler.advance(S);
+    assert_eq!(scheduler.resume(2 * S, 2).unwrap_err(), "n2 is paused by fault #2 of the scenario: undo that one");
+    assert_eq!(scheduler.manual_faults().len(), 1);
+    assert_eq!(scheduler.resume(2 * S, 3).unwrap(), "undid fault #1: pause n3");
+}
+
+#[test]
+fn manual_faults_repeat_from_a_timeline() {
+    let mut manual = started(&plan());
+    manual.inject(S, change(0, 1, latency(50)), Some(10 * S)).unwrap();
+    manual.inject(2 * S, Fault::Kill(nodes([3])), None).unwrap();
+    manual.undo(5 * S, Some(2)).unwrap();
+    manual.inject(6 * S, Fault::Partition { groups: vec![nodes([0, 1])] }, None).unwrap();
+    manual.undo_all(9 * S);
+
+    let mut again = started(&Plan { timeline: manual.manual_faults().to_vec(), ..plan() });
+    again.advance(20 * S);
+    assert_eq!(manual.actions, again.actions);
+    let lines: Vec<_> = manual.timeline_lines(20 * S).into_iter().map(|line| line.text).collect();
+    assert_eq!(
+        lines,
+        ["latency 50ms n0 -> n1 for 8s, manual", "kill n3 for 3s, manual", "partition n0..n1 | rest for 3s, manual"]
+    );
+}
+
+#[test]
+fn fault_without_effect_is_rejected() {
+    let mut plan = plan();
+    plan.links.retain(|(from, to), _| from.abs_diff(*to) == 1);
+    let mut scheduler = started(&plan);
+    let no_link = scheduler.inject(S, change(0, 2, loss(1)), None).unwrap_err();
+    assert_eq!(no_link.to_string(), "no link goes from n0 to n2: choose two nodes that are linked");
+    assert_eq!(scheduler.inject(S, Fault::Kill(nodes([9])), None), Err("there is no n9: choose another node".into()));
+    assert!(scheduler.actions.is_empty() && scheduler.manual_faults().is_empty());
+    for _ in 0..MAX_FAULTS {
+        scheduler.inject(S, change(0, 1, loss(1)), None).unwrap();
+    }
+    let error = scheduler.inject(S, change(0, 1, loss(1)), None).unwrap_err();
+    assert_eq!(error, format!("{MAX_FAULTS} faults are active already: undo some first"));
+}
+
+#[test]
+fn partition_that_nodes_can_bypass_is_rejected() {
+    let large = Plan { count: MAX_MESHED + 1, seeks_peers: true, ..plan() };
+    let partition = || Fault::Partition { groups: vec![nodes([0])] };
+    assert!(started(&large).inject(S, partition(), None).unwrap_err().contains("can bypass a partition"));
+    let fixed = Plan { seeks_peers: false, ..large };
+    assert!(started(&fixed).inject(S, partition(), None).is_ok());
+}
+
+#[test]
+fn link_lines_contain_both_directions() {
+    let mut scheduler = started(&Plan { links: [((0, 1), base()), ((1, 0), LinkConditions::default())].into(), ..plan() });
+    scheduler.inject(S, change(1, 0, loss(9)), None).unwrap();
+    let lines = scheduler.link_lines();
+    assert_eq!((lines[0].from, lines[0].to), (0, 1));
+    assert_eq!((lines[0].there.latency, lines[0].back.loss), (10 * MS, 9));
+}
+
+#[test]
+fn link_lines_contain_every_condition() {
+    let every = LinkConditions {
+        latency: MS,
+        jitter: 2 * MS,
+        loss: 3,
+        bandwidth: Some(4),
+        reorder: 5,
+        duplicate: 6,
+        corrupt: 7,
+        cut: true,
+    };
+    let scheduler = started(&Plan { links: [((0, 1), every), ((1, 0), base())].into(), ..plan() });
+    let shown = serde_json::to_value(scheduler.link_lines()[0].there).unwrap();
+    assert_eq!(shown, serde_json::to_value(every).unwrap());
+}
+
+#[test]
+fn dashboard_gets_kind_and_nodes_of_a_fault() {
+    let mut scheduler = started(&plan());
+    scheduler.inject(S, Fault::Pause(nodes([1, 2])), Some(9 * S)).unwrap();
+    scheduler.inject(2 * S, change(0, 1, LinkChange { cut: Some(true), ..Default::default() }), None).unwrap();
+    scheduler.inject(3 * S, Fault::DiskFull(nodes([3])), None).unwrap();
+    scheduler.inject(3 * S, change(0, 1, LinkChange::loss(9)), None).unwrap();
+    let faults = scheduler.faults();
+    let kinds = [FaultKind::Pause, FaultKind::Cut, FaultKind::Other, FaultKind::Loss];
+    assert_eq!(faults.iter().map(|fault| fault.kind).collect::<Vec<_>>(), kinds);
+    let pause = &faults[0];
+    assert_eq!((&pause.nodes[..], pause.text.as_str()), (&[1, 2][..], "pause n1..n2"));
+    assert_eq!((pause.number, pause.since, pause.until), (1, S, Some(10 * S)));
+}
+
+#[test]
+fn history_has_the_real_time_of_each_fault() {
+    let mut plan = plan();
+    plan.timeline = vec![entry(2, Fault::Kill(nodes([1])), Some(10)), entry(3, change(0, 2, latency(100)), Some(4))];
+    let mut scheduler = started(&plan);
+    scheduler.advance(4 * S);
+    scheduler.inject(5 * S, Fault::Pause(nodes([0])), None).unwrap();
+    scheduler.inject(6 * S, Fault::Restart(nodes([1])), None).unwrap();
+    scheduler.advance(8 * S);
+    let history = scheduler.history().iter().map(|fault| (fault.number, &*fault.text, fault.at, fault.end, fault.is_manual));
+    let expected = [
+        (Some(1), "kill n1", 2 * S, Some(6 * S), false),
+        (Some(2), "latency 100ms n0 -> n2", 3 * S, Some(7 * S), false),
+        (Some(3), "pause n0", 5 * S, None, true),
+        (None, "restart n1", 6 * S, Some(6 * S), true),
+    ];
+    assert_eq!(history.collect::<Vec<_>>(), expected);
+}

@@ -1,0 +1,30 @@
+//! Runs a preset.
+//!
+//! The [`NodeFactory`] derives the keys, the chain and the configuration of each node from the preset. The [`FaultScheduler`] turns
+//! the timeline and the user's faults into [`Action`]s, and a [`Backend`] performs them: in virtual time, or over TCP. The
+//! [`ScenarioRunner`] connects these with the expectation checker, keeps the pace, and executes the commands of the dashboard.
+
+mod adversary;
+mod backend;
+mod commands;
+mod faults;
+mod node_factory;
+mod pace;
+#[cfg(feature = "tcp")]
+mod reorg;
+mod runner;
+mod settings;
+
+pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
+#[cfg(feature = "tcp")]
+pub use backend::{CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
+pub use commands::{CommandRequest, NodeCommand, node_command, preset_with_faults, save_preset, supported_controls};
+pub use faults::FaultScheduler;
+pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
+#[cfg(feature = "tcp")]
+pub use reorg::reorg;
+pub use runner::{RunListener, SavePreset, ScenarioRunner};
+pub use settings::{Readers, RunSettings};
+
+#[cfg(test)]
+pub(crate) mod tests;

@@ -1,0 +1,396 @@
+//! Builds the keys, the chain and the configuration of a preset's nodes, the same for every backend.
+
+use super::adversary::{self, ColluderIds};
+use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_FEE, MAX_PAYMENT, SETTLING_BLOCKS};
+use crate::preset::link_table::LinkTable;
+use crate::preset::{AttackKind, NetworkProfile, Preset, Seal};
+use crate::topology::components;
+use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
+use rumormill_node::chain::{AccountId, Block, ChainSpec, KeyPair, Ledger, MiningJob, Need, NodeId, Snapshot, Stream};
+use rumormill_node::link::MILLION;
+use rumormill_node::proto::{BehaviorWrapper, Config, Discovery, Mining, ProtocolFactories, Relay, Timing};
+use rumormill_node::store::{Batch, MemoryStore, Store, StoreError};
+use rumormill_node::util::derived_seed;
+use sha2::{Digest, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+/// Separates these keys from other hashes of the same seed.
+const KEY_DOMAIN: &[u8] = b"rumormill/cluster/key/1";
+
+/// The key pair of a node in a cluster with this seed.
+pub fn node_keys(seed: u64, node: u32) -> KeyPair {
+    let digest = Sha256::new().chain_update(KEY_DOMAIN).chain_update(seed.to_le_bytes()).chain_update(node.to_le_bytes());
+    KeyPair::from_seed(digest.finalize().into())
+}
+
+/// The seed of a node's random generator in a cluster with this seed.
+pub fn node_seed(seed: u64, node: u32) -> u64 {
+    derived_seed(seed, u64::from(node))
+}
+
+/// The chain of a preset's nodes: the lab's, with the preset's block time and an account for each of these nodes.
+pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
+    let chain = &preset.chain;
+    let mut spec = ChainSpec::lab();
+    spec.max_transactions = chain.max_transactions as usize;
+    spec.reward = u64::from(chain.reward) * COIN;
+    let mut allocation: BTreeMap<_, u64> = spec.allocation.into_iter().collect();
+    let balance = initial_balance(preset);
+    allocation.extend(ids.iter().map(|id| (id.account(), balance)));
+    spec.allocation = allocation.into_iter().collect();
+    let Some(mining) = &preset.nodes.mining else { return spec };
+    spec.constant_difficulty = chain.constant_difficulty;
+    // Streams with proof of work share the hashes.
+    let seals = std::iter::once(mining.seal).chain(chain.streams.iter().map(|stream| stream.seal));
+    let searches = seals.clone().filter(|seal| *seal == Seal::Work).count().max(1) as u128;
+    let power = initial_hash_power(preset);
+    let stream = |seal: Seal, block_time: Duration, max_transactions: u32, reward: u32| {
+        let block_time_ms = u64::try_from(block_time.as_millis()).unwrap_or(u64::MAX);
+        let difficulty = match seal {
+            Seal::Work => u128::from(block_time_ms) * power / (1_000 * searches),
+            // The expected number of plot entries or weights, whatever the block time is.
+            Seal::Space | Seal::Clock => power,
+        };
+        let initial_difficulty = u64::try_from(difficulty).unwrap_or(u64::MAX).max(1);
+        let (seal, max_transactions, reward) = (seal.into(), max_transactions as usize, u64::from(reward) * COIN);
+        if spec.constant_difficulty {
+            return Stream { seal, block_time_ms, initial_difficulty, reward, max_transactions };
+        }
+        // With a target of T, retargeting over N blocks settles at a mean interval of T · (1 + 1 / 2N): solve times vary, and the
+        // difficulty follows their inverse.
+        let twice = 2 * RETARGET_BLOCKS;
+        let block_time_ms = block_time_ms.saturating_mul(twice).saturating_add(RETARGET_BLOCKS) / (twice + 1);
+        Stream { seal, block_time_ms, initial_difficulty, reward, max_transactions }
+    };
+    let first = stream(mining.seal, mining.block_time, chain.max_transactions, chain.reward);
+    let more = chain.streams.iter().map(|more| stream(more.seal, more.block_time, more.max_transactions, more.reward));
+    let more_streams = more.collect();
+    if seals.into_iter().any(|seal| seal == Seal::Clock) {
+        spec.weights = (0..).zip(ids).filter_map(|(node, id)| Some((id.account(), preset.hash_rate(node)?))).collect();
+        spec.weights.sort_unstable();
+    }
+    let Stream { seal, block_time_ms, initial_difficulty, .. } = first;
+    ChainSpec { seal, block_time_ms, initial_difficulty, more_streams, ..spec }
+}
+
+/// Enough for the transfers that a node submits until they are mined.
+fn initial_balance(preset: &Preset) -> u64 {
+    let block_time = preset.nodes.mining.as_ref().map_or(Duration::ZERO, |mining| mining.block_time);
+    let time = AGREEMENT_GRACE.max(block_time.saturating_mul(SETTLING_BLOCKS));
+    let payers = preset.traffic.nodes.size(preset.nodes.count).max(1);
+    let transfers = preset.traffic.transactions_per_second / f64::from(payers) * time.as_secs_f64();
+    ALLOCATION.max((transfers as u64).saturating_mul(MAX_PAYMENT + MAX_FEE))
+}
+
+/// Hashes per second of all miners that run from the start, or of all miners if none of them does.
+fn initial_hash_power(preset: &Preset) -> u128 {
+    let nodes = || (0..preset.nodes.count).filter_map(|node| Some((node, u128::from(preset.hash_rate(node)?))));
+    let initial: u128 = nodes().filter(|(node, _)| preset.nodes.starts.contains(*node)).map(|(_, power)| power).sum();
+    if initial > 0 { initial } else { nodes().map(|(_, power)| power).sum() }
+}
+
+/// Mines a chain before the run, for nodes that others have to catch up with: `count` empty blocks on top of genesis, one block
+/// time apart, by each of `miners` in turn.
+pub fn mine_chain(spec: &Arc<ChainSpec>, count: u32, miners: &[AccountId]) -> Batch {
+    let mut ledger = Ledger::new(Arc::clone(spec));
+    let blocks = extend_chain(&mut ledger, count, miners);
+    Batch {
+        snapshot: ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
+        ..Batch::new(blocks, ledger.tip().id, ledger.state().clone())
+    }
+}
+
+/// Mines empty blocks on the tip of a ledger, one block time apart.
+fn extend_chain(ledger: &mut Ledger, count: u32, miners: &[AccountId]) -> Vec<Arc<Block>> {
+    let mut blocks = Vec::with_capacity(count as usize);
+    for miner in miners.iter().cycle().take(count as usize) {
+        let job = ledger.mining_job(*miner);
+        let time = job.parent.time.saturating_add(job.spec.block_time_ms);
+        let Some(block) = mine_block(ledger, &job, time) else { break };
+        blocks.push(block);
+    }
+    blocks
+}
+
+/// Mines a block and adds it to the ledger. There is none on a chain without proof of work.
+pub fn mine_block(ledger: &mut Ledger, job: &MiningJob, now: u64) -> Option<Arc<Block>> {
+    let template = job.build(now);
+    let sealed = if template.needs_work() { template.search(0, u64::MAX) } else { None };
+    let block = Arc::new(sealed?);
+    let id = block.id();
+    let _ = ledger.insert_header(&block.header, now);
+    ledger.insert_body(id, Arc::clone(&block));
+    let Need::Validate(job) = ledger.next_need() else { return None };
+    ledger.connect(&job.run());
+    // Its body may leave the ledger's memory.
+    ledger.stored(&id);
+    Some(block)
+}
+
+/// Builds the nodes of a preset.
+pub struct NodeFactory {
+    pub spec: Arc<ChainSpec>,
+    /// How long before the run the preloaded chain begins.
+    pub history: Duration,
+    pub preset: Preset,
+    /// Custom protocols of all nodes.
+    pub protocols: ProtocolFactories,
+    neighbors: Vec<Vec<u32>>,
+    /// An upper bound of the round trip time of all links, without faults.
+    longest_round_trip: Duration,
+    keys: Vec<KeyPair>,
+    /// The ids of all nodes, by index.
+    pub ids: Arc<[NodeId]>,
+    /// The accounts of the selfish miners whose blocks an honest miner prefers, sorted.
+    preferred_miners: BTreeMap<u32, Arc<[AccountId]>>,
+    /// The preloaded chain. Mined when the first node needs it; all stores share its blocks.
+    preloaded: OnceLock<Batch>,
+}
+
+/// How to start one node.
+pub struct NodePlan {
+    pub config: Config,
+    pub keys: KeyPair,
+    /// Adds custom protocols, and makes the node an adversary.
+    pub behavior: Option<BehaviorWrapper>,
+    /// The node writes its frames one byte at a time.
+    pub slow_writes: bool,
+    pub seed: u64,
+}
+
+impl NodeFactory {
+    /// `start_ms` is when the run begins, in Unix milliseconds. Without it the run begins at a fixed time, as a simulation does.
+    pub fn new(preset: &Preset, start_ms: Option<u64>) -> Self {
+        let keys: Vec<_> = (0..preset.nodes.count).map(|node| node_keys(preset.seed, node)).collect();
+        let ids: Arc<[NodeId]> = keys.iter().map(KeyPair::node_id).collect();
+        let mut spec = genesis_spec(preset, &ids);
+        let history = Duration::from_millis(spec.block_time_ms).saturating_mul(preset.chain.blocks);
+        if let Some(start) = start_ms {
+            spec.genesis_time = start.saturating_sub(u64::try_from(history.as_millis()).unwrap_or(u64::MAX));
+        }
+        let mut neighbors = vec![Vec::new(); preset.nodes.count as usize];
+        let mut edges = preset.edges();
+        if preset.nodes.seek_peers() {
+            // Parts of the network without a link between them find each other if a node of each knows one of another.
+            let parts = components(&edges, preset.nodes.count);
+            edges.extend(parts.iter().skip(1).map(|lowest| (parts[0], *lowest)));
+        }
+        for (a, b) in edges {
+            neighbors[a as usize].push(b);
+            neighbors[b as usize].push(a);
+        }
+        let (protocols, preloaded) = (ProtocolFactories::default(), OnceLock::new());
+        let preferred_miners = preferred_miners(preset, &ids);
+        let (longest_round_trip, preset) = (preset.longest_round_trip(), preset.clone());
+        let spec = Arc::new(spec);
+        Self { spec, history, neighbors, longest_round_trip, keys, ids, preferred_miners, preset, protocols, preloaded }
+    }
+
+    /// Writes the preloaded chain to a node's new store, if the node starts with it.
+    ///
+    /// # Errors
+    /// Those of the store.
+    pub fn preload(&self, node: u32, store: &mut dyn Store) -> Result<(), StoreError> {
+        if !self.preset.chain.nodes.contains(node) {
+            return Ok(());
+        }
+        let preloaded = self.preloaded.get_or_init(|| {
+            let is_miner = |node: u32| self.preset.nodes.mining.as_ref().is_none_or(|mining| mining.nodes.contains(node));
+            let miners: Vec<_> = (0..).zip(&*self.ids).filter(|(node, _)| is_miner(*node)).map(|(_, id)| id.account()).collect();
+            mine_chain(&self.spec, self.preset.chain.blocks, &miners)
+        });
+        if preloaded.blocks.is_empty() { Ok(()) } else { store.commit(preloaded) }
+    }
+
+    /// A new store in memory, with the preloaded chain if the node starts with it.
+    pub fn store(&self, node: u32) -> MemoryStore {
+        let mut store = MemoryStore::new();
+        // A memory store cannot fail.
+        let _ = self.preload(node, &mut store);
+        store
+    }
+
+    /// The nodes that the topology links to `node`.
+    pub fn neighbors(&self, node: u32) -> &[u32] {
+        self.neighbors.get(node as usize).map_or(&[], Vec::as_slice)
+    }
+
+    /// The lowest latency of the topology's links.
+    pub fn lowest_latency(&self) -> Duration {
+        let table = LinkTable::new(&self.preset);
+        let links = (0..).zip(&self.neighbors).flat_map(|(from, others)| others.iter().map(move |to| (from, *to)));
+        links.map(|(from, to)| table.conditions(from, to).latency).min().unwrap_or_default()
+    }
+
+    /// A node that dials these addresses.
+    pub fn node(&self, node: u32, bootstrap: Vec<SocketAddr>) -> NodePlan {
+        let attack = self.preset.attack(node);
+        let seed = node_seed(self.preset.seed, node);
+        let adversary = attack.map(|attack| adversary::wrapper(attack.clone(), seed, self.colluders(attack)));
+        NodePlan {
+            config: self.config(node, bootstrap),
+            keys: self.keys[node as usize].clone(),
+            behavior: self.protocols.behavior(adversary),
+            slow_writes: attack == Some(&AttackKind::SlowLoris),
+            seed,
+        }
+    }
+
+    /// The ids of all nodes with this attack.
+    fn colluders(&self, attack: &AttackKind) -> ColluderIds {
+        let ids = (0..).zip(&*self.ids).filter(|(node, _)| self.preset.attack(*node) == Some(attack));
+        Arc::new(ids.map(|(_, id)| *id).collect())
+    }
+
+    fn config(&self, node: u32, bootstrap: Vec<SocketAddr>) -> Config {
+        let defaults = Config::default();
+        let degree = self.neighbors(node).len();
+        let settings = self.preset.settings(node);
+        let (exchange, kademlia) = (settings.peer_exchange.unwrap_or(false), settings.kademlia.unwrap_or(false));
+        let timing = if settings.profile == Some(NetworkProfile::Public) { Timing::PUBLIC } else { Timing::LAB };
+        // A lost packet costs another one and a half round trips.
+        let timeout = self.longest_round_trip.saturating_mul(3);
+        let mut config = Config {
+            bootstrap,
+            mining: self.preset.hash_rate(node).map(|tries_per_second| Mining { tries_per_second }),
+            // Every link of the topology needs a slot, unless the preset sets other limits.
+            max_outbound: settings.max_outbound.map_or(defaults.max_outbound.max(degree), |limit| limit as usize),
+            max_inbound: settings.max_inbound.map_or(defaults.max_inbound.max(degree), |limit| limit as usize),
+            min_peers: if exchange || kademlia { defaults.min_peers.max(degree) } else { degree },
+            timing: Timing {
+                handshake: timing.handshake.max(timeout),
+                pong: timing.pong.max(timeout),
+                // The runner reads the counters that somebody needs.
+                report: (Duration::ZERO, Duration::ZERO),
+                ..timing
+            },
+            // Attacks change whole blocks.
+            relay: Relay { compact_blocks: self.preset.attack(node).is_none(), ..defaults.relay },
+            preferred_miners: self.preferred_miners.get(&node).map(Arc::clone).unwrap_or_default(),
+            // Without discovery, nodes connect only along the topology's links.
+            discovery: Discovery { exchange, kademlia, ..Discovery::FIXED },
+            ..defaults
+        };
+        let mut tuning = self.preset.tuning();
+        tuning.sync.mode = settings.sync.or(tuning.sync.mode);
+        tuning.relay.bandwidth = settings.bandwidth.or(tuning.relay.bandwidth);
+        tuning.apply(&mut config);
+        config
+    }
+}
+
+/// The honest miners that continue on the blocks of selfish pools when two branches are equally long, each with the accounts of these
+/// pools. A pool has as many followers as have its share of the honest hash power.
+fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> BTreeMap<u32, Arc<[AccountId]>> {
+    let nodes = || 0..preset.nodes.count;
+    let honest: Vec<_> =
+        nodes().filter(|node| preset.attack(*node).is_none()).filter_map(|node| Some((node, preset.hash_rate(node)?))).collect();
+    let total: u64 = honest.iter().map(|(_, power)| power).sum();
+    let mut preferred = BTreeMap::<u32, Arc<[AccountId]>>::new();
+    let attacks: Vec<_> = preset.adversaries.iter().map(|adversaries| &adversaries.attack).collect();
+    for (position, attack) in attacks.iter().enumerate() {
+        let AttackKind::SelfishMining { followers: Some(share), .. } = attack else { continue };
+        if attacks[..position].contains(attack) {
+            continue;
+        }
+        let pool = (0..).zip(ids).filter(|(node, _)| preset.attack(*node) == Some(attack)).map(|(_, id)| id.account());
+        let pool: Arc<[AccountId]> = pool.collect::<BTreeSet<_>>().into_iter().collect();
+        let limit = u128::from(total) * u128::from(*share) / u128::from(MILLION);
+        let mut sum = 0u128;
+        for (node, power) in &honest {
+            // Rounds to the nearest node.
+            if sum + u128::from(*power) / 2 < limit {
+                sum += u128::from(*power);
+                let others = preferred.entry(*node).or_insert_with(|| Arc::clone(&pool));
+                if !Arc::ptr_eq(others, &pool) {
+                    *others = others.iter().chain(&*pool).copied().collect::<BTreeSet<_>>().into_iter().collect();
+                }
+            }
+        }
+    }
+    preferred
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::{Backend, NodeAction, SimulationBackend};
+    use rumormill_node::store::{MemoryStore, Store};
+
+    #[test]
+    fn genesis_depends_on_the_seed_only() {
+        let genesis = |seed| NodeFactory::new(&Preset { seed, ..Preset::find("hello").unwrap() }, Some(5)).spec.genesis_id();
+        assert_eq!(genesis(1), genesis(1));
+        assert_ne!(genesis(1), genesis(2));
+        assert_ne!(node_seed(1, 0), node_seed(1, 1));
+    }
+
+    #[test]
+    fn chain_has_the_preset_block_time_and_an_account_per_node() {
+        let preset = Preset { seed: 42, ..Preset::find("ring-8").unwrap() };
+        let spec = NodeFactory::new(&preset, Some(5)).spec;
+        // Eight miners with 2,000 tries per second, and a block every 4 s. 3,879 ms are 32/33 of 4 s.
+        assert_eq!((spec.block_time_ms, spec.initial_difficulty, spec.genesis_time), (3_879, 64_000, 5));
+        let (_, state) = spec.genesis();
+        for node in 0..8 {
+            assert_eq!(state.get(&node_keys(42, node).account_id()).unwrap().balance, ALLOCATION);
+        }
+        assert!(spec.allocation.is_sorted_by_key(|(account, _)| *account));
+    }
+
+    #[test]
+    fn preloaded_chain_is_valid() {
+        let spec = Arc::new(ChainSpec { initial_difficulty: 4, ..ChainSpec::lab() });
+        let batch = mine_chain(&spec, 60, &[AccountId([1; 32]), AccountId([2; 32])]);
+        let mut store = MemoryStore::new();
+        store.commit(&batch).unwrap();
+        let stored = store.load().unwrap().unwrap();
+        let ledger = Ledger::restore(spec.clone(), stored).unwrap();
+        assert_eq!(ledger.tip().height, 60);
+        assert_eq!(ledger.header(&ledger.tip().id).unwrap().time, spec.genesis_time + 60 * spec.block_time_ms);
+    }
+
+    /// The number of blocks in the first minute of 20 runs with two miners.
+    fn blocks_of_first_minutes(mining: &str, rest: &str) -> u64 {
+        let text = format!(
+            "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\n[topology]\nkind = \"mesh\"\n[nodes]\ncount = 2\n\
+             mining = {{ nodes = \"all\", block_time = \"5s\", tries_per_second = 60, {mining} }}\n{rest}"
+        );
+        let text = if rest.contains("[[nodes.group]]") { text.replace("count = 2\n", "count = 1\n") } else { text };
+        let parsed = Preset::parse("modes", &text).unwrap_or_else(|error| panic!("{error}"));
+        let height = |seed| {
+            let mut backend = SimulationBackend::new(&NodeFactory::new(&Preset { seed, ..parsed.clone() }, None));
+            (0..parsed.nodes.count)
+                .filter(|node| parsed.nodes.starts.contains(*node))
+                .for_each(|node| backend.control(node, NodeAction::Start).unwrap());
+            assert!(backend.run_until(Duration::from_secs(60), &mut || true));
+            backend.simulation().node(0).unwrap().ledger().tip().height
+        };
+        (1..=20).map(height).sum()
+    }
+
+    #[test]
+    fn first_blocks_have_the_right_difficulty_in_every_mode() {
+        let group = "[[nodes.group]]\nname = \"g\"\ncount = 1\n";
+        let streams =
+            |seal| format!("[[chain.stream]]\nseal = \"{seal}\"\nblock_time = \"5s\"\nmax_transactions = 0\nreward = 0");
+        let modes = [
+            ("seal = \"work\"", String::new(), 240),
+            ("seal = \"space\"", String::new(), 240),
+            ("seal = \"clock\"", String::new(), 240),
+            ("seal = \"work\"", "[chain]\nconstant_difficulty = true".to_owned(), 240),
+            ("seal = \"work\"", format!("{group}hash_power = \"90%\""), 240),
+            // It joins after the first minute, so only the other node's hash power counts.
+            ("seal = \"work\"", format!("{group}joins = \"5m\""), 240),
+            ("seal = \"work\"", streams("work"), 480),
+            ("seal = \"space\"", streams("clock"), 480),
+        ];
+        for (mining, rest, expected) in modes {
+            let blocks = blocks_of_first_minutes(mining, &rest);
+            assert!(blocks.abs_diff(expected) < expected / 5, "{blocks} blocks instead of {expected}: {mining} {rest}");
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! Keeps a simulation at its target speed.
+
+use crate::values::Speed;
+use std::time::Duration;
+use web_time::Instant;
+
+/// A run that lags more than this does not catch up, but continues from where it is.
+const MAX_LAG: Duration = Duration::from_secs(1);
+
+/// Computes how far a run should be at a moment of real time.
+pub(super) struct Pace {
+    pub(super) speed: Speed,
+    pub(super) is_paused: bool,
+    /// A moment of real time and the time of the run that belongs to it.
+    anchor: (Instant, Duration),
+    /// By how much real time the run was behind when that was last measured. Always zero at full speed.
+    pub(super) lag: Duration,
+}
+
+impl Pace {
+    pub(super) fn new(speed: Speed, now: Instant) -> Self {
+        Self { speed, is_paused: false, anchor: (now, Duration::ZERO), lag: Duration::ZERO }
+    }
+
+    /// Continues from `elapsed` at this speed.
+    pub(super) fn set(&mut self, speed: Speed, is_paused: bool, now: Instant, elapsed: Duration) {
+        *self = Self { speed, is_paused, anchor: (now, elapsed), lag: Duration::ZERO };
+    }
+
+    /// The time that the run should have reached by `now`; `None`: as far as it gets.
+    pub(super) fn target(&mut self, now: Instant, elapsed: Duration) -> Option<Duration> {
+        if self.speed == Speed::FULL {
+            return None;
+        }
+        let target = self.anchor.1.saturating_add(self.speed.run_time(now.saturating_duration_since(self.anchor.0)));
+        let behind = target.saturating_sub(elapsed);
+        self.lag = self.speed.real_time(behind);
+        if behind > self.speed.run_time(MAX_LAG) {
+            self.anchor = (now, elapsed);
+            return Some(elapsed);
+        }
+        Some(target)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn run_follows_its_speed_and_does_not_catch_up_after_a_long_lag() {
+        let start = Instant::now();
+        let second = Duration::from_secs(1);
+        let mut pace = Pace::new(Speed::new(1_000), start);
+        assert_eq!(pace.target(start + second, 5 * second), Some(10 * second));
+        assert_eq!(pace.lag, second / 2, "five seconds of run time at ten per second");
+        // Eleven seconds of run time behind: it continues from where it is.
+        assert_eq!(pace.target(start + 2 * second, 9 * second), Some(9 * second));
+        assert_eq!(pace.lag, 11 * second / 10);
+        assert_eq!(pace.target(start + 3 * second, 10 * second), Some(19 * second));
+        assert_eq!(pace.lag, 9 * second / 10);
+        pace.set(Speed::FULL, false, start, second);
+        assert_eq!(pace.target(start + second, second), None);
+        assert_eq!(pace.lag, Duration::ZERO);
+    }
+}

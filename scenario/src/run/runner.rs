@@ -1,0 +1,564 @@
+//! The scenario runner: connects a backend with the fault scheduler, the expectation checker and observers.
+//!
+//! The real clock only decides how long to wait. In a simulation, the same plan and seed therefore give the same history at any
+//! speed, paused or not, observed or not, unless faults are injected manually.
+
+use super::backend::{Action, Backend, NodeAction};
+use super::commands::CommandRequest;
+use super::faults::FaultScheduler;
+use super::pace::Pace;
+use super::settings::{Readers, RunSettings};
+use crate::limits::AGREEMENT_GRACE;
+use crate::measure::{ExpectationChecker, Outcome, resident_memory};
+use crate::preset::{EngineKind, Moment, Plan, TimelineEntry};
+use crate::state::model::{ClockMode, LogLevel};
+use crate::state::{RunEvent, tee};
+use crate::values::Speed;
+use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
+use rumormill_node::store::Batch;
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::time::Duration;
+use web_time::Instant;
+
+/// How long a simulation runs before commands are read: too short to be noticed as a delay.
+const SIMULATION_SLICE: Duration = Duration::from_millis(20);
+/// How long an idle run waits for commands at a time.
+const IDLE_WAIT: Duration = Duration::from_millis(50);
+/// Interval between steps of a simulation that runs at a given speed: shorter than a frame of the dashboard.
+const PACE_INTERVAL: Duration = Duration::from_millis(5);
+/// Interval between reports of the expectations, in time of the run, so that recordings of one seed are equal.
+const REPORT_INTERVAL: Duration = Duration::from_millis(250);
+/// Intervals between readings of the nodes' counters, in time of the run.
+const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
+const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
+/// Least number of points in the charts of a long run.
+const CHART_SAMPLES: u32 = 200;
+/// Real time between progress messages without a dashboard.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+/// Real time between readings of the process's memory.
+const MEMORY_INTERVAL: Duration = Duration::from_millis(500);
+/// By how much a run is extended at a time if its nodes do not agree at the end.
+const EXTENSION: Duration = Duration::from_millis(100);
+
+/// Receives the state of a run that its events do not contain.
+pub trait RunListener: Send + Sync {
+    fn control(&self, _at: Time, _control: RunEvent) {}
+    /// Whether [`control`](Self::control) needs the state of the expectations several times a second.
+    fn follows_expectations(&self) -> bool {
+        true
+    }
+    /// The run has reached `_now`, and is behind its own clock by `_lag` of real time.
+    fn set_time(&self, _now: Time, _lag: Duration) {}
+    /// Blocks until observers have processed the events so far, so that virtual time does not get ahead of them.
+    fn wait_until_caught_up(&self) {}
+    /// Reports the state of the run so far, and when its expectations are evaluated.
+    fn progress(&self, _so_far: &Outcome, _end: Option<Duration>) {}
+    /// The run failed, and its nodes keep running because of [`RunSettings::keep_if_failed`].
+    fn on_failed_run_kept(&self, _outcome: &Outcome) {}
+}
+
+/// Observes nothing.
+impl RunListener for () {
+    fn follows_expectations(&self) -> bool {
+        false
+    }
+}
+
+/// Something that is done at intervals of the run.
+struct Repeated {
+    interval: Duration,
+    next: Duration,
+}
+
+impl Repeated {
+    fn new(interval: Duration) -> Self {
+        Self { interval, next: interval }
+    }
+
+    /// Whether it is due. It is then due again after the interval.
+    fn is_due(&mut self, now: Duration) -> bool {
+        let is_due = self.next <= now;
+        if is_due {
+            self.next = now + self.interval;
+        }
+        is_due
+    }
+}
+
+/// Saves the manual faults as a preset. Returns a message for the user.
+pub type SavePreset = Box<dyn Fn(&[TimelineEntry]) -> String>;
+
+pub struct ScenarioRunner<'a> {
+    pub(super) backend: &'a mut dyn Backend,
+    pub(super) faults: FaultScheduler,
+    /// What is left of it.
+    story: VecDeque<Moment>,
+    checker: ExpectationChecker,
+    min_height: u64,
+    /// Mines a block at the start, so that users see one soon. In simulation, which measures, all blocks take their time.
+    first_miner: Option<u32>,
+    pub(super) settings: RunSettings,
+    pub(super) pace: Pace,
+    events: Receiver<NodeEvent>,
+    pub(super) observer: Arc<dyn RunListener>,
+    pub(super) save: SavePreset,
+    /// Whether the user sent commands about peers, which a preset cannot contain.
+    pub(super) has_node_commands: bool,
+    /// The chains of all nodes at the moments that the user saved.
+    pub(super) snapshots: Vec<Vec<Option<Batch>>>,
+    /// When the expectations are evaluated. Moves while the nodes do not agree.
+    end: Option<Duration>,
+    outcome: Option<Outcome>,
+    next_report: Duration,
+    /// When [`Counters::Traffic`] and [`Counters::Statistics`] are read.
+    traffic: Option<Repeated>,
+    statistics: Option<Repeated>,
+    /// Number of nodes, running or not.
+    count: u32,
+    /// Whether an expectation depends on traffic.
+    counts_traffic: bool,
+    last_progress: Instant,
+    last_memory: Instant,
+    /// Whether nodes have connected that were not linked at the last report.
+    has_new_links: bool,
+}
+
+impl<'a> ScenarioRunner<'a> {
+    /// Expects a backend on which no node runs yet. Its events also go to `sinks`.
+    pub fn new(
+        backend: &'a mut dyn Backend,
+        plan: &Plan,
+        settings: RunSettings,
+        mut sinks: Vec<EventSink>,
+        observer: Arc<dyn RunListener>,
+        save: SavePreset,
+    ) -> Self {
+        let checker = ExpectationChecker::new(plan, backend.start_time());
+        let Readers { observers, lines, charts } = settings.readers;
+        let reads_all = observers || !(lines || sinks.is_empty());
+        if !reads_all && let Some(tallies) = checker.tallies() {
+            backend.set_event_filter(Arc::new(move |event| !tallies.count(event)));
+        }
+        let (sender, events) = channel();
+        // The runner may be gone before the last node.
+        sinks.push(Arc::new(move |event| drop(sender.send(event))));
+        backend.set_events(tee(sinks));
+        let now = Instant::now();
+        // Real time passes slowly enough to read them always.
+        let is_continuous = observers || plan.counts_traffic() || backend.kind() == EngineKind::Sockets;
+        let chart_interval = settings.duration.unwrap_or_default() / CHART_SAMPLES;
+        let traffic = match (is_continuous, charts) {
+            (true, _) => Some(TRAFFIC_INTERVAL),
+            (false, true) => Some(TRAFFIC_INTERVAL.max(chart_interval)),
+            (false, false) => None,
+        };
+        let statistics = (observers || lines).then_some(STATISTICS_INTERVAL);
+        Self {
+            faults: FaultScheduler::new(plan),
+            story: plan.story.iter().cloned().collect(),
+            checker,
+            min_height: u64::from(plan.mines),
+            first_miner: plan.first_miner.filter(|_| backend.kind() == EngineKind::Sockets),
+            pace: Pace::new(settings.speed, now),
+            end: settings.duration,
+            backend,
+            settings,
+            events,
+            observer,
+            save,
+            has_node_commands: false,
+            snapshots: Vec::new(),
+            outcome: None,
+            next_report: REPORT_INTERVAL,
+            traffic: traffic.map(Repeated::new),
+            statistics: statistics.map(Repeated::new),
+            count: plan.count,
+            counts_traffic: plan.counts_traffic(),
+            last_progress: now,
+            last_memory: now,
+            has_new_links: false,
+        }
+    }
+
+    /// Runs until `shutdown` is set or the run ends by itself. The nodes still run afterwards.
+    pub fn run(
+        mut self,
+        commands: &Receiver<impl Into<CommandRequest>>,
+        shutdown: &AtomicBool,
+    ) -> (Outcome, ExpectationChecker, FaultScheduler) {
+        self.start();
+        while !shutdown.load(Ordering::Acquire) {
+            while let Ok(command) = commands.try_recv() {
+                self.handle_command(command.into());
+            }
+            let Some(wait) = self.turn() else { break };
+            if wait.is_zero() {
+                continue;
+            }
+            let wait_start = Instant::now();
+            match commands.recv_timeout(wait) {
+                Ok(command) => {
+                    self.handle_command(command.into());
+                    continue;
+                }
+                Err(RecvTimeoutError::Timeout) => {}
+                // No more commands can come, but time still passes.
+                Err(RecvTimeoutError::Disconnected) => std::thread::sleep(wait),
+            }
+            if self.backend.kind() == EngineKind::Sockets {
+                // An overloaded machine wakes this thread late.
+                self.pace.lag = wait_start.elapsed().saturating_sub(wait);
+            }
+        }
+        self.finish()
+    }
+
+    /// Starts the nodes. For programs that cannot block, [`ScenarioRunner::turn`] and [`ScenarioRunner::finish`] replace
+    /// [`ScenarioRunner::run`] afterwards.
+    pub fn start(&mut self) {
+        self.faults.start();
+        self.apply_actions();
+        if let Some(node) = self.first_miner {
+            // Only a start can fail.
+            let _ = self.backend.control(node, NodeAction::Command(Command::MineBlock));
+        }
+        // A simulation may be over before the first interval of real time.
+        self.measure_memory();
+        self.pace.set(self.settings.speed, false, Instant::now(), self.backend.elapsed());
+        self.publish_all();
+    }
+
+    /// Lets time pass for a moment. Returns how long to wait for the next one; `None` if the run is over.
+    pub fn turn(&mut self) -> Option<Duration> {
+        let wait = if self.pace.is_paused { IDLE_WAIT } else { self.advance() };
+        self.update_observers();
+        (self.outcome.is_none() || !self.is_over()).then_some(wait)
+    }
+
+    /// The result, once the expectations have been evaluated.
+    pub fn outcome(&self) -> Option<&Outcome> {
+        self.outcome.as_ref()
+    }
+
+    /// The result of the run, with what the expectations and faults know. The nodes still run afterwards.
+    pub fn finish(mut self) -> (Outcome, ExpectationChecker, FaultScheduler) {
+        self.process_events();
+        let outcome = self.outcome.take().unwrap_or_else(|| {
+            self.read_last(self.backend.elapsed());
+            self.create_outcome(false)
+        });
+        self.checker.set_faults(self.faults.history().to_vec());
+        (outcome, self.checker, self.faults)
+    }
+
+    /// Lets time pass until something is due, or for as long as the clock, the pace and one slice allow. Returns how long to wait.
+    fn advance(&mut self) -> Duration {
+        let (now, start) = (Instant::now(), self.backend.elapsed());
+        let is_simulation = self.backend.kind() == EngineKind::Simulation;
+        let due = self.next_due();
+        let next = due.map_or(self.next_report, |due| due.min(self.next_report)).max(start);
+        let mut until = next;
+        if is_simulation {
+            until = self.pace.target(now, start).map_or(next, |target| target.clamp(start, next));
+        }
+        let Self { backend, events, checker, faults, has_new_links, .. } = self;
+        let is_reached = backend.run_until(until, &mut || {
+            *has_new_links |= process_events(events, checker, faults);
+            now.elapsed() < SIMULATION_SLICE
+        });
+        self.process_events();
+        if is_simulation {
+            self.observer.wait_until_caught_up();
+        }
+        if !is_reached {
+            return if is_simulation { Duration::ZERO } else { (until - start).min(IDLE_WAIT) };
+        }
+        // The clock of a simulation has whole microseconds.
+        let elapsed = self.backend.elapsed().max(until);
+        self.checker.advance(elapsed);
+        if due.is_some_and(|due| due <= elapsed) {
+            self.on_due(elapsed);
+        }
+        if self.next_report <= elapsed {
+            self.report(elapsed);
+        }
+        if until < next { PACE_INTERVAL } else { Duration::ZERO }
+    }
+
+    /// Reports the expectations, and the links that have come up since the last report.
+    fn report(&mut self, now: Duration) {
+        self.next_report = now + REPORT_INTERVAL;
+        if self.traffic.as_mut().is_some_and(|traffic| traffic.is_due(now)) {
+            self.read(Counters::Traffic);
+            self.checker.sample(now);
+        }
+        if self.statistics.as_mut().is_some_and(|statistics| statistics.is_due(now)) {
+            self.read(Counters::Statistics);
+        }
+        if std::mem::take(&mut self.has_new_links) {
+            self.checker.set_groups(now, self.faults.groups());
+            self.publish_faults();
+        }
+        self.publish_expectations();
+    }
+
+    /// Completes totals and charts.
+    fn read_last(&mut self, now: Duration) {
+        self.read(Counters::Traffic);
+        self.checker.sample(now);
+    }
+
+    /// Has all nodes report counters.
+    fn read(&mut self, counters: Counters) {
+        (0..self.count).for_each(|node| self.backend.read(node, counters));
+        self.process_events();
+    }
+
+    /// When the fault scheduler acts, the story goes on, or the run ends.
+    fn next_due(&self) -> Option<Duration> {
+        let end = self.end.filter(|_| self.outcome.is_none());
+        let story = self.story.front().map(|moment| moment.at);
+        [self.faults.next_due(), story, self.checker.measure_from(), end].into_iter().flatten().min()
+    }
+
+    /// Acts at a time of [`Self::next_due`], after everything before it has happened.
+    fn on_due(&mut self, elapsed: Duration) {
+        if self.counts_traffic || self.checker.measure_from().is_some_and(|from| from <= elapsed) {
+            self.read(Counters::Traffic);
+        }
+        self.checker.close_deadlines(elapsed);
+        self.faults.advance(elapsed);
+        self.apply_actions();
+        // A fault without effect on the network is listed as well.
+        let messages = std::mem::take(&mut self.faults.messages);
+        for message in &messages {
+            self.log_fault(message);
+        }
+        if let Some(latest) = messages.last() {
+            self.observer.control(self.now(), RunEvent::Notice { text: latest.clone() });
+            self.publish_faults();
+        }
+        while let Some(Moment { scene, .. }) = self.story.pop_front_if(|moment| moment.at <= elapsed) {
+            let pauses = scene.pause && self.settings.pauses && self.backend.kind() == EngineKind::Simulation;
+            self.observer.control(self.now(), RunEvent::Scene(scene));
+            if pauses {
+                self.set_pace(self.pace.speed, true);
+            }
+        }
+        if let Some(end) = self.end.filter(|end| self.outcome.is_none() && elapsed >= *end) {
+            self.on_end(end, elapsed);
+        }
+    }
+
+    /// Evaluates the expectations, or extends the run if a little more time may let the nodes agree.
+    fn on_end(&mut self, end: Duration, elapsed: Duration) {
+        self.faults.begin_grace_period();
+        let agree = || self.checker.facts().tips().is_agreed_at(self.min_height);
+        let is_settled = self.checker.is_settled() && (self.checker.can_decide_all(elapsed) || agree());
+        let planned_end = self.settings.duration.unwrap_or(end);
+        if !is_settled && end < planned_end.saturating_add(AGREEMENT_GRACE) {
+            self.end = Some(end + EXTENSION);
+            return;
+        }
+        self.measure_memory();
+        self.read_last(elapsed);
+        self.checker.finish(elapsed);
+        let outcome = self.outcome.insert(self.create_outcome(true)).clone();
+        if !self.is_over() {
+            self.faults.end_grace_period(elapsed);
+            if self.settings.end_after_verdict {
+                if self.pace.speed == Speed::FULL {
+                    // Otherwise days of virtual time would pass before the user reacts.
+                    self.pace.set(Speed::FULL, true, Instant::now(), elapsed);
+                }
+                self.observer.on_failed_run_kept(&outcome);
+            }
+        }
+        self.publish_all();
+    }
+
+    /// Processes the next event of a paused simulation, or what the fault scheduler does before it.
+    pub(super) fn step(&mut self) {
+        // Nothing happens before the next event.
+        let proceed = &mut || true;
+        let next = [self.next_due(), self.backend.next()].into_iter().flatten().min();
+        while next.is_some_and(|next| self.next_report < next) && self.backend.run_until(self.next_report, proceed) {
+            self.checker.advance(self.next_report);
+            self.report(self.next_report);
+        }
+        match (self.next_due(), self.backend.next()) {
+            (Some(due), next) if next.is_none_or(|next| due < next) => {
+                if self.backend.run_until(due, proceed) {
+                    self.on_due(due);
+                }
+            }
+            _ => {
+                self.backend.step();
+            }
+        }
+        self.process_events();
+        // When the run is resumed, it continues from here.
+        self.pace.set(self.pace.speed, true, Instant::now(), self.backend.elapsed());
+    }
+
+    fn create_outcome(&self, has_verdict: bool) -> Outcome {
+        Outcome {
+            elapsed: self.backend.elapsed(),
+            has_verdict,
+            lines: self.checker.lines(),
+            decided: self.checker.decided().collect(),
+            tips: self.checker.facts().tips(),
+            min_height: self.min_height,
+            trace_hash: self.backend.trace_hash(),
+        }
+    }
+
+    /// Whether the run ends after its verdict.
+    fn is_over(&self) -> bool {
+        let has_failed = self.outcome.as_ref().is_some_and(Outcome::has_failed);
+        self.settings.end_after_verdict && !(self.settings.keep_if_failed && has_failed)
+    }
+
+    /// Has the backend perform the fault scheduler's actions.
+    fn apply_actions(&mut self) {
+        let actions = std::mem::take(&mut self.faults.actions);
+        // Earlier events belong to the time before the actions.
+        self.process_events();
+        let now = self.now();
+        for action in &actions {
+            if let Action::Control(node, NodeAction::Kill) = action {
+                // Nobody can read them later.
+                self.backend.read(*node, Counters::Traffic);
+            }
+        }
+        let changes_network = actions.iter().any(Action::changes_network);
+        for action in actions {
+            let result = self.backend.apply(&action);
+            match action {
+                Action::Control(node, NodeAction::Start) => {
+                    self.checker.expect_node(node);
+                    if let Err(reason) = result {
+                        self.observer.control(now, RunEvent::Down { node, reason });
+                    }
+                }
+                Action::Control(node, NodeAction::Kill) => {
+                    self.process_events();
+                    self.checker.on_node_down(self.backend.elapsed(), node);
+                    self.observer.control(now, RunEvent::Down { node, reason: self.faults.kill_reason(node) });
+                }
+                Action::Transfer(payment) => self.checker.on_transfer_due(self.faults.is_running(payment.from)),
+                Action::Control(node, NodeAction::Command(Command::Publish { .. })) => {
+                    self.checker.on_message_due(self.faults.is_running(node));
+                }
+                Action::Control(node, NodeAction::Pause(paused)) => {
+                    self.observer.control(now, RunEvent::Paused { node, paused });
+                }
+                _ => {}
+            }
+        }
+        self.process_events();
+        if changes_network {
+            self.checker.set_groups(self.backend.elapsed(), self.faults.groups());
+        }
+    }
+
+    /// Changes the active faults at the user's command.
+    pub(super) fn change_faults(
+        &mut self,
+        change: impl FnOnce(&mut FaultScheduler) -> Result<String, String>,
+    ) -> Result<String, String> {
+        let result = change(&mut self.faults);
+        self.apply_actions();
+        let message = result?;
+        self.log_fault(&message);
+        self.publish_faults();
+        Ok(message)
+    }
+
+    fn process_events(&mut self) {
+        self.has_new_links |= process_events(&self.events, &mut self.checker, &mut self.faults);
+    }
+
+    fn update_observers(&mut self) {
+        for (node, reason) in self.backend.take_failed() {
+            self.process_events();
+            self.checker.on_node_down(self.backend.elapsed(), node);
+            // The other nodes' agreement does not make up for the missing one.
+            self.checker.expect_node(node);
+            self.log_fault(&format!("n{node} is down: {reason}"));
+            self.observer.control(self.now(), RunEvent::Down { node, reason });
+        }
+        self.observer.set_time(self.now(), self.pace.lag);
+        let now = Instant::now();
+        if now.duration_since(self.last_memory) >= MEMORY_INTERVAL {
+            self.last_memory = now;
+            self.measure_memory();
+        }
+        if now.duration_since(self.last_progress) >= PROGRESS_INTERVAL {
+            self.last_progress = now;
+            self.observer.progress(&self.create_outcome(false), self.settings.duration);
+        }
+    }
+
+    /// Measures the memory of this process and of all that run nodes.
+    fn measure_memory(&mut self) {
+        if let Some(memory) = resident_memory("self") {
+            self.checker.set_memory(memory.saturating_add(self.backend.memory()));
+        }
+    }
+
+    pub(super) fn now(&self) -> Time {
+        self.backend.start_time() + self.backend.elapsed()
+    }
+
+    fn publish_all(&self) {
+        self.publish_clock();
+        self.publish_faults();
+        self.publish_expectations();
+    }
+
+    pub(super) fn publish_clock(&self) {
+        let mode = if self.pace.is_paused { ClockMode::Paused } else { ClockMode::Live };
+        let speed_percent = match self.backend.kind() {
+            EngineKind::Simulation => self.pace.speed.percent(),
+            EngineKind::Sockets => Speed::REAL.percent(),
+        };
+        self.observer.control(self.now(), RunEvent::Clock { mode, speed_percent });
+    }
+
+    fn publish_faults(&self) {
+        let now = self.now();
+        self.observer.control(now, RunEvent::Faults { faults: self.faults.faults() });
+        self.observer.control(now, RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() });
+        self.observer.control(now, RunEvent::Timeline { lines: self.faults.timeline_lines(self.backend.elapsed()) });
+        self.observer.control(now, RunEvent::Links { links: self.faults.link_lines() });
+    }
+
+    fn publish_expectations(&self) {
+        if self.observer.follows_expectations() {
+            self.observer.control(self.now(), RunEvent::Expectations { lines: self.checker.lines() });
+        }
+    }
+
+    fn log_fault(&self, message: &str) {
+        let (target, text) = ("faults".to_owned(), message.to_owned());
+        self.observer.control(self.now(), RunEvent::Log { level: LogLevel::Warn, node: None, target, text });
+    }
+}
+
+/// Returns whether nodes have connected that were not linked before.
+fn process_events(events: &Receiver<NodeEvent>, checker: &mut ExpectationChecker, faults: &mut FaultScheduler) -> bool {
+    let mut has_new_links = false;
+    while let Ok(event) = events.try_recv() {
+        checker.on_event(&event);
+        if let Event::NewPeer { peer, .. } = &event.event
+            && let Some(peer) = checker.facts().index(peer)
+        {
+            has_new_links |= faults.add_link(event.node, peer);
+        }
+    }
+    has_new_links
+}

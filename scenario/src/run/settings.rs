@@ -1,0 +1,48 @@
+//! How a run goes on and ends, and who watches it.
+
+use crate::values::Speed;
+use std::time::Duration;
+
+#[derive(Clone, Debug)]
+pub struct RunSettings {
+    /// When the expectations are evaluated; `None`: never.
+    pub duration: Option<Duration>,
+    /// End the run once its expectations have been evaluated.
+    pub end_after_verdict: bool,
+    /// Continue even if the run failed.
+    pub keep_if_failed: bool,
+    /// The speed of virtual time.
+    pub speed: Speed,
+    /// Reject commands that change the run.
+    pub readonly: bool,
+    /// Who reads the counters of the nodes.
+    pub readers: Readers,
+    /// Pause a simulation where its story asks for it: somebody can continue it.
+    pub pauses: bool,
+}
+
+/// Runs as fast as it can, until the verdict.
+impl Default for RunSettings {
+    fn default() -> Self {
+        Self {
+            duration: None,
+            end_after_verdict: true,
+            keep_if_failed: false,
+            speed: Speed::FULL,
+            readonly: false,
+            readers: Readers::default(),
+            pauses: false,
+        }
+    }
+}
+
+/// Who reads the counters of the nodes during a run. A simulation in which nobody does is faster. At the end they are always read.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Readers {
+    /// A dashboard, a recording, an RPC server, or whoever reads all events.
+    pub observers: bool,
+    /// People who read log lines up to level info.
+    pub lines: bool,
+    /// A report with charts.
+    pub charts: bool,
+}

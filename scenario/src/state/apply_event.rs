@@ -1,0 +1,297 @@
+//! How each event changes the state of the observer.
+
+use super::connections::{Connection, push_bounded};
+use super::labels::{duration, hundredths, is_history};
+use super::limits::{COUNTERS, RTT_SAMPLES};
+use super::model::{Ban, BlockLine, Direction, Mining, Outbox, Peer, RelayKind, Stall};
+use super::node_view::is_downloading;
+use super::relays::{Arrival, Item, Source, add_reorg, count_drop};
+use super::run_state::RunState;
+use crate::values::format::plural;
+use rumormill_node::chain::{Hash256, NodeId};
+use rumormill_node::proto::{DropReason, Event, OutboxStats, PeerTraffic, host_name};
+use rumormill_node::util::sanitize;
+use std::time::Duration;
+
+impl RunState {
+    /// Applies an event of a node.
+    pub(super) fn apply_event(&mut self, at: Duration, index: u32, event: &Event) {
+        let Some(view) = self.nodes.get_mut(&index) else { return };
+        let source = |peer: &NodeId| self.names.index_of(peer).map_or(Source::ExternalPeer(*peer), Source::Node);
+        let arrival = |source, is_history| Arrival { at, node: index, source, is_history, running: self.running };
+        match event {
+            Event::Started { id, height, tip, balance, max_peers, mining } => {
+                view.restart(at);
+                (view.id, view.node.id) = (*id, id.to_string());
+                view.node.max_peers = saturating_u32(*max_peers);
+                // The smallest unit is a hundredth of a coin.
+                view.node.balance = *balance;
+                view.node.mining = mining.map(|tries| Mining { tries_per_second: tries, ..Mining::default() });
+                view.set_tip(at, *height, *tip);
+                self.tree.set_tip(index, *height, *tip);
+                self.count_running();
+            }
+            Event::StoredBlocks { blocks } => {
+                for block in blocks {
+                    let miner_id = NodeId(block.miner.0);
+                    let (miner, from) = (self.names.peer(&miner_id), Some("stored".to_owned()));
+                    // Only their headers are in memory, so the size is unknown.
+                    let line = BlockLine {
+                        miner,
+                        miner_id,
+                        from,
+                        ..block_line(at, block.id.short(), block.height, 0, 0, block.difficulty)
+                    };
+                    self.relays.add_stored(&block.id);
+                    self.tree.add(block.id, block.parent, &line);
+                    view.blocks.add(block.id, block.parent, line);
+                }
+            }
+            Event::Listening { address } => view.node.address = address.to_string(),
+            Event::MiningChanged { tries_per_second } => {
+                view.node.mining = tries_per_second.map(|tries| Mining { tries_per_second: tries, ..Mining::default() });
+            }
+            // A node that does not mine can still mine single blocks.
+            Event::Mining { difficulty, .. } => view.node.mining.iter_mut().for_each(|mining| mining.difficulty = *difficulty),
+            Event::ChainStalled { block_time, hashes, ahead } => {
+                view.node.stall = Some(Stall { block_time: *block_time, hashes: *hashes, ahead: *ahead });
+            }
+            Event::Sync { phase, height, headers, target, downloaded, from, state, history } => {
+                view.set_sync(at, *phase, *height, *target);
+                let from = from.and_then(|from| view.connections.get(from));
+                view.node.sync.from = from.map(|connection| connection.peer.name.clone());
+                (view.node.sync.headers, view.node.sync.downloaded) = (*headers, *downloaded);
+                (view.node.sync.state, view.node.sync.history) = (*state, *history);
+            }
+            Event::Downloads { peers, requested, downloaded } => view.set_downloads(peers, requested, downloaded),
+            Event::TrafficStats { peers, duplicates, mempool, mempool_bytes, messages, peer_bandwidth, condition } => {
+                view.set_condition(condition);
+                view.node.peer_bandwidth = *peer_bandwidth;
+                view.node.mempool = (*mempool as u64, *mempool_bytes as u64);
+                let sample = view.update_traffic(at, peers);
+                view.update_messages(messages, &mut self.messages);
+                let totals = &mut self.base.totals;
+                let new_duplicates = duplicates.saturating_sub(std::mem::replace(&mut view.duplicates, *duplicates));
+                totals.duplicates = totals.duplicates.saturating_add(new_duplicates);
+                totals.add(&sample);
+            }
+            Event::Statistics { transactions, balance, unstored, .. } => {
+                view.node.unstored_blocks = *unstored;
+                view.node.transactions = *transactions;
+                view.node.balance = *balance;
+            }
+            Event::Connectivity { known, tried, counts } => {
+                view.node.known_addresses = saturating_u32(*known);
+                view.node.tried_addresses = saturating_u32(*tried);
+                let counters = counts.iter().take(COUNTERS);
+                view.node.connectivity = counters.map(|counter| (counter.name.to_string(), counter.count)).collect();
+            }
+            Event::Warning { text } => view.add_warning(at, text),
+            Event::BlockAccepted { id, .. } => view.blocks.accept(*id),
+            Event::Stopped => self.stop(at, index, "stopped".to_owned()),
+            Event::Banned { peer, reason, time } => {
+                let connection = view.connections.list.iter().find(|connection| connection.id == *peer);
+                let change = connection.and_then(|connection| connection.peer.reputation_history.first());
+                let note = change.map_or_else(String::new, |change| {
+                    let text = |value: f64| hundredths((value * 100.0).round() as i32);
+                    format!(", reputation {} -> {}", text(change.value - change.delta), text(change.value))
+                });
+                let (name, id) = (self.names.peer(peer), peer.to_string());
+                self.add_ban(at, index, Ban { name, id, reason: reason.to_string(), until: at.saturating_add(*time) }, &note);
+            }
+            Event::AddressBanned { address, reason, time } => {
+                let (name, id) = (host_name(*address), address.to_string());
+                self.add_ban(at, index, Ban { name, id, reason: reason.to_string(), until: at.saturating_add(*time) }, "");
+            }
+            Event::Unbanned { peer } => {
+                // The node forgets the reputation too.
+                view.connections.remembered.retain(|(id, _)| id != peer);
+                view.node.bans.retain(|ban| ban.id != peer.to_string());
+            }
+            Event::AddressUnbanned { address } => view.node.bans.retain(|ban| ban.id != address.to_string()),
+            Event::BlockMined { id, parent, height, transactions, size, difficulty, .. } => {
+                view.node.blocks_mined += 1;
+                let (miner, miner_id) = (view.node.name.clone(), view.id);
+                let line =
+                    BlockLine { miner, miner_id, ..block_line(at, id.short(), *height, *transactions, *size, *difficulty) };
+                self.tree.add(*id, *parent, &line);
+                view.blocks.add(*id, *parent, line);
+                self.relays.add_arrival(Item::Block(*id, *height), arrival(Source::Local, false));
+            }
+            Event::BlockReceived { id, parent, height, transactions, size, difficulty, miner, connection, peer } => {
+                view.node.blocks_received += 1;
+                let miner_id = NodeId(miner.0);
+                let (miner, from) = (self.names.peer(&miner_id), Some(self.names.peer(peer)));
+                let line =
+                    BlockLine { miner, miner_id, from, ..block_line(at, id.short(), *height, *transactions, *size, *difficulty) };
+                self.tree.add(*id, *parent, &line);
+                view.blocks.add(*id, *parent, line);
+                if let Some(connection) = view.connections.get_mut(*connection) {
+                    connection.peer.last_received = Some(format!("block {height}"));
+                    connection.count_block(at, is_downloading(view.node.sync.phase));
+                }
+                let is_history = is_history(*height, view.node.sync.target);
+                self.relays.add_arrival(Item::Block(*id, *height), arrival(source(peer), is_history));
+            }
+            Event::TipChanged { id, height, balance, transactions } => {
+                view.set_tip(at, *height, *id);
+                self.tree.set_tip(index, *height, *id);
+                view.node.balance = *balance;
+                view.node.transactions = *transactions;
+            }
+            Event::Transfers { id, transfers } => self.tree.set_transfers(id, transfers),
+            Event::Reorg { depth, fork_height, old_tip, new_tip } => {
+                self.base.totals.reorgs += 1;
+                let (count, deepest) = view.node.reorgs;
+                view.node.reorgs = (count + 1, deepest.max(*depth));
+                let branches = [old_tip, new_tip].map(|tip| self.tree.branch(tip, *fork_height));
+                let is_new = add_reorg(&mut self.base.reorgs, at, index, (*fork_height, *depth), branches);
+                self.base.totals.combined_reorgs += u64::from(is_new);
+            }
+            Event::TransactionAccepted { id, from } => {
+                let source = from.and_then(|from| view.connections.get_mut(from)).map_or(Source::Local, |connection| {
+                    connection.peer.last_received = Some(format!("transaction {}", id.short()));
+                    source(&connection.id)
+                });
+                self.relays.add_arrival(Item::Transaction(*id), arrival(source, false));
+            }
+            Event::Published { id, topic, kind, from, .. } => {
+                let from = from.and_then(|from| view.connections.get(from));
+                let source = from.map_or(Source::Local, |connection| source(&connection.id));
+                let name = sanitize(&format!("{topic} {kind}"));
+                self.relays.add_arrival(Item::Message(*id, &name), arrival(source, false));
+            }
+            Event::Dropped { id, connection, reason } => {
+                self.relays.add_drop(id, reason);
+                if let Some(connection) = view.connections.get_mut(*connection) {
+                    count_drop(&mut connection.peer.drops, reason);
+                }
+            }
+            Event::BlockInvalid { id, .. } => self.relays.add_drop(&Hash256(id.0), &DropReason::Invalid),
+            _ => self.apply_connection_event(at, index, event),
+        }
+    }
+
+    fn add_ban(&mut self, at: Duration, index: u32, ban: Ban, note: &str) {
+        let Some(view) = self.nodes.get_mut(&index) else { return };
+        let note = format!("{}, {}{note}", ban.reason, duration(ban.until.saturating_sub(at)));
+        self.relays.add_note(at, RelayKind::Ban, vec![view.node.name.clone(), ban.name.clone()], note);
+        view.add_ban(ban);
+    }
+
+    fn apply_connection_event(&mut self, at: Duration, index: u32, event: &Event) {
+        let Some(view) = self.nodes.get_mut(&index) else { return };
+        let name = &view.node.name;
+        match event {
+            Event::Connected { connection, address, direction, peer } => {
+                let id = *peer;
+                let peer = Peer {
+                    connection: connection.0,
+                    node: self.names.index_of(peer),
+                    id: peer.to_string(),
+                    name: self.names.peer(peer),
+                    address: address.to_string(),
+                    direction: *direction,
+                    connected_at: at,
+                    ..Peer::default()
+                };
+                view.connections.insert(Connection { peer, id, ..Connection::default() });
+            }
+            Event::NewPeer { connection, address, agent, version, height, .. } => {
+                let Some(Connection { peer, .. }) = view.connections.get_mut(*connection) else { return };
+                peer.is_ready = true;
+                peer.address = address.to_string();
+                peer.agent.clone_from(agent);
+                peer.version = u32::from(*version);
+                peer.height = *height;
+                // Both ends of a link between observed nodes report it. The dialing end is listed.
+                let path = match peer.direction {
+                    Direction::Outbound => vec![name.clone(), peer.name.clone()],
+                    Direction::Inbound if peer.node.is_none() => vec![peer.name.clone(), name.clone()],
+                    Direction::Inbound => return,
+                };
+                self.relays.add_note(at, RelayKind::Connect, path, agent.clone());
+            }
+            Event::Disconnected { connection, reason, traffic, .. } => {
+                let last = view.connections.update_traffic(&[PeerTraffic { connection: connection.0, ..*traffic }]);
+                self.base.totals.add(&last);
+                let Some(Connection { peer, .. }) = view.connections.remove(*connection) else { return };
+                if peer.is_ready && view.connections.list.iter().all(|other| !other.peer.is_ready) {
+                    view.node.alone_since = at;
+                }
+                let path = vec![name.clone(), peer.name];
+                // Both ends report the end of a connection. It is listed when the first one does.
+                let is_first = peer.node.and_then(|other| self.nodes.get(&other)).is_none_or(|other| {
+                    !other.node.is_running()
+                        || other.connections.list.iter().any(|connection| connection.peer.node == Some(index))
+                });
+                if is_first && peer.is_ready {
+                    self.relays.add_note(at, RelayKind::Disconnect, path, reason.to_string());
+                }
+            }
+            Event::Health { scores } => {
+                for (connection, score) in scores {
+                    if let Some(connection) = view.connections.get_mut(*connection) {
+                        connection.peer.health = Some((*score).min(100));
+                    }
+                }
+            }
+            Event::RoundTrip { connection, time } => {
+                let Some(connection) = view.connections.get_mut(*connection) else { return };
+                connection.peer.rtt = Some(*time);
+                let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+                push_bounded(&mut connection.peer.rtt_history, micros, RTT_SAMPLES);
+            }
+            Event::Outbox { connection, stats: OutboxStats { messages, bytes, age, dropped } } => {
+                let Some(Connection { peer, .. }) = view.connections.get_mut(*connection) else { return };
+                let new = dropped.saturating_sub(peer.outbox.dropped);
+                peer.outbox = Outbox { messages: *messages as u64, bytes: *bytes as u64, age: *age, dropped: *dropped };
+                self.base.totals.drops = self.base.totals.drops.saturating_add(new);
+            }
+            Event::Loss { connection, sent, lost } => {
+                let Some(connection) = view.connections.get_mut(*connection) else { return };
+                let new = connection.losses.update(at, *sent, *lost);
+                self.base.totals.drops = self.base.totals.drops.saturating_add(new);
+            }
+            Event::PeerHeight { connection, height } => {
+                let Some(connection) = view.connections.get_mut(*connection) else { return };
+                connection.peer.height = *height;
+                // A target until the node's own synchronization reports one.
+                view.node.sync.target = view.node.sync.target.max(*height);
+            }
+            Event::Reputation { connection, delta, value, reason, .. } => {
+                let Some(connection) = view.connections.get_mut(*connection) else { return };
+                connection.change_reputation(at, *delta, *value, reason.to_string());
+            }
+            Event::AddressesReceived { connection, count, known } => {
+                let Some(Connection { peer, .. }) = view.connections.get_mut(*connection) else { return };
+                let addresses = plural(*count as u64, "address", "addresses");
+                peer.last_received = Some(addresses.clone());
+                self.relays.add_note(at, RelayKind::Peers, vec![peer.name.clone(), name.clone()], addresses);
+                view.node.known_addresses = saturating_u32(*known);
+            }
+            Event::RequestSent { connection, request } => {
+                let Some(connection) = view.connections.get_mut(*connection) else { return };
+                connection.peer.last_request = Some(request.to_string());
+            }
+            // The others are only logged.
+            _ => {}
+        }
+    }
+}
+
+fn block_line(at: Duration, id: String, height: u64, transactions: usize, size: usize, difficulty: u64) -> BlockLine {
+    BlockLine {
+        height,
+        id,
+        transactions: saturating_u32(transactions),
+        size: size as u64,
+        difficulty,
+        at,
+        ..BlockLine::default()
+    }
+}
+
+pub(super) fn saturating_u32(value: usize) -> u32 {
+    u32::try_from(value).unwrap_or(u32::MAX)
+}

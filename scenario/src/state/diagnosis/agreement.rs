@@ -1,0 +1,196 @@
+//! Whether the nodes can reach each other, and whether they agree on the chain.
+
+use super::{WARM_UP, behind, fault_label, has_no_peers, is_settled, report, report_with_keys, time_since, undo_keys};
+use crate::state::model::{
+    FaultKind, FaultLine, Link, LinkEnd, Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, branch_letter,
+};
+use crate::values::format::{self, short_id};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Only nodes this close to the best tip are compared; the others are reported as lagging.
+const SIMILAR_LAG: u64 = 2;
+/// Shallower forks are usually resolved by the next block.
+const DEEP_FORK: u64 = 2;
+/// Names listed in a set of nodes.
+const MAX_NAMES: usize = 6;
+/// Sets of nodes listed in a problem.
+const MAX_SETS: usize = 3;
+
+/// The running nodes that can reach each other. A single node is a partition if a fault cuts its links.
+pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
+    fn find(parents: &mut [usize], mut node: usize) -> usize {
+        while parents[node] != node {
+            parents[node] = parents[parents[node]];
+            node = parents[node];
+        }
+        node
+    }
+    let mut parents: Vec<usize> = (0..snapshot.nodes.len()).collect();
+    // In a class, the dashboard gets the blocks of all members, but does not pass them on between those that a fault separates.
+    let is_class_with_cuts = snapshot.ranking.is_some() && snapshot.links.iter().any(|link| link.cut);
+    let connects = |link: &&Link| !(link.cut || is_class_with_cuts && link.from == 0);
+    for link in snapshot.links.iter().filter(connects) {
+        let LinkEnd::Node(to) = link.to else { continue };
+        if let (Some(from), Some(to)) = (snapshot.position(link.from), snapshot.position(to))
+            && snapshot.nodes[from].is_running()
+            && snapshot.nodes[to].is_running()
+        {
+            let (a, b) = (find(&mut parents, from), find(&mut parents, to));
+            parents[a.max(b)] = a.min(b);
+        }
+    }
+    let mut partitions: BTreeMap<usize, Vec<&Node>> = BTreeMap::new();
+    for (position, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
+        partitions.entry(find(&mut parents, position)).or_default().push(node);
+    }
+    let partitions = partitions.into_values().filter(|nodes| nodes.len() > 1 || snapshot.has_cut_link(nodes[0].index));
+    // At the start, only faults separate nodes: the others still connect.
+    let is_partition =
+        |nodes: &Vec<&Node>| snapshot.clock.elapsed >= WARM_UP || nodes.iter().any(|node| snapshot.has_cut_link(node.index));
+    partitions.filter(is_partition).collect()
+}
+
+/// How far the best of some nodes is behind the best of all.
+pub(super) fn blocks_behind(snapshot: &Snapshot, nodes: &[&Node]) -> u64 {
+    let best = snapshot.nodes.iter().filter(|node| node.is_running()).map(|node| node.height).max();
+    let own = nodes.iter().map(|node| node.height).max();
+    best.unwrap_or(0).saturating_sub(own.unwrap_or(0))
+}
+
+/// `{n0, n1, n7}` or `{n3..n6}`
+pub(super) fn node_set(nodes: &[&Node]) -> String {
+    format!("{{{}}}", names(nodes))
+}
+
+/// `n0, n1, n7` or `n3..n6`. Other names than these have no order, so they are not abbreviated.
+pub(super) fn names(nodes: &[&Node]) -> String {
+    let is_numbered = |node: &Node| node.name.strip_prefix('n').and_then(|number| number.parse().ok()) == Some(node.index);
+    let names = nodes.chunk_by(|a, b| a.index + 1 == b.index && is_numbered(a) && is_numbered(b)).flat_map(|range| match range {
+        [first, .., last] if range.len() > 2 => vec![(format!("{}..{}", first.name, last.name), range.len())],
+        _ => range.iter().map(|node| (node.name.clone(), 1)).collect(),
+    });
+    let (names, counts): (Vec<String>, Vec<usize>) = names.take(MAX_NAMES).unzip();
+    let listed: usize = counts.iter().sum();
+    let more = if listed < nodes.len() { format!(" and {} more", nodes.len() - listed) } else { String::new() };
+    format!("{}{more}", names.join(", "))
+}
+
+/// The faults that cut links, of one node or any, and the keys that undo them: `links cut by fault #2, 17 s left` and `u undoes it`
+pub(super) fn cut_cause(snapshot: &Snapshot, node: Option<&Node>) -> Option<(String, &'static str)> {
+    let is_cut = |fault: &&FaultLine| matches!(fault.kind, FaultKind::Partition | FaultKind::Cut);
+    let mut faults: Vec<&FaultLine> = snapshot.faults.iter().filter(is_cut).collect();
+    // A fault of other nodes is not the cause. Recordings of earlier versions do not have its nodes.
+    let may_name = |fault: &&FaultLine| fault.nodes.is_empty() || node.is_none_or(|node| fault.nodes.contains(&node.index));
+    if faults.iter().any(may_name) {
+        faults.retain(may_name);
+    }
+    Some(match &faults[..] {
+        [] => return None,
+        [fault] => (format!("links cut by {}", fault_label(snapshot, fault)), undo_keys(snapshot, fault)),
+        faults => {
+            let numbers: Vec<_> = faults.iter().map(|fault| format!("#{}", fault.number)).collect();
+            let keys = if snapshot.controls.faults { "To undo one: 7, then Enter on it" } else { "" };
+            (format!("links cut by faults {}", numbers.join(", ")), keys)
+        }
+    })
+}
+
+pub(super) fn partitioned(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Problem>) {
+    // A single node without peers is a problem of its own.
+    let is_reported = |nodes: &&Vec<&Node>| nodes.len() > 1 || !has_no_peers(snapshot, nodes[0]);
+    if partitions.iter().filter(is_reported).count() < 2 {
+        return;
+    }
+    let label = |nodes: &Vec<&Node>| match blocks_behind(snapshot, nodes) {
+        0 => node_set(nodes),
+        // It misses nothing of its own branch.
+        blocks if snapshot.fork().is_some() => {
+            format!("{} ({} shorter)", node_set(nodes), format::plural(blocks, "block", "blocks"))
+        }
+        blocks => format!("{} ({})", node_set(nodes), behind(blocks)),
+    };
+    let labels: Vec<_> = partitions.iter().take(MAX_SETS).map(label).collect();
+    let more = if partitions.len() > MAX_SETS { format!(" and {} more", partitions.len() - MAX_SETS) } else { String::new() };
+    let (cause, keys) = match cut_cause(snapshot, None) {
+        Some(cause) => cause,
+        None if snapshot.links.iter().any(|link| link.cut) => ("links were cut".to_owned(), ""),
+        None => ("no link connects them. One side must dial the other".to_owned(), ""),
+    };
+    let text = format!("partition {}{more}: {cause}", labels.join(" | "));
+    report_with_keys(problems, ProblemKind::Partition, Severity::Warning, Subject::Cluster, text, keys);
+}
+
+/// The short id of a node's block at a height, and when the node received it.
+fn block_at(node: &Node, height: u64) -> Option<(&str, Duration)> {
+    if node.height == height {
+        return Some((short_id(&node.tip), node.tip_since));
+    }
+    node.blocks.iter().find(|block| block.height == height).map(|block| (short_id(&block.id), block.at))
+}
+
+/// Nodes with the same block at the compared height.
+struct Branch<'a> {
+    id: &'a str,
+    nodes: Vec<&'a Node>,
+    /// When the first of them received the block.
+    since: Duration,
+}
+
+pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    let is_comparable = |node: &&Node| matches!(node.state, NodeState::Ok | NodeState::Lagging) && node.lag <= SIMILAR_LAG;
+    let nodes: Vec<_> = snapshot.nodes.iter().filter(is_comparable).collect();
+    // The highest block that all of them have.
+    let Some(height) = nodes.iter().map(|node| node.height).min() else { return };
+    let mut branches: Vec<Branch<'_>> = Vec::new();
+    for node in nodes {
+        let Some((id, since)) = block_at(node, height).filter(|(id, since)| !id.is_empty() && is_settled(snapshot, *since))
+        else {
+            continue;
+        };
+        match branches.iter_mut().find(|branch| branch.id == id) {
+            Some(branch) => {
+                branch.nodes.push(node);
+                branch.since = branch.since.min(since);
+            }
+            None => branches.push(Branch { id, nodes: vec![node], since }),
+        }
+    }
+    if branches.len() < 2 {
+        return;
+    }
+    branches.sort_by_key(|branch| (Reverse(branch.nodes.len()), branch.nodes[0].index));
+    let depth = fork_depth(branches[0].nodes[0], branches[1].nodes[0], height);
+    let since = branches.iter().map(|branch| branch.since).max().unwrap_or_default();
+    // The same names as everywhere else.
+    let name = |branch: &Branch<'_>| match branch.nodes[0].branch {
+        Some(number) => branch_letter(number).to_owned(),
+        None => branch.id.get(..4).unwrap_or(branch.id).to_owned(),
+    };
+    // The work decides which one stays.
+    let work = |branch: &Branch<'_>| {
+        let tips = snapshot.chain.iter().filter(|block| branch.nodes.iter().any(|node| block.tip_of.contains(&node.index)));
+        let work = tips.filter_map(|tip| snapshot.branch_work(tip)).max().filter(|work| *work > 0);
+        work.map_or_else(String::new, |work| format!(" with work {}", format::exact(work)))
+    };
+    let side = |branch: &Branch<'_>| format!("{} on {}{}", node_set(&branch.nodes), name(branch), work(branch));
+    let sides = branches.iter().take(MAX_SETS).map(side).collect::<Vec<_>>().join(", ");
+    let (severity, advice) = if depth >= DEEP_FORK {
+        (Severity::Critical, "the branch with more work should have replaced the other. Enter shows the links")
+    } else {
+        (Severity::Warning, "two blocks at once; the next block decides")
+    };
+    let last_common = snapshot.fork().map_or(height.saturating_sub(depth), |fork| fork.since);
+    let text = format!("fork since block {last_common} for {}: {sides}, {depth} deep; {advice}", time_since(snapshot, since));
+    report(problems, ProblemKind::TipsDisagree, severity, Subject::Cluster, text);
+}
+
+/// The number of blocks up to `height` in which two nodes differ, as far as their last blocks are known.
+fn fork_depth(a: &Node, b: &Node, height: u64) -> u64 {
+    let differs = |depth: u64| {
+        let height = height.saturating_sub(depth);
+        matches!((block_at(a, height), block_at(b, height)), (Some(a), Some(b)) if a.0 != b.0)
+    };
+    (1..height).take_while(|depth| differs(*depth)).last().unwrap_or(0) + 1
+}

@@ -1,0 +1,149 @@
+//! What nodes report about their own condition, and whether they are ready.
+
+use super::{report, time_since};
+use crate::state::model::{Node, Problem, ProblemKind, Severity, Snapshot, Subject};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Time for which a warning is shown.
+const RECENT: Duration = Duration::from_secs(300);
+/// The failure with which a node loses its new blocks when it stops.
+const STORE: &str = "store";
+
+/// The RPC server is on another port than usual.
+pub const RPC_PORT: &str = "rpc-port";
+/// The system allows fewer open files than the connections of the node may need.
+pub const OPEN_FILES: &str = "open-files";
+/// The configuration is probably a mistake.
+pub const CONFIGURATION: &str = "configuration";
+/// The node does all its work in spite of these.
+const HARMLESS: [&str; 3] = [RPC_PORT, OPEN_FILES, CONFIGURATION];
+
+/// Whether a node needs peers: only the first node of a network does not. Of several observed nodes, all do.
+pub(super) fn needs_peers(snapshot: &Snapshot, node: &Node) -> bool {
+    !node.is_first || snapshot.nodes.len() > 1
+}
+
+/// Whether a node runs without a peer.
+pub(super) fn is_alone(node: &Node) -> bool {
+    node.is_running() && node.peers.iter().all(|peer| !peer.is_ready)
+}
+
+/// Whether a running node needs a peer and has none.
+pub(super) fn is_unconnected(snapshot: &Snapshot, node: &Node) -> bool {
+    is_alone(node) && needs_peers(snapshot, node)
+}
+
+/// Why the nodes cannot be relied on although they run and have the whole chain, if that is so.
+pub fn unready(snapshot: &Snapshot) -> Option<String> {
+    snapshot.nodes.iter().find_map(|node| {
+        let failure = node.failures.iter().find(|(part, _)| part == STORE);
+        if let Some((_, error)) = failure {
+            return Some(format!("{}: {error}", node.name));
+        }
+        is_unconnected(snapshot, node).then(|| format!("{} has no peers", node.name))
+    })
+}
+
+pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
+        for (part, error) in &node.failures {
+            let (kind, text) = (ProblemKind::Failure(part.clone()), format!("{}: {error}", node.name));
+            let severity = if HARMLESS.contains(&part.as_str()) { Severity::Notice } else { Severity::Warning };
+            report(problems, kind, severity, Subject::Node(node.index), text);
+        }
+    }
+}
+
+/// Reports each recent warning once, regardless of the number of nodes that gave it.
+pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    let mut warnings: BTreeMap<&str, Vec<(&Node, Duration)>> = BTreeMap::new();
+    for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
+        let is_recent = |at: Duration| at.saturating_add(RECENT) > snapshot.clock.elapsed;
+        for (at, text) in node.warnings.iter().filter(|(at, _)| is_recent(*at)) {
+            warnings.entry(text).or_default().push((node, *at));
+        }
+    }
+    for (text, given_by) in warnings {
+        let (node, at) = given_by[0];
+        let more = if given_by.len() > 1 { format!(" and {} more", given_by.len() - 1) } else { String::new() };
+        let line = format!("{}{more}, {} ago: {text}", node.name, time_since(snapshot, at));
+        report(problems, ProblemKind::Warned(text.to_owned()), Severity::Notice, Subject::Node(node.index), line);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::diagnosis::{diagnose, health};
+    use crate::state::model::{Clock, NodeState, Peer};
+
+    const NOW: u64 = 1_000;
+
+    fn node(index: u32) -> Node {
+        let peer = Peer { is_ready: true, ..Peer::default() };
+        Node { index, name: format!("n{index}"), state: NodeState::Ok, peers: vec![peer], ..Node::default() }
+    }
+
+    fn snapshot(nodes: Vec<Node>) -> Snapshot {
+        let clock = Clock { elapsed: Duration::from_secs(NOW), ..Clock::default() };
+        // So that nobody misses a miner.
+        let external_peers = vec![Default::default()];
+        Snapshot { clock, nodes, external_peers, ..Snapshot::default() }
+    }
+
+    #[test]
+    fn only_the_first_node_of_a_network_needs_no_peers() {
+        let alone = |is_first| Node { is_first, peers: Vec::new(), ..node(0) };
+        let first = snapshot(vec![alone(true)]);
+        let problems = diagnose(&first);
+        assert_eq!((problems.len(), &problems[0].kind, problems[0].severity), (1, &ProblemKind::NoPeers, Severity::Notice));
+        assert_eq!((health(&first).0, unready(&first)), (None, None));
+        for snapshot in [snapshot(vec![alone(false)]), snapshot(vec![alone(true), node(1)])] {
+            assert_eq!(diagnose(&snapshot)[0].severity, Severity::Warning);
+            assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
+        }
+    }
+
+    #[test]
+    fn node_that_is_not_connected_yet_is_starting() {
+        let mut snapshot = snapshot(vec![Node { peers: Vec::new(), ..node(0) }]);
+        snapshot.clock.elapsed = Duration::from_secs(2);
+        assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING 1 of 1".to_owned()));
+        assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
+    }
+
+    #[test]
+    fn failures_are_warnings_and_a_failing_store_is_not_ready() {
+        let failing = |part: &str| Node { failures: vec![(part.to_owned(), "it fails".to_owned())], ..node(0) };
+        for (part, reason) in [("store", Some("n0: it fails")), ("mining", None)] {
+            let snapshot = snapshot(vec![failing(part)]);
+            let problems = diagnose(&snapshot);
+            assert_eq!((problems.len(), problems[0].text.as_str(), problems[0].severity), (1, "n0: it fails", Severity::Warning));
+            assert_eq!(unready(&snapshot).as_deref(), reason);
+        }
+    }
+
+    #[test]
+    fn harmless_failures_do_not_affect_the_health() {
+        let failures = vec![(RPC_PORT.to_owned(), "it is elsewhere".to_owned())];
+        let snapshot = snapshot(vec![Node { failures, ..node(0) }]);
+        let problems = diagnose(&snapshot);
+        assert_eq!(
+            (problems.len(), problems[0].text.as_str(), problems[0].severity),
+            (1, "n0: it is elsewhere", Severity::Notice)
+        );
+        assert_eq!((health(&snapshot).0, unready(&snapshot)), (None, None));
+    }
+
+    #[test]
+    fn recent_warnings_are_listed_once_and_do_not_affect_the_health() {
+        let warned = |index, at, text: &str| Node { warnings: vec![(Duration::from_secs(at), text.to_owned())], ..node(index) };
+        let snapshot =
+            snapshot(vec![warned(0, NOW - 42, "wrong clock"), warned(1, NOW - 40, "wrong clock"), warned(2, 1, "old")]);
+        let problems = diagnose(&snapshot);
+        let texts: Vec<_> = problems.iter().map(|problem| problem.text.as_str()).collect();
+        assert_eq!(texts, ["n0 and 1 more, 42 s ago: wrong clock"]);
+        assert_eq!(health(&snapshot), (None, "HEALTHY".to_owned()));
+    }
+}

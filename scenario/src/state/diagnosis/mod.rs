@@ -1,0 +1,451 @@
+//! Finds the problems in a snapshot and describes their cause and fix.
+//!
+//! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks found at the same time are a
+//! race until the next block, not a split.
+
+use super::model::{
+    Ban, ExpectationLine, FaultKind, FaultLine, Node, NodeState, Outbox, Peer, Problem, ProblemKind, ReputationChange, Severity,
+    Snapshot, Subject, Verdict,
+};
+use crate::values::format;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+mod agreement;
+mod condition;
+
+pub(crate) use agreement::partitions;
+use agreement::{blocks_behind, cut_cause, disagreement, names, partitioned};
+pub use condition::{CONFIGURATION, OPEN_FILES, RPC_PORT, unready};
+use condition::{failures, is_alone, is_unconnected, needs_peers, warnings};
+
+/// More recent changes may not have reached all nodes yet.
+pub const SETTLED: Duration = Duration::from_secs(10);
+/// Time that nodes need to connect.
+const WARM_UP: Duration = Duration::from_secs(5);
+/// Time without a block after which a synchronization is stalled.
+const STALLED: Duration = Duration::from_secs(10);
+/// Blocks per second below which a download makes no progress.
+const MIN_PROGRESS: f64 = 0.05;
+/// Time without a new tip after which a missing miner is reported.
+const NO_BLOCK: Duration = Duration::from_secs(30);
+/// Reputation lost within this window is added up.
+const REPUTATION_WINDOW: Duration = Duration::from_secs(60);
+/// Minimum loss of reputation to report.
+const REPUTATION_LOSS: f64 = 10.0;
+/// Minimum number of queued messages to report: far more than one block causes.
+const OUTBOX_MESSAGES: u64 = 500;
+/// Minimum number of queued bytes to report: several full blocks.
+const OUTBOX_BYTES: u64 = 4_000_000;
+/// Minimum lag of the run to report.
+const MIN_RUN_LAG: Duration = Duration::from_millis(500);
+/// A slow round trip on any kind of link.
+const SLOW_RTT: Duration = Duration::from_secs(2);
+/// Measured links needed to report that all are slow.
+const MIN_MEASURED_LINKS: usize = 3;
+
+/// All problems, worst first.
+pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    nodes_down(snapshot, &mut problems);
+    let partitions = partitions(snapshot);
+    partitioned(snapshot, &partitions, &mut problems);
+    if partitions.len() < 2 {
+        disagreement(snapshot, &mut problems);
+    }
+    syncing(snapshot, &mut problems);
+    overload(snapshot, &mut problems);
+    paused(snapshot, &mut problems);
+    lagging(snapshot, &partitions, &mut problems);
+    no_peers(snapshot, &mut problems);
+    unstored(snapshot, &mut problems);
+    failures(snapshot, &mut problems);
+    bans(snapshot, &mut problems);
+    reputation(snapshot, &mut problems);
+    full_outboxes(snapshot, &mut problems);
+    no_miner(snapshot, &mut problems);
+    if partitions.len() < 2 {
+        chain_stalled(snapshot, &mut problems);
+    }
+    expectations(snapshot, &mut problems);
+    warnings(snapshot, &mut problems);
+    // The sort is stable, so that lines do not jump.
+    problems.sort_by_key(|problem| Reverse(problem.severity));
+    problems
+}
+
+/// The health of the network for the header, such as `DEGRADED 1 down, 2 partitions`. Nodes that start or synchronize are healthy.
+pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
+    let problems = diagnose(snapshot);
+    // What the others do to an adversary is no problem.
+    let honest = || snapshot.nodes.iter().filter(|node| node.adversary.is_none());
+    let count = |state: NodeState| honest().filter(|node| node.state == state).count();
+    let (down, lagging, partitions) = (count(NodeState::Down), count(NodeState::Lagging), partitions(snapshot));
+    let fork = snapshot.fork();
+    let disagrees =
+        problems.iter().any(|problem| problem.kind == ProblemKind::TipsDisagree && problem.severity == Severity::Critical);
+    let (severity, word) = if down > 0 && down * 2 >= snapshot.nodes.len() {
+        (Severity::Critical, "BROKEN")
+    } else if partitions.len() > 1 {
+        (Severity::Warning, "SPLIT")
+    } else if fork.is_some() || disagrees {
+        (if disagrees { Severity::Critical } else { Severity::Warning }, "FORK")
+    } else if problems.first().is_some_and(|worst| worst.severity >= Severity::Warning) {
+        (Severity::Warning, "DEGRADED")
+    } else {
+        let is_starting = |node: &&Node| node.state == NodeState::Starting || is_unconnected(snapshot, node);
+        return match (honest().filter(is_starting).count(), count(NodeState::Syncing)) {
+            (0, 0) => (None, "HEALTHY".to_owned()),
+            (0, syncing) => (None, format!("HEALTHY {syncing} syncing")),
+            // Some join later.
+            (starting, _) if starting == count(NodeState::Starting) && starting * 2 < snapshot.nodes.len() => {
+                (None, format!("HEALTHY {starting} to start"))
+            }
+            (starting, _) => (Some(Severity::Notice), format!("STARTING {starting} of {}", snapshot.nodes.len())),
+        };
+    };
+    let split = match &partitions[..] {
+        [one, other] => Some(format!("{} | {}", names(one), names(other))),
+        [_, _, ..] => Some(format!("{} partitions", partitions.len())),
+        _ => None,
+    };
+    let branches = match (word, fork) {
+        ("FORK", Some(fork)) => Some(format!("{} branches since block {}", fork.branches, fork.since)),
+        (_, Some(fork)) => Some(format!("fork since block {}", fork.since)),
+        (_, None) => disagrees.then(|| "tips disagree".to_owned()),
+    };
+    let count = |count: usize, what: &str| (count > 0).then(|| format!("{count} {what}"));
+    let details = [split, branches, count(down, "down"), count(lagging, "lagging")];
+    let mut details: Vec<String> = details.into_iter().flatten().collect();
+    if details.is_empty() {
+        let missed = missed_expectations(snapshot).count();
+        let warnings = problems.iter().filter(|problem| problem.severity >= Severity::Warning).count();
+        details.push(match (missed, warnings) {
+            (0, 1) => "1 problem".to_owned(),
+            (0, warnings) => format!("{warnings} problems"),
+            (1, _) => "1 expectation missed".to_owned(),
+            (missed, _) => format!("{missed} expectations missed"),
+        });
+    }
+    (Some(severity), format!("{word} {}", details.join(", ")))
+}
+
+fn is_settled(snapshot: &Snapshot, since: Duration) -> bool {
+    since.saturating_add(SETTLED) <= snapshot.clock.elapsed
+}
+
+/// `1 block behind`
+fn behind(blocks: u64) -> String {
+    format!("{} behind", format::plural(blocks, "block", "blocks"))
+}
+
+/// The time since a moment, as text.
+fn time_since(snapshot: &Snapshot, since: Duration) -> String {
+    format::duration(snapshot.clock.elapsed.saturating_sub(since))
+}
+
+fn report(problems: &mut Vec<Problem>, kind: ProblemKind, severity: Severity, subject: Subject, text: String) {
+    report_with_keys(problems, kind, severity, subject, text, "");
+}
+
+fn report_with_keys(
+    problems: &mut Vec<Problem>,
+    kind: ProblemKind,
+    severity: Severity,
+    subject: Subject,
+    text: String,
+    keys: &str,
+) {
+    problems.push(Problem { kind, severity, text, keys: keys.to_owned(), subject });
+}
+
+/// `fault #2, 17 s left`
+fn fault_label(snapshot: &Snapshot, fault: &FaultLine) -> String {
+    let left = fault.time_left(snapshot.clock.elapsed);
+    let left = left.map(|left| format!(", {} left", format::duration(left))).unwrap_or_default();
+    format!("fault #{}{left}", fault.number)
+}
+
+/// The keys that undo a fault.
+fn undo_keys(snapshot: &Snapshot, fault: &FaultLine) -> &'static str {
+    let is_last = snapshot.faults.last().is_some_and(|last| last.number == fault.number);
+    match (snapshot.controls.faults, is_last) {
+        (false, _) => "",
+        (true, true) => "u undoes it",
+        (true, false) => "To undo it: 7, then Enter on it",
+    }
+}
+
+fn paused(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
+        if let Some(fault) = snapshot.active_fault(FaultKind::Pause, node.index) {
+            let keys = undo_keys(snapshot, fault);
+            let lag = if node.lag > 0 { format!(", {}", behind(node.lag)) } else { String::new() };
+            let text = format!("{} paused by {}{lag}", node.name, fault_label(snapshot, fault));
+            report_with_keys(problems, ProblemKind::NodePaused, Severity::Warning, Subject::Node(node.index), text, keys);
+        }
+    }
+}
+
+fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Down) {
+        let reason = node.reason.as_deref().unwrap_or("unknown reason");
+        let fault = snapshot.active_fault(FaultKind::Kill, node.index);
+        let back = fault.and_then(|fault| fault.time_left(snapshot.clock.elapsed));
+        let back = back.map(|left| format!("; back in {}", format::duration(left))).unwrap_or_default();
+        // Members of a class run on other machines.
+        let keys = if snapshot.controls.faults && snapshot.ranking.is_none() {
+            "Press r to restart it"
+        } else {
+            "Press Enter, then 8 and → to see its last log lines"
+        };
+        let text = format!("{} down {}: {reason}{back}", node.name, time_since(snapshot, node.state_since));
+        report_with_keys(problems, ProblemKind::NodeDown, Severity::Critical, Subject::Node(node.index), text, keys);
+    }
+}
+
+/// Missed expectations with their positions.
+fn missed_expectations(snapshot: &Snapshot) -> impl Iterator<Item = (usize, &ExpectationLine)> {
+    snapshot.expectations.iter().enumerate().filter(|(_, line)| line.verdict == Verdict::Missed)
+}
+
+fn expectations(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    for (position, line) in missed_expectations(snapshot) {
+        let measured = if line.measured.is_empty() { String::new() } else { format!(" (measured: {})", line.measured) };
+        let text = format!("missed: {}{measured}", line.text);
+        report(problems, ProblemKind::ExpectationMissed(position), Severity::Warning, Subject::Cluster, text);
+    }
+}
+
+fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Syncing) {
+        let (name, height, speed) = (&node.name, node.height, node.sync.blocks_per_second);
+        let missing = format::plural(node.sync.target.saturating_sub(height).max(node.lag), "block", "blocks");
+        let from = node.sync.from.as_deref().map(|name| format!(" from {name}")).unwrap_or_default();
+        let last_change = node.tip_since.max(node.state_since);
+        let (kind, severity, text, keys) =
+            if speed < MIN_PROGRESS && snapshot.clock.elapsed.saturating_sub(last_change) >= STALLED {
+                let stalled = format!("{name} sync stalled at {height} for {}", time_since(snapshot, last_change));
+                let text = format!("{stalled}: {missing} missing, nothing arrives{from}");
+                (ProblemKind::SyncStalled, Severity::Warning, text, "Press Enter, then 3 to see its peers")
+            } else {
+                let eta = node.sync.eta.map_or_else(|| "no ETA yet".to_owned(), |eta| format!("ETA {}", format::duration(eta)));
+                let text = format!("{name} syncing{from}: {missing} missing, {}/s, {eta}", format::decimal(speed));
+                (ProblemKind::Syncing, Severity::Notice, text, "")
+            };
+        report_with_keys(problems, kind, severity, Subject::Node(node.index), text, keys);
+    }
+}
+
+fn overload(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    let load = &snapshot.load;
+    if load.lag >= MIN_RUN_LAG {
+        let cpu = load.cpu_percent.map(|percent| format!(", CPU {percent:.0}%")).unwrap_or_default();
+        let slower = if snapshot.controls.speed { ", or press - to slow down the run" } else { "" };
+        let late = format::millis(load.lag);
+        let text =
+            format!("this machine is overloaded: run fewer nodes{slower}. The run is {late} late{cpu}, and all nodes look slow");
+        report(problems, ProblemKind::Overload, Severity::Warning, Subject::Cluster, text);
+        return;
+    }
+    let mut rtts: Vec<_> = snapshot.links.iter().filter(|link| !link.cut).filter_map(|link| link.rtt).collect();
+    if rtts.len() >= MIN_MEASURED_LINKS && rtts.iter().all(|rtt| *rtt >= SLOW_RTT) {
+        rtts.sort_unstable();
+        let median = format::millis(rtts[rtts.len() / 2]);
+        let text = format!("every link is slow, median RTT {median}: suspect this machine, not the nodes");
+        report(problems, ProblemKind::SlowLinks, Severity::Warning, Subject::Cluster, text);
+    }
+}
+
+fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Problem>) {
+    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Lagging && node.adversary.is_none()) {
+        let ahead = node.peers.iter().filter(|peer| peer.height > node.height).count();
+        let is_cut_off = partitions.len() > 1 && ahead == 0 && !node.peers.is_empty();
+        // Reported by `paused`, `no_peers` and `partitioned`.
+        if snapshot.active_fault(FaultKind::Pause, node.index).is_some() || has_no_peers(snapshot, node) || is_cut_off {
+            continue;
+        }
+        let (cause, keys) = match (ahead, node.peers.len()) {
+            (0, 0) => ("it has no peers".to_owned(), ""),
+            (0, _) => ("its peers have nothing newer; it needs another peer".to_owned(), ""),
+            (_, peers) => {
+                let cause = format!("{ahead} of its {peers} peers have newer blocks, but none arrive");
+                (cause, "Press Enter, then 3 to see them")
+            }
+        };
+        let text = format!("{} lagging, {} for {}: {cause}", node.name, behind(node.lag), time_since(snapshot, node.state_since));
+        report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, keys);
+    }
+}
+
+/// Whether a node has found no peer although it had enough time.
+pub fn has_no_peers(snapshot: &Snapshot, node: &Node) -> bool {
+    is_alone(node) && snapshot.clock.elapsed.saturating_sub(node.state_since) >= WARM_UP
+}
+
+fn no_peers(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    for node in snapshot.nodes.iter().filter(|node| node.adversary.is_none() && has_no_peers(snapshot, node)) {
+        let (cause, keys) = match (node.peers.len(), node.known_addresses) {
+            (0, 0) if node.is_first => {
+                ("it has no known addresses. Connect to it from another node, or start it with an address".to_owned(), "")
+            }
+            _ if snapshot.has_cut_link(node.index)
+                && let Some(cause) = cut_cause(snapshot, Some(node)) =>
+            {
+                cause
+            }
+            (0, known) => {
+                let known = match known {
+                    0 => "known addresses".to_owned(),
+                    known => format::plural(known.into(), "known address", "known addresses"),
+                };
+                (format!("no connection to its {known}"), "Press Enter, then 8 and → to see what it tried")
+            }
+            (handshakes, _) => (format!("incomplete handshakes: {handshakes}"), "Press Enter, then 3 to see them"),
+        };
+        // Its own branch may be complete, and still be behind the best one.
+        let lag = node.lag.max(blocks_behind(snapshot, &[node]));
+        let lag = if lag > 0 { format!(" and is {}", behind(lag)) } else { String::new() };
+        let text = format!("{} has no peers{lag}: {cause}", node.name);
+        let severity = if needs_peers(snapshot, node) { Severity::Warning } else { Severity::Notice };
+        report_with_keys(problems, ProblemKind::NoPeers, severity, Subject::Node(node.index), text, keys);
+    }
+}
+
+fn unstored(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    // Nodes of older versions do not report failures.
+    let is_affected = |node: &&Node| node.is_running() && node.unstored_blocks > 0 && node.failures.is_empty();
+    for node in snapshot.nodes.iter().filter(is_affected) {
+        let blocks = format::plural(node.unstored_blocks, "block", "blocks");
+        let text = format!("{} cannot store {blocks}, which stay in memory", node.name);
+        let keys = "Press Enter, then 8 and → to see the reason";
+        report_with_keys(problems, ProblemKind::Unstored, Severity::Warning, Subject::Node(node.index), text, keys);
+    }
+}
+
+/// Reports each banned peer once, regardless of the number of nodes that banned it.
+fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    let mut bans: BTreeMap<&str, Vec<(&Node, &Ban)>> = BTreeMap::new();
+    for node in &snapshot.nodes {
+        for ban in node.bans.iter().filter(|ban| ban.until > snapshot.clock.elapsed) {
+            bans.entry(&ban.id).or_default().push((node, ban));
+        }
+    }
+    for (id, banned_by) in bans {
+        let (node, ban) = banned_by[0];
+        let more = if banned_by.len() > 1 { format!(" and {} more", banned_by.len() - 1) } else { String::new() };
+        let left = format::duration(ban.until.saturating_sub(snapshot.clock.elapsed));
+        let unban = if snapshot.controls.faults { ", and n to end one" } else { "" };
+        let text = format!("{} banned by {}{more} for {left}: {}", ban.name, node.name, ban.reason);
+        let keys = format!("Press Enter, then 3 to see the bans{unban}");
+        report_with_keys(problems, ProblemKind::Banned(id.to_owned()), Severity::Warning, Subject::Node(node.index), text, &keys);
+    }
+}
+
+/// Recent losses of reputation.
+fn recent_losses<'a>(snapshot: &Snapshot, peer: &'a Peer) -> impl Iterator<Item = &'a ReputationChange> {
+    let since = snapshot.clock.elapsed.saturating_sub(REPUTATION_WINDOW);
+    peer.reputation_history.iter().filter(move |change| change.at >= since && change.delta < 0.0)
+}
+
+/// Reports each peer with falling reputation once, regardless of the number of nodes that penalized it.
+fn reputation(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    let mut penalized: BTreeMap<&str, Vec<(&Node, &Peer, f64)>> = BTreeMap::new();
+    for node in &snapshot.nodes {
+        for peer in &node.peers {
+            let loss: f64 = recent_losses(snapshot, peer).map(|change| -change.delta).sum();
+            if loss >= REPUTATION_LOSS {
+                penalized.entry(&peer.id).or_default().push((node, peer, loss));
+            }
+        }
+    }
+    for penalized_by in penalized.values() {
+        let lowest = penalized_by.iter().min_by(|a, b| a.1.reputation.total_cmp(&b.1.reputation));
+        let Some((node, peer, loss)) = lowest else { continue };
+        let mut reasons: Vec<(&str, usize)> = Vec::new();
+        for change in recent_losses(snapshot, peer) {
+            match reasons.iter_mut().find(|(reason, _)| *reason == change.reason) {
+                Some((_, count)) => *count += 1,
+                None => reasons.push((&change.reason, 1)),
+            }
+        }
+        let reason = |(reason, count): &(&str, usize)| match count {
+            1 => (*reason).to_owned(),
+            count => format!("{reason} ({count} times)"),
+        };
+        let reasons = reasons.iter().take(2).map(reason).collect::<Vec<_>>().join(", ");
+        let more = if penalized_by.len() > 1 { format!(" and {} more", penalized_by.len() - 1) } else { String::new() };
+        let text = format!("{} lost {loss:.0} reputation at {}{more}: {reasons}", peer.name, node.name);
+        let subject = Subject::Peer { node: node.index, connection: peer.connection };
+        report(problems, ProblemKind::LowReputation, Severity::Warning, subject, text);
+    }
+}
+
+fn full_outboxes(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    for node in &snapshot.nodes {
+        for peer in &node.peers {
+            let Outbox { messages, bytes, .. } = peer.outbox;
+            if messages >= OUTBOX_MESSAGES || bytes >= OUTBOX_BYTES {
+                let queued = format!("{} messages ({}) queued", format::count(messages), format::bytes(bytes));
+                let cause = "It reads slowly or its link has little bandwidth";
+                let text = format!("{} cannot keep up with {}: {queued}. {cause}", peer.name, node.name);
+                let subject = Subject::Peer { node: node.index, connection: peer.connection };
+                report(problems, ProblemKind::FullOutbox, Severity::Warning, subject, text);
+            }
+        }
+    }
+}
+
+fn no_miner(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    let running = || snapshot.nodes.iter().filter(|node| node.is_running());
+    let has_miner = running().any(|node| node.mining.is_some_and(|mining| mining.tries_per_second > 0));
+    let Some(since) = running().map(|node| node.tip_since).max() else { return };
+    // External peers may mine.
+    if !has_miner && snapshot.external_peers.is_empty() && since.saturating_add(NO_BLOCK) <= snapshot.clock.elapsed {
+        let text = format!("no node is mining: no new block for {}. Start a node that mines", time_since(snapshot, since));
+        report(problems, ProblemKind::NoMiner, Severity::Warning, Subject::Cluster, text);
+    }
+}
+
+/// No node has had a new block for much longer than the block time.
+fn chain_stalled(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    let running: Vec<_> = snapshot.nodes.iter().filter(|node| node.is_running()).collect();
+    let stalls: Option<Vec<_>> = running.iter().map(|node| node.stall.filter(|_| node.state == NodeState::Ok)).collect();
+    let Some((stall, since)) =
+        stalls.and_then(|stalls| Some((*stalls.first()?, running.iter().map(|node| node.tip_since).max()?)))
+    else {
+        return;
+    };
+    let tries = running.iter().filter(|node| !node.is_paused).filter_map(|node| Some(node.mining?.tries_per_second));
+    let tries = tries.fold(0, u64::saturating_add);
+    if tries == 0 && snapshot.external_peers.is_empty() {
+        return; // Reported by `no_miner`.
+    }
+    // How long the miners need on average, if that explains it.
+    let needed =
+        stall.hashes.map(|hashes| Duration::from_secs(hashes / tries.max(1))).filter(|time| *time > stall.block_time * 2);
+    let cause = match (stall.ahead, needed, stall.hashes) {
+        (Some(ahead), ..) => format!(
+            "the last blocks are {} ahead of the clock, and none can follow before that time. Check the clock of this machine",
+            format::duration(ahead)
+        ),
+        _ if tries == 0 => "no node here mines, and the peers send none. Start mining, or connect to other nodes".to_owned(),
+        (_, Some(needed), Some(hashes)) => format!(
+            "it takes {} hashes, for which the miners need {} on average. Start more miners, or request a block every few seconds (RPC \
+             method mining_mine), which lowers the difficulty",
+            format::count(hashes),
+            format::duration(needed)
+        ),
+        _ => "the miners of the last blocks have left. Start others".to_owned(),
+    };
+    let expected = match stall.block_time {
+        time if time < Duration::from_secs(1) => format::millis(time),
+        time => format::duration(time + Duration::from_millis(500)),
+    };
+    let text = format!("no new block for {}, expected every {expected}: {cause}", time_since(snapshot, since));
+    report(problems, ProblemKind::ChainStalled, Severity::Warning, Subject::Cluster, text);
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,33 @@
+//! The state of a run, as the dashboard, RPC and metrics show it.
+//!
+//! Nodes and the runner put [`Record`]s into a bounded [`EventQueue`]. [`RunState`] folds them, one at a time and without a clock, and
+//! gives immutable snapshots of the [`model`], in which [`diagnosis`] finds the problems. So a live run and its recording look the
+//! same. [`Lines`] prints the same records as text or JSON.
+
+mod apply_event;
+mod block_tree;
+mod connections;
+mod current_events;
+pub mod diagnosis;
+mod event_lines;
+mod event_queue;
+pub(crate) mod labels;
+pub mod limits;
+pub mod model;
+mod node_view;
+mod records;
+mod relays;
+mod run_state;
+mod sync_progress;
+
+pub(crate) use connections::push_bounded;
+pub use current_events::CurrentEvents;
+pub use event_lines::{Format, Lines, affects_lines};
+pub use event_queue::{EventQueue, Queue, tee};
+pub use labels::{Names, describe, level};
+pub use records::{LinkLine, Record, RunEvent, RunInfo};
+pub use run_state::RunState;
+pub use sync_progress::progress_bar;
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,105 @@
+//! Commands from the dashboard to the run.
+
+use super::ClassTopology;
+use crate::preset::{Fault, TimedFault};
+use std::time::Duration;
+
+/// The commands that a run supports. The keys of the others are disabled.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Abilities {
+    /// Inject and undo faults.
+    pub faults: bool,
+    /// Connect, disconnect, ban and unban peers.
+    pub peers: bool,
+    /// Pause the run.
+    pub pause: bool,
+    /// Process a single event of a paused run.
+    pub step: bool,
+    /// Change the speed.
+    pub speed: bool,
+    /// More nodes can join the run.
+    pub joining: bool,
+}
+
+/// A command from the user, by the dashboard or RPC.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UserCommand {
+    Quit,
+    /// Inject a fault, which ends after its duration or when it is undone.
+    Inject(TimedFault),
+    /// End the pause of a node.
+    Resume(u32),
+    /// Undo the fault with this number, or the last one.
+    Undo(Option<u32>),
+    ClearFaults,
+    /// Pause or resume the run.
+    TogglePause,
+    /// Process a single event of a paused run.
+    Step,
+    /// Percent of real time, or [`Clock::FULL_SPEED`](super::Clock::FULL_SPEED).
+    Speed(u32),
+    /// Go to a moment of the recording.
+    Seek(Duration),
+    /// Save the manual faults as a preset.
+    SavePreset,
+    /// Save the chains of all nodes. The answer is the number of the snapshot.
+    SaveChains,
+    /// Restart all nodes with the chains of this snapshot, or the last one.
+    RestoreChains(Option<usize>),
+    /// Link the members of a class in another way.
+    Topology(ClassTopology),
+    /// Publish a test message from a node.
+    Publish(u32),
+    /// Pay from the account of a node.
+    Pay {
+        node: u32,
+        /// The account, 64 hex digits.
+        to: String,
+        /// The name that the user knows it by, or the account.
+        name: String,
+        /// In hundredths of a coin.
+        amount: u64,
+    },
+    Connect {
+        node: u32,
+        /// As typed: `127.0.0.1:8081`, or the name of a node of the cluster.
+        address: String,
+    },
+    Disconnect {
+        node: u32,
+        /// The peer's id, 64 hex digits.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+    },
+    Ban {
+        node: u32,
+        /// The peer's id, 64 hex digits.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+        /// `None`: the default, which rises with each ban of the peer.
+        duration: Option<Duration>,
+    },
+    Unban {
+        node: u32,
+        /// The peer's id, 64 hex digits, or the banned IP address.
+        id: String,
+        /// The name that the user knows it by.
+        name: String,
+    },
+}
+
+impl UserCommand {
+    pub fn inject(kind: Fault, duration: Option<Duration>) -> Self {
+        Self::Inject(TimedFault { kind, duration })
+    }
+
+    /// How long a fault or a ban lasts; `None` for other commands.
+    pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
+        match self {
+            Self::Inject(TimedFault { duration, .. }) | Self::Ban { duration, .. } => Some(duration),
+            _ => None,
+        }
+    }
+}

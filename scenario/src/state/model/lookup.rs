@@ -1,0 +1,181 @@
+//! Lookups in a snapshot.
+
+use super::{
+    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, NodeState, Peer, Relay, RelayKind, Reorg, Snapshot, SyncPhase,
+    Totals,
+};
+use crate::state::diagnosis::{SETTLED, partitions};
+use crate::values::format;
+use rumormill_node::chain::{AccountId, NodeId};
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
+use std::sync::Arc;
+
+/// Blocks of the second longest branch from which on a fork does not resolve by itself.
+const FORK_BLOCKS: u64 = 2;
+
+/// Nodes follow different branches of the chain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Fork {
+    pub branches: usize,
+    /// Height of the last common block.
+    pub since: u64,
+}
+
+impl Snapshot {
+    /// The current fork. Two blocks that were found at the same time are none yet, because the next block decides between them,
+    /// unless it cannot reach both sides of a split network.
+    pub fn fork(&self) -> Option<Fork> {
+        let mut ends: BTreeMap<u8, u64> = BTreeMap::new();
+        for node in &self.nodes {
+            if let Some(branch) = node.branch {
+                let end = ends.entry(branch).or_default();
+                *end = node.height.max(*end);
+            }
+        }
+        let first = self.chain.iter().find(|block| matches!(block.place, BlockPlace::Branch(_)))?;
+        let since = first.height.saturating_sub(1);
+        let mut lengths: Vec<u64> = ends.values().map(|end| end.saturating_sub(since)).collect();
+        lengths.sort_unstable();
+        let second = lengths.iter().rev().nth(1)?;
+        let is_old = first.at.saturating_add(SETTLED) <= self.clock.elapsed;
+        (*second >= FORK_BLOCKS || is_old || self.has_sides_without_common_branch())
+            .then_some(Fork { branches: ends.len(), since })
+    }
+
+    fn has_sides_without_common_branch(&self) -> bool {
+        let branches = |side: &Vec<&Node>| side.iter().filter_map(|node| node.branch).collect();
+        let mut sides: Vec<BTreeSet<u8>> = partitions(self).iter().map(branches).collect();
+        sides.retain(|side| !side.is_empty());
+        sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
+    }
+
+    /// The work in a block and those below it, down to the last one that all nodes have; `None` if it is unknown.
+    pub fn branch_work(&self, tip: &ChainBlock) -> Option<u64> {
+        let blocks =
+            successors(Some(tip), |block| self.chain.get(block.parent?)).take_while(|block| block.place != BlockPlace::Shared);
+        total_work(blocks)
+    }
+
+    /// Position of the node with this index.
+    pub fn position(&self, index: u32) -> Option<usize> {
+        self.nodes.binary_search_by_key(&index, |node| node.index).ok()
+    }
+
+    pub fn node(&self, index: u32) -> Option<&Node> {
+        self.position(index).map(|position| &self.nodes[position])
+    }
+
+    pub fn node_name(&self, index: u32) -> Cow<'_, str> {
+        self.node(index).map_or_else(|| format!("n{index}").into(), |node| node.name.as_str().into())
+    }
+
+    /// The name of the node that an account belongs to, or else the short id of the account.
+    pub fn account_name(&self, account: &AccountId) -> Cow<'_, str> {
+        let id = NodeId(account.0).to_string();
+        let node = self.nodes.iter().find(|node| node.id == id).map(|node| &node.name);
+        let peer = || self.nodes.iter().flat_map(|node| &node.peers).find(|peer| peer.id == id).map(|peer| &peer.name);
+        node.or_else(peer).map_or_else(|| account.short().into(), |name| name.as_str().into())
+    }
+
+    /// Indexes of the nodes that a node is linked with.
+    pub fn linked_nodes(&self, node: u32) -> BTreeSet<u32> {
+        let ends = self.links.iter().filter_map(|link| match link.to {
+            LinkEnd::Node(to) if link.from == node => Some(to),
+            LinkEnd::Node(to) if to == node => Some(link.from),
+            _ => None,
+        });
+        ends.collect()
+    }
+
+    /// Whether a fault cuts a link of a node.
+    pub fn has_cut_link(&self, node: u32) -> bool {
+        self.links.iter().any(|link| link.cut && (link.from == node || link.to == LinkEnd::Node(node)))
+    }
+
+    /// The nodes whose links are all cut by faults.
+    pub fn cut_off_nodes(&self) -> BTreeSet<u32> {
+        let ends = |is_cut: bool| {
+            self.links.iter().filter(move |link| link.cut == is_cut).flat_map(|link| match link.to {
+                LinkEnd::Node(to) => vec![link.from, to],
+                LinkEnd::ExternalPeer(_) => vec![link.from],
+            })
+        };
+        let mut nodes: BTreeSet<u32> = ends(true).collect();
+        if !nodes.is_empty() {
+            let connected: BTreeSet<u32> = ends(false).collect();
+            nodes.retain(|node| !connected.contains(node));
+        }
+        nodes
+    }
+
+    /// The number of a node's peers that misbehave.
+    pub fn adversary_peers(&self, node: &Node) -> usize {
+        let nodes = node.peers.iter().filter_map(|peer| self.node(peer.node?));
+        nodes.filter(|node| node.adversary.is_some()).count()
+    }
+
+    /// The reorg that a row of [`Snapshot::relays`] stands for.
+    pub fn reorg_of(&self, relay: &Relay) -> Option<&Arc<Reorg>> {
+        let mut reorgs = self.reorgs.iter().filter(|_| relay.kind == RelayKind::Reorg);
+        reorgs.find(|reorg| reorg.key() == (relay.at, relay.id.as_str()))
+    }
+
+    /// The latest fault of a kind that affects a node.
+    pub fn active_fault(&self, kind: FaultKind, node: u32) -> Option<&FaultLine> {
+        self.faults.iter().rev().find(|fault| fault.kind == kind && fault.nodes.contains(&node))
+    }
+}
+
+/// The work in some blocks; `None` if it is unknown.
+pub fn total_work<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> Option<u64> {
+    let known = |block: &ChainBlock| (block.difficulty > 0).then_some(block.difficulty);
+    blocks.into_iter().map(known).try_fold(0_u64, |sum, work| Some(sum.saturating_add(work?)))
+}
+
+impl Totals {
+    pub fn subtract(&mut self, other: &Self) {
+        self.reorgs = self.reorgs.saturating_sub(other.reorgs);
+        self.combined_reorgs = self.combined_reorgs.saturating_sub(other.combined_reorgs);
+        self.bytes_in = self.bytes_in.saturating_sub(other.bytes_in);
+        self.messages_in = self.messages_in.saturating_sub(other.messages_in);
+        self.duplicates = self.duplicates.saturating_sub(other.duplicates);
+        self.drops = self.drops.saturating_sub(other.drops);
+    }
+}
+
+impl Node {
+    /// Its address, or its name in a simulation, where nodes have no address.
+    pub fn address_or_name(&self) -> &str {
+        if self.address.is_empty() { &self.name } else { &self.address }
+    }
+
+    pub fn is_running(&self) -> bool {
+        !matches!(self.state, NodeState::Down | NodeState::Starting)
+    }
+
+    /// Height of its tip relative to the target of its synchronization, in percent; `None` if it has no target. It is below
+    /// 100 until the target is reached.
+    pub fn synced_percent(&self) -> Option<u64> {
+        match self.sync.phase {
+            _ if !self.is_running() => None,
+            // Lagging or paused. A lag of one block is usual.
+            SyncPhase::Synced if self.lag > 1 => Some(format::percent(self.height, self.height.saturating_add(self.lag)).min(99)),
+            SyncPhase::Synced => Some(100),
+            SyncPhase::State => self.sync.state.map(u64::from),
+            _ if self.sync.target > self.height => Some(format::percent(self.height, self.sync.target).min(99)),
+            SyncPhase::Idle | SyncPhase::Discovering | SyncPhase::Headers => None,
+            _ => Some(100),
+        }
+    }
+
+    /// Bytes per second, in and out.
+    pub fn rate(&self) -> (u64, u64) {
+        self.traffic.last().map_or((0, 0), |sample| (sample.bytes_in, sample.bytes_out))
+    }
+
+    pub fn peer(&self, connection: u64) -> Option<&Peer> {
+        self.peers.iter().find(|peer| peer.connection == connection)
+    }
+}

@@ -1,0 +1,564 @@
+//! The data that the dashboard draws.
+//!
+//! An observer of nodes (a cluster, a single node or a replay) publishes immutable [`Snapshot`]s, and the dashboard only reads
+//! them. All times are run times: durations since the start of the run, virtual in a simulation.
+
+use crate::preset::Moment;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use strum::{EnumString, IntoStaticStr, VariantArray};
+
+mod blocks;
+mod class;
+mod command;
+mod link;
+mod lookup;
+mod problem;
+
+pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, Reorg, branch_letter};
+pub use class::{ClassTopology, Standing};
+pub use command::{Abilities, UserCommand};
+pub use link::{Link, LinkEnd};
+pub use lookup::{Fork, total_work};
+pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
+pub use rumormill_node::chain::{AccountId, Transfer};
+pub use rumormill_node::link::LinkConditions;
+pub use rumormill_node::proto::{Direction, SyncPhase};
+
+/// The state of a run at one moment.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Snapshot {
+    /// Rises with each snapshot.
+    pub generation: u64,
+    /// The preset's title, or the node's name.
+    pub title: String,
+    /// The preset's description; may be empty.
+    pub about: String,
+    pub seed: Option<u64>,
+    pub clock: Clock,
+    /// The observed nodes, sorted by index.
+    pub nodes: Vec<Node>,
+    /// Sorted by their ends.
+    pub links: Vec<Link>,
+    /// Peers that are not observed themselves, sorted by id.
+    pub external_peers: Vec<ExternalPeer>,
+    /// Worst first; see [`super::diagnosis`].
+    pub problems: Vec<Problem>,
+    /// Recently relayed messages, newest first. Snapshots share those that have not changed.
+    pub relays: Vec<Arc<Relay>>,
+    /// The blocks of the last 100 heights on all branches, sorted by height and then by time.
+    pub chain: Vec<ChainBlock>,
+    /// Recent reorgs, newest first.
+    pub reorgs: Vec<Arc<Reorg>>,
+    /// Traffic of all nodes together, one sample a second, oldest first, at most 120. The last one is the sum of those of the nodes.
+    pub traffic: Vec<TrafficSample>,
+    pub totals: Totals,
+    pub faults: Vec<FaultLine>,
+    /// Past and future events of the scenario, in order of time.
+    pub timeline: Vec<TimelineLine>,
+    /// The scenes of the story so far.
+    pub story: Vec<Moment>,
+    pub expectations: Vec<ExpectationLine>,
+    /// Names and ids of nodes elsewhere: the other members of a class.
+    pub others: Vec<(String, String)>,
+    /// The members of a class, the best first; `None` in other runs.
+    pub ranking: Option<Vec<Standing>>,
+    /// Sorted by kind.
+    pub messages: Vec<MessageCount>,
+    /// What can be done to this run.
+    pub controls: Abilities,
+    /// Set in a replay.
+    pub recording: Option<Recording>,
+    /// The result of the last command, and when it was carried out.
+    pub notice: Option<(Duration, String)>,
+    /// Oldest first.
+    pub logs: Vec<Arc<LogLine>>,
+    pub load: Load,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Clock {
+    pub elapsed: Duration,
+    pub mode: ClockMode,
+    /// Target speed in percent of real time, or [`Clock::FULL_SPEED`].
+    pub speed_percent: u32,
+    /// The speed of the last seconds in percent of real time; `None` before it is measured.
+    pub measured_percent: Option<u32>,
+}
+
+impl Clock {
+    /// As fast as the machine can; also in [`UserCommand::Speed`].
+    pub const FULL_SPEED: u32 = u32::MAX;
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ClockMode {
+    #[default]
+    Live,
+    Paused,
+    Ended,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Node {
+    /// Its number in the cluster.
+    pub index: u32,
+    /// `n0`, or a configured name.
+    pub name: String,
+    /// 64 hex digits.
+    pub id: String,
+    /// The address that it listens on.
+    pub address: String,
+    /// The group or region that the preset puts it in.
+    pub group: Option<String>,
+    /// How it misbehaves, such as `spam`; `None` for an honest node.
+    pub adversary: Option<String>,
+    pub state: NodeState,
+    pub state_since: Duration,
+    /// When its last connection to a peer ended.
+    pub alone_since: Duration,
+    /// Why the node is down.
+    pub reason: Option<String>,
+    /// A fault pauses it.
+    pub is_paused: bool,
+    /// Height of its tip.
+    pub height: u64,
+    /// Id of its tip, 64 hex digits.
+    pub tip: String,
+    /// The branch that its tip is on, while the tips of the running nodes are on different ones.
+    pub branch: Option<u8>,
+    /// Blocks behind the best tip of all nodes.
+    pub lag: u64,
+    pub tip_since: Duration,
+    /// The chain has stalled since then.
+    pub stall: Option<Stall>,
+    pub sync: Sync,
+    /// Number of transactions, and their bytes.
+    pub mempool: (u64, u64),
+    /// The most bytes per second that the node sends to one peer.
+    pub peer_bandwidth: Option<u64>,
+    /// In hundredths of a coin.
+    pub balance: u64,
+    /// `None` if the node does not mine.
+    pub mining: Option<Mining>,
+    /// Mined blocks that became the tip.
+    pub blocks_mined: u64,
+    pub blocks_received: u64,
+    /// Transactions on its main chain.
+    pub transactions: u64,
+    /// Number of reorgs, and the depth of the deepest.
+    pub reorgs: (u64, u64),
+    pub peers: Vec<Peer>,
+    /// Limit of inbound and outbound connections together.
+    pub max_peers: u32,
+    /// Blocks that the node could not store.
+    pub unstored_blocks: u64,
+    /// Parts of the node that fail at the moment, with what fails and why.
+    pub failures: Vec<(String, String)>,
+    /// The last warnings and when they were given, oldest first, at most 4.
+    pub warnings: Vec<(Duration, String)>,
+    /// Warnings since the node started.
+    pub warning_count: u64,
+    /// The node knows no address and never had a peer. It is the first of its network, and needs no peers.
+    pub is_first: bool,
+    pub bans: Vec<Ban>,
+    /// One sample a second, oldest first, at most 120. The last one is the sum of the rates of the peers.
+    pub traffic: Vec<TrafficSample>,
+    /// The last blocks of its main chain, newest first, at most 32.
+    pub blocks: Vec<BlockLine>,
+    /// Size of the address book.
+    pub known_addresses: u32,
+    /// Known addresses that the node was connected to at least once.
+    pub tried_addresses: u32,
+    /// Counters of peer discovery by name: `exchange addresses`, `links recovered`.
+    pub connectivity: Vec<(String, u64)>,
+}
+
+/// Ordered from good to bad.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+pub enum NodeState {
+    /// No event received yet.
+    #[default]
+    Starting,
+    Ok,
+    /// Behind, and downloading blocks.
+    Syncing,
+    /// Behind, and not downloading.
+    Lagging,
+    Down,
+}
+
+/// Chain synchronization of a node.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Sync {
+    pub phase: SyncPhase,
+    /// When the synchronization began, or when it was completed.
+    pub since: Duration,
+    /// Height to reach.
+    pub target: u64,
+    /// Height of the best known header.
+    pub headers: u64,
+    /// Blocks downloaded since synchronization began.
+    pub downloaded: u64,
+    /// Blocks validated since synchronization began.
+    pub validated: u64,
+    pub blocks_per_second: f64,
+    /// Estimated time until the target is reached.
+    pub eta: Option<Duration>,
+    /// Name of the peer that headers are downloaded from.
+    pub from: Option<String>,
+    /// Downloaded part of the state in percent, while the node starts from a snapshot.
+    pub state: Option<u8>,
+    /// Missing blocks from before the snapshot that the node started from.
+    pub history: u64,
+    /// Height at which the synchronization began.
+    pub start: u64,
+    /// Blocks above the tip that are requested or waiting for validation, in order and without gaps between equal states.
+    pub ranges: Vec<BlockRange>,
+}
+
+/// Blocks of successive heights in the same state.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct BlockRange {
+    pub first: u64,
+    pub last: u64,
+    pub state: DownloadState,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum DownloadState {
+    /// Requested from a peer.
+    #[default]
+    Requested,
+    /// Downloaded, and waiting for validation.
+    Downloaded,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Mining {
+    pub tries_per_second: u64,
+    /// Expected number of tries for a block.
+    pub difficulty: u64,
+}
+
+/// A connection of a node, as that node sees it.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Peer {
+    /// Number of the connection. A new connection to the same peer has a new number.
+    pub connection: u64,
+    /// Index of the peer, if it is an observed node.
+    pub node: Option<u32>,
+    /// 64 hex digits.
+    pub id: String,
+    /// `n3`, or the short id.
+    pub name: String,
+    pub address: String,
+    pub direction: Direction,
+    /// The handshake is completed.
+    pub is_ready: bool,
+    /// User agent, such as `rumormill/0.1.0`.
+    pub agent: String,
+    /// Protocol version in use.
+    pub version: u32,
+    /// Last known height of the peer's tip.
+    pub height: u64,
+    /// Last round-trip time.
+    pub rtt: Option<Duration>,
+    /// In microseconds, oldest first, at most 32.
+    pub rtt_history: Vec<u64>,
+    /// Bytes per second, in and out.
+    pub rate: (u64, u64),
+    /// Bytes in and out since the connection was made.
+    pub bytes: (u64, u64),
+    /// Messages in and out since the connection was made.
+    pub messages: (u64, u64),
+    /// -100 to 100.
+    pub reputation: f64,
+    /// Newest first, at most 16.
+    pub reputation_history: Vec<ReputationChange>,
+    /// Blocks requested from the peer, and how many may be requested at a time.
+    pub requested_blocks: (u32, u32),
+    /// Blocks received from the peer since the connection was made.
+    pub received_blocks: u64,
+    pub blocks_per_second: f64,
+    /// The last request sent to the peer, such as `block 12010`.
+    pub last_request: Option<String>,
+    /// The last thing received from the peer, such as `block 12011`.
+    pub last_received: Option<String>,
+    pub connected_at: Duration,
+    pub outbox: Outbox,
+    /// Blocks, transactions and published messages from the peer that the node did not relay, by reason.
+    pub drops: Vec<(String, u64)>,
+    /// How long the peer took to confirm the last message with a receipt.
+    pub receipt: Option<Duration>,
+    /// The node's health score for the peer, in percent.
+    pub health: Option<u8>,
+    /// Used percentage of the messages that the peer may send without a request.
+    pub rate_used: u8,
+}
+
+/// Messages that wait for a peer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Outbox {
+    pub messages: u64,
+    pub bytes: u64,
+    /// How long the oldest one has waited.
+    pub age: Duration,
+    /// Messages dropped so far, because there was no room or they were too old.
+    pub dropped: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ReputationChange {
+    pub at: Duration,
+    pub delta: f64,
+    /// The reputation after the change.
+    pub value: f64,
+    pub reason: String,
+}
+
+/// A ban of a peer or of an IP address.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Ban {
+    /// The peer's name or short id, or the IP address.
+    pub name: String,
+    /// The peer's id, 64 hex digits, or the IP address.
+    pub id: String,
+    pub reason: String,
+    pub until: Duration,
+}
+
+/// A peer that is not observed itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ExternalPeer {
+    /// Short id.
+    pub name: String,
+    /// Last known height of its tip.
+    pub height: u64,
+}
+
+/// An event of the scenario.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimelineLine {
+    pub at: Duration,
+    pub text: String,
+    pub done: bool,
+}
+
+/// An expectation of the scenario.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExpectationLine {
+    pub text: String,
+    pub verdict: Verdict,
+    /// The measured value so far.
+    pub measured: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+pub enum Verdict {
+    #[default]
+    Pending,
+    Met,
+    Missed,
+}
+
+/// Messages of one kind, of all nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MessageCount {
+    pub kind: String,
+    /// Messages received since the start.
+    pub count: u64,
+    /// The same per second.
+    pub rate: u64,
+    /// Bytes received since the start.
+    pub bytes: u64,
+    /// Messages sent since the start, each receiver counted. Those that a full outbox dropped later are included.
+    pub sent: u64,
+    /// What was received since the start and was not new.
+    pub duplicates: u64,
+    /// What was dropped since the start for other reasons, by reason.
+    pub dropped: BTreeMap<String, u64>,
+}
+
+/// The recording that is replayed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Recording {
+    pub length: Duration,
+    /// Notable moments to jump to, in order.
+    pub marks: Vec<(Duration, String)>,
+    /// The file ends in the middle of a line.
+    pub truncated: bool,
+}
+
+/// Traffic a second. Like all rates of traffic, it is an average over about 5 seconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TrafficSample {
+    pub bytes_in: u64,
+    pub bytes_out: u64,
+    pub messages_in: u64,
+    pub messages_out: u64,
+}
+
+/// Counters of all nodes together, since the start.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Totals {
+    /// Each node that switches counts.
+    pub reorgs: u64,
+    /// Nodes that switch together count as one.
+    pub combined_reorgs: u64,
+    pub bytes_in: u64,
+    pub messages_in: u64,
+    /// Received messages that contained nothing new.
+    pub duplicates: u64,
+    /// Packets lost on links, which are sent again, and messages dropped from full outboxes, which are not.
+    pub drops: u64,
+}
+
+impl Totals {
+    /// Adds received traffic.
+    pub(crate) fn add(&mut self, traffic: &TrafficSample) {
+        self.bytes_in = self.bytes_in.saturating_add(traffic.bytes_in);
+        self.messages_in = self.messages_in.saturating_add(traffic.messages_in);
+    }
+}
+
+/// An active fault.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FaultLine {
+    /// Shown to the user; unique within a run.
+    pub number: u32,
+    pub kind: FaultKind,
+    /// The nodes that it kills, pauses or cuts off from others; empty for other kinds.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub nodes: Vec<u32>,
+    /// `loss 20% n5 -> n6`
+    pub text: String,
+    /// The entry of a preset's timeline that injects this fault: `{ at = "5s", fault = { kill = "n2", for = "3s" } }`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub preset: String,
+    pub since: Duration,
+    /// When it ends by itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Duration>,
+}
+
+impl FaultLine {
+    /// The time left at a moment of the run; `None` if the fault does not end by itself.
+    pub fn time_left(&self, now: Duration) -> Option<Duration> {
+        self.until.map(|until| until.saturating_sub(now))
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+pub enum FaultKind {
+    Kill,
+    Pause,
+    Partition,
+    /// Cuts single links.
+    Cut,
+    Latency,
+    Loss,
+    Bandwidth,
+    /// Also kinds of later versions.
+    #[default]
+    #[serde(other)]
+    Other,
+}
+
+/// Ordered from severe to verbose.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, EnumString, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+pub enum LogLevel {
+    Error,
+    Warn,
+    #[default]
+    Info,
+    Debug,
+    Trace,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LogLine {
+    /// Rises with each line of the run.
+    pub number: u64,
+    pub at: Duration,
+    pub level: LogLevel,
+    /// Index of the node that the line is about.
+    pub node: Option<u32>,
+    /// `sync`, `peers`, `mining`…
+    pub target: String,
+    pub text: String,
+}
+
+/// Resource usage of this process.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Load {
+    /// Percent of one core; `None` if unknown.
+    pub cpu_percent: Option<f64>,
+    /// How far the run is behind its clock. It grows when the machine is overloaded.
+    pub lag: Duration,
+}
+
+/// A relayed message, or an event shown beside them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Relay {
+    /// When it was first seen.
+    pub at: Duration,
+    pub kind: RelayKind,
+    /// Short id; empty if there is none.
+    pub id: String,
+    /// Height of a block.
+    pub height: Option<u64>,
+    /// Names of the nodes from the origin to the last receiver.
+    pub path: Vec<String>,
+    /// Time from the first arrival until half of the nodes that have it had it.
+    pub p50: Duration,
+    /// The same for 95% of them.
+    pub p95: Duration,
+    /// Time from the first to the last arrival so far.
+    pub took: Duration,
+    /// Nodes that have it, and running nodes.
+    pub seen: (u32, u32),
+    /// Arrivals in order; only for blocks and transactions.
+    pub hops: Vec<Hop>,
+    /// Copies that nodes did not relay, by reason.
+    pub drops: Vec<(String, u64)>,
+    /// Details such as `14 addresses` or `depth 2`.
+    pub note: String,
+}
+
+/// The first arrival of a block or transaction at a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Hop {
+    pub node: u32,
+    /// The node that sent it; `None` if it was made here or came from an external peer.
+    pub from: Option<u32>,
+    /// Time since the first arrival at any node.
+    pub after: Duration,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "UPPERCASE", const_into_str)]
+pub enum RelayKind {
+    #[default]
+    Block,
+    #[strum(serialize = "TX")]
+    Transaction,
+    /// A published message.
+    #[strum(serialize = "MSG")]
+    Message,
+    /// Peer addresses.
+    Peers,
+    Ban,
+    Reorg,
+    #[strum(serialize = "JOIN")]
+    Connect,
+    #[strum(serialize = "LEAVE")]
+    Disconnect,
+}

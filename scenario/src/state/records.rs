@@ -1,0 +1,163 @@
+//! What the state of a run is built from: a description of the run, and then a stream of records.
+
+use super::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, Standing, TimelineLine};
+use crate::preset::{NodeRole, Preset, Scene};
+use crate::values::Speed;
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{NodeEvent, Time};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// What is known of a run before its first event. The first line of a recording contains it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunInfo {
+    /// The title of the preset, or the name of the node.
+    pub title: String,
+    /// The description of the preset.
+    #[serde(default)]
+    pub about: String,
+    /// The name of the preset.
+    pub preset: Option<String>,
+    pub seed: Option<u64>,
+    /// `simulation` or `sockets`.
+    #[serde(default)]
+    pub engine: String,
+    /// Run times are relative to this.
+    pub start: Time,
+    /// Target speed in percent of real time.
+    #[serde(rename = "speed", default = "real_time")]
+    pub speed_percent: u32,
+    /// Names of the nodes, by index.
+    #[serde(default)]
+    pub nodes: Vec<String>,
+    /// Nodes that are in a group or misbehave.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<NodeRole>,
+}
+
+fn real_time() -> u32 {
+    100
+}
+
+impl RunInfo {
+    /// The run of a preset with this many nodes.
+    pub fn new(preset: &Preset, nodes: u32, start: Time, speed: Speed) -> Self {
+        Self {
+            title: preset.title.clone(),
+            about: preset.about.clone(),
+            preset: Some(preset.name.clone()),
+            seed: Some(preset.seed),
+            engine: preset.engine.into_str().to_owned(),
+            start,
+            speed_percent: speed.percent(),
+            nodes: (0..nodes).map(|index| preset.node_name(index)).collect(),
+            roles: preset.roles(),
+        }
+    }
+}
+
+/// Configured conditions of a link in both directions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkLine {
+    pub from: u32,
+    pub to: u32,
+    /// `from` to `to`.
+    pub there: LinkConditions,
+    /// `to` to `from`.
+    pub back: LinkConditions,
+}
+
+/// A change that no event reports. Controls that describe a state replace the previous one of their kind.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, strum::VariantNames)]
+#[serde(tag = "control", rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+pub enum RunEvent {
+    /// All active faults.
+    Faults { faults: Vec<FaultLine> },
+    /// All pairs of nodes whose link is cut by a fault.
+    Cuts { pairs: Vec<(u32, u32)> },
+    /// The whole timeline of the scenario.
+    Timeline { lines: Vec<TimelineLine> },
+    /// All expectations of the scenario.
+    Expectations { lines: Vec<ExpectationLine> },
+    Clock {
+        mode: ClockMode,
+        /// Target speed in percent of real time.
+        speed_percent: u32,
+    },
+    /// The configured conditions of all links.
+    Links { links: Vec<LinkLine> },
+    /// The members of a class, the best first.
+    Ranking { places: Vec<Standing> },
+    /// The names of nodes that are not observed themselves.
+    PeerNames { names: Vec<(NodeId, String)> },
+    /// A node has ended without reporting it.
+    Down { node: u32, reason: String },
+    /// A node joined the run, or has another name than before.
+    Named { node: u32, name: String },
+    /// A node was paused or resumed.
+    Paused { node: u32, paused: bool },
+    /// A log line that does not come from an event.
+    Log { level: LogLevel, node: Option<u32>, target: String, text: String },
+    /// The story goes on.
+    Scene(Scene),
+    /// The result of a command.
+    Notice { text: String },
+    /// Events are missing because they arrived faster than they could be written.
+    Lost { count: u64 },
+    /// The last line of a complete recording.
+    End,
+}
+
+impl RunEvent {
+    /// Whether it describes a state rather than an event.
+    pub fn is_state(&self) -> bool {
+        match self {
+            Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => true,
+            Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } => true,
+            Self::Down { .. } | Self::Named { .. } | Self::Paused { .. } | Self::Log { .. } | Self::Scene(_) => false,
+            Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::End => false,
+        }
+    }
+
+    /// The node that it is about.
+    pub fn node(&self) -> Option<u32> {
+        match self {
+            Self::Down { node, .. } | Self::Named { node, .. } | Self::Paused { node, .. } => Some(*node),
+            Self::Log { node, .. } => *node,
+            Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => None,
+            Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::PeerNames { .. } | Self::Scene(_) => None,
+            Self::Notice { .. } | Self::Lost { .. } | Self::End => None,
+        }
+    }
+}
+
+/// One item in the stream of a run: an event of a node, or one of the run itself. A recording has a line for each.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Record {
+    Event(NodeEvent),
+    Control { at: Time, control: RunEvent },
+}
+
+impl Record {
+    /// Makes its time earlier.
+    pub fn set_back(&mut self, by: Duration) {
+        let (Self::Event(NodeEvent { at, .. }) | Self::Control { at, .. }) = self;
+        *at = Time::default() + at.since(Time::default() + by);
+    }
+
+    /// The name of the event or control.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Event(event) => event.event.name(),
+            Self::Control { control, .. } => control.into(),
+        }
+    }
+
+    pub fn at(&self) -> Time {
+        match self {
+            Self::Event(event) => event.at,
+            Self::Control { at, .. } => *at,
+        }
+    }
+}

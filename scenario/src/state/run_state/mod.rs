@@ -1,0 +1,383 @@
+//! Builds snapshots for the dashboard from the events of all nodes.
+
+use super::apply_event::saturating_u32;
+use super::block_tree::BlockTree;
+use super::connections::{push_bounded, sum_traffic};
+use super::diagnosis::diagnose;
+use super::limits::{DEBUG_LOG_LINES, LOG_LINES, MAX_TICKS, MOMENTS, NODES, TICK, TRAFFIC_SAMPLES};
+use super::model::{
+    BlockPlace, Clock, ExternalPeer, Link, LinkEnd, LogLevel, LogLine, MessageCount, NodeState, Snapshot, TrafficSample,
+};
+use super::node_view::NodeView;
+use super::relays::Relays;
+use super::{LinkLine, Names, Record, RunEvent, RunInfo, labels};
+use crate::preset::{Moment, NodeRole};
+use crate::values::format::plural;
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{Event, KindCount, NodeEvent, Time};
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The state of a run. A clone can be used to return to a moment.
+#[derive(Clone, Default)]
+pub struct RunState {
+    start: Time,
+    /// The parts of the snapshot that do not depend on the time and the nodes.
+    pub base: Snapshot,
+    /// More verbose log lines are omitted.
+    pub log_level: LogLevel,
+    pub(super) names: Names,
+    pub(super) nodes: BTreeMap<u32, NodeView>,
+    pub(super) relays: Relays,
+    pub(super) tree: BlockTree,
+    /// See [`BlockTree::branch_ends`]; empty for a single node.
+    branch_ends: BTreeMap<u32, (u64, bool)>,
+    log: LogBuffer,
+    /// Number and bytes of the received messages by kind.
+    pub(super) messages: BTreeMap<Cow<'static, str>, KindCount>,
+    /// The number of running nodes.
+    pub(super) running: u32,
+    /// The number of [`TICK`]s so far.
+    ticks: u64,
+    /// Pairs of nodes whose link is cut by a fault, the smaller index first.
+    cuts: BTreeSet<(u32, u32)>,
+    link_conditions: Vec<LinkLine>,
+}
+
+impl RunState {
+    pub fn new(run: &RunInfo) -> Self {
+        let names = run.nodes.iter().take(NODES).cloned();
+        let clock = Clock { speed_percent: run.speed_percent, ..Clock::default() };
+        let (title, about) = (run.title.clone(), run.about.clone());
+        let mut nodes: BTreeMap<_, _> = (0..).zip(names).map(|(index, name)| (index, NodeView::new(index, name))).collect();
+        for NodeRole { node, group, adversary } in &run.roles {
+            if let Some(view) = nodes.get_mut(node) {
+                (view.node.group, view.node.adversary) = (group.clone(), adversary.clone());
+            }
+        }
+        Self {
+            start: run.start,
+            base: Snapshot { title, about, seed: run.seed, clock, ..Snapshot::default() },
+            log_level: LogLevel::Debug,
+            names: Names::new(&run.nodes),
+            nodes,
+            ..Self::default()
+        }
+    }
+
+    /// Adds a log line that does not come from an event.
+    pub fn log(&mut self, now: Time, level: LogLevel, node: Option<u32>, target: &str, text: &str) {
+        if level <= self.log_level {
+            let at = now.since(self.start);
+            let (target, text) = (target.to_owned(), text.to_owned());
+            self.log.add(LogLine { at, level, node, target, text, ..LogLine::default() });
+        }
+    }
+
+    /// Handles an event or a control.
+    pub fn update(&mut self, line: &Record) {
+        match line {
+            Record::Event(event) => self.observe(event),
+            Record::Control { at, control } => self.apply(*at, control),
+        }
+    }
+
+    pub fn observe(&mut self, event: &NodeEvent) {
+        let NodeEvent { at, node: index, event } = event;
+        let at = at.since(self.start);
+        self.tick(at);
+        if let Event::Started { id, .. } = event {
+            self.set_id(*index, *id);
+        }
+        let Some(node) = self.node_mut(*index) else { return };
+        let is_down = node.node.state == NodeState::Down;
+        if let Some((level, target)) = labels::level(event, node.node.sync.target).filter(|(level, _)| *level <= self.log_level) {
+            let connections = &self.nodes[index].connections;
+            let peer_name = |id| match connections.get(id) {
+                Some(connection) => connection.peer.name.clone(),
+                None => format!("connection {}", id.0),
+            };
+            let text = labels::describe(event, &self.names, &peer_name);
+            self.log.add(LogLine { at, level, node: Some(*index), target: target.to_owned(), text, ..LogLine::default() });
+        }
+        // The tasks of a killed node can still emit events.
+        if !is_down || matches!(event, Event::Started { .. } | Event::Listening { .. }) {
+            self.apply_event(at, *index, event);
+        }
+    }
+
+    /// Sets the id of a node, and its name where it is already known as a peer.
+    fn set_id(&mut self, index: u32, id: NodeId) {
+        if self.names.set_id(index, id) {
+            self.update_name(index, id);
+        }
+    }
+
+    /// Sets the name of a node wherever it is a peer or a miner. A node can have blocks of others that start later.
+    fn update_name(&mut self, index: u32, id: NodeId) {
+        let connections = self.nodes.values_mut().flat_map(|node| node.connections.list.iter_mut());
+        connections.filter(|connection| connection.id == id).for_each(|connection| connection.peer.node = Some(index));
+        self.rename(&[id]);
+    }
+
+    /// Shows the current names of these nodes wherever they are peers or miners.
+    fn rename(&mut self, ids: &[NodeId]) {
+        let names: HashMap<NodeId, String> = ids.iter().map(|id| (*id, self.names.peer(id))).collect();
+        let update = |id: &NodeId, shown: &mut String| {
+            if let Some(name) = names.get(id) {
+                shown.clone_from(name);
+            }
+        };
+        let connections = self.nodes.values_mut().flat_map(|node| node.connections.list.iter_mut());
+        connections.for_each(|connection| update(&connection.id, &mut connection.peer.name));
+        let miners = self.nodes.values_mut().flat_map(|node| node.blocks.miners_mut()).chain(self.tree.miners_mut());
+        miners.for_each(|(id, miner)| update(&id, miner));
+    }
+
+    /// The state of a node, which is created if necessary; `None` if there are too many.
+    pub(super) fn node_mut(&mut self, index: u32) -> Option<&mut NodeView> {
+        if self.nodes.len() >= NODES && !self.nodes.contains_key(&index) {
+            return None;
+        }
+        let new_node = || NodeView::new(index, self.names.node(index).into_owned());
+        Some(self.nodes.entry(index).or_insert_with(new_node))
+    }
+
+    /// Handles a change that no event reports.
+    pub fn apply(&mut self, now: Time, control: &RunEvent) {
+        let at = now.since(self.start);
+        match control {
+            RunEvent::Faults { faults } => self.base.faults.clone_from(faults),
+            RunEvent::Cuts { pairs } => self.cuts = pairs.iter().map(|(a, b)| (*a.min(b), *a.max(b))).collect(),
+            RunEvent::Timeline { lines } => self.base.timeline.clone_from(lines),
+            RunEvent::Expectations { lines } => self.base.expectations.clone_from(lines),
+            RunEvent::Clock { mode, speed_percent } => {
+                (self.base.clock.mode, self.base.clock.speed_percent) = (*mode, *speed_percent);
+            }
+            RunEvent::Links { links } => self.link_conditions.clone_from(links),
+            RunEvent::Ranking { places } => self.base.ranking = Some(places.clone()),
+            RunEvent::PeerNames { names } => {
+                self.names.set_peers(names);
+                self.base.others = names.iter().map(|(id, name)| (name.clone(), id.to_string())).collect();
+                self.rename(&names.iter().map(|(id, _)| *id).collect::<Vec<_>>());
+            }
+            RunEvent::Down { node, reason } => {
+                self.tick(at);
+                self.stop(at, *node, reason.clone());
+                self.log(now, LogLevel::Warn, Some(*node), "node", &format!("down: {reason}"));
+            }
+            RunEvent::Named { node, name } => {
+                self.names.set_name(*node, name);
+                if let Some(view) = self.node_mut(*node) {
+                    view.node.name.clone_from(name);
+                    let id = view.id;
+                    if id != NodeId::default() {
+                        self.update_name(*node, id);
+                    }
+                }
+            }
+            RunEvent::Paused { node, paused } => {
+                self.tick(at);
+                if let Some(view) = self.node_mut(*node) {
+                    view.node.is_paused = *paused;
+                }
+                self.log(now, LogLevel::Warn, Some(*node), "node", if *paused { "paused" } else { "resumed" });
+            }
+            RunEvent::Log { level, node, target, text } => self.log(now, *level, *node, target, text),
+            RunEvent::Scene(scene) => {
+                if self.base.story.len() < MOMENTS {
+                    self.base.story.push(Moment { at, scene: scene.clone() });
+                }
+            }
+            RunEvent::Notice { text } => self.base.notice = Some((at, text.clone())),
+            RunEvent::Lost { count } => {
+                let text = format!("{} arrived too fast to be processed, and are missing", plural(*count, "event", "events"));
+                self.log(now, LogLevel::Warn, None, "telemetry", &text);
+                self.nodes.values_mut().for_each(|view| view.add_warning(at, &text));
+            }
+            RunEvent::End => {}
+        }
+    }
+
+    pub(super) fn stop(&mut self, at: Duration, index: u32, reason: String) {
+        if let Some(node) = self.node_mut(index) {
+            node.stop(at, reason);
+        }
+        self.tree.remove_tip(index);
+        self.count_running();
+    }
+
+    pub(super) fn count_running(&mut self) {
+        self.running = saturating_u32(self.nodes.values().filter(|node| node.node.is_running()).count());
+    }
+
+    /// The latest run time up to which states are updated.
+    pub(crate) fn updated_until(&self) -> Duration {
+        TICK.saturating_mul(u32::try_from(self.ticks).unwrap_or(u32::MAX))
+    }
+
+    /// Updates what depends on the time, in steps counted from the start of the run. A replay then shows the same as the
+    /// dashboard did, although snapshots are taken at other moments.
+    fn tick(&mut self, at: Duration) {
+        let due = u64::try_from(at.as_micros() / TICK.as_micros()).unwrap_or(u64::MAX);
+        self.ticks = self.ticks.max(due.saturating_sub(MAX_TICKS));
+        while self.ticks < due {
+            self.ticks += 1;
+            let now = self.updated_until();
+            if self.tree.update() && self.nodes.len() > 1 {
+                self.branch_ends = self.tree.branch_ends();
+            }
+            let best = self.best_height();
+            for (index, node) in &mut self.nodes {
+                let (end, is_shared) = self.branch_ends.get(index).copied().unwrap_or((best, true));
+                node.refresh(now, end, if is_shared { end } else { best });
+            }
+            if now.subsec_nanos() == 0 {
+                let rate = self.rate();
+                push_bounded(&mut self.base.traffic, rate, TRAFFIC_SAMPLES);
+            }
+        }
+    }
+
+    /// The height of the best tip. Of a single node, the height that its peers report counts.
+    fn best_height(&self) -> u64 {
+        let is_single = self.nodes.len() == 1;
+        let nodes = self.nodes.values().map(|view| &view.node).filter(|node| node.is_running());
+        nodes.map(|node| if is_single { node.height.max(node.sync.target) } else { node.height }).max().unwrap_or(0)
+    }
+
+    /// The traffic a second of all nodes together.
+    fn rate(&self) -> TrafficSample {
+        sum_traffic(self.nodes.values().map(|node| node.connections.rate()))
+    }
+
+    /// The state of the run at a moment.
+    pub fn snapshot(&mut self, now: Time) -> Arc<Snapshot> {
+        let at = now.since(self.start);
+        self.base.generation += 1;
+        self.base.clock.elapsed = at;
+        self.tick(at);
+        let best = self.best_height();
+        let mut snapshot = self.base.clone();
+        let ends = if self.nodes.len() > 1 { self.tree.branch_ends() } else { BTreeMap::new() };
+        let goal = |index: &u32| ends.get(index).filter(|(_, is_shared)| *is_shared).map_or(best, |(end, _)| *end);
+        snapshot.nodes = self.nodes.iter().map(|(index, node)| node.snapshot(at, goal(index))).collect();
+        snapshot.chain = self.tree.snapshot();
+        for block in &snapshot.chain {
+            let BlockPlace::Branch(number) = block.place else { continue };
+            for index in &block.tip_of {
+                if let Ok(position) = snapshot.nodes.binary_search_by_key(index, |node| node.index) {
+                    snapshot.nodes[position].branch = Some(number);
+                }
+            }
+        }
+        (snapshot.links, snapshot.external_peers) = self.links();
+        push_bounded(&mut snapshot.traffic, self.rate(), TRAFFIC_SAMPLES);
+        snapshot.relays = self.relays.list(&self.names, &self.base.reorgs);
+        snapshot.messages = self.message_counts();
+        snapshot.logs = self.log.lines();
+        snapshot.problems = diagnose(&snapshot);
+        Arc::new(snapshot)
+    }
+
+    fn message_counts(&self) -> Vec<MessageCount> {
+        // Rates are rounded after they are added, so that many small ones are not lost.
+        let mut rates: BTreeMap<&str, f64> = BTreeMap::new();
+        for (kind, rate) in self.nodes.values().flat_map(NodeView::received_rates) {
+            *rates.entry(kind).or_default() += rate;
+        }
+        let line = |(kind, total): (&Cow<'_, str>, &KindCount)| MessageCount {
+            kind: kind.to_string(),
+            count: total.count,
+            rate: rates.get(&**kind).map_or(0, |rate| rate.round() as u64),
+            bytes: total.bytes,
+            sent: total.sent,
+            duplicates: total.duplicates,
+            dropped: total.dropped.iter().map(|(reason, count)| (reason.to_string(), *count)).collect(),
+        };
+        self.messages.iter().map(line).collect()
+    }
+
+    /// The links between nodes and to external peers, and these peers.
+    fn links(&self) -> (Vec<Link>, Vec<ExternalPeer>) {
+        let connections =
+            || self.nodes.iter().flat_map(|(index, node)| node.connections.list.iter().map(|connection| (*index, connection)));
+        let mut external_peers: BTreeMap<NodeId, ExternalPeer> = BTreeMap::new();
+        for (_, connection) in connections().filter(|(_, connection)| connection.peer.node.is_none()) {
+            let external_peer = external_peers.entry(connection.id).or_default();
+            external_peer.name.clone_from(&connection.peer.name);
+            external_peer.height = external_peer.height.max(connection.peer.height);
+        }
+        let positions: BTreeMap<NodeId, u32> = external_peers.keys().copied().zip(0..).collect();
+
+        /// A link, the end whose traffic counters are used, and packets sent and lost.
+        type Entry = (Link, u32, (u64, u64));
+        let mut links: BTreeMap<(u32, LinkEnd), Entry> = BTreeMap::new();
+        let new_link = |from: u32, to: LinkEnd, counted_by: u32| (Link { from, to, ..Link::default() }, counted_by, (0, 0));
+        for (index, connection) in connections() {
+            let (from, to) = match connection.peer.node {
+                Some(other) => (index.min(other), LinkEnd::Node(index.max(other))),
+                None => (index, LinkEnd::ExternalPeer(positions[&connection.id])),
+            };
+            let (link, counted_by, packets) = links.entry((from, to)).or_insert_with(|| new_link(from, to, index));
+            if *counted_by == index {
+                let TrafficSample { bytes_in, bytes_out, .. } = connection.rate;
+                link.rate = link.rate.saturating_add(bytes_in).saturating_add(bytes_out);
+            }
+            link.rtt = link.rtt.or(connection.peer.rtt);
+            // Losses are counted by the sender, so both ends are added.
+            if let Some((sent, lost)) = connection.losses.recent() {
+                *packets = (packets.0.saturating_add(sent), packets.1.saturating_add(lost));
+                link.lost = Some(parts_per_million(packets.1, packets.0));
+            }
+        }
+        for &(from, to) in &self.cuts {
+            let to = LinkEnd::Node(to);
+            links.entry((from, to)).or_insert_with(|| new_link(from, to, from)).0.cut = true;
+        }
+        for LinkLine { from, to, there, back } in &self.link_conditions {
+            if let Some((link, ..)) = links.get_mut(&(*from.min(to), LinkEnd::Node(*from.max(to)))) {
+                link.configured = Some(if from <= to { (*there, *back) } else { (*back, *there) });
+            }
+        }
+        (links.into_values().map(|(link, ..)| link).collect(), external_peers.into_values().collect())
+    }
+}
+
+fn parts_per_million(part: u64, whole: u64) -> u32 {
+    const MILLION: u32 = 1_000_000;
+    let parts = u128::from(part) * u128::from(MILLION) / u128::from(whole.max(1));
+    u32::try_from(parts).unwrap_or(MILLION).min(MILLION)
+}
+
+/// The latest log lines. Debug lines have a limit of their own, so that they do not displace warnings.
+#[derive(Clone, Default)]
+struct LogBuffer {
+    lines: VecDeque<Arc<LogLine>>,
+    debug_lines: VecDeque<Arc<LogLine>>,
+    next: u64,
+}
+
+impl LogBuffer {
+    fn add(&mut self, line: LogLine) {
+        let (lines, max) =
+            if line.level <= LogLevel::Info { (&mut self.lines, LOG_LINES) } else { (&mut self.debug_lines, DEBUG_LOG_LINES) };
+        if lines.len() == max {
+            lines.pop_front();
+        }
+        lines.push_back(Arc::new(LogLine { number: self.next, ..line }));
+        self.next += 1;
+    }
+
+    fn lines(&self) -> Vec<Arc<LogLine>> {
+        let mut lines: Vec<_> = self.lines.iter().chain(&self.debug_lines).cloned().collect();
+        // Merges two sorted runs.
+        lines.sort_by_key(|line| line.number);
+        lines
+    }
+}
+
+#[cfg(test)]
+mod tests;

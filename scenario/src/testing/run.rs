@@ -1,0 +1,190 @@
+//! A run for tests, with helpers for common events.
+
+use crate::state::model::Snapshot;
+use crate::state::{RunEvent, RunInfo, RunState};
+use rumormill_node::chain::{BlockId, NodeId, TxId};
+use rumormill_node::proto::{
+    Condition, ConnectionId, Direction, DisconnectReason, Event, NodeEvent, PeerTraffic, SyncPhase, Time,
+};
+use std::sync::Arc;
+
+/// All times are milliseconds since its start.
+pub struct Run {
+    pub observer: RunState,
+    pub start: u64,
+}
+
+pub fn id(node: u32) -> NodeId {
+    let mut bytes = [0xab; 32];
+    bytes[..4].copy_from_slice(&node.to_be_bytes());
+    NodeId(bytes)
+}
+
+/// Its short id is `b` and the last seven digits of the number.
+pub fn block(number: u64) -> BlockId {
+    let mut bytes = [0; 32];
+    bytes[..8].copy_from_slice(&(number | 0xb << 28).to_be_bytes());
+    BlockId(bytes)
+}
+
+pub fn transaction(number: u64) -> TxId {
+    let mut bytes = [0; 32];
+    bytes[..8].copy_from_slice(&number.to_le_bytes());
+    TxId(bytes)
+}
+
+impl Run {
+    /// Starts `count` nodes without connections.
+    pub fn new(count: u32) -> Self {
+        let start = 1_700_000_000_000_000;
+        let info = RunInfo {
+            title: "test".to_owned(),
+            seed: Some(42),
+            start: Time(start),
+            speed_percent: 100,
+            nodes: (0..count).map(|index| format!("n{index}")).collect(),
+            ..RunInfo::default()
+        };
+        let mut run = Self { observer: RunState::new(&info), start };
+        for index in 0..count {
+            run.started(0, index, 0);
+        }
+        run
+    }
+
+    pub fn now(&self, millis: u64) -> Time {
+        Time(self.start + millis * 1_000)
+    }
+
+    pub fn event(&mut self, millis: u64, node: u32, event: Event) {
+        let at = self.now(millis);
+        self.observer.observe(&NodeEvent { at, node, event });
+    }
+
+    pub fn apply(&mut self, millis: u64, control: RunEvent) {
+        self.observer.apply(self.now(millis), &control);
+    }
+
+    pub fn snapshot(&mut self, millis: u64) -> Arc<Snapshot> {
+        let now = self.now(millis);
+        self.observer.snapshot(now)
+    }
+
+    pub fn started(&mut self, millis: u64, node: u32, height: u64) {
+        let (tip, balance) = (block(0), 1_250);
+        let mining = Some(2_000);
+        let started = Event::Started { id: id(node), height, tip, balance, max_peers: 40, mining };
+        self.event(millis, node, started);
+    }
+
+    /// `node` dials `peer`. Both ends report it with the same connection number.
+    pub fn connect(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {
+        for (at, other, direction) in [(node, peer, Direction::Outbound), (peer, node, Direction::Inbound)] {
+            self.connect_end(millis, at, id(other), connection, direction);
+        }
+    }
+
+    pub fn connect_end(&mut self, millis: u64, node: u32, peer: NodeId, connection: u64, direction: Direction) {
+        let address = "127.0.0.1:8080".parse().unwrap();
+        let connection = ConnectionId(connection);
+        self.event(millis, node, Event::Connected { connection, address, direction, peer });
+        let agent = "rumormill/0.1.0".to_owned();
+        let (version, height) = (1, 7);
+        self.event(millis, node, Event::NewPeer { connection, peer, address, agent, version, height });
+    }
+
+    pub fn disconnect(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {
+        self.event(
+            millis,
+            node,
+            Event::Disconnected {
+                connection: ConnectionId(connection),
+                peer: id(peer),
+                address: "127.0.0.1:8080".parse().unwrap(),
+                reason: DisconnectReason::ClosedByPeer,
+                query: false,
+                traffic: PeerTraffic::default(),
+            },
+        );
+    }
+
+    pub fn tip(&mut self, millis: u64, node: u32, number: u64, height: u64) {
+        let (id, balance, transactions) = (block(number), 5_000, 9);
+        self.event(millis, node, Event::TipChanged { id, height, balance, transactions });
+    }
+
+    /// Mines the block after `number - 1`, which becomes the tip.
+    pub fn mined(&mut self, millis: u64, node: u32, number: u64, height: u64) {
+        self.event(
+            millis,
+            node,
+            Event::BlockMined {
+                id: block(number),
+                parent: block(number - 1),
+                height,
+                transactions: 2,
+                size: 700,
+                difficulty: 100,
+                reward: 5_000,
+            },
+        );
+        self.tip(millis, node, number, height);
+    }
+
+    /// Receives a block that does not become the tip. `from` is a peer and its connection.
+    pub fn body(&mut self, millis: u64, node: u32, number: u64, height: u64, from: (u32, u64)) {
+        self.event(
+            millis,
+            node,
+            Event::BlockReceived {
+                id: block(number),
+                parent: block(number - 1),
+                height,
+                transactions: 2,
+                size: 700,
+                difficulty: 100,
+                miner: id(from.0).account(),
+                connection: ConnectionId(from.1),
+                peer: id(from.0),
+            },
+        );
+    }
+
+    pub fn received(&mut self, millis: u64, node: u32, number: u64, height: u64, from: (u32, u64)) {
+        self.body(millis, node, number, height, from);
+        self.tip(millis, node, number, height);
+    }
+
+    /// Reports counters of connections: number and received bytes.
+    pub fn traffic(&mut self, millis: u64, node: u32, counts: &[(u64, u64)]) {
+        let peers = counts
+            .iter()
+            .map(|&(connection, bytes)| PeerTraffic {
+                connection,
+                bytes_in: bytes,
+                bytes_out: bytes * 2,
+                messages_in: bytes / 100,
+                messages_out: bytes / 50,
+                ..PeerTraffic::default()
+            })
+            .collect();
+        self.event(
+            millis,
+            node,
+            Event::TrafficStats {
+                peers,
+                duplicates: 3,
+                mempool: 4,
+                mempool_bytes: 624,
+                messages: Vec::new(),
+                peer_bandwidth: None,
+                condition: Condition::default(),
+            },
+        );
+    }
+
+    pub fn sync(&mut self, millis: u64, node: u32, phase: SyncPhase, height: u64, target: u64) {
+        let (headers, downloaded, from) = (target, height, Some(ConnectionId(1)));
+        self.event(millis, node, Event::Sync { phase, height, headers, target, downloaded, from, state: None, history: 0 });
+    }
+}

@@ -1,0 +1,328 @@
+//! Joins the nodes and links of a file to a network.
+
+use super::columns::{Column, Field, is_drawing};
+use super::values::{Numbers, Quantity, split_unit};
+use super::{Conditions, Link, Mistake, Network, Node, limits};
+use crate::limits::{MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH};
+use crate::values::toml_errors::nearest;
+use rumormill_node::link::MILLION;
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::time::Duration;
+
+/// The values of one node or link, as texts.
+#[derive(Debug, Default)]
+pub struct Values<'t> {
+    slots: [Option<(Column, Cow<'t, str>, usize)>; Field::COUNT],
+}
+
+impl<'t> Values<'t> {
+    /// Sets a value that is written at a position. Empty values, and what programs write for them, are left out.
+    pub fn set(&mut self, column: Column, text: impl Into<Cow<'t, str>>, at: usize) {
+        let text = match text.into() {
+            Cow::Borrowed(text) => Cow::Borrowed(text.trim()),
+            Cow::Owned(text) => Cow::Owned(text.trim().to_owned()),
+        };
+        let is_missing = matches!(&*text, "" | "-" | "NA" | "N/A" | "n/a" | "null" | "NULL" | "None");
+        let slot = &mut self.slots[column.field as usize];
+        if !(is_missing && column.field.quantity().is_some() || text.is_empty())
+            && slot.as_ref().is_none_or(|(known, ..)| column.rank < known.rank)
+        {
+            *slot = Some((column, text, at));
+        }
+    }
+
+    pub fn has(&self, field: Field) -> bool {
+        self.slots[field as usize].is_some()
+    }
+
+    fn text(&mut self, field: Field) -> Result<Option<(String, usize)>, Mistake> {
+        let Some((_, text, at)) = self.slots[field as usize].take() else { return Ok(None) };
+        if text.chars().count() > limits::NAME {
+            return Err(Mistake::new(at, format!("a name has more than {} characters", limits::NAME)));
+        }
+        if text.contains(char::is_control) {
+            return Err(Mistake::new(at, "a name contains a line break or another control character"));
+        }
+        Ok(Some((text.into_owned(), at)))
+    }
+}
+
+/// A node, and where it is first mentioned.
+#[derive(Debug)]
+struct Draft {
+    id: String,
+    at: usize,
+    /// Its position among the nodes that the file describes; `None` if only links mention it.
+    described: Option<usize>,
+    node: Node,
+}
+
+/// One direction of a link, or both.
+#[derive(Debug)]
+struct Direction {
+    from: u32,
+    to: u32,
+    is_both: bool,
+    conditions: Conditions,
+    at: usize,
+}
+
+#[derive(Debug, Default)]
+pub struct Builder {
+    pub numbers: Numbers,
+    nodes: Vec<Draft>,
+    /// The positions of nodes by their ids.
+    ids: HashMap<String, u32>,
+    /// Number of nodes that the file describes.
+    described: usize,
+    directions: Vec<Direction>,
+    /// The highest latency and jitter without a unit, and where the first is.
+    without_unit: [Option<(f64, usize)>; 2],
+    unused: Vec<String>,
+}
+
+impl Builder {
+    /// Notes a name without a meaning.
+    pub fn ignore(&mut self, name: &str) {
+        if !is_drawing(name) && !self.unused.iter().any(|known| known == name) && self.unused.len() < limits::DEPTH {
+            self.unused.push(name.to_owned());
+        }
+    }
+
+    /// Adds a node that is described at a position.
+    pub fn node(&mut self, mut values: Values<'_>, at: usize) -> Result<(), Mistake> {
+        let (id, name) = (values.text(Field::Id)?, values.text(Field::Name)?.map(|(name, _)| name));
+        let Some((id, place)) = id.or_else(|| Some((name.clone()?, at))) else {
+            return Err(Mistake::new(at, "a node has neither an id nor a name"));
+        };
+        let index = self.index(&id, at)?;
+        if self.nodes[index as usize].described.is_some() {
+            return Err(Mistake::new(place, format!("the node {id:?} is listed twice: remove one of them")));
+        }
+        let both = self.bandwidth(&mut values, Field::Bandwidth, MIN_SEND_BANDWIDTH)?;
+        let node = Node {
+            name: name.unwrap_or(id),
+            region: values.text(Field::Region)?.map(|(region, _)| region),
+            hash_power: self.number(&mut values, Field::HashPower)?.map(|(power, _)| power),
+            upload: self.bandwidth(&mut values, Field::Upload, MIN_SEND_BANDWIDTH)?.or(both),
+            download: self.bandwidth(&mut values, Field::Download, MIN_SEND_BANDWIDTH)?.or(both),
+        };
+        let draft = &mut self.nodes[index as usize];
+        (draft.node, draft.described) = (node, Some(self.described));
+        self.described += 1;
+        Ok(())
+    }
+
+    /// Adds a link that is described at a position. `is_directed` says whether it is one direction, if the link itself does not.
+    pub fn link(&mut self, mut values: Values<'_>, is_directed: bool, at: usize) -> Result<(), Mistake> {
+        let mut end = |field, name| match values.text(field)? {
+            Some((id, at)) => self.index(&id, at),
+            None => Err(Mistake::new(at, format!("the {name} of a link is missing"))),
+        };
+        let (from, to) = (end(Field::Source, "source")?, end(Field::Target, "target")?);
+        let directed = match values.text(Field::Directed)? {
+            Some((text, _)) => match &*text.to_lowercase() {
+                "undirected" | "false" | "0" | "no" => false,
+                "directed" | "true" | "1" | "yes" => true,
+                _ => is_directed,
+            },
+            None => is_directed,
+        };
+        let conditions = Conditions {
+            latency: self.time(&mut values, Field::Latency)?,
+            jitter: self.time(&mut values, Field::Jitter)?,
+            loss: self.loss(&mut values)?,
+            bandwidth: self.bandwidth(&mut values, Field::Bandwidth, MIN_BANDWIDTH)?,
+        };
+        // Shadow has the conditions within a place as a link of the place to itself.
+        if from != to {
+            self.directions.push(Direction { from, to, is_both: !directed, conditions, at });
+        }
+        if self.directions.len() > 2 * limits::LINKS {
+            return Err(Mistake::new(at, format!("the network has more than {} links", limits::LINKS)));
+        }
+        Ok(())
+    }
+
+    /// The position of a node, which is new if nothing mentioned it before.
+    fn index(&mut self, id: &str, at: usize) -> Result<u32, Mistake> {
+        if let Some(index) = self.ids.get(id) {
+            return Ok(*index);
+        }
+        let index = self.nodes.len() as u32;
+        if index == MAX_SIMULATED_NODES {
+            return Err(Mistake::new(at, format!("the network has more than {MAX_SIMULATED_NODES} nodes")));
+        }
+        self.ids.insert(id.to_owned(), index);
+        let node = Node { name: id.to_owned(), ..Node::default() };
+        self.nodes.push(Draft { id: id.to_owned(), at, described: None, node });
+        Ok(index)
+    }
+
+    /// A number that is not negative, in its basic unit, and where it is.
+    fn number(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<(f64, usize)>, Mistake> {
+        let Some((column, text, at)) = values.slots[field as usize].take() else { return Ok(None) };
+        let Some(quantity) = field.quantity() else { return Ok(None) };
+        let (number, unit) = split_unit(&text);
+        let wrong = |problem: &str| Mistake::new(at, format!("{text:?} is {problem}: write {}", example(quantity)));
+        if number.is_empty() {
+            return Err(wrong("not a number"));
+        }
+        let factor = if unit.is_empty() {
+            column.factor
+        } else {
+            Some(quantity.factor(unit).ok_or_else(|| wrong("no value with a known unit"))?)
+        };
+        let number = self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
+        if number < 0.0 {
+            return Err(wrong("negative"));
+        }
+        if factor.is_none() && quantity == Quantity::Time {
+            let highest = self.without_unit[usize::from(field == Field::Jitter)].get_or_insert((number, at));
+            highest.0 = highest.0.max(number);
+        }
+        if factor.is_none() && quantity == Quantity::Share && number >= 1.0 {
+            return Err(wrong("a share without a unit, and these are below 1"));
+        }
+        let halves = if column.is_round_trip { 0.5 } else { 1.0 };
+        Ok(Some((number * factor.unwrap_or(quantity.default_factor()) * halves, at)))
+    }
+
+    fn time(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<Duration>, Mistake> {
+        let Some((seconds, at)) = self.number(values, field)? else { return Ok(None) };
+        if seconds > MAX_LINK_LATENCY.as_secs_f64() {
+            let limit = MAX_LINK_LATENCY.as_secs();
+            let cause = format!(
+                "{seconds} s is too long: above {limit} s nodes cannot connect. Without a unit, times are in milliseconds"
+            );
+            return Err(Mistake::new(at, cause));
+        }
+        Ok(Some(Duration::from_nanos((seconds * 1e9).round() as u64)))
+    }
+
+    fn loss(&mut self, values: &mut Values<'_>) -> Result<Option<u32>, Mistake> {
+        match self.number(values, Field::Loss)? {
+            Some((share, at)) if share > 1.0 => Err(Mistake::new(at, "more than 100% is lost")),
+            share => Ok(share.map(|(share, _)| (share * f64::from(MILLION)).round() as u32)),
+        }
+    }
+
+    fn bandwidth(&mut self, values: &mut Values<'_>, field: Field, least: u64) -> Result<Option<u64>, Mistake> {
+        let Some((rate, at)) = self.number(values, field)? else { return Ok(None) };
+        if !(least as f64..=MAX_BANDWIDTH as f64).contains(&rate) {
+            let kbits = least as f64 / 125.0;
+            let cause = format!(
+                "a bandwidth of {} Mbit/s is impossible: wanted are {kbits} kbit/s to 100 Gbit/s. Without a unit, it is in Mbit/s",
+                rate / 125_000.0
+            );
+            return Err(Mistake::new(at, cause));
+        }
+        Ok(Some(rate.round() as u64))
+    }
+
+    /// The network, if its parts fit together.
+    pub fn finish(mut self) -> Result<Network, Mistake> {
+        if let Some((at, text)) = std::mem::take(&mut self.numbers).unclear() {
+            let plain = text.replace([',', '.'], "");
+            let decimal = text.replace(',', ".");
+            return Err(Mistake::new(at, format!("{text:?} can mean {plain} or {decimal}0: write one of these")));
+        }
+        for (name, highest) in ["latency", "jitter"].into_iter().zip(self.without_unit) {
+            if let Some((_, at)) = highest.filter(|(highest, _)| *highest > 0.0 && *highest < 1.0) {
+                let cause = format!(
+                    "no {name} has a unit, and all are below 1: rename `{name}` to `{name}_s` if they are in seconds, or to `{name}_ms`"
+                );
+                return Err(Mistake::new(at, cause));
+            }
+        }
+        if self.nodes.is_empty() {
+            return Err(Mistake::new(0, "the network has no nodes"));
+        }
+        self.check_ends()?;
+        self.use_ids_for_equal_names();
+        self.sort_nodes();
+        let links = self.links()?;
+        if links.len() > limits::LINKS {
+            return Err(Mistake::new(0, format!("the network has {} links, and {} are possible", links.len(), limits::LINKS)));
+        }
+        let has_latency = links.iter().any(|link| link.there.latency.is_some());
+        self.unused.retain(|name| !has_latency || !name.eq_ignore_ascii_case("weight"));
+        Ok(Network { nodes: self.nodes.into_iter().map(|draft| draft.node).collect(), links, unused: self.unused })
+    }
+
+    /// If the file describes nodes, links must lead to these.
+    fn check_ends(&self) -> Result<(), Mistake> {
+        let is_missing = |draft: &&Draft| self.described > 0 && draft.described.is_none();
+        let Some(Draft { id, at, .. }) = self.nodes.iter().find(is_missing) else { return Ok(()) };
+        let described = || self.nodes.iter().filter(|draft| draft.described.is_some());
+        let advice = match (described().find(|draft| draft.node.name == *id), nearest(id, described().map(|draft| &*draft.id))) {
+            (Some(named), _) => format!("that is the name of {:?}, and links need its id", named.id),
+            (None, Some(meant)) => format!("did you mean {meant:?}?"),
+            (None, None) => "add it to the nodes, or remove the link".to_owned(),
+        };
+        Err(Mistake::new(*at, format!("a link leads to the node {id:?}, which does not exist: {advice}")))
+    }
+
+    /// Puts the nodes in the order of their numbers, if their names differ in nothing else: `7`, `n7`, `node-7`. Others are in the
+    /// order of the file.
+    fn sort_nodes(&mut self) {
+        let prefix = self.nodes[0].node.name.trim_end_matches(|c: char| c.is_ascii_digit());
+        let number = |draft: &Draft| draft.node.name.strip_prefix(prefix)?.parse::<u64>().ok();
+        let numbers: Option<Vec<_>> = self.nodes.iter().map(number).collect();
+        let mut order: Vec<usize> = (0..self.nodes.len()).collect();
+        order.sort_by_key(|index| (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].described));
+        let mut places = vec![0; order.len()];
+        (0..).zip(&order).for_each(|(place, index)| places[*index] = place);
+        for direction in &mut self.directions {
+            (direction.from, direction.to) = (places[direction.from as usize], places[direction.to as usize]);
+        }
+        let mut nodes: Vec<_> = places.into_iter().zip(std::mem::take(&mut self.nodes)).collect();
+        nodes.sort_by_key(|(place, _)| *place);
+        self.nodes = nodes.into_iter().map(|(_, draft)| draft).collect();
+    }
+
+    /// Labels need not be unique, but names are.
+    fn use_ids_for_equal_names(&mut self) {
+        let mut names: Vec<_> = self.nodes.iter().map(|draft| &draft.node.name).collect();
+        names.sort_unstable();
+        if names.windows(2).any(|pair| pair[0] == pair[1]) {
+            self.nodes.iter_mut().for_each(|draft| draft.node.name.clone_from(&draft.id));
+        }
+    }
+
+    /// Joins the directions between the same nodes. One that is missing is like the other.
+    fn links(&mut self) -> Result<Vec<Link>, Mistake> {
+        let ends = |direction: &Direction| (direction.from.min(direction.to), direction.from.max(direction.to));
+        self.directions.sort_by_key(ends);
+        let mut links = Vec::new();
+        for same in self.directions.chunk_by(|a, b| ends(a) == ends(b)) {
+            let mut found = [None; 2];
+            for direction in same {
+                let own = usize::from(direction.from > direction.to);
+                let others = if direction.is_both { 0..2 } else { own..own + 1 };
+                for conditions in &mut found[others] {
+                    if *conditions.get_or_insert(direction.conditions) != direction.conditions {
+                        let [from, to] = [direction.from, direction.to].map(|node| &self.nodes[node as usize].id);
+                        let cause =
+                            format!("the link from {from:?} to {to:?} is listed twice, with different conditions: remove one");
+                        return Err(Mistake::new(direction.at, cause));
+                    }
+                }
+            }
+            let [there, back] = found;
+            let (there, back) = (there.or(back).unwrap_or_default(), back.or(there).unwrap_or_default());
+            links.push(Link { ends: ends(&same[0]), there, back });
+        }
+        Ok(links)
+    }
+}
+
+fn example(quantity: Quantity) -> &'static str {
+    match quantity {
+        Quantity::Time => "a time such as 20 or 20ms",
+        Quantity::Share => "a share such as 2% or 0.02",
+        Quantity::Bandwidth => "a bandwidth such as 100 Mbit/s",
+        Quantity::Relative => "a number such as 12.5",
+    }
+}

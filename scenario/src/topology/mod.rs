@@ -1,0 +1,350 @@
+//! Topologies: which nodes of a cluster are linked.
+//!
+//! Each kind is a function from a number of nodes, and for random ones a seed, to a list of links. There are regular graphs, random
+//! graphs, Watts–Strogatz small worlds, Barabási–Albert scale-free graphs, regions of the world with the latencies between them,
+//! and networks from files in the [`formats`] CSV, GraphML and GML.
+
+pub mod formats;
+mod from_file;
+mod random;
+mod regions;
+
+pub use from_file::NetworkFile;
+pub(crate) use regions::{REGIONS, is_defined, latency};
+pub use regions::{Region, RegionLatency};
+
+use crate::limits::{MAX_CONNECTIONS, MAX_SIMULATED_NODES};
+use crate::values::Selection;
+use crate::values::units::{Unit, share};
+use rand::seq::index::sample;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Which nodes are linked. All parameters are whole numbers, so that a seed gives the same links on every machine.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Topology {
+    /// Each node is linked to the next.
+    Line,
+    /// A line with linked ends.
+    Ring,
+    /// All nodes are linked to n0.
+    Star,
+    /// All nodes are linked to each other, or with a `degree` to the nearest ones on a circle.
+    Mesh {
+        /// Links of each node. Default: to all others.
+        #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+        degree: Option<u32>,
+    },
+    /// A tree with n0 as its root.
+    Tree {
+        /// Maximum number of children of a node.
+        #[serde(default = "number::<2>")]
+        #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+        arity: u32,
+    },
+    /// Each node is linked to its neighbors in a row and a column.
+    Grid {
+        /// Nodes in a row. Default: as square as possible.
+        #[schemars(range(min = 1, max = MAX_SIMULATED_NODES))]
+        width: Option<u32>,
+    },
+    /// Random links.
+    Random {
+        /// Maximum number of links of a node.
+        #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+        degree: u32,
+    },
+    /// A circle in which some links lead to random nodes (Watts and Strogatz).
+    SmallWorld {
+        /// Links of each node before some are rewired. An even number.
+        #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+        degree: u32,
+        /// Links that lead to a random node.
+        // A tenth: paths are short already, and neighbors are still linked to each other (Watts and Strogatz, figure 2).
+        #[serde(default = "number::<100_000>")]
+        #[schemars(schema_with = "share")]
+        rewire: u32,
+    },
+    /// Nodes with many links are more likely to get another one (Barabási and Albert).
+    ScaleFree {
+        /// Links that each new node adds.
+        #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+        degree: u32,
+    },
+    /// Regions of the world with the latencies between them. Each node is in one region.
+    Regions {
+        /// The regions.
+        #[serde(rename = "region")]
+        regions: Vec<Region>,
+        /// Maximum number of links of a node within its region.
+        #[serde(default = "number::<4>")]
+        #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+        degree: u32,
+        /// Links between any two regions.
+        // The loss of one bridge does not separate two regions.
+        #[serde(default = "number::<2>")]
+        #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+        bridges: u32,
+        /// Latencies between new regions, or in place of the known ones.
+        #[serde(default)]
+        latency: Vec<RegionLatency>,
+    },
+    /// Random links with a distribution of the number of links.
+    Degrees {
+        /// The numbers of links, and how many nodes have them.
+        degrees: Vec<DegreeShare>,
+    },
+    /// Only the links listed in `edges`. `kind` can be omitted.
+    #[schemars(extend("required" = ["edges"]))]
+    Edges {
+        /// Pairs of nodes such as ["n0", "n1"].
+        #[schemars(schema_with = "edge_list")]
+        edges: Vec<(u32, u32)>,
+    },
+    /// The nodes and links in a file, with their conditions. `kind` can be omitted.
+    #[schemars(extend("required" = ["file"]))]
+    File {
+        /// Path of a network in CSV, GraphML or GML, relative to the preset's file.
+        #[schemars(with = "String")]
+        file: NetworkFile,
+        /// SHA-256 of the file, which reports contain. A preset whose file has another one runs with a warning.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        sha256: Option<String>,
+    },
+}
+
+/// The nodes with a number of links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DegreeShare {
+    /// Number of links of a node. Some nodes get fewer, because links to itself and second links between two nodes are left out.
+    #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+    pub degree: u32,
+    /// Share of the nodes.
+    #[schemars(schema_with = "share")]
+    pub share: u32,
+}
+
+fn edge_list(_: &mut SchemaGenerator) -> Schema {
+    let pair = json_schema!({ "type": "array", "minItems": 2, "maxItems": 2, "items": Unit::Node.schema() });
+    json_schema!({ "type": "array", "items": pair })
+}
+
+/// A default value.
+fn number<const N: u32>() -> u32 {
+    N
+}
+
+impl Topology {
+    /// The links of `count` nodes as sorted pairs of indices, the smaller index first, without duplicates. The same seed gives
+    /// the same links. Every kind except [`Topology::Edges`] and [`Topology::File`] gives a connected graph. Parameters that are
+    /// too large for `count` are reduced.
+    pub fn edges(&self, count: u32, seed: u64) -> Vec<(u32, u32)> {
+        let edges = match self {
+            Self::Line => tree(count, 1),
+            Self::Ring => circle(count, 2),
+            Self::Star => tree(count, count.max(1)),
+            Self::Mesh { degree: None } => full(count),
+            Self::Mesh { degree: Some(degree) } => circle(count, *degree),
+            Self::Tree { arity } => tree(count, *arity),
+            Self::Grid { width } => grid(count, *width),
+            Self::Random { degree } => random::circles(&(0..count).collect::<Vec<_>>(), *degree, &mut random::generator(seed)),
+            Self::SmallWorld { degree, rewire } => random::small_world(count, *degree, *rewire, seed),
+            Self::ScaleFree { degree } => random::scale_free(count, *degree, seed),
+            Self::Degrees { degrees } => random::with_degrees(count, degrees, seed),
+            Self::Regions { regions, degree, bridges, .. } => regions::regions(regions, *degree, *bridges, count, seed),
+            Self::Edges { edges } => edges.clone(),
+            Self::File { file, .. } => return file.edges(),
+        };
+        normalize(edges, count)
+    }
+
+    pub fn regions(&self) -> &[Region] {
+        match self {
+            Self::Regions { regions, .. } => regions,
+            Self::File { file, .. } => file.regions(),
+            _ => &[],
+        }
+    }
+
+    /// The position of a node's region.
+    pub fn region_index(&self, node: u32) -> Option<usize> {
+        match self.file() {
+            Some(file) => file.region_index(node),
+            None => self.regions().iter().position(|region| region.nodes.contains(node)),
+        }
+    }
+
+    /// The file that describes the network, if there is one.
+    pub fn file(&self) -> Option<&NetworkFile> {
+        if let Self::File { file, .. } = self { Some(file) } else { None }
+    }
+
+    pub fn region(&self, node: u32) -> Option<&Region> {
+        self.region_index(node).map(|index| &self.regions()[index])
+    }
+
+    /// The one-way latency between the regions of two nodes, if they have regions.
+    pub fn latency(&self, from: u32, to: u32) -> Option<Duration> {
+        let own = if let Self::Regions { latency, .. } = self { &latency[..] } else { &[] };
+        regions::latency(own, &self.region(from)?.name, &self.region(to)?.name)
+    }
+
+    /// An upper bound of the number of links, which is checked before they are created.
+    pub(super) fn max_links(&self, count: u32) -> u64 {
+        let count = u64::from(count);
+        match self {
+            Self::Line | Self::Ring | Self::Star | Self::Tree { .. } => count,
+            Self::Mesh { degree: None } => count * count / 2,
+            Self::Grid { .. } => count * 2,
+            Self::Mesh { degree: Some(degree) } | Self::Random { degree } | Self::ScaleFree { degree } => {
+                count * u64::from(*degree)
+            }
+            // Besides half the degree, one link for each component that is connected again.
+            Self::SmallWorld { degree, .. } => count * u64::from(*degree).max(2),
+            // Besides the links of each node, one for each component that is connected.
+            Self::Degrees { degrees } => count * u64::from(degrees.iter().map(|entry| entry.degree).max().unwrap_or(0)) + count,
+            Self::Regions { regions, degree, bridges, .. } => {
+                count * u64::from(*degree) + (regions.len() as u64).pow(2) / 2 * u64::from(*bridges)
+            }
+            Self::Edges { edges } => edges.len() as u64,
+            // A file has its own limit.
+            Self::File { .. } => 0,
+        }
+    }
+}
+
+/// Sorts the links, smaller index first, and removes duplicates, loops and links to missing nodes.
+fn normalize(mut edges: Vec<(u32, u32)>, count: u32) -> Vec<(u32, u32)> {
+    for edge in &mut edges {
+        *edge = (edge.0.min(edge.1), edge.0.max(edge.1));
+    }
+    edges.retain(|(a, b)| a != b && *b < count);
+    edges.sort_unstable();
+    edges.dedup();
+    edges
+}
+
+/// The lowest node of each connected component, in order.
+pub fn components(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
+    (0..).zip(lowest_reachable(edges, count)).filter(|(node, lowest)| node == lowest).map(|(node, _)| node).collect()
+}
+
+/// For each node, the lowest node of its connected component.
+pub fn lowest_reachable(edges: &[(u32, u32)], count: u32) -> Vec<u32> {
+    let mut parent: Vec<u32> = (0..count).collect();
+    fn root(parent: &mut [u32], mut node: u32) -> u32 {
+        while parent[node as usize] != node {
+            parent[node as usize] = parent[parent[node as usize] as usize];
+            node = parent[node as usize];
+        }
+        node
+    }
+    for (a, b) in edges.iter().copied().filter(|(a, b)| *a < count && *b < count) {
+        let (a, b) = (root(&mut parent, a), root(&mut parent, b));
+        parent[a.max(b) as usize] = a.min(b);
+    }
+    (0..count).map(|node| root(&mut parent, node)).collect()
+}
+
+pub fn full(count: u32) -> Vec<(u32, u32)> {
+    (0..count).flat_map(|a| (a + 1..count).map(move |b| (a, b))).collect()
+}
+
+/// Links each node to the nearest `degree / 2` on either side of a circle, and if the degree is odd to the opposite node. With an
+/// odd number of nodes, one node gets an additional link.
+pub fn circle(count: u32, degree: u32) -> Vec<(u32, u32)> {
+    let degree = degree.clamp(2, count.saturating_sub(1).max(2));
+    let mut edges = Vec::new();
+    for node in 0..count {
+        edges.extend((1..=degree / 2).map(|step| (node, (node + step) % count)));
+    }
+    if degree % 2 == 1 {
+        let across = count / 2;
+        edges.extend((0..count.div_ceil(2)).map(|node| (node, (node + across) % count)));
+    }
+    edges
+}
+
+pub fn tree(count: u32, arity: u32) -> Vec<(u32, u32)> {
+    let arity = arity.max(1);
+    (1..count).map(|node| ((node - 1) / arity, node)).collect()
+}
+
+/// Rows of `width` nodes, of which the last may be shorter.
+pub fn grid(count: u32, width: Option<u32>) -> Vec<(u32, u32)> {
+    let square = count.isqrt() + u32::from(count.isqrt().pow(2) < count);
+    let width = width.unwrap_or(square).max(1);
+    let mut edges = Vec::new();
+    for node in 0..count {
+        if node % width > 0 {
+            edges.push((node - 1, node));
+        }
+        if node >= width {
+            edges.push((node - width, node));
+        }
+    }
+    edges
+}
+
+/// The table `topology` of a file.
+#[derive(Deserialize, JsonSchema)]
+pub struct TopologyTable {
+    #[serde(flatten)]
+    pub topology: Topology,
+    /// Additional links, on any topology.
+    #[serde(default, rename = "link")]
+    pub links: Vec<AdditionalLinks>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AdditionalLinks {
+    /// Nodes on one side of the links.
+    pub from: Selection,
+    /// Nodes on the other side.
+    pub to: Selection,
+    /// Number of new links from each node in `from` to random ones in `to`. Default: to all of them.
+    #[serde(default)]
+    #[schemars(range(min = 1, max = MAX_CONNECTIONS))]
+    pub degree: Option<u32>,
+}
+
+impl AdditionalLinks {
+    /// The sorted `edges` of `count` nodes, and these.
+    pub fn add_to(&self, mut edges: Vec<(u32, u32)>, count: u32, seed: u64) -> Vec<(u32, u32)> {
+        let to: Vec<u32> = self.to.iter(count).collect();
+        let Some(degree) = self.degree else {
+            edges.extend(self.from.iter(count).flat_map(|from| to.iter().map(move |to| (from, *to))));
+            return normalize(edges, count);
+        };
+        let mut linked = vec![BTreeSet::new(); count as usize];
+        for (a, b) in &edges {
+            linked[*a as usize].insert(*b);
+            linked[*b as usize].insert(*a);
+        }
+        let mut rng = random::generator(seed);
+        for from in self.from.iter(count) {
+            // So many that enough are left without the node itself and those that it is linked to.
+            let tried = (degree as usize + linked[from as usize].len() + 1).min(to.len());
+            let others = sample(&mut rng, to.len(), tried).into_iter().map(|position| to[position]);
+            let new: Vec<u32> = others.filter(|other| *other != from && !linked[from as usize].contains(other)).collect();
+            for other in new.into_iter().take(degree as usize) {
+                linked[from as usize].insert(other);
+                linked[other as usize].insert(from);
+                edges.push((from, other));
+            }
+        }
+        normalize(edges, count)
+    }
+
+    /// An upper bound of the number of links, which is checked before they are created.
+    pub fn max_links(&self, count: u32) -> u64 {
+        let (from, to) = (u64::from(self.from.size(count)), u64::from(self.to.size(count)));
+        from * self.degree.map_or(to, |degree| to.min(degree.into()))
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,113 @@
+//! Regions of the world and the latencies between them.
+
+use super::random::{circles, generator};
+use crate::limits::MAX_LINK_LATENCY;
+use crate::values::Selection;
+use crate::values::units::duration;
+use rand::RngExt;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Region {
+    /// Name of the region: a known one, or a new one with a `latency` to each other region. It also selects the nodes of the region.
+    pub name: String,
+    /// Nodes in the region.
+    pub nodes: Selection,
+}
+
+/// The latency between two regions, or within one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RegionLatency {
+    /// The regions: two names, or the same name twice.
+    #[schemars(length(min = 2, max = 2))]
+    pub between: Vec<String>,
+    /// One-way latency.
+    #[schemars(schema_with = "duration", extend("maximum" = MAX_LINK_LATENCY.as_secs()))]
+    pub latency: Duration,
+}
+
+/// Known regions, each represented by the data center in one city: Virginia, Oregon, São Paulo, Frankfurt, Cape Town, Mumbai,
+/// Singapore, Tokyo and Sydney.
+pub const REGIONS: [&str; 9] =
+    ["us-east", "us-west", "south-america", "europe", "africa", "south-asia", "south-east-asia", "east-asia", "australia"];
+
+/// Round trips between regions in milliseconds, in the order of [`REGIONS`]. Each row ends with the region itself.
+///
+/// Typical times between the data centers of public clouds in these cities, rounded to 5 ms, as measured by cloudping.co. Cities
+/// within a region are about 10 ms apart.
+const ROUND_TRIPS_MS: &[&[u16]] = &[
+    &[10],
+    &[70, 10],
+    &[115, 175, 10],
+    &[95, 145, 205, 10],
+    &[225, 275, 335, 155, 10],
+    &[190, 220, 300, 120, 260, 10],
+    &[220, 165, 325, 160, 310, 60, 10],
+    &[150, 100, 260, 225, 355, 130, 70, 10],
+    &[200, 140, 310, 250, 410, 150, 95, 105, 10],
+];
+
+/// Whether a region is known or has latencies of its own. Other names are misspelled.
+pub fn is_defined(table: &[RegionLatency], name: &str) -> bool {
+    REGIONS.contains(&name) || table.iter().any(|entry| entry.between.iter().any(|region| region == name))
+}
+
+/// One-way latency between two regions, or within one; `None` if it is not known.
+pub fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
+    let is_pair = |entry: &&RegionLatency| matches!(&entry.between[..], [x, y] if (x == a && y == b) || (x == b && y == a));
+    if let Some(entry) = table.iter().find(is_pair) {
+        return Some(entry.latency);
+    }
+    let position = |name| REGIONS.iter().position(|region| *region == name);
+    let (a, b) = (position(a)?, position(b)?);
+    Some(Duration::from_micros(u64::from(ROUND_TRIPS_MS[a.max(b)][a.min(b)]) * 500))
+}
+
+/// Random links within each region, and `bridges` links between random nodes of any two.
+pub fn regions(regions: &[Region], degree: u32, bridges: u32, count: u32, seed: u64) -> Vec<(u32, u32)> {
+    let mut rng = generator(seed);
+    let members: Vec<Vec<u32>> = regions.iter().map(|region| region.nodes.iter(count).collect()).collect();
+    let mut edges = Vec::new();
+    for nodes in &members {
+        edges.extend(circles(nodes, degree, &mut rng));
+    }
+    for (at, here) in members.iter().enumerate() {
+        for there in &members[at + 1..] {
+            if here.is_empty() || there.is_empty() {
+                continue;
+            }
+            for _ in 0..bridges.max(1) {
+                edges.push((here[rng.random_range(0..here.len())], there[rng.random_range(0..there.len())]));
+            }
+        }
+    }
+    edges
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn latencies_are_symmetric_and_complete() {
+        assert_eq!(ROUND_TRIPS_MS.len(), REGIONS.len());
+        for (row, figures) in ROUND_TRIPS_MS.iter().enumerate() {
+            assert_eq!(figures.len(), row + 1);
+        }
+        assert_eq!(latency(&[], "us-east", "europe"), Some(Duration::from_micros(47_500)));
+        assert_eq!(latency(&[], "europe", "us-east"), Some(Duration::from_micros(47_500)));
+    }
+
+    #[test]
+    fn own_latencies_come_first() {
+        let entry =
+            |a: &str, b: &str| RegionLatency { between: vec![a.to_owned(), b.to_owned()], latency: Duration::from_millis(7) };
+        let table = [entry("mars", "europe"), entry("europe", "europe")];
+        assert_eq!(latency(&table, "europe", "mars"), Some(Duration::from_millis(7)));
+        assert_eq!(latency(&table, "europe", "europe"), Some(Duration::from_millis(7)));
+        assert_eq!(latency(&table, "mars", "africa"), None);
+        assert_eq!(latency(&table, "europe", "us-east"), Some(Duration::from_micros(47_500)));
+    }
+}

@@ -1,0 +1,301 @@
+//! Formats numbers and times for people. Each format has a maximum width, so that columns do not move while values change.
+
+use super::units::parse_duration;
+use rumormill_node::proto::{Direction, SyncPhase};
+use std::time::Duration;
+
+/// Maximum width of [`count`].
+pub const COUNT_WIDTH: usize = 5;
+/// Maximum width of [`bytes`].
+pub const BYTES_WIDTH: usize = 6;
+/// Maximum width of [`rate`].
+pub const RATE_WIDTH: usize = 8;
+/// Maximum width of [`duration`] below 100 days.
+pub const DURATION_WIDTH: usize = 7;
+/// Maximum width of [`millis`].
+pub const MILLIS_WIDTH: usize = 6;
+
+/// An amount in hundredths of a coin: `12.50`.
+pub fn coins(hundredths: u64) -> String {
+    format!("{}.{:02}", hundredths / 100, hundredths % 100)
+}
+
+/// Reads an amount with up to two decimals, in hundredths of a coin.
+///
+/// # Errors
+/// What is wrong with the text.
+pub fn parse_coins(text: &str) -> Result<u64, &'static str> {
+    let (whole, part) = text.split_once('.').unwrap_or((text, ""));
+    let is_number = |text: &str| text.bytes().all(|digit| digit.is_ascii_digit());
+    if whole.is_empty() || part.len() > 2 || !is_number(whole) || !is_number(part) {
+        return Err("write an amount with up to two decimals, such as 12.50");
+    }
+    format!("{whole}{part:0<2}").parse().map_err(|_| "the amount is too large")
+}
+
+/// Scales a value by thousands. It has a decimal if it is less than `max_tenths` tenths of the unit.
+fn scaled(value: u64, gap: &str, max_tenths: u128, units: [&str; 6]) -> String {
+    if value < 1000 {
+        return format!("{value}{gap}{}", units[0]);
+    }
+    let mut scale = 1000_u64;
+    let mut unit = 1;
+    // 999.5 would be rounded to four digits.
+    while unit < units.len() - 1 && value >= scale.saturating_mul(1000) - scale / 2 {
+        scale = scale.saturating_mul(1000);
+        unit += 1;
+    }
+    let tenths = ((u128::from(value) * 10 + u128::from(scale) / 2) / u128::from(scale)).max(10);
+    if tenths < max_tenths {
+        format!("{}.{}{gap}{}", tenths / 10, tenths % 10, units[unit])
+    } else {
+        let whole = (u128::from(value) + u128::from(scale) / 2) / u128::from(scale);
+        format!("{whole}{gap}{}", units[unit])
+    }
+}
+
+/// `0`, `999`, `12.4k`, `124k`, `1.2M`
+pub fn count(value: u64) -> String {
+    scaled(value, "", 1000, ["", "k", "M", "G", "T", "P"])
+}
+
+/// `12,011`
+pub fn exact(value: u64) -> String {
+    let digits = value.to_string();
+    let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
+    groups.collect::<Vec<_>>().join(",")
+}
+
+/// `2.4`, `1,970`: a decimal only where it matters.
+pub fn decimal(value: f64) -> String {
+    if value < 99.95 { format!("{value:.1}") } else { exact(value.round() as u64) }
+}
+
+/// `0 B`, `388 KB`, `1.2 MB`; a KB is 1000 bytes.
+pub fn bytes(value: u64) -> String {
+    scaled(value, " ", 100, ["B", "KB", "MB", "GB", "TB", "PB"])
+}
+
+/// `388 KB/s`, `1.2 MB/s`
+pub fn rate(bytes_per_second: u64) -> String {
+    let mut text = bytes(bytes_per_second);
+    text.push_str("/s");
+    text
+}
+
+/// `0 s`, `41 s`, `3m 41s`, `2h 05m`, `4d 03h`
+pub fn duration(value: Duration) -> String {
+    let seconds = value.as_secs();
+    match seconds {
+        0..60 => format!("{seconds} s"),
+        60..3600 => format!("{}m {:02}s", seconds / 60, seconds % 60),
+        3600..86_400 => format!("{}h {:02}m", seconds / 3600, seconds / 60 % 60),
+        _ => format!("{}d {:02}h", seconds / 86_400, seconds / 3600 % 24),
+    }
+}
+
+/// `0.4 ms`, `84 ms`, `1.2 s`, `41 s`
+pub fn millis(value: Duration) -> String {
+    let micros = value.as_micros();
+    match micros {
+        0..9_950 => format!("{}.{} ms", micros / 1000, micros / 100 % 10),
+        9_950..999_500 => format!("{} ms", (micros + 500) / 1000),
+        999_500..99_950_000 => format!("{}.{} s", micros / 1_000_000, micros / 100_000 % 10),
+        _ => format!("{} s", micros / 1_000_000),
+    }
+}
+
+/// `00:03:41`
+pub fn clock(value: Duration) -> String {
+    let seconds = value.as_secs();
+    format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
+}
+
+/// The moment of a run that a text names: `1:10`, `1:02:03` or `70s`.
+pub fn parse_moment(text: &str) -> Option<Duration> {
+    if !text.contains(':') {
+        return parse_duration(text);
+    }
+    let mut parts =
+        text.split(':').map(|part| part.parse::<u64>().ok().filter(|_| part.bytes().all(|byte| byte.is_ascii_digit())));
+    let first = parts.next()??;
+    let seconds = parts.try_fold(first, |sum, part| sum.checked_mul(60)?.checked_add(part.filter(|part| *part < 60)?))?;
+    (text.matches(':').count() <= 2).then(|| Duration::from_secs(seconds))
+}
+
+/// `0:41`, `12:05`, `1:02:03`
+pub fn minutes(value: Duration) -> String {
+    let seconds = value.as_secs();
+    if seconds < 3600 {
+        format!("{}:{:02}", seconds / 60, seconds % 60)
+    } else {
+        format!("{}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
+    }
+}
+
+/// Parts per million as percent: `20%`, `0.5%`, `0.02%`
+pub fn share(parts: u32) -> String {
+    if parts.is_multiple_of(10_000) {
+        format!("{}%", parts / 10_000)
+    } else if parts >= 1_000 {
+        format!("{}.{}%", parts / 10_000, parts / 1_000 % 10)
+    } else {
+        format!("0.{:02}%", parts / 100)
+    }
+}
+
+/// A run time with a decimal, as far as it fits into eight columns: `41.2s`, `3:41.2`, `2:03:41`
+pub fn moment(value: Duration) -> String {
+    let tenths = value.as_millis() / 100;
+    let seconds = tenths / 10;
+    match seconds {
+        0..60 => format!("{seconds}.{}s", tenths % 10),
+        60..3600 => format!("{}:{:02}.{}", seconds / 60, seconds % 60, tenths % 10),
+        _ => minutes(value),
+    }
+}
+
+/// `1.0x`, `0.25x`, `20x`, `max`
+pub fn speed(percent: u32) -> String {
+    if percent == crate::state::model::Clock::FULL_SPEED {
+        "max".to_owned()
+    } else if percent >= 1000 {
+        format!("{}x", percent / 100)
+    } else if percent.is_multiple_of(10) {
+        format!("{}.{}x", percent / 100, percent / 10 % 10)
+    } else {
+        format!("{}.{:02}x", percent / 100, percent % 100)
+    }
+}
+
+/// Percentage of `part`, from 0 to 100; 100 if `whole` is zero.
+pub fn percent(part: u64, whole: u64) -> u64 {
+    if whole == 0 { 100 } else { u64::try_from(u128::from(part.min(whole)) * 100 / u128::from(whole)).unwrap_or(100) }
+}
+
+/// The smallest of the sorted values that is not exceeded by `percent` of them.
+pub fn percentile<T: Copy>(sorted: &[T], percent: usize) -> Option<T> {
+    sorted.get((sorted.len() * percent).div_ceil(100).saturating_sub(1)).copied()
+}
+
+/// `1 block`, `2 blocks`
+pub fn plural(count: u64, one: &str, many: &str) -> String {
+    format!("{} {}", exact(count), if count == 1 { one } else { many })
+}
+
+pub fn phase(phase: SyncPhase) -> &'static str {
+    match phase {
+        SyncPhase::Idle => "idle",
+        SyncPhase::Discovering => "searching",
+        SyncPhase::Headers => "headers",
+        SyncPhase::State => "state",
+        SyncPhase::Blocks => "blocks",
+        SyncPhase::Validating => "validating",
+        SyncPhase::Synced => "synced",
+        SyncPhase::Paused => "paused",
+    }
+}
+
+pub fn direction(direction: Direction) -> &'static str {
+    match direction {
+        Direction::Inbound => "inbound",
+        Direction::Outbound => "outbound",
+    }
+}
+
+/// Eight digits of an id, starting with the first one that is not zero.
+pub fn short_id(id: &str) -> &str {
+    let zeros = id.len() - id.trim_start_matches('0').len();
+    let start = zeros.min(id.len().saturating_sub(8));
+    id.get(start..start + 8).unwrap_or(id)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_are_formatted_for_people() {
+        assert_eq!(bytes(0), "0 B");
+        assert_eq!(bytes(999), "999 B");
+        assert_eq!(bytes(388_000), "388 KB");
+        assert_eq!(bytes(999_600), "1.0 MB");
+        assert_eq!(rate(1_234_567), "1.2 MB/s");
+        assert_eq!(count(12_400), "12.4k");
+        assert_eq!(count(1_240), "1.2k");
+        assert_eq!([count(1_288_644), count(99_950), bytes(9_960)], ["1.3M", "100k", "10 KB"]);
+        assert_eq!(exact(1_234_567), "1,234,567");
+        assert_eq!(exact(999), "999");
+        assert_eq!(duration(Duration::from_secs(221)), "3m 41s");
+        assert_eq!(clock(Duration::from_secs(221)), "00:03:41");
+        assert_eq!(moment(Duration::from_millis(41_250)), "41.2s");
+        assert_eq!(moment(Duration::from_millis(221_250)), "3:41.2");
+        assert_eq!(millis(Duration::from_micros(400)), "0.4 ms");
+        assert_eq!(millis(Duration::from_micros(84_400)), "84 ms");
+        assert_eq!(millis(Duration::from_millis(1_250)), "1.2 s");
+        assert_eq!(speed(100), "1.0x");
+        assert_eq!(speed(25), "0.25x");
+        assert_eq!(speed(2000), "20x");
+        assert_eq!(speed(crate::state::model::Clock::FULL_SPEED), "max");
+        assert_eq!(minutes(Duration::from_secs(41)), "0:41");
+        assert_eq!(minutes(Duration::from_secs(725)), "12:05");
+        assert_eq!(minutes(Duration::from_secs(3_723)), "1:02:03");
+        assert_eq!(share(200_000), "20%");
+        assert_eq!(share(187_300), "18.7%");
+        assert_eq!(share(5_000), "0.5%");
+        assert_eq!(share(240), "0.02%");
+        assert_eq!(share(0), "0%");
+        assert_eq!(percentile::<u64>(&[], 50), None);
+        let values: Vec<u64> = (1..=7).collect();
+        assert_eq!([0, 50, 95, 100].map(|percent| percentile(&values, percent)), [1, 4, 7, 7].map(Some));
+        assert_eq!(percent(1, 0), 100);
+        assert_eq!(percent(7, 10), 70);
+        assert_eq!(percent(u64::MAX, u64::MAX), 100);
+    }
+
+    #[test]
+    fn maximum_widths_hold_for_any_value() {
+        let mut value = 0_u64;
+        for step in 0..4000_u64 {
+            assert!(count(value).len() <= COUNT_WIDTH, "{value}");
+            assert!(bytes(value).len() <= BYTES_WIDTH, "{value}");
+            assert!(rate(value).len() <= RATE_WIDTH, "{value}");
+            assert!(millis(Duration::from_micros(value.min(9_000_000_000))).len() <= MILLIS_WIDTH, "{value}");
+            assert!(duration(Duration::from_secs(value.min(8_000_000))).len() <= DURATION_WIDTH, "{value}");
+            value = value + value / 97 + step % 7 + 1;
+            if value > 900_000_000_000_000_000 {
+                break;
+            }
+        }
+    }
+
+    #[test]
+    fn short_id_omits_leading_zeros() {
+        let ids = ["0123456789", "0000a0b0c0d0e0", "0000000000abc", "ab", "", "漢字漢字漢"].map(short_id);
+        assert_eq!(ids, ["12345678", "a0b0c0d0", "00000abc", "ab", "", "漢字漢字漢"]);
+    }
+
+    #[test]
+    fn moments_are_read() {
+        let seconds = |text| parse_moment(text).map(|moment| moment.as_secs());
+        for (text, expected) in [("1:10", 70), ("0:05", 5), ("1:02:03", 3_723), ("70s", 70), ("2m 5s", 125), ("100:00", 6_000)] {
+            assert_eq!(seconds(text), Some(expected), "{text}");
+        }
+        for text in [
+            "",
+            ":",
+            "1:",
+            ":10",
+            "1:60",
+            "1:-5",
+            "+1:10",
+            "1:2:3:4",
+            "10",
+            "n3:1",
+            "99999999999999999999:00",
+            "18446744073709551615:00",
+        ] {
+            assert_eq!(seconds(text), None, "{text}");
+        }
+    }
+}

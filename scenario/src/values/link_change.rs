@@ -1,0 +1,109 @@
+//! Changes to the conditions of a link, as presets, network files and faults make them.
+
+use super::units::{bandwidth, duration, format_duration, share, share_text};
+use crate::limits::MAX_LATENCY;
+use rumormill_node::link::LinkConditions;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::time::Duration;
+
+/// Changes to the conditions of a link; `None` keeps a condition as it is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct LinkChange {
+    /// One-way delay.
+    #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
+    pub latency: Option<Duration>,
+    /// Largest random addition to the delay.
+    #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
+    pub jitter: Option<Duration>,
+    /// Packets lost. TCP hides the loss: each one delays the stream by a retransmission timeout.
+    #[schemars(schema_with = "share")]
+    pub loss: Option<u32>,
+    /// Bytes or bits per second. Default: unlimited.
+    #[schemars(schema_with = "bandwidth")]
+    pub bandwidth: Option<u64>,
+    /// Packets that arrive out of order.
+    #[schemars(schema_with = "share")]
+    pub reorder: Option<u32>,
+    /// Packets that arrive twice.
+    #[schemars(schema_with = "share")]
+    pub duplicate: Option<u32>,
+    /// Packets with a flipped bit. Each one closes its connection.
+    #[schemars(schema_with = "share")]
+    pub corrupt: Option<u32>,
+    /// Nothing gets through.
+    pub cut: Option<bool>,
+}
+
+impl LinkChange {
+    const NONE: Self = Self {
+        latency: None,
+        jitter: None,
+        loss: None,
+        bandwidth: None,
+        reorder: None,
+        duplicate: None,
+        corrupt: None,
+        cut: None,
+    };
+
+    pub const fn latency(latency: Duration) -> Self {
+        Self { latency: Some(latency), ..Self::NONE }
+    }
+
+    /// Parts per million.
+    pub const fn loss(loss: u32) -> Self {
+        Self { loss: Some(loss), ..Self::NONE }
+    }
+
+    /// Bytes per second.
+    pub const fn bandwidth(bandwidth: u64) -> Self {
+        Self { bandwidth: Some(bandwidth), ..Self::NONE }
+    }
+
+    pub const fn cut() -> Self {
+        Self { cut: Some(true), ..Self::NONE }
+    }
+
+    pub fn apply(&self, conditions: LinkConditions) -> LinkConditions {
+        LinkConditions {
+            latency: self.latency.unwrap_or(conditions.latency),
+            jitter: self.jitter.unwrap_or(conditions.jitter),
+            loss: self.loss.unwrap_or(conditions.loss),
+            bandwidth: self.bandwidth.or(conditions.bandwidth),
+            reorder: self.reorder.unwrap_or(conditions.reorder),
+            duplicate: self.duplicate.unwrap_or(conditions.duplicate),
+            corrupt: self.corrupt.unwrap_or(conditions.corrupt),
+            cut: self.cut.unwrap_or(conditions.cut),
+        }
+    }
+}
+
+impl fmt::Display for LinkChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let cut = self.cut.map(|cut| if cut { "cut" } else { "restore" }.to_owned());
+        let values = [
+            ("latency", self.latency.map(format_duration)),
+            ("jitter", self.jitter.map(format_duration)),
+            ("loss", self.loss.map(share_text)),
+            ("bandwidth", self.bandwidth.map(format_bandwidth)),
+            ("reorder", self.reorder.map(share_text)),
+            ("duplicate", self.duplicate.map(share_text)),
+            ("corrupt", self.corrupt.map(share_text)),
+        ];
+        let values = values.into_iter().filter_map(|(name, value)| Some(format!("{name} {}", value?)));
+        let changes: Vec<String> = cut.into_iter().chain(values).collect();
+        f.write_str(if changes.is_empty() { "no change" } else { "" })?;
+        f.write_str(&changes.join(", "))
+    }
+}
+
+fn format_bandwidth(bytes_per_second: u64) -> String {
+    match bytes_per_second {
+        rate if rate >= 1_000_000 => format!("{} MB/s", rate as f64 / 1e6),
+        rate if rate >= 1_000 => format!("{} kB/s", rate as f64 / 1e3),
+        rate => format!("{rate} B/s"),
+    }
+}

@@ -1,0 +1,198 @@
+//! Selections of nodes by name: `all`, `n2`, `n0..n3` (inclusive), or several of these separated by commas.
+
+use super::units::Unit;
+use schemars::{JsonSchema, Schema};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::ops::{Range, RangeInclusive};
+use std::str::FromStr;
+
+fn set_unit(schema: &mut Schema) {
+    *schema = Unit::Nodes.schema();
+}
+
+/// Some of a cluster's nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(try_from = "String", into = "String")]
+#[schemars(transform = set_unit)]
+pub enum Selection {
+    #[default]
+    All,
+    /// Ranges of indices. Parsing and [`Selection::of`] sort and merge them, so that equal selections compare equal. Without any
+    /// range it is written "none".
+    Some(Vec<RangeInclusive<u32>>),
+}
+
+impl From<u32> for Selection {
+    fn from(node: u32) -> Self {
+        Self::of_nodes([node])
+    }
+}
+
+impl Selection {
+    /// The nodes in any of these ranges.
+    pub fn of(ranges: impl IntoIterator<Item = RangeInclusive<u32>>) -> Self {
+        let mut ranges: Vec<_> = ranges.into_iter().filter(|range| !range.is_empty()).collect();
+        ranges.sort_unstable_by_key(|range| (*range.start(), *range.end()));
+        let mut merged: Vec<RangeInclusive<u32>> = Vec::with_capacity(ranges.len());
+        for range in ranges {
+            match merged.last_mut() {
+                Some(last) if *range.start() <= last.end().saturating_add(1) => {
+                    *last = *last.start()..=(*last.end()).max(*range.end());
+                }
+                _ => merged.push(range),
+            }
+        }
+        Self::Some(merged)
+    }
+
+    pub fn of_nodes(nodes: impl IntoIterator<Item = u32>) -> Self {
+        Self::of(nodes.into_iter().map(|node| node..=node))
+    }
+
+    /// Adds nodes to the selection or removes them.
+    pub fn set(&mut self, nodes: Range<u32>, selected: bool, count: u32) {
+        // `All` stays as it is while it is true.
+        if nodes.clone().any(|node| self.contains(node) != selected) {
+            *self = Self::of_nodes((0..count).filter(|node| if nodes.contains(node) { selected } else { self.contains(*node) }));
+        }
+    }
+
+    /// The selected ones of `count` nodes, as ranges.
+    fn ranges(&self, count: u32) -> impl Iterator<Item = Range<u32>> {
+        let (all, some) = match self {
+            Self::All => (Some(0..count), &[][..]),
+            Self::Some(ranges) => (None, &ranges[..]),
+        };
+        all.into_iter().chain(some.iter().map(move |range| *range.start()..range.end().saturating_add(1).min(count)))
+    }
+
+    /// The selected ones of `count` nodes, in order.
+    pub fn iter(&self, count: u32) -> impl Iterator<Item = u32> {
+        self.ranges(count).flatten()
+    }
+
+    /// The only node that is selected.
+    pub fn single(&self) -> Option<u32> {
+        match self {
+            Self::Some(ranges) if ranges.len() == 1 && ranges[0].start() == ranges[0].end() => Some(*ranges[0].start()),
+            _ => None,
+        }
+    }
+
+    pub fn contains(&self, index: u32) -> bool {
+        match self {
+            Self::All => true,
+            Self::Some(ranges) => ranges.iter().any(|range| range.contains(&index)),
+        }
+    }
+
+    /// The highest index that is named explicitly.
+    pub fn highest(&self) -> Option<u32> {
+        match self {
+            Self::All => None,
+            Self::Some(ranges) => ranges.iter().map(|range| *range.end()).max(),
+        }
+    }
+
+    /// How many of `count` nodes are selected.
+    pub fn size(&self, count: u32) -> u32 {
+        self.ranges(count).map(|range| range.len() as u32).sum()
+    }
+}
+
+/// Whether links between `from` and `to` include the direction from `sender` to `receiver`.
+pub fn connects(from: &Selection, to: &Selection, one_way: bool, (sender, receiver): (u32, u32)) -> bool {
+    (from.contains(sender) && to.contains(receiver)) || (!one_way && from.contains(receiver) && to.contains(sender))
+}
+
+impl FromStr for Selection {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if text.trim() == "all" {
+            return Ok(Self::All);
+        }
+        if text.trim() == "none" {
+            return Ok(Self::Some(Vec::new()));
+        }
+        let index = |name: &str| {
+            let digits = name.trim().strip_prefix('n')?;
+            digits.bytes().all(|byte| byte.is_ascii_digit()).then(|| digits.parse::<u32>().ok())?
+        };
+        let range = |name: &str| match name.split_once("..") {
+            Some((first, last)) => Some(index(first)?..=index(last)?).filter(|range| !range.is_empty()),
+            None => index(name).map(|only| only..=only),
+        };
+        let ranges: Option<Vec<_>> = text.split(',').map(range).collect();
+        ranges.map(Self::of).ok_or_else(|| {
+            format!(
+                "{text:?} names no nodes: write \"all\", \"n2\", \"n0..n3\" (inclusive), or several of these separated by commas"
+            )
+        })
+    }
+}
+
+impl TryFrom<String> for Selection {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+impl From<Selection> for String {
+    fn from(selection: Selection) -> Self {
+        selection.to_string()
+    }
+}
+
+impl fmt::Display for Selection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::All => f.write_str("all"),
+            Self::Some(ranges) if ranges.is_empty() => f.write_str("none"),
+            Self::Some(ranges) => ranges.iter().enumerate().try_for_each(|(position, range)| {
+                let comma = if position == 0 { "" } else { ", " };
+                if range.start() == range.end() {
+                    write!(f, "{comma}n{}", range.start())
+                } else {
+                    write!(f, "{comma}n{}..n{}", range.start(), range.end())
+                }
+            }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    #[test]
+    fn nodes_are_selected_by_name() {
+        let pick = |text: &str| text.parse::<Selection>().map(|selection| selection.iter(6).collect::<Vec<_>>());
+        assert_eq!(pick("all").unwrap(), [0, 1, 2, 3, 4, 5]);
+        assert!(pick("none").unwrap().is_empty());
+        assert_eq!(pick("n1..n3").unwrap(), [1, 2, 3]);
+        assert_eq!(pick("n4..n5, n0").unwrap(), [0, 4, 5]);
+        assert_eq!(pick("n4..n4294967295").unwrap(), [4, 5]);
+        for wrong in ["", "3", "n", "n3..n1", "n1..", "x2", "n1,,n2", "all, n1", "n+1"] {
+            assert!(pick(wrong).is_err(), "{wrong:?}");
+        }
+        assert_eq!("n0,n4..n5".parse::<Selection>().unwrap().to_string(), "n0, n4..n5");
+        assert_eq!("n1, n0, n5..n6, n2".parse::<Selection>().unwrap().to_string(), "n0..n2, n5..n6");
+    }
+
+    proptest! {
+        #[test]
+        fn text_round_trips(nodes in proptest::collection::vec(0_u32..50, 0..20)) {
+            let selection = Selection::of_nodes(nodes.clone());
+            prop_assert_eq!(selection.to_string().parse::<Selection>().unwrap(), selection.clone());
+            for node in 0..50 {
+                prop_assert_eq!(selection.contains(node), nodes.contains(&node));
+            }
+            prop_assert_eq!(selection.iter(50).count(), selection.size(50) as usize);
+        }
+    }
+}

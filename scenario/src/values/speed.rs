@@ -1,0 +1,80 @@
+//! The speed of a run or a replay, as in `--speed 10x`.
+
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+/// The speed of a run or a replay, in percent of real time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Speed(u32);
+
+/// In percent: slow enough to watch each message.
+const SLOWEST: u32 = 1;
+/// In percent. Beyond ten thousand times real time, the machine is the limit.
+const FASTEST: u32 = 1_000_000;
+
+impl Speed {
+    /// As fast as the machine allows. Equals `Clock::FULL_SPEED` of the dashboard.
+    pub const FULL: Self = Self(u32::MAX);
+    /// Real time.
+    pub const REAL: Self = Self(100);
+
+    /// Clamps `percent` to the supported range.
+    pub fn new(percent: u32) -> Self {
+        if percent == u32::MAX { Self::FULL } else { Self(percent.clamp(SLOWEST, FASTEST)) }
+    }
+
+    pub fn percent(self) -> u32 {
+        self.0
+    }
+
+    /// The run time that passes in some real time.
+    pub fn run_time(self, real: Duration) -> Duration {
+        real.mul_f64(f64::from(self.0) / 100.0)
+    }
+
+    /// The real time that some run time takes.
+    pub fn real_time(self, run: Duration) -> Duration {
+        run.mul_f64(100.0 / f64::from(self.0))
+    }
+}
+
+impl FromStr for Speed {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, &'static str> {
+        const ERROR: &str = "not a speed: write a factor from 0.01x to 10000x, as in 10x or 0.5x, or max";
+        if text == "max" {
+            return Ok(Self::FULL);
+        }
+        let factor: f64 = text.strip_suffix('x').unwrap_or(text).parse().map_err(|_| ERROR)?;
+        let percent = (factor * 100.0).round();
+        let allowed = f64::from(SLOWEST)..=f64::from(FASTEST);
+        if allowed.contains(&percent) { Ok(Self(percent as u32)) } else { Err(ERROR) }
+    }
+}
+
+impl fmt::Display for Speed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self == Self::FULL { f.write_str("max") } else { write!(f, "{}x", f64::from(self.0) / 100.0) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn speed_outside_the_range_is_rejected() {
+        assert_eq!("10x".parse(), Ok(Speed(1_000)));
+        assert_eq!("0.5".parse(), Ok(Speed(50)));
+        assert_eq!("max".parse(), Ok(Speed::FULL));
+        for invalid in ["", "x", "-1x", "0x", "NaN", "inf", "1e9x", "fast"] {
+            assert!(invalid.parse::<Speed>().is_err(), "{invalid}");
+        }
+        assert_eq!((Speed(50).to_string(), Speed::FULL.to_string()), ("0.5x".into(), "max".into()));
+        assert_eq!(Speed::new(0), Speed(1));
+        let second = Duration::from_secs(1);
+        assert_eq!((Speed(50).run_time(second), Speed(50).real_time(second)), (second / 2, 2 * second));
+    }
+}

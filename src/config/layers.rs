@@ -1,0 +1,367 @@
+//! Reads arguments, variables and `node.toml`, and merges them.
+
+use super::settings::{Key, PREFIX, Settings};
+use crate::error::CliError;
+use crate::rpc::TOKEN_VARIABLE;
+use clap::ArgMatches;
+use clap::parser::ValueSource;
+use rumormill_node::store::text_file::read_text;
+use rumormill_node::util::sanitize;
+use rumormill_scenario::preset::renamed::rename_keys;
+use rumormill_scenario::values::toml_errors::{Diagnostic, Report, Span, nearest};
+use rumormill_scenario::{SHARED_TABLES, SharedKey, Tuning};
+use serde::Deserialize;
+use serde::de::value::MapDeserializer;
+use serde::de::{self, IntoDeserializer};
+use serde_json::{Value, json};
+use std::ffi::OsString;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf, absolute};
+use toml::de::{DeTable, DeValue};
+
+const FILE_NAME: &str = "node.toml";
+const CONFIG_VARIABLE: &str = "RUMORMILL_CONFIG";
+/// The variable with the passphrase of a wallet, for scripts.
+pub const PASSPHRASE: &str = "RUMORMILL_PASSPHRASE";
+/// Variables that are not part of the configuration, because they contain secrets.
+const SECRETS: [&str; 2] = [TOKEN_VARIABLE, PASSPHRASE];
+/// In bytes: a file with a hundred peers and comments has 10 KB.
+const MAX_FILE_SIZE: u64 = 256 * 1024;
+
+/// Where a value comes from. A later source overrides an earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Source {
+    Default,
+    Profile,
+    File,
+    Environment,
+    Argument,
+}
+
+#[derive(Debug)]
+pub struct Entry {
+    pub key: Key,
+    /// Null if there is neither a value nor a default.
+    pub value: Value,
+    pub source: Source,
+    /// The key in the file, if the file sets it.
+    span: Option<Span>,
+}
+
+impl Entry {
+    /// Sets the value, unless a source that overrides this one has set it.
+    fn set(&mut self, value: Value, source: Source, span: Option<Span>) {
+        if self.source <= source {
+            (self.value, self.source, self.span) = (value, source, span);
+        }
+    }
+}
+
+#[derive(Debug)]
+struct File {
+    /// The path without control characters.
+    path: String,
+    text: String,
+}
+
+/// The merged layers and the errors in them.
+#[derive(Debug)]
+pub struct Layers {
+    pub entries: Vec<Entry>,
+    file: Option<File>,
+    file_errors: Report,
+    errors: Vec<String>,
+}
+
+impl Layers {
+    /// Merges all layers. `matches` contains the given arguments, and `default_data_dir` returns the data directory for a port.
+    pub fn read(
+        arguments: &Settings,
+        matches: &ArgMatches,
+        config: Option<PathBuf>,
+        variables: impl Iterator<Item = (OsString, OsString)>,
+        default_data_dir: impl Fn(u16) -> Option<PathBuf>,
+    ) -> Self {
+        let entries = read_arguments(json!(arguments), matches);
+        let mut layers = Self { entries, file: None, file_errors: Report::default(), errors: Vec::new() };
+        let config_variable = layers.read_variables(variables);
+        let given = config.map(|path| ("--config", path)).or(config_variable.map(|path| (CONFIG_VARIABLE, path)));
+        let result = match given {
+            Some((name, path)) => match layers.read_file(&path) {
+                Ok(true) => Ok(()),
+                Ok(false) => Err(format!("{name}: there is no file {:?}", path.display().to_string())),
+                Err(error) => Err(format!("{name}: {error}")),
+            },
+            // An invalid variable may be the one that names the data directory.
+            None if !layers.errors.is_empty() => Ok(()),
+            None => layers.read_file_in_data_dir(default_data_dir),
+        };
+        layers.errors.extend(result.err());
+        layers
+    }
+
+    pub fn entry(&self, name: &str) -> Option<&Entry> {
+        self.entries.iter().find(|entry| entry.key.name() == name)
+    }
+
+    fn text(&self, name: &str) -> Option<&str> {
+        self.entry(name).and_then(|entry| entry.value.as_str())
+    }
+
+    pub fn source(&self, name: &str) -> Source {
+        self.entry(name).map_or(Source::Default, |entry| entry.source)
+    }
+
+    /// Sets a value, unless a source that overrides this one has set the key.
+    pub fn set(&mut self, name: &str, value: Value, source: Source) {
+        if let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.name() == name) {
+            entry.set(value, source, None);
+        }
+    }
+
+    /// All values as an object.
+    pub fn values(&self) -> Value {
+        self.entries.iter().map(|entry| (entry.key.name(), entry.value.clone())).collect()
+    }
+
+    /// The values of the keys that presets have too.
+    pub fn tuning(&self) -> Result<Tuning, serde_json::Error> {
+        let given = self.entries.iter().filter(|entry| !entry.value.is_null());
+        Tuning::from_values(given.filter_map(|entry| Some((entry.key.shared?, entry.value.clone()))))
+    }
+
+    /// Reports an error at the key in the file, or as a sentence if the value does not come from there.
+    pub fn error(&mut self, key: &str, problem: String, fix: &str) {
+        match self.entry(key).and_then(|entry| entry.span.clone()) {
+            Some(span) => self.file_errors.add(Diagnostic::new(span, problem).label(fix)),
+            None => self.errors.push(format!("{problem}: {fix}")),
+        }
+    }
+
+    /// Fails if there are errors, with all of them as text: those in the file in its order, then the others.
+    pub fn check(self) -> Result<Self, CliError> {
+        if self.errors.is_empty() && self.file_errors.is_empty() {
+            return Ok(self);
+        }
+        let mut mistakes = self.file.map_or_else(Vec::new, |file| self.file_errors.render(&file.path, &file.text));
+        mistakes.extend(self.errors.iter().map(|error| format!("error: {error}")));
+        Err(CliError::Usage(match (mistakes.len(), self.errors.into_iter().next()) {
+            (1, Some(error)) => error,
+            (1, None) => format!("the configuration has a mistake:\n\n{}", mistakes.concat()),
+            (count, _) => format!("the configuration has {count} mistakes:\n\n{}", mistakes.join("\n\n")),
+        }))
+    }
+
+    /// Where the value of a key comes from, in words.
+    pub fn describe_source(&self, Entry { key, value, source, span }: &Entry) -> String {
+        match (source, &self.file) {
+            (Source::Argument, _) => key.argument(value),
+            (Source::Environment, _) => key.variable(),
+            (Source::File, Some(File { path, text })) => match span {
+                Some(span) => format!("{path}:{}", text[..span.start].matches('\n').count() + 1),
+                None => format!("directory of {path}"),
+            },
+            (Source::Profile, _) => format!("profile {}", self.text("profile").unwrap_or_default()),
+            _ => "default".to_owned(),
+        }
+    }
+
+    /// The setting as the user wrote it: `--no-mine`, `RUMORMILL_MINE=false` or `mine = false (node.toml:3)`.
+    pub fn describe(&self, name: &str) -> String {
+        let Some(entry) = self.entry(name) else { return name.to_owned() };
+        let (value, source) = (entry.key.to_toml(&entry.value), self.describe_source(entry));
+        match entry.source {
+            Source::Argument => source,
+            Source::Environment => format!("{source}={value}"),
+            _ => format!("{name} = {value} ({source})"),
+        }
+    }
+
+    /// Reads `RUMORMILL_PORT` and the like. Returns the file that `RUMORMILL_CONFIG` names.
+    fn read_variables(&mut self, variables: impl Iterator<Item = (OsString, OsString)>) -> Option<PathBuf> {
+        let mut config = None;
+        let variables = variables.map(|(name, value)| (name.to_string_lossy().into_owned(), value));
+        let mut variables: Vec<_> =
+            variables.filter(|(name, _)| name.starts_with(PREFIX) && !SECRETS.contains(&&**name)).collect();
+        // Errors in a stable order.
+        variables.sort();
+        for (name, value) in variables {
+            if name == CONFIG_VARIABLE {
+                config = Some(value.into());
+                continue;
+            }
+            let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.variable() == name) else {
+                self.errors.push(self.unknown_variable(&name));
+                continue;
+            };
+            match parse_variable(&entry.key, &value.to_string_lossy()) {
+                Ok(value) => entry.set(value, Source::Environment, None),
+                Err(error) => self.errors.push(format!("{name}: {error}\n = {}", entry.key.help().0)),
+            }
+        }
+        config
+    }
+
+    fn unknown_variable(&self, name: &str) -> String {
+        // Without the prefix, which would make all names similar.
+        let names = self.entries.iter().map(|entry| entry.key.name()).chain(["config"]);
+        let hint = match nearest(&name[PREFIX.len()..].to_ascii_lowercase(), names.clone()) {
+            Some(similar) => format!("did you mean {PREFIX}{}?", similar.to_ascii_uppercase()),
+            None => format!("{PREFIX} is followed by one of {}", names.collect::<Vec<_>>().join(", ").to_ascii_uppercase()),
+        };
+        format!("unknown variable {}: {hint}", name.escape_debug())
+    }
+
+    /// Reads `node.toml` in the data directory, if it exists.
+    fn read_file_in_data_dir(&mut self, default_data_dir: impl Fn(u16) -> Option<PathBuf>) -> Result<(), String> {
+        if self.is_ephemeral() {
+            return Ok(());
+        }
+        let port = self.entry("port").and_then(|entry| u16::deserialize(&entry.value).ok()).unwrap_or_default();
+        let data_dir = self.text("data_dir").map(PathBuf::from);
+        let Some(data_dir) = data_dir.or_else(|| default_data_dir(port)) else { return Ok(()) };
+        if !self.read_file(&data_dir.join(FILE_NAME))? {
+            return Ok(());
+        }
+        match self.entry("data_dir") {
+            Some(Entry { value, source: Source::File, .. }) => {
+                let same = value.as_str().is_some_and(|other| absolute(other).ok() == absolute(&data_dir).ok());
+                if !same {
+                    let problem = format!("`data_dir` is not {}, where this file is", data_dir.display());
+                    self.error("data_dir", problem, "remove it, or use this file with --config");
+                }
+            }
+            // The file belongs to the data next to it, whatever port it sets. Only nodes on any free port share a file, but not a
+            // directory.
+            Some(Entry { value: Value::Null, .. }) if port != 0 && !self.is_ephemeral() => {
+                self.set("data_dir", data_dir.to_string_lossy().into(), Source::File);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn is_ephemeral(&self) -> bool {
+        self.entry("ephemeral").is_some_and(|entry| entry.value == Value::Bool(true))
+    }
+
+    /// Returns false if the file does not exist.
+    fn read_file(&mut self, path: &Path) -> Result<bool, String> {
+        let Some(text) = read_file(path)? else { return Ok(false) };
+        let (document, syntax_errors) = DeTable::parse_recoverable(&text);
+        let mut document = document.into_inner();
+        rename_keys(&mut document);
+        let mut values = Vec::new();
+        for (name, value) in document {
+            let table = SHARED_TABLES.into_iter().find(|table| *table == name.get_ref());
+            match (table, value.get_ref().is_table()) {
+                // `fan_out` in the table `relay` sets `relay_fan_out`.
+                (Some(table), true) => {
+                    let DeValue::Table(keys) = value.into_inner() else { continue };
+                    let named =
+                        keys.into_iter().map(|(key, value)| (key.span(), SharedKey::name_of(table, key.get_ref()), value));
+                    values.extend(named.map(|(key, name, value)| (key, name, value, Some(table))));
+                }
+                _ => values.push((name.span(), name.get_ref().to_string(), value, None)),
+            }
+        }
+        for (key, name, value, table) in values {
+            let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.name() == name) else {
+                let written = &text[key.clone()];
+                let problem = format!("unknown key `{written}`");
+                let shared = self.entries.iter().filter_map(|entry| entry.key.shared);
+                self.file_errors.add(match table {
+                    Some(table) => {
+                        Diagnostic::unknown(key, problem, written, shared.filter(|key| key.table == table).map(|key| key.key))
+                    }
+                    None => {
+                        let names = self.entries.iter().map(|entry| entry.key.name());
+                        Diagnostic::unknown(key, problem, written, names.chain(SHARED_TABLES))
+                    }
+                });
+                continue;
+            };
+            if let Some(shared) = entry.key.shared {
+                if let Some(value) = shared.read(&self.file_errors, &value) {
+                    entry.set(value, Source::File, Some(key));
+                }
+                continue;
+            }
+            let span = value.span();
+            match parse::<_, toml::de::Error>(entry.key.name(), value) {
+                Ok(mut value) => {
+                    if let ("data_dir", Some(data_dir), Some(directory)) = (entry.key.name(), value.as_str(), path.parent()) {
+                        value = directory.join(data_dir).to_string_lossy().into();
+                    }
+                    entry.set(value, Source::File, Some(key));
+                }
+                Err(error) => {
+                    let span = error.span().unwrap_or(span);
+                    let problem = format!("`{name}`: {}", error.message());
+                    self.file_errors.add(Diagnostic::new(span, problem).note(entry.key.help().0));
+                }
+            }
+        }
+        self.file_errors.add_syntax(&text, &syntax_errors);
+        let path = sanitize(&path.display().to_string());
+        self.file = Some(File { path, text });
+        Ok(true)
+    }
+}
+
+/// The arguments, and the defaults of those that are not given.
+fn read_arguments(mut values: Value, matches: &ArgMatches) -> Vec<Entry> {
+    let is_given = |argument: &str| matches.value_source(argument) == Some(ValueSource::CommandLine);
+    let entry = |key: Key| {
+        let value = match key.shared {
+            Some(shared) => matches.get_one(key.name()).cloned().or_else(|| shared.default()).unwrap_or_default(),
+            None => values[key.name()].take(),
+        };
+        let is_off = value.is_boolean() && is_given(&format!("no_{}", key.name()));
+        let source = if is_off || is_given(key.name()) { Source::Argument } else { Source::Default };
+        Entry { key, value: if is_off { false.into() } else { value }, source, span: None }
+    };
+    Key::all().into_iter().map(entry).collect()
+}
+
+/// Reads a configuration file. Returns `None` if it does not exist.
+pub fn read_file(path: &Path) -> Result<Option<String>, String> {
+    match read_text(path, MAX_FILE_SIZE) {
+        Ok(text) => Ok(Some(text)),
+        // A data directory that is a file is reported when it is opened.
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),
+        Err(error) => Err(format!("cannot read {}: {error}", path.display())),
+    }
+}
+
+/// Parses the value of one key.
+fn parse<'de, V: IntoDeserializer<'de, E>, E: de::Error>(key: &str, value: V) -> Result<Value, E> {
+    let settings = Settings::deserialize(MapDeserializer::new(std::iter::once((key, value))))?;
+    Ok(json!(settings)[key].take())
+}
+
+/// Parses a variable. A list has commas, and a switch can be yes or no, on or off, 1 or 0.
+pub fn parse_variable(key: &Key, text: &str) -> Result<Value, String> {
+    let text = text.trim();
+    match key.shared {
+        Some(shared) => shared.parse(text).map_err(|error| format!("{text:?}: {error}")),
+        None => parse_own_variable(key.name(), text).map_err(|error| error.to_string()),
+    }
+}
+
+fn parse_own_variable(key: &str, text: &str) -> Result<Value, serde_json::Error> {
+    let value = match &json!(Settings::default())[key] {
+        Value::Bool(_) if ["true", "yes", "on", "1"].contains(&text) => true.into(),
+        Value::Bool(_) if ["false", "no", "off", "0"].contains(&text) => false.into(),
+        Value::Number(_) => text.parse::<u64>().map_or_else(|_| text.into(), Value::from),
+        Value::Array(_) if text.is_empty() => json!([]),
+        Value::Array(_) => text.split(',').map(str::trim).collect(),
+        // Without a default, the type shows only when the value is read.
+        Value::Null => {
+            let as_number = |error| text.parse::<u64>().map_or(Err(error), |number| parse(key, Value::from(number)));
+            return parse(key, Value::from(text)).or_else(as_number);
+        }
+        _ => text.into(),
+    };
+    parse(key, value)
+}

@@ -1,0 +1,163 @@
+//! The configuration of `rumormill node`: arguments override variables, which override `node.toml`.
+//!
+//! [`settings`] defines all keys in one struct, and [`layers`] reads and merges them.
+
+mod layers;
+pub mod preferences;
+mod settings;
+pub mod values;
+
+#[cfg(feature = "wallet")]
+pub use layers::PASSPHRASE;
+pub use layers::read_file;
+pub use settings::{Settings, configuration_table};
+
+use crate::error::CliError;
+use clap::{ArgMatches, Args};
+use layers::{Layers, Source};
+use rumormill_node::proto::Config;
+use rumormill_scenario::{NetworkProfile, SharedKey, Tuning};
+use serde::Deserialize;
+use serde_json::json;
+use settings::{Conflict, SharedArguments};
+use std::ffi::OsString;
+use std::net::Ipv4Addr;
+use std::path::{PathBuf, absolute};
+use values::{MaxPerIp, Number};
+
+/// The chain's name in the path of the default data directories.
+pub const CHAIN: &str = "lab";
+
+/// Peers and DNS seeds that a node takes: it keeps trying all of them.
+const MAX_NAMES: usize = 100;
+
+const PRINTED_HEADER: &str = "\
+# The configuration of this node, with the source of each value. To use it again, save it as node.toml in the data directory, or pass it
+# with --config FILE. Lines that start with # have no value or no effect.
+
+";
+/// Column of the comments, unless a line is longer.
+const COMMENT_COLUMN: usize = 36;
+
+/// The arguments of `rumormill node` that configure it.
+#[derive(Debug, Args)]
+pub struct ConfigArguments {
+    #[command(flatten)]
+    settings: Settings,
+    #[command(flatten)]
+    _shared: SharedArguments,
+    /// Read this file [default: RUMORMILL_CONFIG, or node.toml in the data directory if it exists]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Print the resulting configuration as a node.toml, with the source of each value, and exit
+    #[arg(long)]
+    pub print_config: bool,
+}
+
+/// A valid configuration.
+#[derive(Debug)]
+pub struct Configuration {
+    layers: Layers,
+    pub settings: Settings,
+    /// The keys that presets have too.
+    tuning: Tuning,
+    /// The data directory of a node on this port, if the platform has one.
+    default_data_dir: Option<PathBuf>,
+}
+
+impl Configuration {
+    /// Reads and merges all sources. The error lists all mistakes.
+    pub fn load(
+        arguments: ConfigArguments,
+        matches: &ArgMatches,
+        variables: impl Iterator<Item = (OsString, OsString)>,
+        default_data_dir: impl Fn(u16) -> Option<PathBuf>,
+    ) -> Result<Self, CliError> {
+        let mut layers = Layers::read(&arguments.settings, matches, arguments.config, variables, &default_data_dir).check()?;
+        let mut settings = Settings::deserialize(layers.values()).map_err(|error| CliError::Usage(error.to_string()))?;
+        // In a lab all nodes may share one address. On the Internet, the limit prevents that one host takes all slots.
+        let default = MaxPerIp((settings.profile == NetworkProfile::Public).then_some(4));
+        let max_per_ip = *settings.max_per_ip.get_or_insert(default);
+        layers.set("max_per_ip", json!(max_per_ip), Source::Profile);
+        if settings.join.is_some() && layers.source("listen") == Source::Default {
+            // The others of a class connect to the node.
+            settings.listen = Ipv4Addr::UNSPECIFIED.into();
+            layers.set("listen", json!(settings.listen), Source::Default);
+        }
+        let tuning = layers.tuning().map_err(|error| CliError::Usage(error.to_string()))?;
+        check(&mut settings, &tuning, &mut layers);
+        let default_data_dir = default_data_dir(settings.port);
+        Ok(Self { layers: layers.check()?, settings, tuning, default_data_dir })
+    }
+
+    /// The configuration of the protocol.
+    pub fn protocol(&self) -> Config {
+        let mut config = self.settings.protocol();
+        self.tuning.apply(&mut config);
+        config
+    }
+
+    /// The configuration as a `node.toml`, with the source of each value.
+    pub fn print(&self) -> String {
+        // A valid configuration has no other conflicts than unused keys.
+        let unused = self.settings.conflicts();
+        let mut text = PRINTED_HEADER.to_owned();
+        for entry in &self.layers.entries {
+            let (name, mut value, mut is_active) = (entry.key.name(), entry.value.clone(), !entry.value.is_null());
+            let mut comment = self.layers.describe_source(entry);
+            if !is_active {
+                comment = format!("default: {}", entry.key.help().1);
+            }
+            if let Some(conflict) = unused.iter().find(|conflict| conflict.key == name) {
+                is_active = false;
+                comment = format!("{comment}; {}", conflict.reason);
+            }
+            if name == "data_dir" {
+                // Absolute, so that the printed file means the same wherever it is saved.
+                let data_dir = self.settings.data_dir.as_ref().map(|path| absolute(path).unwrap_or_else(|_| path.into()));
+                value = json!(data_dir.as_ref().or(self.default_data_dir.as_ref()).map(|path| path.to_string_lossy()));
+            }
+            let value = if value.is_null() { String::new() } else { entry.key.to_toml(&value) };
+            let line = format!("{}{name} = {value}", if is_active { "" } else { "# " });
+            text.push_str(&format!("{:COMMENT_COLUMN$}  # {comment}\n", line.trim_end()));
+        }
+        text
+    }
+}
+
+/// Reports values that cannot be used together, and lists that are too long.
+fn check(settings: &mut Settings, tuning: &Tuning, layers: &mut Layers) {
+    for (table, keys) in tuning.wrong_orders() {
+        let [low, high] = keys.map(|key| SharedKey::name_of(table, key));
+        let problem = format!("{} is less than {}", layers.describe(&high), layers.describe(&low));
+        layers.error(&high, problem, &format!("wanted: at least the value of `{low}`"));
+    }
+    for (key, count) in [("peers", settings.peers.len()), ("dns_seeds", settings.dns_seeds.len())] {
+        if count > MAX_NAMES {
+            layers.error(key, format!("`{key}` has {count} entries"), &format!("{MAX_NAMES} are allowed"));
+        }
+    }
+    for Conflict { key, with, unused, reason, fix } in settings.conflicts() {
+        let (source, other) = (layers.source(key), layers.source(with));
+        if unused && (source <= Source::Profile || source < other) {
+            continue;
+        }
+        let problem = format!("{} cannot be used with {}", layers.describe(key), layers.describe(with));
+        layers.error(key, problem, &format!("{reason}; {fix}"));
+    }
+
+    let max_peers = settings.max_inbound.0 + settings.max_outbound.0;
+    if settings.min_peers.0 > max_peers {
+        if layers.source("min_peers") == Source::Default {
+            settings.min_peers = Number(max_peers);
+            layers.set("min_peers", json!(max_peers), Source::Default);
+            return;
+        }
+        let problem = format!("{} is more than the maximum number of connections", layers.describe("min_peers"));
+        let (inbound, outbound) = (layers.describe("max_inbound"), layers.describe("max_outbound"));
+        layers.error("min_peers", problem, &format!("{inbound} and {outbound} allow {max_peers}"));
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,196 @@
+//! The user's settings of the dashboard in `config.toml`: theme, keys, columns and frame rate.
+
+use super::read_file;
+use crate::error::CliError;
+use etcetera::BaseStrategy;
+use rumormill_node::util::sanitize;
+use rumormill_scenario::values::toml_errors::{Diagnostic, Report, Span, describe, whole};
+use rumormill_ui::{GlyphSet, Key, KeyMap, Options, ThemeName, tables};
+use std::path::Path;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+const KEYS: [&str; 6] = ["theme", "ascii", "mouse", "frame_rate", "columns", "keys"];
+/// Frames in a second. More cost time and are not visible.
+const FRAME_RATES: std::ops::RangeInclusive<u64> = 1..=60;
+
+type Value<'a> = Spanned<DeValue<'a>>;
+
+/// Applies `rumormill/config.toml` in the platform's configuration directory, such as `~/.config`, to the defaults if it exists.
+pub fn load(defaults: Options) -> Result<Options, CliError> {
+    let Ok(base) = etcetera::choose_base_strategy() else { return Ok(defaults) };
+    let path = base.config_dir().join("rumormill").join("config.toml");
+    match read_file(&path).map_err(CliError::Usage)? {
+        Some(text) => parse(&path, &text, defaults).map_err(CliError::Usage),
+        None => Ok(defaults),
+    }
+}
+
+/// Returns all mistakes as one error.
+fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, String> {
+    let (document, syntax_errors) = DeTable::parse_recoverable(text);
+    let mut report = Report::default();
+    for (name, value) in document.into_inner() {
+        let set = match &**name.get_ref() {
+            "theme" => set(&mut options.theme, value.get_ref().as_str().map(str::parse::<ThemeName>), "a name in quotes"),
+            "ascii" => {
+                let glyphs = |ascii| Ok(if ascii { GlyphSet::Ascii } else { GlyphSet::Unicode });
+                set(&mut options.glyphs, value.get_ref().as_bool().map(glyphs), "true or false")
+            }
+            "mouse" => set(&mut options.mouse, value.get_ref().as_bool().map(Ok), "true or false"),
+            "frame_rate" => {
+                let rate = whole(value.get_ref()).filter(|rate| FRAME_RATES.contains(rate)).map(|rate| Ok(rate as u32));
+                set(&mut options.frame_rate, rate, "a number of frames a second from 1 to 60")
+            }
+            "columns" => {
+                for (table, columns) in entries(&value, &report) {
+                    read_columns(&table, columns, &mut options, &report);
+                }
+                Ok(())
+            }
+            "keys" => {
+                let entries = entries(&value, &report);
+                for (action, keys) in &entries {
+                    read_keys(action, keys, &mut options.keys, &report);
+                }
+                if let Some((key, actions)) = options.keys.conflict().filter(|_| report.is_empty()) {
+                    let entry = entries.iter().find(|(action, _)| actions.contains(action.get_ref()));
+                    let span = entry.map_or_else(|| name.span(), |(action, keys)| action.span().start..keys.span().end);
+                    let conflict = format!("{key} is both {} and {}", actions[0], actions[1]);
+                    report.add(Diagnostic::new(span, conflict).label("choose another key for one of them"));
+                }
+                Ok(())
+            }
+            other => {
+                report.add(Diagnostic::unknown(name.span(), format!("unknown key `{other}`"), other, KEYS));
+                Ok(())
+            }
+        };
+        if let Err(problem) = set {
+            let found = describe(value.get_ref());
+            report.add(Diagnostic::new(value.span(), format!("`{}` is {found}", name.get_ref())).label(problem));
+        }
+    }
+    report.add_syntax(text, &syntax_errors);
+    if report.is_empty() {
+        return Ok(options);
+    }
+    let mistakes = report.render(&sanitize(&path.display().to_string()), text);
+    let what = if mistakes.len() == 1 { "a mistake" } else { "mistakes" };
+    Err(format!("the configuration of the dashboard has {what}:\n\n{}", mistakes.join("\n\n")))
+}
+
+/// Sets an option to a value, which is `None` if the file has another type.
+fn set<T>(option: &mut T, value: Option<Result<T, String>>, expected: &str) -> Result<(), String> {
+    *option = value.unwrap_or_else(|| Err(format!("{expected} is expected")))?;
+    Ok(())
+}
+
+/// The entries of a table.
+fn entries<'a, 'b>(value: &'b Value<'a>, report: &Report) -> Vec<(Spanned<String>, &'b Value<'a>)> {
+    let Some(table) = value.get_ref().as_table() else {
+        report.add(Diagnostic::new(value.span(), "this is not a table").label("write it as [columns] or [keys]"));
+        return Vec::new();
+    };
+    table.iter().map(|(name, value)| (Spanned::new(name.span(), name.get_ref().to_string()), value)).collect()
+}
+
+/// The texts of a list, or a single text.
+fn texts(value: &Value<'_>, report: &Report) -> Vec<(Span, String)> {
+    let single = std::slice::from_ref(value);
+    let items = value.get_ref().as_array().map_or(single, |items| &**items);
+    let text = |item: &Value<'_>| {
+        let text = item.get_ref().as_str().map(|text| (item.span(), text.to_owned()));
+        if text.is_none() {
+            report.add(Diagnostic::new(item.span(), format!("{} is not a text in quotes", describe(item.get_ref()))));
+        }
+        text
+    };
+    items.iter().filter_map(text).collect()
+}
+
+fn read_columns(table: &Spanned<String>, columns: &Value<'_>, options: &mut Options, report: &Report) {
+    let (tables, name) = (tables(), table.get_ref());
+    let Some(titles) = tables.get(name.as_str()) else {
+        let names = tables.keys().copied();
+        return report.add(Diagnostic::unknown(table.span(), format!("there is no table `{name}`"), name, names));
+    };
+    let columns = texts(columns, report);
+    for (span, column) in columns.iter().filter(|(_, column)| !titles.contains(&column.as_str())) {
+        let what = format!("the table `{name}` has no column `{column}`");
+        report.add(Diagnostic::unknown(span.clone(), what, column, titles.iter().copied()));
+    }
+    options.columns.insert(name.clone(), columns.into_iter().map(|(_, column)| column).collect());
+}
+
+fn read_keys(action: &Spanned<String>, keys: &Value<'_>, map: &mut KeyMap, report: &Report) {
+    let parse = |(span, key): (Span, String)| key.parse().map_err(|error: String| report.add(Diagnostic::new(span, error))).ok();
+    let parsed: Vec<Key> = texts(keys, report).into_iter().filter_map(parse).collect();
+    let name = action.get_ref();
+    if !map.set(name, &parsed) {
+        let actions = KeyMap::actions();
+        let names = actions.iter().map(String::as_str);
+        report.add(Diagnostic::unknown(action.span(), format!("there is no action `{name}`"), name, names));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(text: &str) -> Result<Options, String> {
+        parse(Path::new("config.toml"), text, Options::default())
+    }
+
+    #[test]
+    fn all_settings_are_read() {
+        let options = read(
+            "theme = 'light'\nascii = true\nmouse = false\nframe_rate = 30\n\
+             [columns]\nnodes = ['tip', 'lag']\n[keys]\nkill = 'K'\nhelp = ['F1', '?']\n",
+        );
+        let options = options.unwrap();
+        assert_eq!((options.theme, options.glyphs, options.mouse), (ThemeName::Light, GlyphSet::Ascii, false));
+        assert_eq!(options.frame_rate, 30);
+        assert_eq!(options.columns["nodes"], ["tip", "lag"]);
+        assert!(read("").is_ok());
+    }
+
+    #[test]
+    fn documented_example_is_valid() {
+        let page = include_str!("../../docs/configuration.md");
+        let (_, section) = page.split_once("## Dashboard").unwrap();
+        let (_, example) = section.split_once("```toml\n").unwrap();
+        let options = read(example.split_once("```").unwrap().0).unwrap_or_else(|error| panic!("{error}"));
+        assert_eq!(options.theme, ThemeName::Light);
+    }
+
+    #[test]
+    fn all_mistakes_are_reported_with_their_place() {
+        let text = "tehme = 'light'\ntheme = 'pink'\nmouse = 1\nframe_rate = 0\ncolumns = 3\n\
+                    [keys]\nkil = 'K'\nrestart = 'Hyper-x'\nhelp = 5\n";
+        let error = read(text).unwrap_err();
+        let wanted = [
+            "config.toml:1:1",
+            "did you mean `theme`?",
+            "config.toml:2:9",
+            "color-blind",
+            "config.toml:3:9",
+            "true or false",
+            "config.toml:4:14",
+            "from 1 to 60",
+            "config.toml:5:11",
+            "did you mean `kill`?",
+            "config.toml:8:11",
+            "PgUp",
+            "config.toml:9:8",
+        ];
+        for part in wanted {
+            assert!(error.contains(part), "{part} is missing:\n{error}");
+        }
+        let error = read("[columns]\nnodes = ['tipp']\nnode = []\n").unwrap_err();
+        assert!(error.contains("did you mean `tip`?") && error.contains("did you mean `nodes`?"), "{error}");
+        let error = read("[keys]\nhelp = 'F1'\nkill = 'r'\n").unwrap_err();
+        assert!(error.contains("r is both kill and restart") && error.contains("config.toml:3:1"), "{error}");
+        assert!(read("theme = ").unwrap_err().contains("invalid TOML"));
+    }
+}

@@ -1,0 +1,379 @@
+//! The configuration of a node: each field of [`Settings`] and each [`SharedKey`] is a key of `node.toml`, an argument and a variable.
+
+use super::values::{self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, PeerAddress};
+use crate::rpc::{ListenAddress, PORT_OFFSET};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use rumormill_node::net::Transport;
+use rumormill_node::proto::{AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, Timing};
+use rumormill_scenario::limits::MAX_TRIES;
+use rumormill_scenario::{NetworkProfile, SharedKey};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::fmt::Write;
+use std::net::{IpAddr, SocketAddr};
+
+/// Start of the names of all variables.
+pub const PREFIX: &str = "RUMORMILL_";
+
+/// Each connection of a node takes about 100 KB and an open file.
+type Peers = Number<0, 10_000>;
+
+// The doc comments are the help of the arguments and the text in docs/configuration.md. Of a switch and its opposite, `--help`
+// shows the one that changes the default.
+#[derive(Debug, Args, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Settings {
+    /// Network of the node: lab (loopback or a local network; short timeouts) or public (the Internet; long timeouts, only
+    /// publicly routable addresses)
+    #[arg(long, value_name = "NAME", default_value = "lab")]
+    pub profile: NetworkProfile,
+
+    /// Port to listen on, 0 to 65535; 0 is any free one
+    #[arg(value_name = "PORT", value_parser = values::port, allow_negative_numbers = true, default_value = "8080")]
+    pub port: u16,
+
+    /// Peers to dial, as host:port, up to 100. The node keeps trying those that it cannot reach or resolve
+    #[arg(value_name = "PEER", value_delimiter = ',')]
+    pub peers: Vec<PeerAddress>,
+
+    /// Join the network of a `rumormill watch --listen`, as host:port, and show this node on its dashboard. The node then accepts
+    /// connections from other machines, unless --listen says otherwise
+    #[arg(long, value_name = "PEER")]
+    pub join: Option<PeerAddress>,
+
+    /// Address of this machine to listen on; 0.0.0.0 accepts connections from other machines
+    #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
+    pub listen: IpAddr,
+
+    /// Encryption of connections: noise, tls or plain (none, for labs). Both ends must use the same
+    #[arg(long, value_name = "NAME", default_value = "noise")]
+    pub transport: Transport,
+
+    /// Mine blocks
+    #[arg(long, hide = true, default_value = "true", overrides_with = "no_mine")]
+    pub mine: bool,
+    /// Do not mine
+    #[arg(long, overrides_with = "mine")]
+    #[serde(skip)]
+    no_mine: bool,
+
+    /// Hashes per second of the miner, 1 to 10000000
+    #[arg(long, value_name = "N", value_parser = values::tries, allow_negative_numbers = true, default_value = "2000")]
+    pub tries: Number<1, MAX_TRIES>,
+
+    /// Threads that mine, 1 to 64. They share the hashes per second
+    #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "1")]
+    pub miner_threads: Number<1, 64>,
+
+    /// Chain of the node: lab (proof of work), space (proof of space), clock (a lottery) or tristream (three streams of blocks)
+    #[arg(long, value_name = "NAME", default_value = "lab")]
+    pub chain: ChainName,
+
+    /// Plot for the chain `space`, made by `rumormill plot` [default: the one in the data directory, or a small one in memory]
+    #[arg(long, value_name = "FILE")]
+    pub plot: Option<String>,
+
+    /// Directory of the chain, the node's key and its node.toml. In a file, relative to the directory of that file [default: one
+    /// for each port, in the platform's data directory]
+    #[arg(long, value_name = "DIR")]
+    pub data_dir: Option<String>,
+
+    /// Keep everything in memory: a new identity and an empty chain on each start
+    #[arg(long, default_value = "false", overrides_with = "no_ephemeral")]
+    pub ephemeral: bool,
+    /// Store the chain and the key
+    #[arg(long, hide = true, overrides_with = "ephemeral")]
+    #[serde(skip)]
+    no_ephemeral: bool,
+
+    /// Name on the dashboard: up to 16 letters, digits, '-', '_' and '.' [default: the node's short id]
+    #[arg(long, value_name = "NAME")]
+    pub name: Option<NodeName>,
+
+    /// Dial the given peers until they answer
+    #[arg(long, hide = true, default_value = "true", overrides_with = "no_bootstrap")]
+    pub bootstrap: bool,
+    /// Do not dial the given peers
+    #[arg(long, overrides_with = "bootstrap")]
+    #[serde(skip)]
+    no_bootstrap: bool,
+
+    /// Host names that resolve to addresses of nodes, up to 100. The node looks them up while it needs peers
+    #[arg(long = "dns-seed", value_name = "HOST", value_delimiter = ',')]
+    pub dns_seeds: Vec<DnsSeed>,
+
+    /// Exchange addresses with peers
+    #[arg(long, hide = true, default_value = "true", overrides_with = "no_peer_exchange")]
+    pub peer_exchange: bool,
+    /// Do not exchange addresses with peers
+    #[arg(long, overrides_with = "peer_exchange")]
+    #[serde(skip)]
+    no_peer_exchange: bool,
+
+    /// Find nodes by Kademlia lookups
+    #[arg(long, hide = true, default_value = "true", overrides_with = "no_kademlia")]
+    pub kademlia: bool,
+    /// Do not find nodes by Kademlia lookups
+    #[arg(long, overrides_with = "kademlia")]
+    #[serde(skip)]
+    no_kademlia: bool,
+
+    /// Ask the gateway by UPnP to forward the port. Needs a build with the cargo feature `upnp`
+    #[arg(long, default_value = "false", overrides_with = "no_upnp")]
+    pub upnp: bool,
+    /// Do not ask the gateway to forward the port
+    #[arg(long, hide = true, overrides_with = "upnp")]
+    #[serde(skip)]
+    no_upnp: bool,
+
+    /// Answer JSON-RPC requests, and serve metrics
+    #[arg(long, hide = true, default_value = "true", overrides_with = "no_rpc")]
+    pub rpc: bool,
+    /// Do not answer JSON-RPC requests
+    #[arg(long, overrides_with = "rpc")]
+    #[serde(skip)]
+    no_rpc: bool,
+
+    /// Port of the JSON-RPC server; 0 is any free one [default: PORT + 1000, or a free one if that is in use or another node needs
+    /// it]
+    #[arg(long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
+    pub rpc_port: Option<u16>,
+
+    /// Address of this machine for the JSON-RPC server. If other machines can reach it, all requests need the token
+    #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
+    pub rpc_listen: IpAddr,
+
+    /// Maximum number of inbound connections, up to 10000
+    #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "32")]
+    pub max_inbound: Peers,
+
+    /// Maximum number of outbound connections, up to 10000
+    #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "8")]
+    pub max_outbound: Peers,
+
+    /// Number of connections that the node tries to keep, up to 10000. The default is lower if max_inbound and max_outbound allow
+    /// fewer
+    #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "3")]
+    pub min_peers: Peers,
+
+    /// Maximum number of inbound connections from one IP address (IPv6: one /64), 1 to 1000 or unlimited [default: unlimited, or
+    /// 4 with the profile public]
+    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    pub max_per_ip: Option<MaxPerIp>,
+}
+
+impl Default for Settings {
+    /// The defaults of the arguments.
+    fn default() -> Self {
+        let matches = Self::augment_args(Command::new("node")).get_matches_from(["node"]);
+        Self::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
+    }
+}
+
+impl Settings {
+    pub fn listen_address(&self) -> SocketAddr {
+        SocketAddr::new(self.listen, self.port)
+    }
+
+    /// Where the JSON-RPC server listens, if it does. Without the server, only a port that the user chose leads to an error.
+    pub fn rpc_address(&self) -> Option<ListenAddress> {
+        let default = if self.port == 0 { Some(0) } else { self.port.checked_add(PORT_OFFSET) };
+        let port = self.rpc_port.or(default).unwrap_or(0);
+        let listen = ListenAddress { address: SocketAddr::new(self.rpc_listen, port), any_port: self.rpc_port.is_none() };
+        (self.rpc && (cfg!(feature = "rpc") || self.rpc_port.is_some())).then_some(listen)
+    }
+
+    /// The configuration of the protocol, without the keys that presets have too.
+    pub fn protocol(&self) -> Config {
+        let given = self.peers.iter().filter(|_| self.bootstrap).chain(&self.join);
+        let (mut bootstrap, mut pinned, mut hosts) = (Vec::new(), Vec::new(), Vec::new());
+        for peer in given {
+            match peer.socket_address() {
+                None => hosts.push(HostPeer { host: peer.host.clone(), port: peer.port, node: peer.id }),
+                Some(address) => {
+                    bootstrap.push(address);
+                    pinned.extend(peer.id.map(|id| (address, id)));
+                }
+            }
+        }
+        let (timing, address_scope, bandwidth) = match self.profile {
+            NetworkProfile::Lab => (Timing::LAB, AddressScope::Any, Bandwidth::default()),
+            NetworkProfile::Public => (Timing::PUBLIC, AddressScope::Routable, Bandwidth::PUBLIC),
+        };
+        Config {
+            pinned,
+            bootstrap,
+            hosts,
+            mining: self.mine.then_some(Mining { tries_per_second: self.tries.0 }),
+            max_outbound: self.max_outbound.0 as usize,
+            max_inbound: self.max_inbound.0 as usize,
+            min_peers: self.min_peers.0 as usize,
+            max_per_ip: self.max_per_ip.and_then(|limit| limit.0),
+            address_scope,
+            discovery: Discovery {
+                bootstrap: self.bootstrap || self.join.is_some(),
+                dns_seeds: self.dns_seeds.iter().map(|seed| seed.0.clone()).collect(),
+                exchange: self.peer_exchange,
+                kademlia: self.kademlia,
+            },
+            bandwidth,
+            timing,
+            ..Config::default()
+        }
+    }
+
+    /// A valid combination that is probably a mistake.
+    pub fn warning(&self) -> Option<String> {
+        let unreachable = self.profile == NetworkProfile::Public && self.listen.is_loopback();
+        unreachable.then(|| {
+            format!(
+                "the profile is public, but only this machine can reach {}. Use --listen 0.0.0.0 to accept connections from others",
+                self.listen
+            )
+        })
+    }
+
+    /// All pairs of keys whose values do not fit together.
+    pub fn conflicts(&self) -> Vec<Conflict> {
+        let unused_peers = !self.bootstrap && !self.peers.is_empty();
+        let readable = self.profile == NetworkProfile::Public && self.transport == Transport::Plain;
+        let unreachable = self.upnp && self.listen.is_loopback();
+        let encrypt = "use --transport noise or tls, or --profile lab";
+        let unused_plot = self.plot.is_some() && self.chain != ChainName::Space;
+        let conflicts = [
+            (!self.mine, true, ["tries", "mine"], "nothing is mined", "use --mine"),
+            (unused_peers, true, ["peers", "bootstrap"], "they are not dialed", "use --bootstrap"),
+            (unused_plot, true, ["plot", "chain"], "its blocks need no proofs of space", "use --chain space"),
+            (self.ephemeral, true, ["data_dir", "ephemeral"], "nothing is stored", "use --no-ephemeral"),
+            (readable, false, ["transport", "profile"], "on the Internet anyone could read and change the traffic", encrypt),
+            (unreachable, false, ["upnp", "listen"], "a gateway cannot forward to a loopback address", "use --listen 0.0.0.0"),
+        ];
+        let applicable = conflicts.into_iter().filter(|(applies, ..)| *applies);
+        applicable.map(|(_, unused, [key, with], reason, fix)| Conflict { key, with, unused, reason, fix }).collect()
+    }
+}
+
+/// Two keys that cannot be used together.
+pub struct Conflict {
+    pub key: &'static str,
+    pub with: &'static str,
+    /// The first key only has no effect. That is allowed if the second one comes from a source with higher precedence.
+    pub unused: bool,
+    pub reason: &'static str,
+    pub fix: &'static str,
+}
+
+/// The arguments for the keys that presets have too. [`Layers`](super::layers::Layers) takes their values from the matches.
+#[derive(Debug)]
+pub struct SharedArguments;
+
+impl Args for SharedArguments {
+    fn augment_args(command: Command) -> Command {
+        command.args(SharedKey::all().map(argument))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for SharedArguments {
+    fn from_arg_matches(_: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(Self)
+    }
+
+    fn update_from_arg_matches(&mut self, _: &ArgMatches) -> Result<(), clap::Error> {
+        Ok(())
+    }
+}
+
+fn argument(key: SharedKey) -> Arg {
+    let (name, (meaning, default)) = (key.name(), key.help());
+    let argument = Arg::new(name.clone()).long(name.replace('_', "-")).value_name(key.placeholder()).allow_negative_numbers(true);
+    let argument = argument.help(format!("{meaning} [default: {default}]")).help_heading("Protocol").hide_short_help(true);
+    match key.choices() {
+        Some(names) => argument.value_parser(PossibleValuesParser::new(names).map(Value::from)),
+        None => argument.value_parser(move |text: &str| key.parse(text)),
+    }
+}
+
+/// A key with the argument that sets it.
+#[derive(Debug)]
+pub struct Key {
+    argument: Arg,
+    /// Presets have the key too.
+    pub shared: Option<SharedKey>,
+}
+
+impl Key {
+    /// All keys, in the order of the printed configuration.
+    pub fn all() -> Vec<Self> {
+        let command = Settings::augment_args(Command::new("node"));
+        let is_key = |argument: &&Arg| !argument.get_id().as_str().starts_with("no_");
+        let own = command.get_arguments().filter(is_key).map(|argument| Self { argument: argument.clone(), shared: None });
+        own.chain(SharedKey::all().map(|key| Self { argument: argument(key), shared: Some(key) })).collect()
+    }
+
+    pub fn name(&self) -> &str {
+        self.argument.get_id().as_str()
+    }
+
+    pub fn variable(&self) -> String {
+        format!("{PREFIX}{}", self.name().to_ascii_uppercase())
+    }
+
+    /// The argument that sets this value: `--mine`, `--no-mine` or `PORT`.
+    pub fn argument(&self, value: &Value) -> String {
+        match self.argument.get_long() {
+            Some(long) if *value == Value::Bool(false) => format!("--no-{long}"),
+            Some(long) => format!("--{long}"),
+            None => self.value_name(),
+        }
+    }
+
+    fn value_name(&self) -> String {
+        self.argument.get_value_names().unwrap_or_default().concat()
+    }
+
+    /// A value as `node.toml` has it.
+    pub fn to_toml(&self, value: &Value) -> String {
+        self.shared.map_or_else(|| to_toml(value), |shared| shared.to_toml(value))
+    }
+
+    /// What the key means, and its default in words.
+    pub fn help(&self) -> (String, String) {
+        let help = self.argument.get_help().map(ToString::to_string).unwrap_or_default();
+        let (description, default) = help.split_once(" [default: ").unwrap_or((&help, "none"));
+        let default = match self.argument.get_default_values() {
+            [value, ..] => value.to_string_lossy().into_owned(),
+            [] => default.trim_end_matches(']').to_owned(),
+        };
+        (description.to_owned(), default)
+    }
+}
+
+/// A value as `node.toml` has it, in one line.
+fn to_toml(value: &Value) -> String {
+    match value {
+        Value::Array(items) => format!("[{}]", items.iter().map(to_toml).collect::<Vec<_>>().join(", ")),
+        // JSON's escapes are also TOML's, but TOML does not allow a plain DEL.
+        value => value.to_string().replace('\u{7f}', "\\u007f"),
+    }
+}
+
+/// The table of all keys in `docs/configuration.md`.
+pub fn configuration_table() -> String {
+    let mut text = "| Key | Argument | Variable | Default | Description |\n|---|---|---|---|---|\n".to_owned();
+    for key in Key::all() {
+        let argument = match key.argument.get_long() {
+            Some(long) if matches!(key.argument.get_action(), ArgAction::SetTrue) => format!("`--{long}`, `--no-{long}`"),
+            Some(long) => format!("`--{long} {}`", key.value_name()),
+            None => format!("`{}`", key.value_name()),
+        };
+        let (description, default) = key.help();
+        // Writing to a string cannot fail.
+        let _ = writeln!(text, "| `{}` | {argument} | `{}` | {default} | {description} |", key.name(), key.variable());
+    }
+    text
+}

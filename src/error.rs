@@ -1,0 +1,50 @@
+//! The error of a subcommand, and its exit code.
+
+#[cfg(feature = "export")]
+use crate::export::ExportError;
+use rumormill_node::store::StoreError;
+use rumormill_scenario::PresetError;
+use std::process::ExitCode;
+
+#[doc(hidden)]
+#[derive(Debug, thiserror::Error)]
+pub enum CliError {
+    /// An invalid argument, configuration or file: exit code 2.
+    #[error("{0}")]
+    Usage(String),
+    /// This machine does not allow it at the moment: exit code 1.
+    #[error("{0}")]
+    Runtime(String),
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+impl From<PresetError> for CliError {
+    fn from(error: PresetError) -> Self {
+        Self::Usage(format!("PRESET: {error}"))
+    }
+}
+
+#[cfg(feature = "export")]
+impl From<ExportError> for CliError {
+    fn from(error: ExportError) -> Self {
+        Self::Runtime(error.to_string())
+    }
+}
+
+impl CliError {
+    pub(crate) fn exit_code(&self) -> ExitCode {
+        match self {
+            Self::Usage(_) => ExitCode::from(2),
+            Self::Runtime(_) | Self::Store(_) => ExitCode::from(1),
+        }
+    }
+
+    pub(crate) fn rpc_files(error: std::io::Error) -> Self {
+        Self::Runtime(format!("cannot write the address and token of the RPC server: {error}"))
+    }
+
+    pub(crate) fn thread(error: std::io::Error) -> Self {
+        Self::Runtime(format!("cannot start a thread: {error}"))
+    }
+}

@@ -1,0 +1,65 @@
+//! What the program writes for its user: standard output and standard error, the progress of long work, and result files.
+//!
+//! A closed pipe or terminal is no error. Output that is lost for another reason, such as a full disk, makes the program exit with 1.
+//! Files replace earlier ones by an atomic rename.
+
+pub mod file;
+pub mod progress;
+pub mod report;
+
+use rumormill_node::util::lock;
+use std::fmt;
+use std::io::{self, ErrorKind, Write};
+use std::sync::Mutex;
+
+/// Like `eprintln!`, but does not panic if the terminal was closed.
+pub fn write_stderr(message: fmt::Arguments<'_>) {
+    let _ = writeln!(std::io::stderr(), "{message}");
+}
+
+/// Why output is missing, for example because a disk is full. The program then exits with 1.
+static LOST_OUTPUT: Mutex<Vec<String>> = Mutex::new(Vec::new());
+
+pub fn has_lost_output() -> bool {
+    !lock(&LOST_OUTPUT).is_empty()
+}
+
+/// Reports each reason for missing output once.
+pub fn report_lost_output(reason: String) {
+    let mut lost = lock(&LOST_OUTPUT);
+    if !lost.contains(&reason) {
+        write_stderr(format_args!("error: {reason}"));
+        lost.push(reason);
+    }
+}
+
+/// Whether an error means that output is missing. The reader of a closed pipe needs no more.
+pub fn is_lost(error: &io::Error) -> bool {
+    error.kind() != ErrorKind::BrokenPipe
+}
+
+/// Writes to standard output, and ignores a closed pipe.
+pub fn write_stdout(text: &str) {
+    let mut out = io::stdout();
+    check_stdout(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
+}
+
+/// Reports that standard output could not be written, except to a closed pipe.
+pub fn check_stdout(result: io::Result<()>) {
+    if let Some(error) = result.err().filter(is_lost) {
+        report_lost_output(format!("cannot write to standard output: {error}"));
+    }
+}
+
+/// Aligns the cells of a table: to the right in the columns for which `is_right` returns true.
+pub fn align(rows: &[Vec<String>], is_right: impl Fn(usize) -> bool) -> String {
+    let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or_default();
+    let line = |row: &Vec<String>| {
+        let cells = row.iter().enumerate().map(|(column, cell)| {
+            let padding = " ".repeat(width(column) - cell.chars().count());
+            if is_right(column) { padding + cell } else { format!("{cell}{padding}") }
+        });
+        format!("{}\n", cells.collect::<Vec<_>>().join("  ").trim_end())
+    };
+    rows.iter().map(line).collect()
+}

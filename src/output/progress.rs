@@ -1,0 +1,55 @@
+//! How much of a long command is done, on standard error.
+
+use super::write_stderr;
+use rumormill_scenario::state::progress_bar;
+use std::io::{IsTerminal, Write, stderr};
+use std::time::{Duration, Instant};
+
+/// Columns of the bar.
+const BAR: usize = 20;
+
+/// Replaces the last line on a terminal. An empty text removes it, before others are printed.
+pub fn replace_line(text: &str) {
+    if stderr().is_terminal() {
+        let _ = write!(stderr(), "\r{text}\x1b[K");
+    }
+}
+
+pub struct Progress {
+    start: Instant,
+    shown: Instant,
+    /// Time between two lines without a terminal.
+    interval: Duration,
+    /// What was done before.
+    before: u64,
+    all: u64,
+    /// Describes how much of all is done, and how much of it in a second, if that is known.
+    describe: fn(u64, u64, Option<f64>) -> String,
+}
+
+impl Progress {
+    pub fn new(before: u64, all: u64, interval: Duration, describe: fn(u64, u64, Option<f64>) -> String) -> Self {
+        let now = Instant::now();
+        Self { start: now, shown: now, interval, before, all, describe }
+    }
+
+    pub fn show(&mut self, done: u64) {
+        let text = self.text(done, self.start.elapsed());
+        if stderr().is_terminal() {
+            replace_line(&format!("{} {text}", progress_bar(BAR, done, self.all)));
+        } else if self.shown.elapsed() >= self.interval {
+            self.shown = Instant::now();
+            write_stderr(format_args!("{text}"));
+        }
+    }
+
+    /// `60 of 180 runs, 2.5 per second, 48s left`
+    pub fn text(&self, done: u64, elapsed: Duration) -> String {
+        let new = done.saturating_sub(self.before) as f64;
+        let rate = (new > 0.0).then(|| new / elapsed.as_secs_f64().max(0.001));
+        let text = (self.describe)(done, self.all, rate);
+        let Some(rate) = rate else { return text };
+        let left = Duration::from_secs(((self.all - done) as f64 / rate).ceil() as u64);
+        format!("{text}, {} left", humantime::format_duration(left))
+    }
+}

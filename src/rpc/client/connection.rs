@@ -1,0 +1,203 @@
+//! The client's end of a connection to the server: calls at the same time, and subscriptions.
+
+use crate::rpc::limits::RESPONSE_BYTES;
+use futures_util::{SinkExt, StreamExt};
+use rumormill_node::util::sanitize;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::net::TcpStream;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Instant, interval_at, timeout};
+use tokio_tungstenite::WebSocketStream;
+use tokio_tungstenite::tungstenite::handshake::client::Request as Handshake;
+use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
+use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
+
+/// Longer than any method takes.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+/// A node that sends nothing within twice this time is gone.
+const PING: Duration = Duration::from_secs(5);
+/// Events that wait for this program before the subscription ends.
+const EVENTS: usize = 65_536;
+/// Calls that wait to be sent.
+const CALLS: usize = 64;
+
+/// Why a call has no result.
+#[derive(Debug, thiserror::Error)]
+pub enum CallError {
+    #[error("{0}")]
+    Rejected(String),
+    #[error("no answer within {} s", REQUEST_TIMEOUT.as_secs())]
+    Timeout,
+    #[error("the node has stopped, or the connection was lost")]
+    Lost,
+}
+
+type Answer = Result<Box<RawValue>, CallError>;
+
+struct Call {
+    method: String,
+    parameters: Value,
+    answer: oneshot::Sender<Answer>,
+    /// Where the events go, if it is a subscription.
+    events: Option<mpsc::Sender<Answer>>,
+}
+
+/// A connection. It is closed when it is dropped.
+pub struct Connection {
+    calls: mpsc::Sender<Call>,
+}
+
+/// The events of a subscription.
+pub struct Subscription(mpsc::Receiver<Answer>);
+
+impl Subscription {
+    /// The next event, or why there are no more.
+    pub async fn next(&mut self) -> Answer {
+        self.0.recv().await.unwrap_or(Err(CallError::Lost))
+    }
+}
+
+impl Connection {
+    /// Sends the handshake over a new TCP connection.
+    pub async fn open(stream: TcpStream, handshake: Handshake) -> Result<Self, Error> {
+        stream.set_nodelay(true)?;
+        let config = WebSocketConfig::default().max_message_size(Some(RESPONSE_BYTES)).max_frame_size(Some(RESPONSE_BYTES));
+        let (socket, _) = tokio_tungstenite::client_async_with_config(handshake, stream, Some(config)).await?;
+        let (calls, queued) = mpsc::channel(CALLS);
+        tokio::spawn(serve(socket, queued));
+        Ok(Self { calls })
+    }
+
+    async fn send(&self, method: &str, parameters: Value, events: Option<mpsc::Sender<Answer>>) -> Answer {
+        let (answer, answered) = oneshot::channel();
+        let call = Call { method: method.to_owned(), parameters, answer, events };
+        let result = async {
+            self.calls.send(call).await.map_err(|_| CallError::Lost)?;
+            answered.await.map_err(|_| CallError::Lost)?
+        };
+        timeout(REQUEST_TIMEOUT, result).await.map_err(|_| CallError::Timeout)?
+    }
+
+    /// Calls a method with parameters by name.
+    pub async fn call(&self, method: &str, parameters: Value) -> Answer {
+        self.send(method, parameters, None).await
+    }
+
+    /// Subscribes to events. If the subscription was dropped, it ends with the next event.
+    pub async fn subscribe(&self, parameters: Value) -> Result<Subscription, CallError> {
+        let (events, received) = mpsc::channel(EVENTS);
+        self.send("events_subscribe", parameters, Some(events)).await?;
+        Ok(Subscription(received))
+    }
+}
+
+/// An answer or an event.
+#[derive(Deserialize)]
+struct Received<'a> {
+    id: Option<u64>,
+    /// `None` also if it is `null`.
+    #[serde(borrow)]
+    result: Option<&'a RawValue>,
+    error: Option<Failure>,
+    #[serde(borrow)]
+    params: Option<Event<'a>>,
+}
+
+#[derive(Deserialize)]
+struct Failure {
+    message: String,
+}
+
+#[derive(Deserialize)]
+struct Event<'a> {
+    subscription: u64,
+    #[serde(borrow)]
+    result: Option<&'a RawValue>,
+    /// Why the subscription ends.
+    error: Option<String>,
+}
+
+fn to_answer(result: Option<&RawValue>, error: Option<String>) -> Answer {
+    match error {
+        Some(error) => Err(CallError::Rejected(sanitize(&error))),
+        None => Ok(result.unwrap_or(RawValue::NULL).to_owned()),
+    }
+}
+
+/// What waits for messages of the server.
+#[derive(Default)]
+struct Waiting {
+    last: u64,
+    calls: BTreeMap<u64, Call>,
+    subscriptions: BTreeMap<u64, mpsc::Sender<Answer>>,
+}
+
+impl Waiting {
+    /// Returns the request of a call.
+    fn add(&mut self, call: Call) -> String {
+        self.last += 1;
+        let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": call.method, "params": call.parameters });
+        self.calls.insert(self.last, call);
+        request.to_string()
+    }
+
+    /// Passes a message on. Returns the number of a subscription that nobody reads any more.
+    fn on_message(&mut self, message: &[u8]) -> Option<u64> {
+        let Received { id, result, error, params } = serde_json::from_slice(message).ok()?;
+        if let Some(Event { subscription, result, error }) = params {
+            let is_over = error.is_some();
+            let events = self.subscriptions.get(&subscription)?;
+            let is_read = events.try_send(to_answer(result, error)).is_ok();
+            if is_over || !is_read {
+                self.subscriptions.remove(&subscription);
+            }
+            return (!is_read && !is_over).then_some(subscription);
+        }
+        let call = self.calls.remove(&id?)?;
+        if let (Some(events), Some(number)) = (call.events, result.and_then(|result| result.get().parse().ok())) {
+            self.subscriptions.insert(number, events);
+        }
+        // Fails if the caller no longer waits.
+        let _ = call.answer.send(to_answer(result, error.map(|error| error.message)));
+        None
+    }
+}
+
+/// Exchanges messages with the server until one of the sides ends the connection.
+async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver<Call>) {
+    let (mut waiting, mut heard) = (Waiting::default(), Instant::now());
+    let mut pings = interval_at(heard + PING, PING);
+    loop {
+        let sent = tokio::select! {
+            call = calls.recv() => match call {
+                Some(call) => socket.send(Message::text(waiting.add(call))).await,
+                None => return,
+            },
+            received = socket.next() => {
+                let Some(Ok(message)) = received else { return };
+                heard = Instant::now();
+                let unread = if message.is_text() { waiting.on_message(&message.into_data()) } else { None };
+                match unread {
+                    Some(number) => {
+                        let end = json!({ "jsonrpc": "2.0", "method": "events_unsubscribe", "params": [number] });
+                        socket.send(Message::text(end.to_string())).await
+                    }
+                    None => Ok(()),
+                }
+            }
+            _ = pings.tick() => {
+                if heard.elapsed() > PING * 2 {
+                    return;
+                }
+                socket.send(Message::Ping(Bytes::new())).await
+            }
+        };
+        if sent.is_err() {
+            return;
+        }
+    }
+}

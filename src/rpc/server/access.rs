@@ -1,0 +1,157 @@
+//! Decides which HTTP requests reach the methods, and answers monitoring tools.
+//!
+//! A web page can send requests to servers on the user's machine, and with DNS rebinding it can even read the answers. So a server
+//! on loopback accepts requests without a token only if their `Host` is a loopback address, and their `Origin` is the server.
+
+use super::metrics;
+use crate::rpc::Context;
+use http::header::{AUTHORIZATION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN, VARY};
+use http::{Request, StatusCode};
+use http_body_util::Full;
+use hyper::body::Bytes;
+use rumormill_scenario::state::diagnosis;
+use rumormill_scenario::state::model::{NodeState, SyncPhase};
+use rumormill_scenario::values::format;
+use sha2::{Digest, Sha256};
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a node may take to answer a health check.
+const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// What a request may do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Access {
+    Read,
+    /// The request has the token.
+    Write,
+}
+
+pub type Response = http::Response<Full<Bytes>>;
+
+/// Decides what a request may do.
+pub struct Rules {
+    address: SocketAddr,
+    /// A hash, so that the time of a comparison says nothing about the token.
+    token: [u8; 32],
+    context: Arc<Context>,
+}
+
+impl Rules {
+    pub fn new(address: SocketAddr, token: &str, context: Arc<Context>) -> Self {
+        Self { address, token: hash(token), context }
+    }
+
+    /// # Errors
+    /// The status and the text of the response.
+    pub fn check<B>(&self, request: &Request<B>) -> Result<Access, (StatusCode, String)> {
+        let denied = |status, reason: &str| Err((status, format!("{reason}\n")));
+        let header = |name: HeaderName| request.headers().get(name).and_then(|value| value.to_str().ok());
+        // A browser cannot add headers to a WebSocket.
+        let parameter = || request.uri().query()?.split('&').find_map(|pair| pair.strip_prefix("token="));
+        let credentials = header(AUTHORIZATION).and_then(|value| value.split_once(' '));
+        let bearer = credentials.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("Bearer")).map(|(_, token)| token);
+        let token = bearer.or_else(parameter);
+        match token {
+            Some(token) if [token.trim(), &decoded(token)].iter().any(|token| hash(token) == self.token) => {
+                return Ok(Access::Write);
+            }
+            Some(_) => {
+                return denied(
+                    StatusCode::UNAUTHORIZED,
+                    "wrong token: the right one is in the file rpc-token in the data directory",
+                );
+            }
+            None => {}
+        }
+        if !self.address.ip().is_loopback() {
+            return denied(
+                StatusCode::UNAUTHORIZED,
+                "this server needs a token, because other machines can reach it: send the header \"Authorization: Bearer TOKEN\"",
+            );
+        }
+        let host = header(HOST).unwrap_or_default();
+        if !is_loopback(host) {
+            return denied(StatusCode::FORBIDDEN, "only requests to localhost or a loopback address are allowed without a token");
+        }
+        match header(ORIGIN) {
+            Some(origin) if origin.strip_prefix("http://") != Some(host) => {
+                denied(StatusCode::FORBIDDEN, "web pages of other origins need the token: connect to ws://HOST:PORT/?token=TOKEN")
+            }
+            _ => Ok(Access::Read),
+        }
+    }
+
+    pub async fn monitoring(&self, path: &str) -> Response {
+        if path == "/metrics" {
+            let mut metrics = response(StatusCode::OK, metrics::text(&self.context.run.snapshot()));
+            metrics.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8"));
+            return metrics;
+        }
+        for (index, client) in self.context.nodes.all() {
+            let answer = tokio::time::timeout(HEALTH_TIMEOUT, client.tip()).await;
+            if !matches!(answer, Ok(Ok(_))) {
+                return response(StatusCode::SERVICE_UNAVAILABLE, format!("node {index} does not answer\n"));
+            }
+        }
+        if path == "/ready" {
+            let snapshot = self.context.run.snapshot();
+            let is_ready = |state, phase| state == NodeState::Ok && matches!(phase, SyncPhase::Synced | SyncPhase::Idle);
+            if let Some(node) = snapshot.nodes.iter().find(|node| !is_ready(node.state, node.sync.phase)) {
+                let (state, phase): (&str, &str) = (node.state.into(), format::phase(node.sync.phase));
+                let text = format!("{}: state {state}, synchronization {phase}\n", node.name);
+                return response(StatusCode::SERVICE_UNAVAILABLE, text);
+            }
+            if let Some(reason) = diagnosis::unready(&snapshot) {
+                return response(StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n"));
+            }
+        }
+        response(StatusCode::OK, "ok\n".to_owned())
+    }
+}
+
+fn hash(token: &str) -> [u8; 32] {
+    Sha256::digest(token).into()
+}
+
+/// Whether a `Host` header, with or without a port, names the loopback interface.
+fn is_loopback(host: &str) -> bool {
+    let name = match host.rsplit_once(':') {
+        Some((name, port)) if port.bytes().all(|digit| digit.is_ascii_digit()) => name,
+        _ => host,
+    };
+    let address = name.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
+    name.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.is_loopback())
+}
+
+/// Decodes `%2B` and the like in a parameter of a URL.
+fn decoded(text: &str) -> String {
+    let mut bytes = Vec::with_capacity(text.len());
+    let mut rest = text.as_bytes();
+    while let [first, after @ ..] = rest {
+        let digits = after.get(..2).filter(|_| *first == b'%').and_then(|digits| std::str::from_utf8(digits).ok());
+        let byte = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
+        bytes.push(byte.unwrap_or(*first));
+        rest = if byte.is_some() { &after[2..] } else { after };
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+pub fn response(status: StatusCode, text: String) -> Response {
+    let mut response = Response::new(Full::from(text));
+    *response.status_mut() = status;
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
+    response
+}
+
+/// Lets a page of this origin read the response. Only requests with the token get here from other origins.
+pub fn allow_origin(mut response: Response, origin: Option<HeaderValue>) -> Response {
+    if let Some(origin) = origin {
+        let headers = response.headers_mut();
+        headers.insert(http::header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+        headers.insert(http::header::ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static("authorization, content-type"));
+        headers.insert(VARY, HeaderValue::from_static("origin"));
+    }
+    response
+}

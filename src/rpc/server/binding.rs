@@ -1,0 +1,107 @@
+//! Where a server listens and is found, and how it leaves its port to a node that needs it.
+
+use crate::rpc::limits::{ACCEPT_RETRY, CLOSE_TIMEOUT};
+use crate::rpc::{Context, Endpoint, ListenAddress, RpcDirectory};
+use rumormill_node::util::lock;
+use rumormill_scenario::state::diagnosis::RPC_PORT;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Notify;
+
+/// The path at which another node of this user asks for the port.
+pub const MOVE: &str = "/move";
+/// Bytes of an answer that are read.
+const ANSWER: u64 = 1_024;
+/// How long a server may take to answer.
+const TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Where other programs find the server.
+pub struct Binding {
+    /// The address of the node, if there is a single one.
+    node: Option<SocketAddr>,
+    /// Removed when the server stops.
+    pub directory: Mutex<RpcDirectory>,
+    /// The port that the server should have; 0: any.
+    wanted: AtomicU16,
+    /// Whether the server leaves its port to a node that needs it.
+    can_move: AtomicBool,
+    /// Notified when it has to.
+    pub moves: Notify,
+    context: Arc<Context>,
+}
+
+impl Binding {
+    pub fn new(node: Option<SocketAddr>, directory: RpcDirectory, context: Arc<Context>) -> Self {
+        let (wanted, can_move, moves) = Default::default();
+        Self { node, directory: Mutex::new(directory), wanted, can_move, moves, context }
+    }
+
+    /// Sets the port that the server should have, and reports if it has another one.
+    pub fn set_wanted(&self, address: SocketAddr, wanted: u16, can_move: bool) {
+        self.wanted.store(wanted, Ordering::Relaxed);
+        self.can_move.store(can_move, Ordering::Relaxed);
+        self.report(address);
+    }
+
+    fn report(&self, address: SocketAddr) {
+        let wanted = self.wanted.load(Ordering::Relaxed);
+        let is_elsewhere = wanted != 0 && wanted != address.port();
+        let text = || format!("the RPC server is on {address}, because another program uses port {wanted}");
+        self.context.report(RPC_PORT, is_elsewhere.then(text));
+    }
+
+    /// Whether the server is going to leave its port.
+    pub fn request_move(&self) -> bool {
+        let can_move = self.can_move.load(Ordering::Relaxed);
+        if can_move {
+            self.moves.notify_one();
+        }
+        can_move
+    }
+
+    /// Listens on another port instead, and tells other programs.
+    pub async fn move_from(&self, listener: &TcpListener) -> io::Result<TcpListener> {
+        let listen = ListenAddress { address: listener.local_addr()?, any_port: true };
+        // The present port is still in use.
+        let moved = listen.bind_for(self.node.map_or(0, |node| node.port()))?;
+        let address = moved.local_addr()?;
+        lock(&self.directory).publish(address, self.node)?;
+        self.report(address);
+        Ok(moved)
+    }
+}
+
+/// Sends an HTTP request without a body, and returns the beginning of the answer.
+async fn request(address: &str, request: &str, token: Option<&str>) -> io::Result<Vec<u8>> {
+    let mut stream = TcpStream::connect(address).await?;
+    let token = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
+    let headers = format!("Host: {address}\r\n{token}Content-Length: 0\r\nConnection: close");
+    stream.write_all(format!("{request} HTTP/1.1\r\n{headers}\r\n\r\n").as_bytes()).await?;
+    let mut answer = Vec::new();
+    stream.take(ANSWER).read_to_end(&mut answer).await?;
+    Ok(answer)
+}
+
+/// Has the server at an address leave its port, if it may. Returns whether it did.
+pub async fn request_move(endpoint: &Endpoint) -> bool {
+    let moving = async {
+        let answer = request(&endpoint.address, &format!("POST {MOVE}"), endpoint.token.as_deref()).await?;
+        let moves = answer.starts_with(b"HTTP/1.1 200");
+        while moves && TcpStream::connect(&endpoint.address).await.is_ok() {
+            tokio::time::sleep(ACCEPT_RETRY / 10).await;
+        }
+        io::Result::Ok(moves)
+    };
+    matches!(tokio::time::timeout(CLOSE_TIMEOUT * 10, moving).await, Ok(Ok(true)))
+}
+
+/// Whether an RPC server of a node listens at an address, also one of another user.
+pub async fn is_server(address: SocketAddr) -> bool {
+    let answer = tokio::time::timeout(TIMEOUT, request(&address.to_string(), "GET /metrics", None)).await;
+    matches!(answer, Ok(Ok(answer)) if String::from_utf8_lossy(&answer).contains("rumormill_build_info"))
+}

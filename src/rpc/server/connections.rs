@@ -1,0 +1,103 @@
+//! The connections to the RPC server, and their limit.
+//!
+//! Each connection takes an open file, which peers and the database need too. So the server uses at most a quarter of them, and a new
+//! connection replaces the one that has been idle for longest.
+
+use crate::rpc::limits::CONNECTIONS;
+use rumormill_node::util::lock;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+pub struct Connections {
+    most: usize,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    last: u64,
+    open: BTreeMap<u64, Connection>,
+}
+
+struct Connection {
+    /// Requests and subscriptions at this moment.
+    busy: usize,
+    /// When it was last busy.
+    used: Instant,
+    close: Arc<Notify>,
+}
+
+/// A connection's place among the open ones, until it is dropped.
+pub struct ConnectionSlot {
+    connections: Arc<Connections>,
+    number: u64,
+    close: Arc<Notify>,
+}
+
+/// While this exists, the connection is not idle.
+pub struct Busy<'a>(&'a ConnectionSlot);
+
+impl Connections {
+    pub fn new(most: usize) -> Self {
+        Self { most, state: Mutex::default() }
+    }
+
+    /// Adds a connection. Returns `None` if there are too many, and none of them is idle.
+    pub fn add(self: &Arc<Self>) -> Option<ConnectionSlot> {
+        let mut state = lock(&self.state);
+        if state.open.len() >= self.most {
+            let idle = state.open.iter().filter(|(_, connection)| connection.busy == 0);
+            let (number, _) = idle.min_by_key(|(_, connection)| connection.used)?;
+            let number = *number;
+            state.open.remove(&number)?.close.notify_one();
+        }
+        state.last += 1;
+        let (number, close) = (state.last, Arc::<Notify>::default());
+        state.open.insert(number, Connection { busy: 0, used: Instant::now(), close: Arc::clone(&close) });
+        Some(ConnectionSlot { connections: Arc::clone(self), number, close })
+    }
+}
+
+impl ConnectionSlot {
+    /// Waits until another connection takes the place.
+    pub async fn closed(&self) {
+        self.close.notified().await;
+    }
+
+    pub fn busy(&self) -> Busy<'_> {
+        self.change(1);
+        Busy(self)
+    }
+
+    fn change(&self, by: isize) {
+        if let Some(connection) = lock(&self.connections.state).open.get_mut(&self.number) {
+            connection.busy = connection.busy.saturating_add_signed(by);
+            connection.used = Instant::now();
+        }
+    }
+}
+
+impl Drop for Busy<'_> {
+    fn drop(&mut self) {
+        self.0.change(-1);
+    }
+}
+
+impl Drop for ConnectionSlot {
+    fn drop(&mut self) {
+        lock(&self.connections.state).open.remove(&self.number);
+    }
+}
+
+/// How many connections the server may have: a quarter of the files that this process may open, up to [`CONNECTIONS`].
+pub fn most_connections() -> usize {
+    #[cfg(unix)]
+    {
+        let files = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
+        files.map_or(CONNECTIONS, |files| usize::try_from(files / 4).unwrap_or(CONNECTIONS).clamp(8, CONNECTIONS))
+    }
+    #[cfg(not(unix))]
+    CONNECTIONS
+}

@@ -1,0 +1,281 @@
+//! Accepts connections to the RPC server, and answers their HTTP requests.
+
+pub(super) mod access;
+mod binding;
+pub(super) mod connections;
+mod json_rpc;
+pub(super) mod metrics;
+pub(super) mod websocket;
+
+pub use access::Access;
+pub use binding::{is_server, request_move};
+pub use json_rpc::{Caller, answer};
+
+use super::limits::{ACCEPT_RETRY, BODY, HEADERS, REQUEST_BYTES};
+use super::methods::Methods;
+use super::{Context, RpcDirectory, TOKEN_VARIABLE, token_variable};
+use access::{Response, Rules, allow_origin, response};
+use binding::{Binding, MOVE};
+use connections::{ConnectionSlot, Connections, most_connections};
+use http::header::{CONTENT_TYPE, HeaderValue, ORIGIN, UPGRADE};
+use http::{Method, Request, StatusCode};
+use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
+use hyper::body::{Bytes, Incoming};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use rumormill_node::net::limits::ACCEPT_RECOVERY;
+use rumormill_node::util::lock;
+use std::convert::Infallible;
+use std::io;
+use std::net::SocketAddr;
+use std::pin::pin;
+use std::sync::Arc;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
+
+/// The part of the node that fails if the server does.
+const FAILURE: &str = "rpc";
+
+/// A running server.
+pub struct RpcServer {
+    address: SocketAddr,
+    stop: watch::Sender<bool>,
+    place: Arc<Binding>,
+    token: String,
+}
+
+impl RpcServer {
+    /// Starts a server in the current runtime, and writes its address to `directory`.
+    ///
+    /// `node` is the address of the node, if there is a single one.
+    pub fn start(
+        listener: TcpListener,
+        node: Option<SocketAddr>,
+        mut directory: RpcDirectory,
+        context: Context,
+    ) -> io::Result<Self> {
+        let address = listener.local_addr()?;
+        let token = directory.publish(address, node)?;
+        let context = Arc::new(context);
+        let place = Arc::new(Binding::new(node, directory, Arc::clone(&context)));
+        let (stop, stopped) = watch::channel(false);
+        let service = Service {
+            context: Arc::clone(&context),
+            rules: Rules::new(address, &token, Arc::clone(&context)),
+            methods: Arc::new(Methods::new(context)),
+            stop: stopped,
+            place: Arc::clone(&place),
+        };
+        tokio::spawn(serve(listener, Arc::new(service)));
+        Ok(Self { address, stop, place, token })
+    }
+
+    /// Sets the port that the server should have, and reports if it has another one. If it `can_move`, it leaves its port to a node of
+    /// this user that needs it.
+    pub fn set_wanted_port(&self, port: u16, can_move: bool) {
+        self.place.set_wanted(self.address, port, can_move);
+    }
+
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    /// Where the server and its token are, in words.
+    pub fn describe(&self) -> String {
+        match lock(&self.place.directory).token_file() {
+            Some(file) => format!("JSON-RPC on http://{}, with the token in {}", self.address, file.display()),
+            None if token_variable().is_some() => {
+                format!("JSON-RPC on http://{}, with the token in {TOKEN_VARIABLE}", self.address)
+            }
+            // Nobody could know it otherwise.
+            None => format!("JSON-RPC on http://{}, with the token {}, which cannot be stored", self.address, self.token),
+        }
+    }
+
+    /// Closes all connections.
+    pub fn stop(self) {
+        self.stop.send_replace(true);
+        lock(&self.place.directory).remove();
+    }
+}
+
+/// Accepts connections until the server stops.
+async fn serve(mut listener: TcpListener, service: Arc<Service>) {
+    let connections = Arc::new(Connections::new(most_connections()));
+    let mut http = http1::Builder::new();
+    http.timer(TokioTimer::new()).header_read_timeout(HEADERS);
+    let mut stop = service.stop.clone();
+    let mut failure = Failure::new(Arc::clone(&service.context));
+    loop {
+        let accepted = tokio::select! {
+            accepted = listener.accept() => accepted,
+            () = stopped(&mut stop) => return,
+            () = service.place.moves.notified() => {
+                match service.place.move_from(&listener).await {
+                    Ok(moved) => listener = moved,
+                    Err(error) => failure.begin(format!("the RPC server cannot leave its port to another node: {error}")),
+                }
+                continue;
+            }
+            () = failure.is_over() => continue,
+        };
+        let stream = match accepted {
+            Ok((stream, _)) => stream,
+            Err(error) => {
+                // Most likely there are no free file descriptors. They are freed as connections end.
+                failure.begin(format!("the RPC server cannot accept connections: {error}"));
+                tokio::time::sleep(ACCEPT_RETRY).await;
+                continue;
+            }
+        };
+        let Some(slot) = connections.add().map(Arc::new) else {
+            failure.begin("the RPC server refuses connections: there are too many, and all are in use".to_owned());
+            continue;
+        };
+        // Fails if the client has disconnected, which the first read reports too.
+        let _ = stream.set_nodelay(true);
+        let (service, respond_slot) = (Arc::clone(&service), Arc::clone(&slot));
+        let mut stop = service.stop.clone();
+        let respond = service_fn(move |request| {
+            let (service, slot) = (Arc::clone(&service), Arc::clone(&respond_slot));
+            async move { Ok::<_, Infallible>(service.respond(request, slot).await) }
+        });
+        let connection = http.serve_connection(TokioIo::new(stream), respond).with_upgrades();
+        tokio::spawn(async move {
+            let mut connection = pin!(connection);
+            let result = tokio::select! {
+                result = connection.as_mut() => result,
+                () = slot.closed() => return,
+                () = stopped(&mut stop) => {
+                    connection.as_mut().graceful_shutdown();
+                    connection.await
+                }
+            };
+            if let Err(error) = result {
+                tracing::debug!(%error, "connection to the RPC server failed");
+            }
+        });
+    }
+}
+
+/// A failure of the server. Clients can cause it again and again, so it is reported once, and is over after a while without it.
+struct Failure {
+    context: Arc<Context>,
+    ends: Option<Instant>,
+}
+
+impl Failure {
+    fn new(context: Arc<Context>) -> Self {
+        Self { context, ends: None }
+    }
+
+    fn begin(&mut self, error: String) {
+        if self.ends.replace(Instant::now() + ACCEPT_RECOVERY).is_none() {
+            self.context.report(FAILURE, Some(error));
+        }
+    }
+
+    /// Waits for the end of a failure, if there is one, and reports it.
+    async fn is_over(&mut self) {
+        let Some(ends) = self.ends else { return std::future::pending().await };
+        tokio::time::sleep_until(ends).await;
+        self.ends = None;
+        self.context.report(FAILURE, None);
+    }
+}
+
+/// Waits until the server stops.
+pub async fn stopped(stop: &mut watch::Receiver<bool>) {
+    // Fails if the server has ended already.
+    let _ = stop.wait_for(|stopped| *stopped).await;
+}
+
+struct Service {
+    context: Arc<Context>,
+    rules: Rules,
+    methods: Arc<Methods>,
+    stop: watch::Receiver<bool>,
+    place: Arc<Binding>,
+}
+
+impl Service {
+    async fn respond(&self, request: Request<Incoming>, slot: Arc<ConnectionSlot>) -> Response {
+        let _busy = slot.busy();
+        let pages = ["/health", "/ready", "/metrics"];
+        let page = pages.into_iter().find(|page| request.uri().path() == *page);
+        if let Some(page) = page.filter(|_| matches!(*request.method(), Method::GET | Method::HEAD)) {
+            return self.rules.monitoring(page).await;
+        }
+        let origin = request.headers().get(ORIGIN).cloned();
+        if *request.method() == Method::OPTIONS {
+            // A browser asks before it sends the request with the token.
+            return allow_origin(response(StatusCode::NO_CONTENT, String::new()), origin);
+        }
+        let access = match self.rules.check(&request) {
+            Ok(access) => access,
+            Err((status, reason)) => return response(status, reason),
+        };
+        if request.uri().path() == MOVE {
+            let moves = access == Access::Write && self.place.request_move();
+            return response(if moves { StatusCode::OK } else { StatusCode::FORBIDDEN }, String::new());
+        }
+        let caller = Caller { methods: Arc::clone(&self.methods), access, session: None };
+        if request.headers().contains_key(UPGRADE) {
+            return self.upgrade(request, caller, Arc::clone(&slot));
+        }
+        allow_origin(post(request, &caller).await, origin)
+    }
+
+    /// Answers the handshake of a WebSocket, which then runs in a task.
+    fn upgrade(&self, request: Request<Incoming>, caller: Caller, slot: Arc<ConnectionSlot>) -> Response {
+        let answer = match create_response_with_body(&request, Full::default) {
+            Ok(answer) => answer,
+            Err(error) => return response(StatusCode::BAD_REQUEST, format!("invalid WebSocket handshake: {error}\n")),
+        };
+        let stop = self.stop.clone();
+        tokio::spawn(async move {
+            match hyper::upgrade::on(request).await {
+                Ok(upgraded) => websocket::serve(upgraded, caller, slot, stop).await,
+                Err(error) => tracing::debug!(%error, "connection to the RPC server failed"),
+            }
+        });
+        answer
+    }
+}
+
+/// Executes the requests in the body of an HTTP request.
+async fn post(request: Request<Incoming>, caller: &Caller) -> Response {
+    if request.method() != Method::POST {
+        return response(StatusCode::METHOD_NOT_ALLOWED, "send JSON-RPC requests with POST, or over a WebSocket\n".to_owned());
+    }
+    let content = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    if !content.split(';').next().is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json")) {
+        let reason = "send the header \"Content-Type: application/json\"\n".to_owned();
+        return response(StatusCode::UNSUPPORTED_MEDIA_TYPE, reason);
+    }
+    let body = tokio::time::timeout(BODY, Limited::new(request.into_body(), REQUEST_BYTES).collect());
+    let Ok(body) = body.await else {
+        return response(
+            StatusCode::REQUEST_TIMEOUT,
+            format!("the rest of the request did not arrive within {} s\n", BODY.as_secs()),
+        );
+    };
+    let body = match body {
+        Ok(body) => body.to_bytes(),
+        Err(error) if error.is::<LengthLimitError>() => {
+            return response(StatusCode::PAYLOAD_TOO_LARGE, format!("the request has more than {REQUEST_BYTES} bytes\n"));
+        }
+        Err(error) => return response(StatusCode::BAD_REQUEST, format!("{error}\n")),
+    };
+    match answer(caller, &body).await {
+        None => response(StatusCode::NO_CONTENT, String::new()),
+        Some(answer) => {
+            let mut response = Response::new(Full::new(Bytes::from(answer)));
+            response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json; charset=utf-8"));
+            response
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! Connections over WebSocket: requests at the same time, and subscriptions.
+
+use super::connections::ConnectionSlot;
+use super::json_rpc::{Caller, answer, long_request};
+use super::stopped;
+use crate::rpc::limits::{CLOSE_TIMEOUT, CONNECTION_MESSAGES, PING, REQUEST_BYTES, REQUESTS, SUBSCRIPTIONS};
+use crate::rpc::methods::{Methods, RpcError, Selection, forward};
+use futures_util::stream::{SplitSink, SplitStream};
+use futures_util::{SinkExt, StreamExt};
+use hyper::upgrade::Upgraded;
+use hyper_util::rt::TokioIo;
+use rumormill_node::util::lock;
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{Instant, interval_at, sleep};
+use tokio_tungstenite::WebSocketStream;
+use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
+use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
+
+/// The longest message that is read to the end, so that the connection outlives a request that is somewhat too long.
+const READ_BYTES: usize = 2 * REQUEST_BYTES;
+/// Bytes of each buffer of a connection.
+const BUFFER: usize = 8 << 10;
+
+type Socket = WebSocketStream<TokioIo<Upgraded>>;
+
+/// What the requests of a connection share.
+pub struct Session {
+    messages: mpsc::Sender<String>,
+    slot: Arc<ConnectionSlot>,
+    subscriptions: Mutex<Subscriptions>,
+}
+
+#[derive(Default)]
+struct Subscriptions {
+    last: u64,
+    /// By number. `None`: it starts when its number has been sent.
+    open: BTreeMap<u64, Option<AbortHandle>>,
+}
+
+/// A subscription that has a number, and has not started.
+pub struct Subscription {
+    methods: Arc<Methods>,
+    selection: Selection,
+}
+
+impl Session {
+    /// Queues a message. It is lost if the connection has ended.
+    pub async fn send(&self, message: String) {
+        let _ = self.messages.send(message).await;
+    }
+
+    /// Queues an event. Returns false if the client does not read for too long.
+    pub async fn notify(&self, number: u64, event: &str, timeout: Duration) -> bool {
+        let message =
+            format!("{{\"jsonrpc\":\"2.0\",\"method\":\"events\",\"params\":{{\"subscription\":{number},\"result\":{event}}}}}");
+        self.messages.send_timeout(message, timeout).await.is_ok()
+    }
+
+    /// Checks a subscription, and gives it a number.
+    pub fn subscribe(&self, methods: &Arc<Methods>, params: Option<&str>) -> Result<(u64, Subscription), RpcError> {
+        let selection = methods.selection(params)?;
+        let mut subscriptions = lock(&self.subscriptions);
+        if subscriptions.open.len() >= SUBSCRIPTIONS {
+            return Err(RpcError::TooManySubscriptions);
+        }
+        subscriptions.last += 1;
+        let number = subscriptions.last;
+        subscriptions.open.insert(number, None);
+        Ok((number, Subscription { methods: Arc::clone(methods), selection }))
+    }
+
+    /// Sends the events of a subscription until it ends.
+    pub fn start(self: &Arc<Self>, number: u64, subscription: Subscription) {
+        let session = Arc::clone(self);
+        let task = tokio::spawn(async move {
+            let _busy = session.slot.busy();
+            let reason = forward(&subscription.methods, &subscription.selection, &session, number).await;
+            let params = json!({ "subscription": number, "error": reason });
+            session.send(json!({ "jsonrpc": "2.0", "method": "events", "params": params }).to_string()).await;
+            lock(&session.subscriptions).open.remove(&number);
+        });
+        if let Some(open) = lock(&self.subscriptions).open.get_mut(&number) {
+            *open = Some(task.abort_handle());
+        }
+    }
+
+    /// Returns whether there was such a subscription.
+    pub fn unsubscribe(&self, number: u64) -> bool {
+        let ended = lock(&self.subscriptions).open.remove(&number);
+        ended.iter().flatten().for_each(AbortHandle::abort);
+        ended.is_some()
+    }
+}
+
+/// Serves a connection until one of the sides ends it.
+pub async fn serve(upgraded: Upgraded, caller: Caller, slot: Arc<ConnectionSlot>, mut stop: watch::Receiver<bool>) {
+    let config = WebSocketConfig::default().read_buffer_size(BUFFER).write_buffer_size(BUFFER);
+    let config = config.max_message_size(Some(READ_BYTES)).max_frame_size(Some(READ_BYTES));
+    let socket = Socket::from_raw_socket(TokioIo::new(upgraded), Role::Server, Some(config)).await;
+    let (sender, receiver) = socket.split();
+    let (messages, queued) = mpsc::channel(CONNECTION_MESSAGES);
+    let session = Arc::new(Session { messages, slot, subscriptions: Mutex::default() });
+    let caller = Caller { session: Some(Arc::clone(&session)), ..caller };
+    let closed = async {
+        stopped(&mut stop).await;
+        // Subscribers learn why their subscription ends.
+        sleep(CLOSE_TIMEOUT).await;
+    };
+    let heard = Mutex::new(Instant::now());
+    tokio::select! {
+        () = read(receiver, &caller, &session, &heard) => {}
+        () = write(sender, queued, &heard) => {}
+        () = session.slot.closed() => {}
+        () = closed => {}
+    }
+    let open = std::mem::take(&mut lock(&session.subscriptions).open);
+    open.into_values().flatten().for_each(|subscription| subscription.abort());
+}
+
+/// Executes the requests that arrive.
+async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<Session>, heard: &Mutex<Instant>) {
+    let mut requests = JoinSet::new();
+    loop {
+        let received = receiver.next().await;
+        *lock(heard) = Instant::now();
+        let text = match received {
+            Some(Ok(message)) if message.len() > REQUEST_BYTES => {
+                session.send(long_request(REQUEST_BYTES)).await;
+                continue;
+            }
+            Some(Ok(message @ (Message::Text(_) | Message::Binary(_)))) => message.into_data(),
+            Some(Ok(Message::Ping(_) | Message::Pong(_))) => continue,
+            Some(Err(Error::Capacity(_))) => {
+                // The rest of the message cannot be skipped, so the connection ends.
+                session.send(long_request(REQUEST_BYTES)).await;
+                return sleep(CLOSE_TIMEOUT).await;
+            }
+            _ => return,
+        };
+        while requests.len() >= REQUESTS {
+            requests.join_next().await;
+        }
+        while requests.try_join_next().is_some() {}
+        let (caller, session) = (caller.clone(), Arc::clone(session));
+        requests.spawn(async move {
+            let _busy = session.slot.busy();
+            if let Some(answer) = answer(&caller, &text).await {
+                session.send(answer).await;
+            }
+        });
+    }
+}
+
+/// Sends what is queued, and pings. Returns when the connection fails, or if nothing arrives for three pings.
+async fn write(mut sender: SplitSink<Socket, Message>, mut queued: mpsc::Receiver<String>, heard: &Mutex<Instant>) {
+    let mut pings = interval_at(Instant::now() + PING, PING);
+    loop {
+        let sent = tokio::select! {
+            Some(message) = queued.recv() => sender.feed(Message::text(message)).await,
+            _ = pings.tick() => {
+                if lock(heard).elapsed() > PING * 3 {
+                    return;
+                }
+                sender.feed(Message::Ping(Bytes::new())).await
+            }
+        };
+        // Several short messages share a packet.
+        let flushed = if queued.is_empty() { sender.flush().await } else { Ok(()) };
+        if sent.and(flushed).is_err() {
+            return;
+        }
+    }
+}

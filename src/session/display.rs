@@ -1,0 +1,153 @@
+//! How to show a run: as a dashboard on a terminal, or as plain lines or JSON lines.
+
+use super::log::{self, LogError, LogGuard};
+use super::shutdown::{Reason, Shutdown};
+use super::{SnapshotSlot, signals};
+use crate::config::preferences;
+use crate::error::CliError;
+use crate::output::write_stderr;
+use rumormill_node::util::lock;
+use rumormill_scenario::state::model::{LogLevel, UserCommand};
+use rumormill_scenario::state::{Format, Lines, Names};
+use rumormill_ui::{GlyphSet, Options, ThemeName};
+use std::io::{self, BufWriter, IsTerminal, Stdout};
+use std::path::Path;
+use std::sync::mpsc::{Receiver, Sender};
+use std::thread;
+use std::time::Duration;
+
+/// How long to wait for the threads of a display. One that reads from a closed window or writes to a stopped pager may never
+/// return; it ends with the process.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+
+#[derive(Debug, clap::Args)]
+#[command(next_help_heading = "Display")]
+pub struct DisplayArguments {
+    /// Print plain lines instead of the dashboard, as without a terminal
+    #[arg(long)]
+    headless: bool,
+    /// Print every event as a line of JSON instead of the dashboard
+    #[arg(long)]
+    json: bool,
+    /// Draw with ASCII characters only
+    #[arg(long)]
+    ascii: bool,
+    /// Colors: default, light, high-contrast, color-blind or mono [default: that in config.toml, else mono if NO_COLOR is set]
+    #[arg(long, value_name = "NAME")]
+    theme: Option<ThemeName>,
+    /// Do not capture the mouse
+    #[arg(long)]
+    no_mouse: bool,
+    /// Level of the log and of plain lines: error, warn, info, debug or trace, or a filter such as info,rumormill_node::net=debug
+    /// [default: RUST_LOG for the log, or info]
+    #[arg(long, value_name = "LEVEL", value_parser = log_filter)]
+    log_level: Option<String>,
+}
+
+fn log_filter(text: &str) -> Result<String, String> {
+    match log::parse_filter(text) {
+        Ok(_) if !text.is_empty() => Ok(text.to_owned()),
+        _ => Err("choose error, warn, info, debug or trace, or a filter such as info,rumormill_node::net=debug".to_owned()),
+    }
+}
+
+impl DisplayArguments {
+    /// The format of the lines, or `None` for the dashboard.
+    pub fn format(&self) -> Option<Format> {
+        self.format_with(false)
+    }
+
+    /// The same for a command that may read its data from standard input. The dashboard then reads keys from the terminal itself.
+    pub fn format_with(&self, reads_stdin: bool) -> Option<Format> {
+        let terminal = io::stdout().is_terminal() && (reads_stdin || io::stdin().is_terminal()) && is_in_foreground();
+        if self.json {
+            Some(Format::Json)
+        } else if self.headless || !terminal || std::env::var_os("TERM").is_some_and(|term| term == "dumb") {
+            Some(Format::Plain)
+        } else {
+            None
+        }
+    }
+
+    /// Reports mistakes in the user's configuration of the dashboard before anything starts.
+    pub fn check(&self) -> Result<(), CliError> {
+        if self.format().is_none() { self.dashboard_options().map(drop) } else { Ok(()) }
+    }
+
+    /// The options of the dashboard: arguments override the user's configuration. Fails if that is invalid.
+    pub fn dashboard_options(&self) -> Result<Options, CliError> {
+        let mut options = preferences::load(Options::from_environment())?;
+        options.theme = self.theme.unwrap_or(options.theme);
+        options.mouse &= !self.no_mouse;
+        if self.ascii {
+            options.glyphs = GlyphSet::Ascii;
+        }
+        Ok(options)
+    }
+
+    /// Lines for standard output, with the events that a log with `--log-level` contains.
+    pub fn lines(&self, format: Format, nodes: &[String]) -> Lines<BufWriter<Stdout>> {
+        Lines::new(BufWriter::new(io::stdout()), format, Names::new(nodes)).with_level(self.line_level())
+    }
+
+    /// The highest level of the events in log lines.
+    pub fn line_level(&self) -> LogLevel {
+        let filter = self.log_level.as_deref().and_then(|level| log::parse_filter(level).ok());
+        filter.map_or(LogLevel::Info, |filter| log::event_level(&filter))
+    }
+
+    /// The level of the dashboard's log: `--log-level` if it is a single level.
+    pub fn log_level(&self) -> LogLevel {
+        self.log_level.as_deref().and_then(|level| level.parse().ok()).unwrap_or(LogLevel::Debug)
+    }
+
+    /// Opens the log in a node's data directory. A node without one has no log file; dashboard and lines show the same events.
+    ///
+    /// # Errors
+    /// The run can go on without a log.
+    pub fn open_log(&self, data_dir: Option<&Path>) -> Result<Option<LogGuard>, LogError> {
+        data_dir.map(|data_dir| log::init(&data_dir.join("logs"), self.log_level.as_deref())).transpose()
+    }
+}
+
+/// Whether this process may read keys. A terminal stops background jobs (`rumormill node 8080 &`) that try.
+fn is_in_foreground() -> bool {
+    #[cfg(unix)]
+    return rustix::termios::tcgetpgrp(io::stdout()).is_ok_and(|group| group == rustix::process::getpgrp());
+    #[cfg(not(unix))]
+    true
+}
+
+/// Waits until all threads have ended that hold a sender, but not longer than [`CLOSE_TIMEOUT`], and restores the
+/// terminal.
+pub fn wait_for_threads(ended: &Receiver<()>) {
+    // Nothing is sent: this returns when the last guard is dropped.
+    let _ = ended.recv_timeout(CLOSE_TIMEOUT);
+    rumormill_ui::restore_terminal();
+}
+
+/// Starts the thread. When the dashboard ends for any reason, so does the run, because the user could neither see nor quit it.
+pub fn start_dashboard(
+    options: Options,
+    slot: SnapshotSlot,
+    shutdown: Shutdown,
+    guard: Sender<()>,
+    on_command: impl Fn(UserCommand) + Send + 'static,
+) -> io::Result<()> {
+    let draw = move || {
+        let mut drawn = None;
+        let newer = || {
+            let snapshot = lock(&slot).clone();
+            (drawn.replace(snapshot.generation) != Some(snapshot.generation)).then_some(snapshot)
+        };
+        match rumormill_ui::run(options, newer, &shutdown.flag, on_command, signals::suspend) {
+            Ok(()) => shutdown.trigger(Reason::Quit),
+            Err(error) => {
+                write_stderr(format_args!("error: the dashboard failed: {error}. Use --headless to run without it"));
+                shutdown.trigger(Reason::DashboardFailed)
+            }
+        };
+        drop(guard);
+    };
+    thread::Builder::new().name("dashboard".into()).spawn(draw).map(drop)
+}

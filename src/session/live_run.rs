@@ -1,0 +1,265 @@
+//! The state of a run while it lasts. One thread folds what happens into it; the dashboard and the RPC server read it.
+
+use rumormill_node::proto::{EventSink, NodeEvent, Time};
+use rumormill_node::util::lock;
+use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
+use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot};
+use rumormill_scenario::state::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo, RunState};
+use rumormill_scenario::{clock_lead, system_time};
+use serde_json::value::RawValue;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+use tokio::sync::broadcast;
+
+/// Interval between the snapshots that a dashboard draws: four a second look live and cost little. Without new events, RPC answers
+/// within this time show the same snapshot.
+pub const SNAPSHOT_INTERVAL: Duration = Duration::from_millis(250);
+/// How long events of a run in virtual time are collected. It may produce many.
+const VIRTUAL_BATCH: Duration = Duration::from_millis(20);
+/// Events that wait for a subscriber.
+const SUBSCRIBER_EVENTS: usize = 8_192;
+/// Time services correct less than this in small steps.
+const SMALL_CORRECTION: Duration = Duration::from_secs(1);
+/// Capacity of the queue of a run in virtual time: several times the events of one slice at full speed.
+const VIRTUAL_CAPACITY: usize = 1 << 18;
+
+/// The clock of a run.
+#[derive(Clone, Default)]
+pub struct RunClock {
+    /// Microseconds since the Unix epoch; `None`: real time.
+    virtual_time: Option<Arc<AtomicU64>>,
+    /// How far the run was behind its clock at most since this was last read, in microseconds.
+    lag: Arc<AtomicU64>,
+}
+
+impl RunClock {
+    /// Virtual time.
+    pub fn starting_at(start: Time) -> Self {
+        Self { virtual_time: Some(Arc::new(AtomicU64::new(start.0))), lag: Arc::default() }
+    }
+
+    pub fn now(&self) -> Time {
+        self.virtual_time.as_ref().map_or_else(system_time, |time| Time(time.load(Ordering::Acquire)))
+    }
+
+    /// How far real time is ahead of the system clock, because that was set back. Small corrections do not count.
+    pub fn lead(&self) -> Duration {
+        let lead = if self.virtual_time.is_some() { Duration::ZERO } else { clock_lead() };
+        if lead < SMALL_CORRECTION { Duration::ZERO } else { lead }
+    }
+
+    /// Sets the time of a run that is behind its clock by `lag`.
+    pub fn set(&self, now: Time, lag: Duration) {
+        self.virtual_time.iter().for_each(|time| time.store(now.0, Ordering::Release));
+        self.lag.fetch_max(u64::try_from(lag.as_micros()).unwrap_or(u64::MAX), Ordering::AcqRel);
+    }
+
+    /// The longest lag since this was last called.
+    fn take_lag(&self) -> Duration {
+        Duration::from_micros(self.lag.swap(0, Ordering::AcqRel))
+    }
+
+    /// A queue that is large enough for the events of such a run.
+    pub fn queue(&self) -> Arc<EventQueue> {
+        if self.virtual_time.is_some() { EventQueue::with_capacity(VIRTUAL_CAPACITY) } else { EventQueue::new() }
+    }
+}
+
+/// A line of a recording, for all subscribers.
+#[derive(Clone, Debug)]
+pub struct EventLine {
+    /// `None`: it concerns the whole run.
+    pub node: Option<u32>,
+    /// The name of the event or control; empty for the header.
+    pub name: &'static str,
+    pub json: Arc<RawValue>,
+}
+
+/// The latest snapshot, for the thread that draws it.
+pub type SnapshotSlot = Arc<Mutex<Arc<Snapshot>>>;
+
+struct State {
+    observer: RunState,
+    /// For subscribers that come later; `None` if there are none.
+    current: Option<CurrentEvents>,
+    /// Keeps its allocation.
+    buffer: Vec<Record>,
+    /// The last snapshot and when it was made, until something happens.
+    snapshot: Option<(Instant, Arc<Snapshot>)>,
+}
+
+/// Follows a run while it lasts.
+pub struct LiveRun {
+    run: RunInfo,
+    clock: RunClock,
+    lines: Arc<EventQueue>,
+    state: Mutex<State>,
+    subscribers: broadcast::Sender<EventLine>,
+    /// Set if there is a dashboard.
+    drawn: OnceLock<SnapshotSlot>,
+    thread: Mutex<Option<JoinHandle<()>>>,
+}
+
+impl LiveRun {
+    /// Starts the thread that follows the run until [`LiveRun::close`].
+    pub fn start(run: RunInfo, clock: RunClock, has_subscribers: bool) -> std::io::Result<Arc<Self>> {
+        let current = has_subscribers.then(CurrentEvents::default);
+        let state = State { observer: RunState::new(&run), current, buffer: Vec::new(), snapshot: None };
+        let run_state = Arc::new(Self {
+            run,
+            lines: clock.queue(),
+            clock,
+            state: Mutex::new(state),
+            subscribers: broadcast::Sender::new(SUBSCRIBER_EVENTS),
+            drawn: OnceLock::new(),
+            thread: Mutex::default(),
+        });
+        let follower = Arc::clone(&run_state);
+        let thread = thread::Builder::new().name("run state".into()).spawn(move || follower.follow())?;
+        *lock(&run_state.thread) = Some(thread);
+        Ok(run_state)
+    }
+
+    /// A sink for the nodes' events.
+    pub fn sink(&self) -> EventSink {
+        self.lines.sink()
+    }
+
+    /// Adds a change that no event reports.
+    pub fn control(&self, at: Time, control: RunEvent) {
+        self.lines.control(at, control);
+    }
+
+    /// Adds a warning to the log lines.
+    pub fn warn(&self, target: &str, text: String) {
+        let (level, target) = (LogLevel::Warn, target.to_owned());
+        self.control(self.clock.now(), RunEvent::Log { level, node: None, target, text });
+    }
+
+    /// Blocks while more than a quarter of the queue is filled, so that virtual time does not get ahead.
+    pub fn wait_for_room(&self, cancelled: &AtomicBool) {
+        self.lines.wait_for_room(4, cancelled);
+    }
+
+    /// Begins to make snapshots for a dashboard, with the title of `run`. The first one already shows the start.
+    pub fn draw(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> SnapshotSlot {
+        let mut state = self.process();
+        let State { observer, .. } = &mut *state;
+        observer.log_level = log_level;
+        observer.base.controls = controls;
+        observer.base.title.clone_from(&run.title);
+        observer.base.about.clone_from(&run.about);
+        let first = observer.snapshot(self.clock.now());
+        Arc::clone(self.drawn.get_or_init(|| Arc::new(Mutex::new(first))))
+    }
+
+    fn follow(&self) {
+        let (mut load, mut speed) = (LoadMeter::default(), SpeedMeter::default());
+        let (mut drawn, mut drawn_time, mut lag) = (Instant::now(), self.clock.now(), Duration::ZERO);
+        let is_virtual = self.clock.virtual_time.is_some();
+        loop {
+            // Read before the queue is drained, so that nothing from before the end is missed.
+            let last = self.lines.is_closed();
+            let slot = self.drawn.get();
+            let has_lines = self.lines.wait(if slot.is_some() { SNAPSHOT_INTERVAL } else { Duration::MAX });
+            if has_lines && self.subscribers.receiver_count() == 0 && !last {
+                let batch = if is_virtual { VIRTUAL_BATCH } else { SNAPSHOT_INTERVAL };
+                let started = Instant::now();
+                self.lines.wait_for_batch(batch);
+                // A run in real time has no clock to measure against. A late wake-up of this thread shows the same load.
+                lag = lag.max(if is_virtual { self.clock.take_lag() } else { started.elapsed().saturating_sub(batch) });
+            }
+            let mut state = self.process();
+            let interval = drawn.elapsed();
+            if let Some(slot) = slot.filter(|_| last || interval + VIRTUAL_BATCH >= SNAPSHOT_INTERVAL) {
+                let now = self.clock.now();
+                let observer = &mut state.observer;
+                observer.base.clock.measured_percent = speed.add(interval, now.since(drawn_time));
+                observer.base.load = load.read(std::mem::take(&mut lag));
+                *lock(slot) = observer.snapshot(now);
+                (drawn, drawn_time) = (Instant::now(), now);
+            }
+            drop(state);
+            if last {
+                return;
+            }
+        }
+    }
+
+    /// Processes what has arrived.
+    fn process(&self) -> MutexGuard<'_, State> {
+        let mut state = lock(&self.state);
+        let mut lines = std::mem::take(&mut state.buffer);
+        let lost = self.lines.drain(&mut lines);
+        lines.drain(..).for_each(|line| self.publish(&mut state, &line));
+        state.buffer = lines;
+        if lost > 0 {
+            self.publish(&mut state, &Record::Control { at: self.clock.now(), control: RunEvent::Lost { count: lost } });
+        }
+        state
+    }
+
+    fn publish(&self, state: &mut State, line: &Record) {
+        state.observer.update(line);
+        state.current.iter_mut().for_each(|current| current.add(line));
+        state.snapshot = None;
+        if self.subscribers.receiver_count() > 0 {
+            // Fails if the last subscriber has just left.
+            let _ = self.subscribers.send(self.event_line(line));
+        }
+    }
+
+    fn event_line(&self, line: &Record) -> EventLine {
+        let node = match line {
+            Record::Event(NodeEvent { node, .. }) => Some(*node),
+            Record::Control { control, .. } => control.node(),
+        };
+        EventLine { node, name: line.name(), json: line.to_json(self.run.start).into() }
+    }
+
+    /// Returns the lines that describe the current state, the header of a recording first, and all lines that follow.
+    pub fn subscribe(&self) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
+        let state = self.process();
+        let header = EventLine { node: None, name: "", json: self.run.to_json().into() };
+        let current = state.current.iter().flat_map(CurrentEvents::lines).map(|line| self.event_line(line));
+        (std::iter::once(header).chain(current).collect(), self.subscribers.subscribe())
+    }
+
+    /// The current state of the run.
+    pub fn snapshot(&self) -> Arc<Snapshot> {
+        let mut state = self.process();
+        if let Some((_, snapshot)) = state.snapshot.as_ref().filter(|(at, _)| at.elapsed() < SNAPSHOT_INTERVAL) {
+            return Arc::clone(snapshot);
+        }
+        let snapshot = state.observer.snapshot(self.clock.now());
+        state.snapshot = Some((Instant::now(), Arc::clone(&snapshot)));
+        snapshot
+    }
+
+    /// Processes the last events. Returns the last state that the dashboard has shown, if there is one.
+    pub fn close(&self) -> Option<Arc<Snapshot>> {
+        self.lines.close();
+        if let Some(thread) = lock(&self.thread).take() {
+            // It fails only after a panic.
+            let _ = thread.join();
+        }
+        self.drawn.get().map(|slot| lock(slot).clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn longest_lag_is_kept_until_it_is_read() {
+        let clock = RunClock::default();
+        for millis in [20, 700, 30] {
+            clock.set(Time(0), Duration::from_millis(millis));
+        }
+        assert_eq!(clock.take_lag(), Duration::from_millis(700));
+        assert_eq!(clock.take_lag(), Duration::ZERO);
+    }
+}

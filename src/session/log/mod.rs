@@ -1,0 +1,217 @@
+//! The log file: one a day with a limited size, written by a background thread. Nothing is logged to the screen.
+
+mod files;
+
+use files::{DailyFile, WriterThread};
+use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
+use rumormill_scenario::preset::renamed::rename_modules;
+use rumormill_scenario::state::model::LogLevel;
+use rumormill_scenario::state::{Names, describe, level};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{SystemTime, UNIX_EPOCH};
+use tokio::sync::watch;
+use tracing_subscriber::filter::{ParseError, Targets};
+use tracing_subscriber::layer::SubscriberExt;
+use tracing_subscriber::util::SubscriberInitExt;
+use tracing_subscriber::{Registry, fmt, registry, reload};
+
+/// Bytes logged in a day by all runs with the same data directory. A quiet node writes about 3 MiB at level info.
+const LOG_BYTES: u64 = 32 << 20;
+
+#[derive(Debug, thiserror::Error)]
+pub enum LogError {
+    #[error(
+        "'{filter}' is not a log level: {reason}. Use error, warn, info, debug or trace, or a list such as info,rumormill_node=debug"
+    )]
+    Filter { filter: String, reason: String },
+    #[error("cannot write logs to {}: {reason}. Choose another directory, or make this one writable", directory.display())]
+    Directory { directory: PathBuf, reason: String },
+    #[error("cannot start the thread that writes logs: {0}")]
+    Thread(#[source] std::io::Error),
+    #[error("logging is already set up")]
+    AlreadySetUp,
+}
+
+/// Writes the remaining records when it is dropped.
+#[must_use = "logging ends when this is dropped"]
+pub struct LogGuard {
+    /// The directory of the log files.
+    pub directory: PathBuf,
+    /// Why records are lost at the moment.
+    pub failure: watch::Receiver<Option<String>>,
+    filter: reload::Handle<Targets, Registry>,
+    _writer: WriterThread,
+}
+
+/// Changes the log level. Returns why a level is invalid.
+pub type SetLevel = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
+
+impl LogGuard {
+    /// Returns a function that changes the level. It takes the same text as [`init`].
+    pub fn level_setter(&self) -> SetLevel {
+        let handle = self.filter.clone();
+        Box::new(move |level| {
+            let filter = parse_filter(level).map_err(|error| error.to_string())?;
+            handle.reload(filter).map_err(|error| error.to_string())
+        })
+    }
+}
+
+/// Logs to `rumormill.<day>.log` in `directory`, which is created if necessary. Keeps the files of a week and writes
+/// at most `LOG_BYTES` a day.
+///
+/// `level` is a level or a list of `target=level`. The default is the environment variable `RUST_LOG`, or else `info`.
+pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError> {
+    let filter = match level {
+        Some(level) => parse_filter(level)?,
+        None => environment_filter(&std::env::var("RUST_LOG").unwrap_or_default()),
+    };
+    let limited = DailyLimit::new(open(directory)?, bytes_written_today(directory), today);
+    let failure = limited.failure.subscribe();
+    let (queue, writer) = WriterThread::start(limited).map_err(LogError::Thread)?;
+    let (layer, filter) = reload::Layer::new(filter);
+    let lines = fmt::layer().with_writer(move || queue.clone()).with_ansi(false);
+    registry().with(layer).with(lines).try_init().map_err(|_| LogError::AlreadySetUp)?;
+    Ok(LogGuard { directory: directory.to_owned(), failure, filter, _writer: writer })
+}
+
+/// The highest level of the events that a log with this filter contains.
+pub fn event_level(filter: &Targets) -> LogLevel {
+    use tracing::Level;
+    let levels = [(LogLevel::Trace, Level::TRACE), (LogLevel::Debug, Level::DEBUG), (LogLevel::Info, Level::INFO)];
+    let enabled =
+        levels.into_iter().chain([(LogLevel::Warn, Level::WARN)]).find(|(_, level)| filter.would_enable(EVENT_TARGET, level));
+    enabled.map_or(LogLevel::Error, |(level, _)| level)
+}
+
+/// Parses a level, or a list of `target=level`. An empty text is `info`.
+pub fn parse_filter(text: &str) -> Result<Targets, LogError> {
+    let text = text.trim();
+    let invalid = |reason: String| LogError::Filter { filter: text.to_owned(), reason };
+    // `Targets` accepts any word as the name of a target, even a misspelled level.
+    let is_known = |directive: &str| directive.contains('=') || directive.to_ascii_lowercase().parse::<LogLevel>().is_ok();
+    match text.split(',').find(|directive| !text.is_empty() && !is_known(directive)) {
+        Some(unknown) => Err(invalid(format!("{unknown} is not known"))),
+        None => rename_modules(if text.is_empty() { "info" } else { text })
+            .parse()
+            .map_err(|error: ParseError| invalid(error.to_string())),
+    }
+}
+
+/// The filter in `RUST_LOG`. The variable may be meant for other programs: what is not a filter is ignored, and without a level for
+/// this program, it is `info`.
+fn environment_filter(text: &str) -> Targets {
+    let valid: Vec<_> = text.split(',').map(str::trim).filter(|part| !part.is_empty() && parse_filter(part).is_ok()).collect();
+    let is_ours = |part: &&str| !part.contains('=') || part.starts_with("rumormill");
+    let default = if valid.iter().any(is_ours) { "" } else { "info," };
+    parse_filter(format!("{default}{}", valid.join(",")).trim_end_matches(',')).unwrap_or_default()
+}
+
+fn open(directory: &Path) -> Result<DailyFile, LogError> {
+    let failed = |reason: String| LogError::Directory { directory: directory.to_owned(), reason };
+    rumormill_node::store::directory::create_private(directory).map_err(|error| failed(error.to_string()))?;
+    DailyFile::open(directory).map_err(|error| failed(error.to_string()))
+}
+
+/// The size of all logs changed since midnight (UTC).
+fn bytes_written_today(directory: &Path) -> u64 {
+    let files = std::fs::read_dir(directory).into_iter().flatten().flatten().filter_map(|entry| entry.metadata().ok());
+    let today = today();
+    let changed_today = files.filter(|file| file.is_file() && file.modified().is_ok_and(|at| day(at) == today));
+    changed_today.fold(0, |sum, file| sum.saturating_add(file.len()))
+}
+
+fn today() -> u64 {
+    day(SystemTime::now())
+}
+
+/// Days since the Unix epoch.
+fn day(time: SystemTime) -> u64 {
+    time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() / 86_400
+}
+
+/// The target of events of nodes.
+const EVENT_TARGET: &str = "rumormill::event";
+
+/// Logs an event of a node, which synchronizes up to the height `sync_target`.
+pub fn event(event: &NodeEvent, names: &Names, sync_target: &AtomicU64) {
+    if let Event::Sync { target, .. } = event.event {
+        sync_target.store(target, Ordering::Relaxed);
+    }
+    let peer_name = |connection: ConnectionId| format!("connection {}", connection.0);
+    /// Logs with a level that is known only at run time.
+    macro_rules! log {
+        ($level:expr) => {
+            // The event is described only if the level is enabled.
+            tracing::event!(
+                target: EVENT_TARGET, $level, node = %names.node(event.node), "{}", describe(&event.event, names, &peer_name)
+            )
+        };
+    }
+    match level(&event.event, sync_target.load(Ordering::Relaxed)) {
+        Some((LogLevel::Error, _)) => log!(tracing::Level::ERROR),
+        Some((LogLevel::Warn, _)) => log!(tracing::Level::WARN),
+        Some((LogLevel::Info, _)) => log!(tracing::Level::INFO),
+        Some((LogLevel::Debug, _)) => log!(tracing::Level::DEBUG),
+        Some((LogLevel::Trace, _)) => log!(tracing::Level::TRACE),
+        None => {}
+    }
+}
+
+/// The last line when the limit of a day is reached.
+const LIMIT_REACHED: &str = "the log of this day is full: nothing more until midnight (UTC)\n";
+
+/// Writes at most `LOG_BYTES` a day, since remote peers can cause log records.
+struct DailyLimit<W, D> {
+    inner: W,
+    today: D,
+    day: u64,
+    written: u64,
+    is_full: bool,
+    /// Why records are lost, which nobody could read in the log.
+    failure: watch::Sender<Option<String>>,
+}
+
+impl<W: Write, D: FnMut() -> u64> DailyLimit<W, D> {
+    fn new(inner: W, written: u64, mut today: D) -> Self {
+        Self { inner, day: today(), today, written, is_full: false, failure: watch::Sender::new(None) }
+    }
+
+    fn write_limited(&mut self, record: &[u8]) -> std::io::Result<usize> {
+        let day = (self.today)();
+        if day != self.day {
+            (self.day, self.written, self.is_full) = (day, 0, false);
+        }
+        // After the first omitted record all are omitted, so that there is no gap before the last one.
+        if self.is_full || self.written.saturating_add(record.len() as u64) > LOG_BYTES {
+            if !std::mem::replace(&mut self.is_full, true) {
+                self.inner.write_all(LIMIT_REACHED.as_bytes())?;
+            }
+            return Ok(record.len());
+        }
+        let count = self.inner.write(record)?;
+        self.written = self.written.saturating_add(count as u64);
+        Ok(count)
+    }
+}
+
+impl<W: Write, D: FnMut() -> u64> Write for DailyLimit<W, D> {
+    fn write(&mut self, record: &[u8]) -> std::io::Result<usize> {
+        let result = self.write_limited(record);
+        let failure = match &result {
+            Err(error) => Some(format!("the log cannot be written: {error}")),
+            Ok(_) => self.is_full.then(|| LIMIT_REACHED.trim_end().to_owned()),
+        };
+        self.failure.send_if_modified(|known| std::mem::replace(known, failure.clone()) != failure);
+        result
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        self.inner.flush()
+    }
+}
+
+#[cfg(test)]
+mod tests;

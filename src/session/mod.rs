@@ -1,0 +1,206 @@
+//! Connects a run with all who follow it: the dashboard or log lines, the RPC server, and a recording.
+
+pub(crate) mod display;
+mod live_run;
+pub mod log;
+mod runtime;
+pub(crate) mod shutdown;
+pub(crate) mod signals;
+
+pub use live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
+pub(crate) use runtime::{start_runtime, thread_count};
+
+use crate::error::CliError;
+use crate::output::{check_stdout, is_lost, report_lost_output, write_stderr};
+use display::{DisplayArguments, start_dashboard, wait_for_threads};
+use rumormill_node::proto::{EventSink, Time};
+use rumormill_node::util::lock;
+use rumormill_scenario::recording::Recorder;
+use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot, UserCommand};
+use rumormill_scenario::state::{EventQueue, Format, Lines, RunEvent, RunInfo, affects_lines};
+use shutdown::{Reason, Shutdown};
+use std::io::{self, Write};
+use std::path::Path;
+use std::sync::atomic::AtomicBool;
+use std::sync::mpsc::{Receiver, channel};
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::Duration;
+
+/// How long printed lines wait for others.
+const LINES_DELAY: Duration = Duration::from_millis(5);
+/// A run in virtual time waits while more than one part in this many of the queue for printed lines is filled, so that the rest can
+/// be printed before the end.
+const LINES_QUEUE_DIVISOR: usize = 64;
+
+/// Where everything that happens in a run goes.
+pub(crate) struct Outputs {
+    pub clock: RunClock,
+    /// For the dashboard and the RPC server; `None` if there is neither.
+    pub state: Option<Arc<LiveRun>>,
+    /// For printed lines.
+    lines: Option<Arc<EventQueue>>,
+    /// The highest level of events in plain lines; `None` if all are printed.
+    line_level: Option<LogLevel>,
+    recorder: Mutex<Option<Recorder>>,
+}
+
+impl Outputs {
+    /// Sinks for the events of nodes.
+    pub fn sinks(&self) -> Vec<EventSink> {
+        let state = self.state.as_ref().map(|state| state.sink());
+        let lines = self.lines.as_ref().map(|lines| match self.line_level {
+            Some(level) => lines.sink_for(move |event| affects_lines(event, level)),
+            None => lines.sink(),
+        });
+        state.into_iter().chain(lines).chain(lock(&self.recorder).as_ref().map(Recorder::sink)).collect()
+    }
+
+    /// Whether there is a dashboard, an RPC server or a recording.
+    pub fn records_state(&self) -> bool {
+        self.state.is_some() || lock(&self.recorder).is_some()
+    }
+
+    /// Reports a change that no event reports.
+    pub fn control(&self, control: RunEvent) {
+        self.control_at(self.clock.now(), control);
+    }
+
+    pub fn control_at(&self, at: Time, control: RunEvent) {
+        if let Some(recorder) = &*lock(&self.recorder) {
+            recorder.control(at, control.clone());
+        }
+        self.lines.iter().filter(|_| !control.is_state()).for_each(|lines| lines.control(at, control.clone()));
+        self.state.iter().for_each(|state| state.control(at, control.clone()));
+    }
+
+    /// Blocks until all have processed so much that virtual time does not get ahead of them.
+    pub fn wait_until_caught_up(&self, cancelled: &AtomicBool) {
+        if let Some(recorder) = &*lock(&self.recorder) {
+            recorder.wait_for_room(cancelled);
+        }
+        self.lines.iter().for_each(|lines| lines.wait_for_room(LINES_QUEUE_DIVISOR, cancelled));
+        self.state.iter().for_each(|state| state.wait_for_room(cancelled));
+    }
+}
+
+/// A run, and all who follow it.
+pub(crate) struct Session {
+    pub info: RunInfo,
+    pub outputs: Arc<Outputs>,
+    /// The format of the lines; `None`: there is a dashboard.
+    pub format: Option<Format>,
+    /// The run goes on if its lines cannot be written, as on a full disk.
+    pub survives_lost_lines: bool,
+    /// Disconnected when the last thread ends that uses the terminal.
+    ended: Option<Receiver<()>>,
+}
+
+impl Session {
+    /// Opens everything but the display. `on_recording_failed` gets the reason when a recording ends early.
+    pub fn new(
+        info: RunInfo,
+        clock: RunClock,
+        display: &DisplayArguments,
+        record: Option<&Path>,
+        has_subscribers: bool,
+        on_recording_failed: impl FnOnce(&str) + Send + 'static,
+    ) -> Result<Self, CliError> {
+        let format = display.format();
+        let recorder = record.map(|path| {
+            let recorder = Recorder::create(path, &info, |warning| {
+                write_stderr(format_args!("warning: {warning}"));
+                on_recording_failed(warning);
+            });
+            recorder.map_err(|error| CliError::Runtime(format!("--record {}: {error}", path.display())))
+        });
+        let recorder = Mutex::new(recorder.transpose()?);
+        let state = (format.is_none() || has_subscribers).then(|| LiveRun::start(info.clone(), clock.clone(), has_subscribers));
+        let state = state.transpose().map_err(CliError::thread)?;
+        let lines = format.is_some().then(|| clock.queue());
+        let line_level = (format == Some(Format::Plain)).then(|| display.line_level());
+        Ok(Self {
+            info,
+            outputs: Arc::new(Outputs { clock, state, lines, line_level, recorder }),
+            format,
+            survives_lost_lines: false,
+            ended: None,
+        })
+    }
+
+    /// Whether anybody reads the counters of connections and messages. Plain log lines do not contain them.
+    pub fn reads_traffic(&self) -> bool {
+        self.format != Some(Format::Plain) || self.outputs.records_state()
+    }
+
+    /// Starts the dashboard or prints lines, in threads, so that a slow terminal or pipe does not delay a node.
+    pub fn show(
+        &mut self,
+        display: &DisplayArguments,
+        controls: Abilities,
+        on_command: impl Fn(UserCommand) + Send + 'static,
+        shutdown: Shutdown,
+    ) -> Result<(), CliError> {
+        let (guard, ended) = channel();
+        self.ended = Some(ended);
+        if let Some((format, queue)) = self.format.zip(self.outputs.lines.clone()) {
+            let (lines, info) = (display.lines(format, &self.info.nodes), self.info.clone());
+            let (clock, survives) = (self.outputs.clock.clone(), self.survives_lost_lines);
+            let print = move || {
+                check_stdout(print_lines(lines, format, &info, &clock, &queue, survives));
+                shutdown.trigger(Reason::OutputClosed);
+                drop(guard);
+            };
+            thread::Builder::new().name("lines".into()).spawn(print).map_err(CliError::thread)?;
+        } else if let Some(state) = &self.outputs.state {
+            let options = display.dashboard_options()?;
+            let slot = state.draw(&self.info, controls, display.log_level());
+            start_dashboard(options, slot, shutdown, guard, on_command).map_err(CliError::thread)?;
+        }
+        Ok(())
+    }
+
+    /// Ends everything after the last event, and restores the terminal. Returns the last state that the dashboard has shown.
+    pub fn close(self, end: Time) -> Option<Arc<Snapshot>> {
+        let Outputs { state, lines, recorder, .. } = &*self.outputs;
+        if let Some(Err(problem)) = lock(recorder).take().map(|recorder| recorder.finish(end)) {
+            report_lost_output(format!("the recording is incomplete: {problem}"));
+        }
+        lines.iter().for_each(|lines| lines.close());
+        let last = state.as_ref().and_then(|state| state.close());
+        self.ended.iter().for_each(wait_for_threads);
+        last
+    }
+}
+
+/// Prints until the run has ended or the reader has closed the pipe. If it `survives` lost lines, the others are printed.
+fn print_lines(
+    lines: Lines<impl Write>,
+    format: Format,
+    run: &RunInfo,
+    clock: &RunClock,
+    queue: &EventQueue,
+    survives: bool,
+) -> io::Result<()> {
+    let check = |result: io::Result<()>| {
+        if survives && result.as_ref().is_err_and(is_lost) {
+            check_stdout(result);
+            return Ok(());
+        }
+        result
+    };
+    let mut lines = lines.with_bar(rumormill_ui::terminal_columns().filter(|_| format == Format::Plain));
+    check(lines.introduce(run))?;
+    loop {
+        // Read before the queue is drained, so that events from before the end are printed.
+        let last = queue.is_closed();
+        if queue.wait(SNAPSHOT_INTERVAL) {
+            // Waking up for each event would slow down a simulation.
+            queue.wait_for_batch(LINES_DELAY);
+        }
+        check(lines.drain(queue, clock.lead()))?;
+        if last || lines.is_closed {
+            return Ok(());
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! The shutdown of a run: triggered by a signal, the dashboard, a closed pipe or a timeout, and observed by all threads.
+
+use crate::output::write_stderr;
+use std::panic::PanicHookInfo;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use tokio::sync::watch;
+
+/// Why a run ends. The first reason counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reason {
+    Signal,
+    /// The user quit the dashboard.
+    Quit,
+    /// The reader of standard output has closed the pipe.
+    OutputClosed,
+    TimeUp,
+    DashboardFailed,
+    /// A thread or task panicked, and the panic hook has printed the message.
+    Panic,
+}
+
+impl Reason {
+    pub fn exit_code(self) -> ExitCode {
+        if matches!(self, Self::DashboardFailed | Self::Panic) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+    }
+}
+
+/// A handle to trigger the shutdown and to wait for it.
+#[derive(Clone)]
+pub struct Shutdown {
+    reason: watch::Sender<Option<Reason>>,
+    /// Set by the trigger, for threads that poll.
+    pub flag: Arc<AtomicBool>,
+}
+
+impl Shutdown {
+    pub fn new() -> Self {
+        Self { reason: watch::Sender::new(None), flag: Arc::new(AtomicBool::new(false)) }
+    }
+
+    pub fn trigger(&self, reason: Reason) {
+        self.reason.send_modify(|current| *current = current.or(Some(reason)));
+        self.flag.store(true, Ordering::Release);
+    }
+
+    pub fn is_triggered(&self) -> bool {
+        self.flag.load(Ordering::Acquire)
+    }
+
+    pub fn reason(&self) -> Option<Reason> {
+        *self.reason.borrow()
+    }
+
+    pub async fn wait(&self) -> Reason {
+        let mut reason = self.reason.subscribe();
+        // The sender lives as long as `self`, so this cannot fail.
+        match reason.wait_for(Option::is_some).await.map(|reason| *reason) {
+            Ok(Some(reason)) => reason,
+            _ => std::future::pending().await,
+        }
+    }
+}
+
+/// Makes a panic end the run, which would continue incompletely otherwise. A panic that is caught is only logged.
+pub fn install_panic_hook(shutdown: Shutdown) {
+    std::panic::set_hook(Box::new(move |info| {
+        if rumormill_node::util::is_panic_caught() {
+            return tracing::error!("caught a panic: {}", describe(info));
+        }
+        shutdown.trigger(Reason::Panic);
+        rumormill_ui::restore_terminal();
+        write_stderr(format_args!(
+            "error: rumormill panicked ({}). This is a bug: please report it, with what you did, as CONTRIBUTING.md describes",
+            describe(info)
+        ));
+        if std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0") {
+            write_stderr(format_args!("{}", std::backtrace::Backtrace::force_capture()));
+        }
+    }));
+}
+
+/// The message and the location.
+fn describe(info: &PanicHookInfo<'_>) -> String {
+    let message = info.payload_as_str().unwrap_or("no message");
+    let location = info.location().map(|location| format!(" at {}:{}", location.file(), location.line())).unwrap_or_default();
+    format!("{message}{location}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_node::util::catch_panic;
+
+    #[tokio::test]
+    async fn first_reason_counts() {
+        let shutdown = Shutdown::new();
+        assert!(!shutdown.is_triggered());
+        shutdown.trigger(Reason::Quit);
+        shutdown.clone().trigger(Reason::Signal);
+        assert!(shutdown.is_triggered());
+        assert_eq!(shutdown.wait().await, Reason::Quit);
+    }
+
+    /// Runs the test below in its own process, because the hook is global and other tests panic on purpose.
+    #[test]
+    fn uncaught_panic_ends_the_run() {
+        let program = std::env::current_exe().unwrap();
+        let arguments = ["cli::shutdown::tests::hook_in_own_process", "--exact", "--ignored", "--nocapture"];
+        let output = std::process::Command::new(program).args(arguments).output().unwrap();
+        let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        assert!(output.status.success() && out.contains("1 passed"), "{out}{err}");
+        assert_eq!(err.matches("rumormill panicked").count(), 1, "{err}");
+        assert!(err.contains("not caught") && !err.contains("caught in time"), "{err}");
+    }
+
+    #[test]
+    #[ignore = "run by uncaught_panic_ends_the_run"]
+    fn hook_in_own_process() {
+        let shutdown = Shutdown::new();
+        install_panic_hook(shutdown.clone());
+        assert_eq!(catch_panic(|| panic!("caught in time")), None::<()>);
+        assert_eq!(shutdown.reason(), None);
+        assert!(std::thread::spawn(|| panic!("not caught")).join().is_err());
+        assert_eq!(shutdown.reason(), Some(Reason::Panic));
+    }
+}

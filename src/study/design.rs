@@ -1,0 +1,286 @@
+//! The runs of a study: each setting with each seed. A run has a number, which does not depend on what is done already.
+
+use super::runs::simulate;
+use super::vary::Vary;
+use crate::error::CliError;
+use crate::output::report::{MISSING, cells, text_cell};
+use rumormill_node::proto::{Event, ProtocolFactories};
+use rumormill_scenario::preset::EngineKind;
+use rumormill_scenario::report::preset_hash;
+use rumormill_scenario::{DEFAULT, Preset, PresetError, preset_change};
+use serde_json::{Value, json};
+use std::collections::HashMap;
+use std::ops::RangeInclusive;
+use std::str::FromStr;
+use std::sync::atomic::AtomicBool;
+
+/// A preset for each setting is in memory.
+const MAX_SETTINGS: usize = 10_000;
+
+const MAX_RUNS: usize = 10_000_000;
+
+/// Columns that identify a study, between those of its keys and those of the report.
+const VERSION: &str = "version";
+const HASH: &str = "preset_hash";
+
+/// The verdict of a run that ended because of a mistake in the program.
+pub const CRASHED: &str = "crashed";
+
+/// A part of a study: the runs whose number has this remainder.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Shard {
+    remainder: usize,
+    count: usize,
+}
+
+impl Shard {
+    fn contains(self, run: usize) -> bool {
+        run % self.count == self.remainder
+    }
+}
+
+impl FromStr for Shard {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let parts = text.split_once('/').and_then(|(part, count)| Some((part.parse().ok()?, count.parse().ok()?)));
+        let valid = parts.filter(|(part, count): &(usize, usize)| *count > 0 && part <= count);
+        // Parts are counted from 1, or from 0 as Kubernetes does: the last one is then number 0.
+        let shard = valid.map(|(part, count)| Self { remainder: part % count, count });
+        shard.ok_or_else(|| "write the part and the number of parts, as in 3/16".to_owned())
+    }
+}
+
+/// A combination of values.
+pub struct Setting {
+    pub values: Vec<String>,
+    pub preset: Preset,
+}
+
+pub struct Study {
+    /// The preset without varied values.
+    pub base: Preset,
+    pub hash: String,
+    pub vary: Vec<Vary>,
+    pub settings: Vec<Setting>,
+    pub seeds: RangeInclusive<u64>,
+    /// Names of all columns of the results.
+    pub columns: Vec<String>,
+    /// Names of the columns with measured figures.
+    pub figures: Vec<String>,
+    /// The cells of the varied keys for each setting.
+    keys: HashMap<Vec<String>, usize>,
+}
+
+impl Study {
+    /// Checks all settings.
+    pub fn new(preset: &str, set: &[String], vary: &[Vary], seeds: Option<RangeInclusive<u64>>) -> Result<Self, CliError> {
+        let mut base = Preset::find_with(preset, set)?;
+        let seeds = seeds.unwrap_or(base.seed..=base.seed);
+        // The results have the seed of each run.
+        base.seed = 0;
+        let hash = preset_hash(&base);
+        check_size(vary, &seeds)?;
+
+        let report = ended_report()?;
+        let figures = cells(&json!({ "figures": report["figures"] })).into_iter().map(|(name, _)| name).collect();
+        // The hash in a report is that of one setting.
+        let report_columns =
+            cells(&report).into_iter().map(|(name, _)| name).filter(|name| ![VERSION, HASH].contains(&name.as_str()));
+        let others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns).collect();
+        for (index, Vary { key, .. }) in vary.iter().enumerate() {
+            let problem = match &**key {
+                "seed" => "use --seeds",
+                _ if vary[..index].iter().any(|other| other.key == *key) => "write all values of a key in one --vary",
+                _ if others.contains(key) => "this key does not change the results",
+                _ => continue,
+            };
+            return Err(CliError::Usage(format!("--vary {key}: {problem}")));
+        }
+
+        let columns = vary.iter().flat_map(key_columns).chain(others).collect();
+        let mut study =
+            Self { base, hash, vary: vary.to_vec(), settings: Vec::new(), seeds, columns, figures, keys: HashMap::new() };
+        for index in 0..vary.iter().map(|vary| vary.values.len()).product() {
+            let values = study.values(index);
+            let setting = read_setting(preset, set, vary, values)?;
+            study.keys.insert(study.key_cells(index), index);
+            study.settings.push(setting);
+        }
+        Ok(study)
+    }
+
+    /// The positions of a setting's values, those of the last key change first.
+    fn positions(&self, mut setting: usize) -> Vec<usize> {
+        let mut positions: Vec<_> = self
+            .vary
+            .iter()
+            .rev()
+            .map(|vary| {
+                let position = setting % vary.values.len();
+                setting /= vary.values.len();
+                position
+            })
+            .collect();
+        positions.reverse();
+        positions
+    }
+
+    fn values(&self, setting: usize) -> Vec<String> {
+        self.positions(setting).into_iter().zip(&self.vary).map(|(position, vary)| vary.values[position].clone()).collect()
+    }
+
+    /// The cells of the varied keys.
+    fn key_cells(&self, setting: usize) -> Vec<String> {
+        let cells = |(position, vary): (usize, &Vary)| {
+            let number =
+                vary.numbers.as_ref().filter(|(unit, _)| !unit.is_empty()).map(|(_, numbers)| numbers[position].to_string());
+            std::iter::once(text_cell(&vary.values[position])).chain(number)
+        };
+        self.positions(setting).into_iter().zip(&self.vary).flat_map(cells).collect()
+    }
+
+    fn seed_count(&self) -> usize {
+        usize::try_from(self.seeds.end() - self.seeds.start()).unwrap_or(usize::MAX).saturating_add(1)
+    }
+
+    /// The number of all runs.
+    pub fn len(&self) -> usize {
+        self.settings.len() * self.seed_count()
+    }
+
+    /// The numbers of the runs of a shard. All settings run with the first seed, then with the next one, so that the first results
+    /// show the whole study.
+    pub fn runs(&self, shard: Shard) -> impl Iterator<Item = usize> {
+        let (settings, seeds) = (self.settings.len(), self.seed_count());
+        let numbers = (0..seeds).flat_map(move |seed| (0..settings).map(move |setting| setting * seeds + seed));
+        numbers.filter(move |run| shard.contains(*run))
+    }
+
+    /// The index of a run's setting.
+    pub fn setting(&self, run: usize) -> usize {
+        run / self.seed_count()
+    }
+
+    /// The preset of a run, with its seed.
+    pub fn preset(&self, run: usize) -> Preset {
+        let seed = self.seeds.start() + (run % self.seed_count()) as u64;
+        Preset { seed, ..self.settings[self.setting(run)].preset.clone() }
+    }
+
+    /// The row of a run. Without a report, it crashed.
+    pub fn row(&self, run: usize, report: Option<&Value>) -> String {
+        let known = match report {
+            Some(report) => cells(report),
+            None => {
+                let Preset { name, seed, changes, .. } = self.preset(run);
+                cells(&json!({ "preset": name, "seed": seed, "set": changes, "verdict": CRASHED }))
+            }
+        };
+        let known: HashMap<_, _> = known.into_iter().collect();
+        let missing = if report.is_some() { MISSING } else { "" };
+        let mut row = self.key_cells(self.setting(run));
+        row.extend([env!("CARGO_PKG_VERSION").to_owned(), self.hash.clone()]);
+        row.extend(self.columns[row.len()..].iter().map(|name| known.get(name).map_or(missing, String::as_str).to_owned()));
+        row.join(",")
+    }
+
+    /// The content of a column in a row.
+    pub fn cell<'r>(&self, row: &'r [String], name: &str) -> &'r str {
+        self.columns.iter().position(|column| column == name).map_or("", |index| &row[index])
+    }
+
+    /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not from this study.
+    pub fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
+        const THIS: &str = env!("CARGO_PKG_VERSION");
+        let (version, preset, name) = (self.cell(row, VERSION), self.cell(row, "preset"), &self.base.name);
+        if version != THIS {
+            return Err(format!("it has results of version {version} of the program, and this is version {THIS}"));
+        }
+        if self.cell(row, HASH) != self.hash {
+            return Err(match preset == name {
+                true => format!("it has results of the preset {name} with other values: the file or --set has changed since"),
+                false => format!("it has results of the preset {preset}, and this is {name}"),
+            });
+        }
+        let keys = self.columns.iter().position(|column| column == VERSION).unwrap_or_default();
+        let keys: Vec<_> = row[..keys].iter().map(|text| text_cell(text)).collect();
+        let seed = self.cell(row, "seed").parse().ok().filter(|seed| self.seeds.contains(seed));
+        let position = seed.and_then(|seed| usize::try_from(seed - self.seeds.start()).ok());
+        Ok(self.keys.get(&keys).zip(position).map(|(setting, position)| setting * self.seed_count() + position))
+    }
+
+    /// How a file with other columns differs.
+    pub fn difference(&self, found: &[String]) -> String {
+        let keys = |columns: &[String]| {
+            let keys: Vec<_> = columns.iter().take_while(|column| *column != VERSION).cloned().collect();
+            if keys.is_empty() { "no key".to_owned() } else { keys.join(", ") }
+        };
+        if !found.iter().any(|column| column == HASH) {
+            return "this file exists, and has no results of a study".to_owned();
+        }
+        let (there, here) = (keys(found), keys(&self.columns));
+        if there != here {
+            return format!("it has the results of another study, which varies {there}; this one varies {here}");
+        }
+        let other = |columns: &[String], than: &[String]| columns.iter().find(|column| !than.contains(column)).cloned();
+        match (other(&self.columns, found), other(found, &self.columns)) {
+            (Some(missing), _) => format!("the column {missing} is missing. Another version of the program may have written it"),
+            (None, Some(more)) => format!("the column {more} is not part of the results. Remove it"),
+            (None, None) => "its columns are in another order".to_owned(),
+        }
+    }
+}
+
+/// The columns of a varied key: its values as they are written and, if they have a unit, as numbers.
+fn key_columns(vary: &Vary) -> impl Iterator<Item = String> {
+    let unit = vary.numbers.as_ref().map(|(unit, _)| unit).filter(|unit| !unit.is_empty());
+    let number = unit.map(|unit| format!("{}_{unit}", vary.key));
+    std::iter::once(vary.key.clone()).chain(number)
+}
+
+fn check_size(vary: &[Vary], seeds: &RangeInclusive<u64>) -> Result<(), CliError> {
+    let settings = vary.iter().fold(1_u128, |product, vary| product.saturating_mul(vary.values.len() as u128));
+    let seeds = u128::from(seeds.end() - seeds.start()) + 1;
+    let runs = settings.saturating_mul(seeds);
+    if settings > MAX_SETTINGS as u128 || runs > MAX_RUNS as u128 {
+        return Err(CliError::Usage(format!(
+            "{settings} settings with {seeds} seeds are {runs} runs. A study can have {MAX_SETTINGS} settings and {MAX_RUNS} runs: vary \
+             fewer keys, use ranges with a number of values such as 1s..10s/4, or fewer --seeds"
+        )));
+    }
+    Ok(())
+}
+
+fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>) -> Result<Setting, CliError> {
+    let pairs: Vec<_> = vary.iter().zip(&values).map(|(vary, value)| format!("{}={value}", vary.key)).collect();
+    let invalid = |error: String| CliError::Usage(format!("--vary {}: {error}", pairs.join(" --vary ")));
+    let varied = pairs.iter().map(|pair| preset_change(pair)).collect::<Result<Vec<_>, _>>().map_err(invalid)?;
+    let found = Preset::find_with(preset, &[set, &varied].concat());
+    let preset = found.map_err(|error: PresetError| invalid(error.to_string()))?;
+    if preset.engine == EngineKind::Sockets {
+        let fix = match preset.rejected_by(EngineKind::Simulation) {
+            Some(reason) => reason,
+            None => "To simulate it, add --set engine=simulation".to_owned(),
+        };
+        return Err(CliError::Usage(format!(
+            "PRESET: {} runs on sockets. There, nodes run in real time, so that runs slow each other down, and a seed does not repeat \
+             its run. {fix}",
+            preset.name
+        )));
+    }
+    Ok(Setting { values, preset })
+}
+
+/// A report with all values, from a run that ended at once.
+fn ended_report() -> Result<Value, PresetError> {
+    let preset = Preset { engine: EngineKind::Simulation, ..Preset::find(DEFAULT)? };
+    let mut report = simulate(&preset, &ProtocolFactories::default(), &AtomicBool::new(true)).report;
+    let events = Event::NAMES.iter().filter(|name| !Event::READINGS.contains(name));
+    report["figures"]["events"] = events.map(|name| (*name, 0)).collect();
+    // Several runs share the memory of the process.
+    if let Some(figures) = report["figures"].as_object_mut() {
+        figures.remove("memory_bytes");
+    }
+    Ok(report)
+}

@@ -1,0 +1,404 @@
+//! The file with the results of a study: a header and a row for each run, to which every start of the study adds.
+
+use crate::error::CliError;
+use crate::output::report::{split, split_at, text_cell, write_error};
+use crate::output::{self, write_stderr};
+use rumormill_node::store::text_file::TextReader;
+use std::borrow::Cow;
+use std::fs::{File, TryLockError};
+use std::io::{self, BufRead, BufReader, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+/// Longest first line, in bytes.
+const LONGEST_HEADER: u64 = 1 << 20;
+/// What spreadsheets write between cells.
+const SEPARATORS: [char; 3] = [',', ';', '\t'];
+
+pub struct Results {
+    path: PathBuf,
+    file: File,
+    header: String,
+    /// The position behind the last row.
+    end: u64,
+}
+
+impl Results {
+    /// Opens or creates the file. `compare` returns how the columns of an existing file differ from these.
+    pub fn open(path: &Path, columns: &[String], compare: impl FnOnce(&[String]) -> String) -> Result<Self, CliError> {
+        let failed = |error: io::Error| write_error("--out", path, &error);
+        let mut file = File::options().read(true).write(true).create(true).truncate(false).open(path).map_err(failed)?;
+        if !file.metadata().map_err(failed)?.is_file() {
+            return Err(CliError::Usage(format!("--out {}: this is not a file, and later runs are added to it", path.display())));
+        }
+        lock(&file, path)?;
+        let header = columns.join(",") + "\n";
+        let (mut reader, mut found) = (BufReader::new(&file), Vec::new());
+        reader.by_ref().take(LONGEST_HEADER).read_until(b'\n', &mut found).map_err(failed)?;
+        let has_decimal_commas = has_decimal_commas(reader);
+        if header.as_bytes().starts_with(&found) && !has_decimal_commas {
+            // The program may have been killed while it wrote the header.
+            let written =
+                file.rewind().and_then(|()| if found.len() < header.len() { file.write_all(header.as_bytes()) } else { Ok(()) });
+            written.map_err(failed)?;
+        } else if found.strip_suffix(b"\r\n") != Some(header.trim_end().as_bytes()) || has_decimal_commas {
+            // Another program has saved it. New rows need the same form.
+            file.rewind().map_err(failed)?;
+            let line = read_header(&file).or_else(|error| match error.kind() {
+                ErrorKind::InvalidData => Ok(String::new()),
+                _ => Err(failed(error)),
+            })?;
+            let separator = SEPARATORS.into_iter().find(|separator| cells_of(&line, *separator, columns.len()) == columns);
+            let Some(separator) = separator else {
+                let difference = compare(&split(line.trim_end()));
+                return Err(CliError::Usage(format!("--out {}: {difference}. Choose another file", path.display())));
+            };
+            let mut old = &file;
+            old.rewind().map_err(failed)?;
+            let converted = replace(path, |new| convert(old, separator, columns.len(), new));
+            file = converted.map_err(|error| match error.kind() {
+                ErrorKind::InvalidData => CliError::Usage(format!("--out {}: {error}", path.display())),
+                _ => failed(error),
+            })?;
+        }
+        Ok(Self { path: path.to_owned(), file, header, end: 0 })
+    }
+
+    /// Reads all rows. Removes those for which `keep` returns false, and everything else that is not a row: blank lines, a header
+    /// between the rows of files that were joined, and the half of a row that was being written when the program was killed.
+    pub fn read(&mut self, mut keep: impl FnMut(&[String]) -> Result<bool, CliError>) -> Result<(), CliError> {
+        let failed = |error: io::Error| write_error("--out", &self.path, &error);
+        let columns = split(self.header.trim_end()).len();
+        self.file.rewind().map_err(failed)?;
+        let (mut reader, mut line, mut position) = (BufReader::new(&self.file), Vec::new(), 0);
+        let mut removed: Vec<Range<u64>> = Vec::new();
+        for number in 1.. {
+            line.clear();
+            let length = reader.read_until(b'\n', &mut line).map_err(failed)? as u64;
+            let (start, text) = (position, String::from_utf8_lossy(&line));
+            position += length;
+            let text = text.trim_end_matches(['\r', '\n']);
+            if length == 0 {
+                break;
+            } else if line.last() != Some(&b'\n') {
+                write_stderr(format_args!(
+                    "{}: the last row has no line end, so a part of it may be missing: its run is repeated",
+                    self.path.display()
+                ));
+                position = start;
+                self.file.set_len(start).map_err(failed)?;
+                break;
+            } else if text.ends_with(self.header.trim_end()) {
+                // The half of a row may stand before it.
+                removed.extend((number > 1).then_some(start..position));
+                continue;
+            } else if text.trim_matches([' ', '\t', ',']).is_empty() {
+                removed.push(start..position);
+                continue;
+            }
+            let cells = split(text);
+            let checked = check_length(number, cells.len(), columns);
+            checked.map_err(|error| CliError::Usage(format!("--out {}: {error}", self.path.display())))?;
+            if !keep(&cells)? {
+                removed.push(start..position);
+            }
+        }
+        self.end = position;
+        if removed.is_empty() { Ok(()) } else { self.remove(&removed).map_err(|error| write_error("--out", &self.path, &error)) }
+    }
+
+    /// Removes these parts of the file. If that fails, it stays as it is.
+    fn remove(&mut self, parts: &[Range<u64>]) -> io::Result<()> {
+        let (mut old, end) = (&self.file, self.end);
+        self.file = replace(&self.path, |new| {
+            let mut position = 0;
+            for part in parts.iter().chain([&(end..end)]) {
+                old.seek(SeekFrom::Start(position))?;
+                io::copy(&mut old.take(part.start - position), new)?;
+                position = part.end;
+            }
+            Ok(())
+        })?;
+        self.end = self.file.stream_position()?;
+        Ok(())
+    }
+
+    /// Adds a row. If that fails, the file keeps the complete ones.
+    pub fn append(&mut self, row: &str) -> Result<(), CliError> {
+        let row = format!("{row}\n");
+        let written = self.file.seek(SeekFrom::Start(self.end)).and_then(|_| self.file.write_all(row.as_bytes()));
+        if let Err(error) = written {
+            // What cannot be removed now is removed at the next start.
+            let _ = self.file.set_len(self.end);
+            return Err(self.error(&error));
+        }
+        self.end += row.len() as u64;
+        Ok(())
+    }
+
+    /// Waits until the rows are on the disk: some file systems report only then that it is full.
+    pub fn sync(&self) -> Result<(), CliError> {
+        match self.file.sync_data() {
+            // A device, such as /dev/null.
+            Err(error) if error.kind() != ErrorKind::InvalidInput => Err(self.error(&error)),
+            _ => Ok(()),
+        }
+    }
+
+    fn error(&self, error: &io::Error) -> CliError {
+        let path = self.path.display();
+        CliError::Runtime(format!(
+            "--out {path}: cannot write: {error}. The rows in the file are complete. To continue, solve the problem and run the same command"
+        ))
+    }
+}
+
+/// The names of the columns.
+fn read_header(file: &File) -> io::Result<String> {
+    let mut lines = BufReader::new(TextReader::new(file)?.take(LONGEST_HEADER)).lines();
+    lines.find(|line| !matches!(line, Ok(line) if names_separator(line))).unwrap_or(Ok(String::new()))
+}
+
+/// Whether a line tells spreadsheets what separates the cells, as in `sep=;`.
+fn names_separator(line: &str) -> bool {
+    line.trim_matches('"').strip_prefix("sep=").is_some_and(|separator| separator.chars().count() == 1)
+}
+
+/// Copies rows as this program writes them.
+fn convert(old: &File, separator: char, columns: usize, new: &mut File) -> io::Result<()> {
+    let mut new = BufWriter::new(new);
+    for (number, line) in (1..).zip(BufReader::new(TextReader::new(old)?).lines()) {
+        let line = line?;
+        let cells = cells_of(&line, separator, columns);
+        if cells.iter().all(|cell| cell.trim().is_empty()) || names_separator(&line) {
+            continue;
+        }
+        check_length(number, cells.len(), columns).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))?;
+        let cells: Vec<_> = cells.iter().map(|cell| text_cell(&with_point(cell))).collect();
+        writeln!(new, "{}", cells.join(","))?;
+    }
+    new.flush()
+}
+
+/// The cells of a line. Spreadsheets may add empty ones at the end.
+fn cells_of(line: &str, separator: char, columns: usize) -> Vec<String> {
+    let mut cells = split_at(line.trim_end_matches(['\r', '\n']), separator);
+    let length = cells.iter().rposition(|cell| !cell.trim().is_empty()).map_or(0, |last| last + 1);
+    cells.truncate(length.max(columns));
+    cells
+}
+
+/// Whether the first rows have numbers with a decimal comma, in quotation marks because commas separate the cells.
+fn has_decimal_commas(rows: impl BufRead) -> bool {
+    const SEARCHED: usize = 100;
+    let cells = rows.lines().map_while(Result::ok).take(SEARCHED).flat_map(|row| split(&row));
+    cells.into_iter().any(|cell| with_point(&cell) != cell)
+}
+
+/// A number with a decimal comma gets a point. Other texts remain.
+fn with_point(cell: &str) -> Cow<'_, str> {
+    let number = cell.replacen(',', ".", 1);
+    if number.parse::<f64>().is_ok() { number.into() } else { cell.into() }
+}
+
+fn check_length(line: usize, cells: usize, columns: usize) -> Result<(), String> {
+    if cells == columns {
+        return Ok(());
+    }
+    Err(format!("line {line} has {cells} cells instead of {columns}. Remove this line: its run is repeated"))
+}
+
+/// Replaces the results. The new file is locked as well.
+fn replace(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
+    output::file::replace(path, |new| {
+        new.try_lock().or_else(ignore_unsupported)?;
+        write(new)
+    })
+}
+
+fn lock(file: &File, path: &Path) -> Result<(), CliError> {
+    file.try_lock().or_else(ignore_unsupported).map_err(|error| match error.kind() {
+        ErrorKind::WouldBlock => CliError::Runtime(format!(
+            "--out {}: another process is writing to this file. To run parts of a study at the same time, use --shard with a file for each",
+            path.display()
+        )),
+        _ => write_error("--out", path, &error),
+    })
+}
+
+/// Some network file systems have no locks.
+fn ignore_unsupported(error: TryLockError) -> io::Result<()> {
+    match error {
+        TryLockError::WouldBlock => Err(ErrorKind::WouldBlock.into()),
+        TryLockError::Error(_) => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    const HEADER: &str = "a,b\n";
+
+    fn open(path: &Path) -> Result<Results, CliError> {
+        Results::open(path, &["a", "b"].map(str::to_owned), |found| format!("other columns: {found:?}"))
+    }
+
+    /// The first cells of all rows.
+    fn rows(results: &mut Results) -> Vec<String> {
+        let mut rows = Vec::new();
+        results
+            .read(|row| {
+                rows.push(row[0].clone());
+                Ok(true)
+            })
+            .unwrap();
+        rows
+    }
+
+    #[test]
+    fn rows_follow_those_of_earlier_starts() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("runs.csv");
+        for count in 0..3 {
+            let mut results = open(&path).unwrap();
+            assert_eq!(rows(&mut results).len(), count);
+            results.append("1,2").unwrap();
+            results.sync().unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n1,2\n1,2\n");
+    }
+
+    #[test]
+    fn what_a_killed_program_left_is_repaired() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("runs.csv");
+        let complete = "a,b\n1,2\n3,4\n";
+        for length in 0..complete.len() {
+            std::fs::write(&path, &complete[..length]).unwrap();
+            let mut results = open(&path).unwrap();
+            let expected = &["1", "3"][..complete[..length].matches('\n').count().saturating_sub(1)];
+            assert_eq!(rows(&mut results), expected, "{length} bytes");
+            results.append("5,6").unwrap();
+            let repaired = std::fs::read_to_string(&path).unwrap();
+            assert!(repaired.starts_with(HEADER) && repaired.ends_with("\n5,6\n"), "{repaired}");
+            assert_eq!(repaired.lines().count(), expected.len() + 2, "{repaired}");
+        }
+    }
+
+    #[test]
+    fn file_saved_by_a_spreadsheet_is_continued() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("runs.csv");
+        let text = "\u{feff}a,b\r\n1,2\r\n3,4\r\n";
+        let utf16 = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
+        for bytes in [text.as_bytes().to_vec(), utf16(text)] {
+            std::fs::write(&path, bytes).unwrap();
+            let mut results = open(&path).unwrap();
+            assert_eq!(rows(&mut results), ["1", "3"]);
+            results.append("5,6").unwrap();
+            assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n5,6\n");
+        }
+        let forms = [
+            text.replace(',', ";").into_bytes(),
+            utf16(&text.replace(',', "\t")),
+            text.replace("\r\n", "\r").into_bytes(),
+            b"\"a\",\"b\"\n\"1\",\"2\"\n\"3\",\"4\"\n".to_vec(),
+            b"a;b;;\n1;2;;\n;;;\n3;4;;\n".to_vec(),
+            b"sep=;\na;b\n1;2\n3;4\n".to_vec(),
+        ];
+        for bytes in forms {
+            std::fs::write(&path, &bytes).unwrap();
+            assert_eq!(rows(&mut open(&path).unwrap()), ["1", "3"], "{}", bytes.escape_ascii());
+            assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n");
+        }
+    }
+
+    #[test]
+    fn decimal_commas_become_points() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), "a;b\n0,04;text, and more\n-1,5E-05;0,5 s\n").unwrap();
+        assert_eq!(rows(&mut open(file.path()).unwrap()), ["0.04", "-1.5E-05"]);
+        let converted = "a,b\n0.04,\"text, and more\"\n-1.5E-05,\"0,5 s\"\n";
+        assert_eq!(std::fs::read_to_string(file.path()).unwrap(), converted);
+        std::fs::write(file.path(), "a,b\r\n1,2\r\n\"0,04\",\"0,5 s\"\r\n").unwrap();
+        assert_eq!(rows(&mut open(file.path()).unwrap()), ["1", "0.04"]);
+    }
+
+    #[test]
+    fn joined_files_become_one() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("runs.csv");
+        // The second file ended in the middle of a row, and a run is there twice.
+        std::fs::write(&path, "a,b\n\n1,2\na,b\n \r\n3,4\n5,a,b\n5,6\n1,2\n7,8\n").unwrap();
+        let mut results = open(&path).unwrap();
+        let mut seen = Vec::new();
+        let is_new = |row: &[String]| {
+            let is_new = !seen.contains(&row[0]);
+            seen.push(row[0].clone());
+            Ok(is_new)
+        };
+        results.read(is_new).unwrap();
+        results.append("9,0").unwrap();
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n5,6\n7,8\n9,0\n");
+        assert_eq!(rows(&mut results), ["1", "3", "5", "7", "9"]);
+        assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "there are no temporary files");
+    }
+
+    #[test]
+    fn other_files_stay_as_they_are() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("runs.csv");
+        for (text, words) in [
+            ("a,c\n1,2\n", "other columns: [\"a\", \"c\"]. Choose another file"),
+            ("hello", "other columns"),
+            ("a,c\r1,2\r", "other columns: [\"a\", \"c\"]"),
+            ("a,b,c\n", "other columns"),
+            ("a;b\n1;2\n1;2;3\n", "line 3 has 3 cells instead of 2"),
+        ] {
+            std::fs::write(&path, text).unwrap();
+            let error = open(&path).map(|_| ()).unwrap_err().to_string();
+            assert!(error.contains(words), "{error}");
+            assert_eq!(std::fs::read_to_string(&path).unwrap(), text);
+        }
+        std::fs::write(&path, b"\xff\xfe\0\0").unwrap();
+        assert!(open(&path).is_err());
+        std::fs::write(&path, "a,b\n1,2\n1\n3,4\n").unwrap();
+        let error = open(&path).unwrap().read(|_| Ok(true)).unwrap_err().to_string();
+        assert!(error.contains("line 3 has 1 cells instead of 2"), "{error}");
+    }
+
+    #[test]
+    fn two_processes_do_not_write_to_one_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("runs.csv");
+        let first = open(&path).unwrap();
+        let error = open(&path).map(|_| ()).unwrap_err().to_string();
+        assert!(error.contains("another process") && error.contains("--shard"), "{error}");
+        drop(first);
+        open(&path).unwrap();
+    }
+
+    proptest! {
+        #[test]
+        fn any_file_is_continued_or_stays_as_it_is(text in "(a,b\n)?(a,b|1,2|\n|\r|,|\"|\\PC){0,9}\n") {
+            let file = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(file.path(), &text).unwrap();
+            let read = open(file.path()).and_then(|mut results| results.read(|_| Ok(true)).map(|()| results));
+            if let Ok(mut results) = read {
+                results.append("5,6").unwrap();
+                prop_assert!(rows(&mut results).ends_with(&["5".to_owned()]));
+            } else {
+                prop_assert_eq!(std::fs::read_to_string(file.path()).unwrap(), text);
+            }
+        }
+    }
+
+    /// Reading it would wait forever.
+    #[cfg(unix)]
+    #[test]
+    fn device_is_no_file_for_results() {
+        assert!(open(Path::new("/dev/null")).is_err_and(|error| error.to_string().contains("not a file")));
+    }
+}

@@ -1,0 +1,158 @@
+//! Runs without a dashboard, several at the same time.
+
+use crate::error::CliError;
+use rumormill_node::proto::ProtocolFactories;
+use rumormill_node::util::lock;
+use rumormill_scenario::preset::{EngineKind, TimelineEntry};
+use rumormill_scenario::report::Report;
+use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, RunListener, RunSettings, ScenarioRunner, SimulationBackend, What};
+use serde_json::Value;
+use std::num::NonZeroUsize;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::Duration;
+
+/// How often [`for_each`] reports that time has passed.
+const TICK: Duration = Duration::from_secs(1);
+
+pub struct FinishedRun {
+    /// Whether it lasted until its verdict.
+    pub is_complete: bool,
+    pub has_failed: bool,
+    pub report: Value,
+    /// The verdict in one line.
+    pub line: String,
+    /// The lines of [`Report::write_arrivals`], if the plan keeps them.
+    pub arrivals: Vec<u8>,
+}
+
+/// Creates the nodes of a preset in a simulation.
+pub fn simulation(preset: &Preset, protocols: &ProtocolFactories) -> SimulationBackend {
+    let mut factory = NodeFactory::new(preset, None);
+    factory.protocols = protocols.clone();
+    SimulationBackend::new(&factory)
+}
+
+/// Simulates a preset up to its verdict.
+pub fn simulate(preset: &Preset, protocols: &ProtocolFactories, cancelled: &AtomicBool) -> FinishedRun {
+    let plan = Plan::new(preset);
+    let settings = RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
+    let mut backend = simulation(preset, protocols);
+    // Others run at the same time.
+    backend.set_threads(1);
+    finish(&mut backend, preset, &plan, settings, Arc::new(()), cancelled)
+}
+
+/// Runs the nodes of a backend until the run ends by itself.
+pub fn finish(
+    backend: &mut dyn Backend,
+    preset: &Preset,
+    plan: &Plan,
+    settings: RunSettings,
+    observer: Arc<dyn RunListener>,
+    cancelled: &AtomicBool,
+) -> FinishedRun {
+    let (_, commands) = mpsc::channel::<UserCommand>();
+    let save = Box::new(|_: &[TimelineEntry]| "there are no manual faults".to_owned());
+    let runner = ScenarioRunner::new(backend, plan, settings, Vec::new(), observer, save);
+    let (outcome, checker, _) = runner.run(&commands, cancelled);
+    backend.stop();
+    let report = Report { preset, plan, outcome: &outcome, facts: checker.facts() };
+    let mut arrivals = Vec::new();
+    if plan.keeps_arrivals {
+        // Writing to memory cannot fail.
+        let _ = report.write_arrivals(&mut arrivals);
+    }
+    let (is_complete, has_failed) = (outcome.has_verdict, outcome.has_failed());
+    FinishedRun { is_complete, has_failed, report: report.json(), line: report.line(), arrivals }
+}
+
+/// How many runs of a preset can take place at the same time without an effect on their results. Nodes on sockets run in real time,
+/// and would slow each other down. Memory is that of the whole process.
+pub fn parallel_runs(preset: &Preset) -> usize {
+    let measures_memory = preset.expectations.iter().any(|expectation| expectation.what == What::Memory);
+    if preset.engine == EngineKind::Sockets || measures_memory {
+        return 1;
+    }
+    thread::available_parallelism().map_or(1, NonZeroUsize::get)
+}
+
+/// Does `work` for each item on several threads. `on_result` gets each result on this thread, in the order in which they are there,
+/// and `None` once a second. After `cancelled` is set, no further work begins.
+pub fn for_each<I: Send, R: Send>(
+    threads: usize,
+    items: impl Iterator<Item = I> + Send,
+    cancelled: &AtomicBool,
+    work: impl Fn(I) -> R + Sync,
+    mut on_result: impl FnMut(Option<R>),
+) -> Result<(), CliError> {
+    let items = Mutex::new(items);
+    // Bounded, so that results do not fill the memory.
+    let (sender, results) = mpsc::sync_channel(threads);
+    thread::scope(|scope| {
+        let (mut started, mut failed) = (Vec::new(), None);
+        for _ in 0..threads {
+            let (sender, items, work) = (sender.clone(), &items, &work);
+            let next = move || if cancelled.load(Ordering::Acquire) { None } else { lock(items).next() };
+            let run = move || while next().is_some_and(|item| sender.send(work(item)).is_ok()) {};
+            match thread::Builder::new().name("run".into()).spawn_scoped(scope, run) {
+                Ok(thread) => started.push(thread),
+                Err(error) => failed = Some(error),
+            }
+        }
+        drop(sender);
+        loop {
+            match results.recv_timeout(TICK) {
+                Ok(result) => on_result(Some(result)),
+                Err(RecvTimeoutError::Timeout) => on_result(None),
+                Err(RecvTimeoutError::Disconnected) => break,
+            }
+        }
+        let is_idle = started.is_empty();
+        // The panic hook has reported a panic.
+        started.into_iter().for_each(|thread| drop(thread.join()));
+        // Fewer threads do the same work.
+        failed.filter(|_| is_idle).map_or(Ok(()), |error| Err(CliError::thread(error)))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn all_items_are_processed_on_several_threads() {
+        let (seen, idle) = (Mutex::new(BTreeSet::new()), AtomicBool::new(false));
+        // Each of the first two items waits for the other, so both threads must run.
+        let barrier = std::sync::Barrier::new(2);
+        let work = |item: u32| {
+            if item < 2 {
+                barrier.wait();
+            }
+            item * 2
+        };
+        for_each(2, 0..100, &idle, work, |result| lock(&seen).extend(result)).unwrap();
+        assert_eq!(*lock(&seen), (0..100).map(|item| item * 2).collect());
+    }
+
+    #[test]
+    fn cancelled_work_ends() {
+        let (cancelled, mut count) = (AtomicBool::new(false), 0);
+        for_each(
+            2,
+            0..,
+            &cancelled,
+            |item: u64| item,
+            |result| {
+                count += usize::from(result.is_some());
+                cancelled.store(count >= 10, Ordering::Release);
+            },
+        )
+        .unwrap();
+        assert!((10..20).contains(&count), "{count}");
+    }
+}

@@ -1,0 +1,133 @@
+//! The results of a study for each setting: as a table, and for the page with curves.
+
+use super::design::{CRASHED, Study};
+use super::results::Results;
+use crate::error::CliError;
+use crate::output::align;
+use rumormill_scenario::measure::Sample;
+use rumormill_scenario::state::model::Verdict;
+
+/// Figures in the table, if they were measured. The results have all.
+const IN_TABLE: [&str; 5] = ["blocks_p95_us", "stale_rate", "adversary_share", "reorg_depth", "bytes_sent"];
+
+/// Longest table, in rows.
+const MAX_ROWS: usize = 100;
+
+/// The runs of a setting.
+#[derive(Clone, Default)]
+pub struct Group {
+    pub runs: u64,
+    /// Runs with this verdict.
+    pub met: u64,
+    pub missed: u64,
+    pub crashed: u64,
+    /// One for each of [`Study::figures`].
+    pub figures: Vec<Sample>,
+}
+
+/// Reads the results of all runs that are part of the study.
+pub fn read(study: &Study, results: &mut Results) -> Result<Vec<Group>, CliError> {
+    let empty = Group { figures: vec![Sample::default(); study.figures.len()], ..Group::default() };
+    let mut groups = vec![empty; study.settings.len()];
+    let position = |name: &String| study.columns.iter().position(|column| column == name);
+    let positions: Vec<_> = study.figures.iter().map(position).collect();
+    results.read(|row| {
+        let Ok(Some(run)) = study.find(row) else { return Ok(true) };
+        let group = &mut groups[study.setting(run)];
+        group.runs += 1;
+        let verdict = study.cell(row, "verdict");
+        group.met += u64::from(verdict == Verdict::Met.into_str());
+        group.missed += u64::from(verdict == Verdict::Missed.into_str());
+        group.crashed += u64::from(verdict == CRASHED);
+        for (sample, position) in group.figures.iter_mut().zip(&positions) {
+            // A figure that a run does not have is an empty cell.
+            let Some(position) = position.filter(|position| !row[*position].is_empty()) else { continue };
+            let invalid = |_| {
+                CliError::Usage(format!(
+                    "--out: {:?} in the column {} is not a number. Remove this row: its run is repeated",
+                    row[position], study.columns[position]
+                ))
+            };
+            sample.add(row[position].parse().map_err(invalid)?);
+        }
+        Ok(true)
+    })?;
+    Ok(groups)
+}
+
+/// A row for each setting with its means. `±` is half of the 95 % confidence interval.
+pub fn table(study: &Study, groups: &[Group]) -> String {
+    let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
+    let shown = |name: &str| study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure));
+    let figures: Vec<_> = IN_TABLE.into_iter().filter_map(shown).collect();
+    let keys = study.vary.iter().map(|vary| vary.key.clone());
+    let names = ["runs", "met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| study.figures[*figure].clone()));
+    let mut rows = vec![keys.chain(names).collect::<Vec<_>>()];
+    for (setting, group) in study.settings.iter().zip(groups).filter(|(_, group)| group.runs > 0).take(MAX_ROWS) {
+        let counts = [group.runs, group.met].map(|count| count.to_string());
+        let means = figures.iter().map(|figure| mean(&group.figures[*figure]));
+        rows.push(setting.values.iter().cloned().chain(counts).chain(means).collect());
+    }
+    let varied = study.vary.len();
+    let table = align(&rows, |column| column >= varied);
+    let others = groups.iter().filter(|group| group.runs > 0).count().saturating_sub(MAX_ROWS);
+    if others > 0 { format!("{table}and {others} more settings\n") } else { table }
+}
+
+/// `0.071 ±0.013`
+pub fn mean(sample: &Sample) -> String {
+    match sample.confidence() {
+        _ if sample.count == 0 => "--".to_owned(),
+        Some(half) if half > 0.0 => {
+            let decimals = decimals(half, 2);
+            format!("{:.decimals$} ±{half:.decimals$}", sample.mean)
+        }
+        _ => short(sample.mean),
+    }
+}
+
+/// A number with four digits, or all digits before the point.
+pub fn short(value: f64) -> String {
+    let decimals = decimals(value, 4);
+    let text = format!("{value:.decimals$}");
+    if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.').to_owned() } else { text }
+}
+
+/// The digits after the point of a number with this many digits.
+fn decimals(value: f64, digits: i32) -> usize {
+    const MOST: i32 = 12;
+    // The logarithm of 0 is infinite.
+    let exponent = value.abs().log10().floor().max(-100.0) as i32;
+    digits.saturating_sub(1).saturating_sub(exponent).clamp(0, MOST) as usize
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn means_have_the_digits_of_their_interval() {
+        let mean = |values: &[f64]| mean(&values.iter().copied().collect());
+        assert_eq!(mean(&[]), "--");
+        assert_eq!(mean(&[0.123_456]), "0.1235");
+        assert_eq!(mean(&[5.0, 5.0]), "5");
+        assert_eq!(mean(&[1.0, 2.0, 3.0]), "2.0 ±2.5");
+        assert_eq!(mean(&[80_000.0, 80_100.0]), "80050 ±635");
+    }
+
+    #[test]
+    fn numbers_have_four_digits() {
+        for (value, text) in [
+            (0.0, "0"),
+            (80_123.4, "80123"),
+            (2_140.0, "2140"),
+            (214.06, "214.1"),
+            (0.012_345, "0.01235"),
+            (-1.5, "-1.5"),
+            (1e-20, "0"),
+            (1e6, "1000000"),
+        ] {
+            assert_eq!(short(value), text);
+        }
+    }
+}

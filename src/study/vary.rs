@@ -1,0 +1,207 @@
+//! `--vary`: the values that a study gives to a key of the preset, as a list or a range.
+
+use rumormill_scenario::values::{parse_bandwidth, parse_duration, parse_size};
+use std::str::FromStr;
+
+/// A range of more values needs their number: `50ms..200ms` rarely means 151 values.
+const MAX_STEPS: f64 = 20.0;
+
+/// Most values of a key.
+const MAX_VALUES: usize = 10_000;
+
+#[derive(Clone, Debug)]
+pub struct Vary {
+    pub key: String,
+    /// As they are written in a file, without quotes.
+    pub values: Vec<String>,
+    /// The unit of all values, and their numbers in it. `None` if some are not numbers, or have other units.
+    pub numbers: Option<(&'static str, Vec<f64>)>,
+    /// The whole argument.
+    #[cfg_attr(not(feature = "export"), allow(dead_code, reason = "for pods"))]
+    pub text: String,
+}
+
+impl FromStr for Vary {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (key, list) = text.split_once('=').ok_or("write KEY=VALUES, as in links.latency=50ms,200ms")?;
+        let values = read_values(list)?;
+        if let Some(repeated) =
+            values.iter().enumerate().find_map(|(index, value)| values[..index].contains(value).then_some(value))
+        {
+            return Err(format!("{repeated} is there twice"));
+        }
+        if values.is_empty() || values.iter().any(|value| value.is_empty()) {
+            return Err("a value is missing: write KEY=VALUES, as in links.latency=50ms,200ms".to_owned());
+        }
+        let (key, numbers) = (key.trim().to_owned(), numbers(&values));
+        Ok(Self { key, values, numbers, text: text.to_owned() })
+    }
+}
+
+fn numbers(values: &[String]) -> Option<(&'static str, Vec<f64>)> {
+    let (units, numbers): (Vec<_>, Vec<_>) =
+        values.iter().map(|value| quantity(value)).collect::<Option<Vec<_>>>()?.into_iter().unzip();
+    let unit = *units.first()?;
+    units.iter().all(|other| *other == unit).then_some((unit, numbers))
+}
+
+/// A value as a number with the unit that columns of a report have in their names.
+fn quantity(text: &str) -> Option<(&'static str, f64)> {
+    let number = |text: &str| text.trim().parse().ok().filter(|number: &f64| number.is_finite());
+    if let Some(plain) = number(text) {
+        Some(("", plain))
+    } else if let Some(percent) = text.strip_suffix('%') {
+        Some(("percent", number(percent)?))
+    } else if let Some(duration) = parse_duration(text) {
+        Some(("us", duration.as_nanos() as f64 / 1e3))
+    } else if let Some(rate) = parse_bandwidth(text) {
+        Some(("bytes_per_s", rate as f64))
+    } else {
+        Some(("bytes", parse_size(text)? as f64))
+    }
+}
+
+fn read_values(list: &str) -> Result<Vec<String>, String> {
+    // Values in quotes and lists may contain commas.
+    if let Ok(table) = toml::from_str::<toml::Table>(&format!("list = [{list}]"))
+        && let Some(toml::Value::Array(values)) = table.get("list")
+    {
+        return Ok(values.iter().map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned)).collect());
+    }
+    let mut values = Vec::new();
+    for value in list.split(',').map(str::trim) {
+        match Range::read(value) {
+            Some(range) => values.extend(range.values()?),
+            None => values.push(value.to_owned()),
+        }
+    }
+    Ok(values)
+}
+
+/// `1s..10s`, or `1s..10s/4` for four values.
+struct Range<'t> {
+    text: &'t str,
+    ends: [Number<'t>; 2],
+    count: Option<usize>,
+}
+
+struct Number<'t> {
+    value: f64,
+    /// Digits after the point.
+    decimals: usize,
+    unit: &'t str,
+}
+
+impl<'t> Number<'t> {
+    fn read(text: &'t str) -> Option<Self> {
+        let text = text.trim();
+        let end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-')).unwrap_or(text.len());
+        let (number, unit) = text.split_at(end);
+        let decimals = number.split_once('.').map_or(0, |(_, digits)| digits.len());
+        Some(Self { value: number.parse().ok()?, decimals, unit: unit.trim() })
+    }
+}
+
+impl<'t> Range<'t> {
+    /// `None` if the text is something else, such as the nodes `n0..n3`.
+    fn read(text: &'t str) -> Option<Self> {
+        let (first, rest) = text.split_once("..")?;
+        // The unit of a bandwidth contains a slash too.
+        let counted = rest.rsplit_once('/').and_then(|(last, count)| Some((last, count.trim().parse().ok()?)));
+        let (last, count) = counted.map_or((rest, None), |(last, count)| (last, Some(count)));
+        Some(Self { text, ends: [Number::read(first)?, Number::read(last)?], count })
+    }
+
+    fn values(&self) -> Result<Vec<String>, String> {
+        let (text, [first, last]) = (self.text, &self.ends);
+        if first.unit != last.unit {
+            return Err(format!("{text}: write both ends with the same unit, as in 500ms..2000ms/4"));
+        }
+        if first.value > last.value {
+            return Err(format!("the range {text} is empty: its first value is larger than the last one"));
+        }
+        let (length, decimals) = (last.value - first.value, first.decimals.max(last.decimals));
+        let steps = (length * 10_f64.powi(i32::try_from(decimals).unwrap_or(i32::MAX))).round();
+        let count = match self.count {
+            None if steps < MAX_STEPS => steps as usize + 1,
+            None => {
+                let count = steps + 1.0;
+                return Err(format!("the range {text} has {count} values: write how many of them you want, as in {text}/4"));
+            }
+            Some(count @ 2..=MAX_VALUES) => count,
+            Some(count) => return Err(format!("{text}: {count} values are not possible, choose 2 to {MAX_VALUES}")),
+        };
+        // More digits than the ends have, for steps such as a third.
+        let value = |index: usize| {
+            let value = first.value + length * index as f64 / (count - 1).max(1) as f64;
+            let digits = format!("{value:.*}", decimals + 6);
+            format!("{}{}", digits.trim_end_matches('0').trim_end_matches('.'), first.unit)
+        };
+        Ok((0..count).map(value).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn values(text: &str) -> Vec<String> {
+        text.parse::<Vary>().unwrap_or_else(|error| panic!("{text}: {error}")).values
+    }
+
+    #[test]
+    fn lists_and_ranges() {
+        for (text, expected) in [
+            ("links.latency=50ms,200ms", &["50ms", "200ms"][..]),
+            ("a=1, 2", &["1", "2"]),
+            ("a=true,false", &["true", "false"]),
+            ("a=0.10", &["0.1"]),
+            ("a=1..4", &["1", "2", "3", "4"]),
+            ("a=7..7", &["7"]),
+            ("a=1..3,8", &["1", "2", "3", "8"]),
+            ("a=0.1..0.4", &["0.1", "0.2", "0.3", "0.4"]),
+            ("a=-1..1", &["-1", "0", "1"]),
+            ("a=1s..10s/4", &["1s", "4s", "7s", "10s"]),
+            ("a=1s..2s/4", &["1s", "1.333333s", "1.666667s", "2s"]),
+            ("a=10%..30%/3", &["10%", "20%", "30%"]),
+            ("a=10 MB/s..50 MB/s/3", &["10MB/s", "30MB/s", "50MB/s"]),
+            ("a=n0..n3", &["n0..n3"]),
+            (r#"a="n0, n4","n2""#, &["n0, n4", "n2"]),
+            ("a=[1, 2],[3]", &["[1, 2]", "[3]"]),
+        ] {
+            assert_eq!(values(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn mistakes_are_explained() {
+        for (text, words) in [
+            ("links.latency", "write KEY=VALUES"),
+            ("a=", "a value is missing"),
+            ("a=x,,y", "a value is missing"),
+            ("a=1s,1s", "1s is there twice"),
+            ("a=5..1", "the range 5..1 is empty"),
+            ("a=50ms..200ms", "151 values: write how many of them you want, as in 50ms..200ms/4"),
+            ("a=500ms..2s/4", "the same unit"),
+            ("a=1..5/1", "choose 2 to"),
+            ("a=1..5/99999999", "choose 2 to"),
+        ] {
+            let error = text.parse::<Vary>().unwrap_err();
+            assert!(error.contains(words), "{text}: {error}");
+        }
+    }
+
+    #[test]
+    fn numbers_have_the_unit_of_their_key() {
+        let quantities = |text: &str| text.parse::<Vary>().unwrap().numbers;
+        assert_eq!(quantities("a=50ms,1s"), Some(("us", vec![50_000.0, 1_000_000.0])));
+        assert_eq!(quantities("a=1%,2.5%"), Some(("percent", vec![1.0, 2.5])));
+        assert_eq!(quantities("a=1 MB/s,8 Mbit/s"), Some(("bytes_per_s", vec![1e6, 1e6])));
+        assert_eq!(quantities("a=1,2"), Some(("", vec![1.0, 2.0])));
+        assert_eq!(quantities("a=1 kB"), Some(("bytes", vec![1_000.0])));
+        assert_eq!(quantities("a=ring,line"), None);
+        assert_eq!(quantities("a=1,2s"), None, "no common unit");
+    }
+}

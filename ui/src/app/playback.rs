@@ -1,0 +1,238 @@
+//! Run control: the next speed, the position in a replay, and the last moments of a live run.
+
+use rumormill_scenario::state::model::{Clock, Recording, Snapshot, UserCommand};
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Speeds that `+` and `-` step through, in percent of real time.
+const SPEEDS: [u32; 11] = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, Clock::FULL_SPEED];
+/// Distance of a seek.
+const SEEK: Duration = Duration::from_secs(5);
+/// Within this time after a mark, the previous mark is the one before it, as in music players.
+const MARK_GRACE: Duration = Duration::from_secs(1);
+/// Snapshots after which a requested value is dropped if the run has not adopted it.
+const REQUEST_SNAPSHOTS: u8 = 3;
+
+/// Remembers requested values until snapshots show them, so that several quick key presses add up.
+#[derive(Debug, Default)]
+pub(crate) struct PlaybackControl {
+    speed: Request<u32>,
+    position: Request<Duration>,
+}
+
+/// A requested value, and for how many more snapshots it is valid.
+#[derive(Debug, Default)]
+struct Request<T>(Option<(T, u8)>);
+
+impl<T: Copy> Request<T> {
+    fn set(&mut self, value: T) {
+        self.0 = Some((value, REQUEST_SNAPSHOTS));
+    }
+
+    fn get(&self) -> Option<T> {
+        self.0.map(|(value, _)| value)
+    }
+
+    fn age(&mut self) {
+        self.0 = self.0.filter(|(_, left)| *left > 1).map(|(value, left)| (value, left - 1));
+    }
+}
+
+impl PlaybackControl {
+    pub fn snapshot_received(&mut self) {
+        self.speed.age();
+        self.position.age();
+    }
+
+    /// Returns `None` at the lowest and the highest speed.
+    pub fn change_speed(&mut self, snapshot: &Snapshot, up: bool) -> Option<UserCommand> {
+        let now = self.speed.get().unwrap_or(snapshot.clock.speed_percent);
+        let next = if up { SPEEDS.iter().find(|speed| **speed > now) } else { SPEEDS.iter().rev().find(|speed| **speed < now) };
+        let next = *next?;
+        self.speed.set(next);
+        Some(UserCommand::Speed(next))
+    }
+
+    fn position(&self, snapshot: &Snapshot) -> Duration {
+        self.position.get().unwrap_or(snapshot.clock.elapsed)
+    }
+
+    fn seek_to(&mut self, to: Duration) -> UserCommand {
+        self.position.set(to);
+        UserCommand::Seek(to)
+    }
+
+    /// Seeks a few seconds, within the recording.
+    pub fn seek(&mut self, snapshot: &Snapshot, forward: bool) -> Option<UserCommand> {
+        let recording = snapshot.recording.as_ref()?;
+        let now = self.position(snapshot);
+        Some(self.seek_to(if forward { now.saturating_add(SEEK).min(recording.length) } else { now.saturating_sub(SEEK) }))
+    }
+
+    /// Seeks to the start or the end.
+    pub fn seek_to_end(&mut self, recording: &Recording, last: bool) -> UserCommand {
+        self.seek_to(if last { recording.length } else { Duration::ZERO })
+    }
+
+    /// Seeks to the next or the previous mark, if there is one.
+    pub fn seek_mark(&mut self, snapshot: &Snapshot, next: bool) -> Option<UserCommand> {
+        let marks = &snapshot.recording.as_ref()?.marks;
+        let now = self.position(snapshot);
+        let (at, _) = if next {
+            marks.iter().find(|(at, _)| *at > now)
+        } else {
+            marks.iter().rev().find(|(at, _)| at.saturating_add(MARK_GRACE) < now)
+        }?;
+        Some(self.seek_to(*at))
+    }
+}
+
+/// Snapshots of nodes that are kept: a minute of 40 nodes at four snapshots a second. Each node takes a few kilobytes.
+const NODES: usize = 10_000;
+/// The most and the fewest snapshots.
+const SNAPSHOTS: (usize, usize) = (20, 240);
+/// How far one step goes back: five seconds at four snapshots a second, whatever the speed of the run is.
+const STEP: usize = 20;
+
+#[derive(Default)]
+pub(crate) struct History {
+    /// Oldest first.
+    snapshots: VecDeque<Arc<Snapshot>>,
+    /// How many snapshots the shown one is behind the latest.
+    behind: usize,
+}
+
+impl History {
+    /// Keeps a snapshot. Returns the one to show.
+    pub fn add(&mut self, snapshot: Arc<Snapshot>) -> Arc<Snapshot> {
+        if snapshot.recording.is_some() {
+            // A recording can be played from any moment.
+            return snapshot;
+        }
+        let most = (NODES / snapshot.nodes.len().max(1)).clamp(SNAPSHOTS.0, SNAPSHOTS.1);
+        self.snapshots.push_back(Arc::clone(&snapshot));
+        while self.snapshots.len() > most {
+            self.snapshots.pop_front();
+        }
+        self.shown().unwrap_or(snapshot)
+    }
+
+    fn shown(&mut self) -> Option<Arc<Snapshot>> {
+        let last = self.snapshots.len().checked_sub(1)?;
+        self.behind = self.behind.min(last);
+        self.snapshots.get(last - self.behind).cloned()
+    }
+
+    /// Goes back or towards the present. Returns what to show then; `None` if it cannot go further.
+    pub fn step(&mut self, back: bool) -> Option<Arc<Snapshot>> {
+        let before = self.behind;
+        self.behind = if back { before + STEP } else { before.saturating_sub(STEP) };
+        let shown = self.shown();
+        shown.filter(|_| self.behind != before)
+    }
+
+    /// Returns to the present, with what to show then; `None` if it is shown already.
+    pub fn end(&mut self) -> Option<Arc<Snapshot>> {
+        (std::mem::take(&mut self.behind) > 0).then(|| self.shown()).flatten()
+    }
+
+    /// How long ago that happened which is shown, in time of the run; `None` for the present.
+    pub fn age(&self) -> Option<Duration> {
+        let (latest, shown) = (self.snapshots.back()?, self.snapshots.iter().rev().nth(self.behind)?);
+        (self.behind > 0).then(|| latest.clock.elapsed.saturating_sub(shown.clock.elapsed))
+    }
+}
+
+#[cfg(test)]
+mod history_tests {
+    use super::*;
+    use rumormill_scenario::state::model::Clock;
+
+    fn snapshot(seconds: u64) -> Arc<Snapshot> {
+        let clock = Clock { elapsed: Duration::from_secs(seconds), ..Clock::default() };
+        Arc::new(Snapshot { generation: seconds, clock, ..Snapshot::default() })
+    }
+
+    #[test]
+    fn last_moments_are_shown_again_while_the_run_goes_on() {
+        let mut history = History::default();
+        for now in 0..=100 {
+            assert_eq!(history.add(snapshot(now)).generation, now);
+        }
+        assert_eq!(history.age(), None);
+        assert_eq!(history.step(true).unwrap().generation, 80);
+        assert_eq!(history.add(snapshot(101)).generation, 81);
+        assert_eq!(history.age(), Some(Duration::from_secs(20)));
+        assert_eq!(history.step(false).unwrap().generation, 101);
+        assert!(history.step(false).is_none());
+        assert_eq!(history.age(), None);
+    }
+
+    #[test]
+    fn old_moments_are_forgotten() {
+        let mut history = History::default();
+        (0..1_000).for_each(|now| drop(history.add(snapshot(now))));
+        let oldest = std::iter::from_fn(|| history.step(true)).last().unwrap();
+        assert_eq!(oldest.generation, 760);
+        // It is kept as long as it is shown.
+        assert_eq!(history.add(snapshot(1_000)).generation, 761);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::testing::snapshots;
+
+    fn seek(seconds: u64) -> Option<UserCommand> {
+        Some(UserCommand::Seek(Duration::from_secs(seconds)))
+    }
+
+    #[test]
+    fn speed_steps_up_and_down() {
+        let mut snapshot = snapshots::snapshot(snapshots::TICK);
+        let mut playback = PlaybackControl::default();
+        assert_eq!(playback.change_speed(&snapshot, true), Some(UserCommand::Speed(200)));
+        assert_eq!(playback.change_speed(&snapshot, true), Some(UserCommand::Speed(500)), "no snapshot shows the first step yet");
+        snapshot.clock.speed_percent = 100;
+        (0..REQUEST_SNAPSHOTS).for_each(|_| playback.snapshot_received());
+        assert_eq!(playback.change_speed(&snapshot, false), Some(UserCommand::Speed(50)), "the run did not adopt the speed");
+        let mut playback = PlaybackControl::default();
+        let all: Vec<_> = std::iter::from_fn(|| playback.change_speed(&snapshot, true)).collect();
+        assert_eq!(all.last(), Some(&UserCommand::Speed(Clock::FULL_SPEED)));
+        let all: Vec<_> = std::iter::from_fn(|| playback.change_speed(&snapshot, false)).collect();
+        assert_eq!(all.last(), Some(&UserCommand::Speed(10)));
+        snapshot.clock.speed_percent = 130;
+        assert_eq!(PlaybackControl::default().change_speed(&snapshot, true), Some(UserCommand::Speed(200)));
+    }
+
+    #[test]
+    fn seeks_add_up_and_stay_within_the_recording() {
+        let mut snapshot = snapshots::replay(221);
+        let mut playback = PlaybackControl::default();
+        assert_eq!(playback.seek(&snapshot, true), seek(226));
+        assert_eq!(playback.seek(&snapshot, true), seek(231));
+        assert_eq!(playback.seek(&snapshot, false), seek(226));
+        snapshot.clock.elapsed = Duration::from_secs(598);
+        assert_eq!(PlaybackControl::default().seek(&snapshot, true), seek(600));
+        snapshot.clock.elapsed = Duration::from_secs(2);
+        assert_eq!(PlaybackControl::default().seek(&snapshot, false), seek(0));
+        assert_eq!(PlaybackControl::default().seek(&snapshots::snapshot(221), true), None);
+    }
+
+    #[test]
+    fn seek_finds_the_next_and_previous_mark() {
+        let mut snapshot = snapshots::replay(221);
+        let mut playback = PlaybackControl::default();
+        assert_eq!(playback.seek_mark(&snapshot, true), seek(262));
+        assert_eq!(playback.seek_mark(&snapshot, true), seek(269));
+        assert_eq!(playback.seek_mark(&snapshot, false), seek(262));
+        assert_eq!(PlaybackControl::default().seek_mark(&snapshot, false), seek(209));
+        snapshot.clock.elapsed = Duration::from_secs(599);
+        assert_eq!(PlaybackControl::default().seek_mark(&snapshot, true), None);
+        // Half a second after a mark, the previous one is the one before it.
+        snapshot.clock.elapsed = Duration::from_millis(209_500);
+        assert_eq!(PlaybackControl::default().seek_mark(&snapshot, false), seek(202));
+    }
+}

@@ -1,0 +1,167 @@
+//! The spread of a block over the network, in slow motion. Everything in it follows from the arrivals that the nodes reported.
+
+use rumormill_scenario::state::model::{Clock, Hop, Relay, RelayKind, Snapshot};
+use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long the spread of a block takes on the screen.
+const LENGTH: Duration = Duration::from_millis(1_500);
+/// How long its last picture remains.
+const PAUSE: Duration = Duration::from_millis(500);
+
+#[derive(Debug, Default)]
+pub(crate) struct Spread {
+    /// The block, while its spread is shown.
+    block: Option<Arc<Relay>>,
+    /// When each node got the block, since the first one did.
+    arrivals: BTreeMap<u32, Duration>,
+    /// Time on the screen.
+    shown: Duration,
+    /// The id of the last block that was shown.
+    last: String,
+}
+
+impl Spread {
+    /// Lets time pass on the screen. Shows the newest block next, and skips those that are older. Returns whether the picture changes.
+    pub fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
+        // In very large networks, not all arrivals are known.
+        let is_complete = |relay: &Relay| relay.hops.len() == relay.seen.0 as usize;
+        let has_spread = |relay: &&Arc<Relay>| {
+            relay.kind == RelayKind::Block && relay.hops.len() > 1 && !relay.took.is_zero() && is_complete(relay)
+        };
+        if let Some(block) = &mut self.block {
+            self.shown += by;
+            // It may still be spreading.
+            if let Some(newer) = snapshot.relays.iter().find(|relay| relay.id == block.id && relay.kind == RelayKind::Block) {
+                block.clone_from(newer);
+            }
+            self.arrivals = arrivals(block);
+            if self.shown >= LENGTH + PAUSE {
+                self.last = self.block.take().map_or_else(String::new, |block| block.id.clone());
+            }
+            return true;
+        }
+        self.shown = Duration::ZERO;
+        self.block = snapshot.relays.iter().find(has_spread).filter(|block| block.id != self.last).cloned();
+        self.arrivals = self.block.as_deref().map(arrivals).unwrap_or_default();
+        self.block.is_some()
+    }
+
+    pub fn is_running(&self) -> bool {
+        self.block.is_some()
+    }
+
+    /// The time since the first arrival that the picture shows.
+    fn now(&self, block: &Relay) -> Duration {
+        block.took.mul_f64((self.shown.as_secs_f64() / LENGTH.as_secs_f64()).min(1.0))
+    }
+
+    /// Whether a node has the block already; `None` if no spread is shown, or it does not get the block, as in another partition.
+    pub fn has_arrived(&self, node: u32) -> Option<bool> {
+        let block = self.block.as_ref()?;
+        self.arrivals.get(&node).map(|after| *after <= self.now(block))
+    }
+
+    /// The id of the block.
+    pub fn id(&self) -> &str {
+        self.block.as_ref().map_or("", |block| &block.id)
+    }
+
+    /// The copies on their way: sender, receiver, and the share of the way.
+    pub fn in_transit(&self) -> Vec<(u32, u32, f64)> {
+        let Some(block) = &self.block else { return Vec::new() };
+        let now = self.now(block);
+        let copy = |hop: &Hop| {
+            let from = hop.from?;
+            // A node relays a block as soon as it has it.
+            let sent = *self.arrivals.get(&from)?;
+            let way = hop.after.saturating_sub(sent).as_secs_f64();
+            (sent <= now && now < hop.after).then(|| (from, hop.node, (now - sent).as_secs_f64() / way))
+        };
+        block.hops.iter().filter_map(copy).collect()
+    }
+
+    /// `block 41, 1 s shows 20 ms`
+    pub fn title(&self, clock: &Clock) -> Option<String> {
+        let block = self.block.as_ref()?;
+        let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
+        let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;
+        let slower = LENGTH.as_secs_f64() / block.took.as_secs_f64() * speed;
+        let second = format::millis(block.took.div_f64(LENGTH.as_secs_f64()));
+        let slower = if slower >= 2.0 { format!(", 1 s shows {second}") } else { String::new() };
+        Some(format!("block{height}{slower}"))
+    }
+}
+
+fn arrivals(block: &Relay) -> BTreeMap<u32, Duration> {
+    block.hops.iter().map(|hop| (hop.node, hop.after)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::state::model::Hop;
+
+    fn hop(node: u32, from: Option<u32>, millis: u64) -> Hop {
+        Hop { node, from, after: Duration::from_millis(millis) }
+    }
+
+    /// A block travels from n0 over n1 to n2, and directly to n3.
+    fn snapshot(id: &str) -> Snapshot {
+        let hops = vec![hop(0, None, 0), hop(1, Some(0), 10), hop(3, Some(0), 20), hop(2, Some(1), 30)];
+        let took = Duration::from_millis(30);
+        let block =
+            Relay { id: id.to_owned(), height: Some(7), kind: RelayKind::Block, hops, took, seen: (4, 4), ..Relay::default() };
+        let other = Relay { kind: RelayKind::Transaction, ..block.clone() };
+        Snapshot { relays: vec![other.into(), block.into()], ..Snapshot::default() }
+    }
+
+    /// The nodes that have the block, and the copies on their way with their share of it in percent.
+    fn picture(spread: &Spread) -> (Vec<u32>, Vec<(u32, u32, u32)>) {
+        let arrived = (0..4).filter(|node| spread.has_arrived(*node) == Some(true)).collect();
+        (arrived, spread.in_transit().into_iter().map(|(from, to, share)| (from, to, (share * 100.0).round() as u32)).collect())
+    }
+
+    #[test]
+    fn each_dot_and_color_comes_from_an_arrival() {
+        let (snapshot, mut spread) = (snapshot("a"), Spread::default());
+        assert!(spread.advance(&snapshot, LENGTH));
+        assert_eq!(picture(&spread), (vec![0], vec![(0, 1, 0), (0, 3, 0)]), "it begins at its miner");
+        let mut pictures = Vec::new();
+        for _ in 0..6 {
+            spread.advance(&snapshot, LENGTH / 6);
+            pictures.push(picture(&spread));
+        }
+        let expected = [
+            (vec![0], vec![(0, 1, 50), (0, 3, 25)]),
+            (vec![0, 1], vec![(0, 3, 50), (1, 2, 0)]),
+            (vec![0, 1], vec![(0, 3, 75), (1, 2, 25)]),
+            (vec![0, 1, 3], vec![(1, 2, 50)]),
+            (vec![0, 1, 3], vec![(1, 2, 75)]),
+            (vec![0, 1, 2, 3], vec![]),
+        ];
+        assert_eq!(pictures, expected);
+        spread.advance(&snapshot, PAUSE);
+        assert_eq!((spread.has_arrived(0), spread.advance(&snapshot, LENGTH)), (None, false), "each block is shown once");
+    }
+
+    #[test]
+    fn title_tells_how_slow_the_motion_is() {
+        let mut spread = Spread::default();
+        spread.advance(&snapshot("a"), Duration::ZERO);
+        let clock = Clock { speed_percent: 100, ..Clock::default() };
+        assert_eq!(spread.title(&clock).unwrap(), "block 7, 1 s shows 20 ms");
+        assert_eq!(spread.title(&Clock { speed_percent: 2, ..clock }).unwrap(), "block 7");
+    }
+
+    #[test]
+    fn newer_block_follows_the_current_one() {
+        let mut spread = Spread::default();
+        spread.advance(&snapshot("a"), Duration::ZERO);
+        assert!(spread.advance(&snapshot("b"), LENGTH) && spread.block.as_ref().unwrap().id == "a");
+        spread.advance(&snapshot("b"), PAUSE);
+        assert!(spread.advance(&snapshot("b"), Duration::ZERO) && spread.block.as_ref().unwrap().id == "b");
+    }
+}

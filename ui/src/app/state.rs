@@ -1,0 +1,379 @@
+//! State shared by all views (the snapshot and the selection), and what panels need to draw.
+
+use super::spread::Spread;
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::{Action, KeyMap};
+use crate::panels::relays;
+use crate::style::glyphs::Glyphs;
+use crate::style::theme::Theme;
+use crate::views::{Panel, ViewId};
+use crate::widgets::layout;
+use crate::widgets::line_writer::LineWriter;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::diagnosis;
+use rumormill_scenario::state::model::{
+    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Relay, RelayKind, Reorg, Severity, Snapshot, Totals,
+};
+use rumormill_scenario::values::format;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+#[derive(Default)]
+pub(crate) struct UiState {
+    pub snapshot: Arc<Snapshot>,
+    /// The same with all counters since the start.
+    latest: Arc<Snapshot>,
+    pub summary: Summary,
+    /// Index of the selected node.
+    pub node: u32,
+    /// Number of the selected connection of that node.
+    pub connection: Option<u64>,
+    /// The other end of the selected link; `None` selects all links of the selected node.
+    pub link_to: Option<u32>,
+    /// Nodes marked for a partition.
+    pub marked: BTreeSet<u32>,
+    /// Short id of the selected block.
+    pub block: Option<String>,
+    /// The reorg that the Chain view opens.
+    pub reorg: Option<Arc<Reorg>>,
+    /// The message whose path is shown. It may no longer be in the snapshot.
+    pub traced: Option<Relay>,
+    /// That message was opened in another view than Messages.
+    pub traced_elsewhere: bool,
+    /// The panel that the keys apply to.
+    pub focus: Panel,
+    /// Only this panel is shown.
+    pub enlarged: bool,
+    /// The view shows only the selected node.
+    pub one_node: bool,
+    pub spread: Spread,
+    /// The totals and the messages by kind when the counters were reset.
+    counted_before: Option<(Totals, Vec<MessageCount>)>,
+}
+
+/// Values computed once for each snapshot instead of for each frame.
+#[derive(Debug, Default)]
+pub(crate) struct Summary {
+    /// For each node, the mean reputation that it has with its peers.
+    pub reputation: Vec<Option<f64>>,
+    /// Best height of any node or external peer.
+    pub best_height: u64,
+    pub max_lag: u64,
+    /// Highest rate in bytes per second that any node receives or sends.
+    pub peak_rate: u64,
+    pub health: Option<Severity>,
+    pub health_text: String,
+    /// Branches that the next block does not end.
+    pub has_fork: bool,
+    /// Nodes whose links are all cut.
+    pub cut_off: BTreeSet<u32>,
+}
+
+impl Summary {
+    fn new(snapshot: &Snapshot) -> Self {
+        let mut sums = vec![(0.0, 0_u32); snapshot.nodes.len()];
+        for peer in snapshot.nodes.iter().flat_map(|node| &node.peers) {
+            if let Some(position) = peer.node.and_then(|index| snapshot.position(index)) {
+                sums[position].0 += peer.reputation;
+                sums[position].1 += 1;
+            }
+        }
+        let nodes = || snapshot.nodes.iter();
+        let heights = nodes().map(|node| node.height).chain(snapshot.external_peers.iter().map(|peer| peer.height));
+        let (health, health_text) = diagnosis::health(snapshot);
+        Self {
+            reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
+            best_height: heights.max().unwrap_or(0),
+            max_lag: nodes().filter(|node| node.state != NodeState::Starting).map(|node| node.lag).max().unwrap_or(0),
+            peak_rate: nodes().map(Node::rate).map(|(inbound, outbound)| inbound.max(outbound)).max().unwrap_or(0),
+            health,
+            health_text,
+            has_fork: snapshot.fork().is_some(),
+            cut_off: snapshot.cut_off_nodes(),
+        }
+    }
+}
+
+impl UiState {
+    /// Makes the counters start from zero.
+    pub fn reset_counters(&mut self) {
+        self.counted_before = Some((self.latest.totals, self.latest.messages.clone()));
+        self.show(Arc::clone(&self.latest));
+    }
+
+    /// Shows another snapshot and keeps the selection as far as possible.
+    pub fn show(&mut self, mut snapshot: Arc<Snapshot>) {
+        self.latest = Arc::clone(&snapshot);
+        if let Some((totals, messages)) = &self.counted_before {
+            let snapshot = Arc::make_mut(&mut snapshot);
+            snapshot.totals.subtract(totals);
+            for kind in &mut snapshot.messages {
+                if let Some(before) = messages.iter().find(|before| before.kind == kind.kind) {
+                    kind.count = kind.count.saturating_sub(before.count);
+                    kind.bytes = kind.bytes.saturating_sub(before.bytes);
+                    kind.sent = kind.sent.saturating_sub(before.sent);
+                    kind.duplicates = kind.duplicates.saturating_sub(before.duplicates);
+                    for (reason, count) in &mut kind.dropped {
+                        *count = count.saturating_sub(before.dropped.get(reason).copied().unwrap_or(0));
+                    }
+                    kind.dropped.retain(|_, count| *count > 0);
+                }
+            }
+        }
+        self.summary = Summary::new(&snapshot);
+        if let Some(traced) = &mut self.traced {
+            let key = relays::key(traced);
+            if let Some(relay) = snapshot.relays.iter().find(|relay| relays::key(relay) == key) {
+                Relay::clone_from(traced, relay);
+            }
+        }
+        self.snapshot = snapshot;
+        if self.snapshot.node(self.node).is_none() {
+            self.node = self.snapshot.nodes.first().map_or(0, |node| node.index);
+        }
+    }
+
+    pub fn selected_node(&self) -> Option<&Node> {
+        self.snapshot.node(self.node)
+    }
+
+    pub fn select_node(&mut self, index: u32) {
+        if self.node != index {
+            self.node = index;
+            self.connection = None;
+            self.link_to = None;
+        }
+    }
+
+    /// The selected node, if the view shows only that one.
+    pub fn shown_node(&self) -> Option<u32> {
+        self.one_node.then_some(self.node)
+    }
+
+    /// Shows all nodes, only the selected one, or the one before or after it.
+    pub fn choose_node(&mut self, action: Action) {
+        let shows_one_node = std::mem::replace(&mut self.one_node, action != Action::AllNodes);
+        if shows_one_node && self.one_node {
+            let nodes: Vec<u32> = self.snapshot.nodes.iter().map(|node| node.index).collect();
+            self.step_node(&nodes, if action == Action::Left { -1 } else { 1 });
+        }
+    }
+
+    /// Selects the node `by` positions away in a list.
+    pub fn step_node(&mut self, nodes: &[u32], by: isize) {
+        let position = nodes.iter().position(|node| *node == self.node).unwrap_or(0);
+        if let Some(node) = nodes.get(position.saturating_add_signed(by).min(nodes.len().saturating_sub(1))) {
+            self.select_node(*node);
+        }
+    }
+
+    /// Selects the next link of the selected node; after the last one, all links.
+    pub fn next_link(&mut self) {
+        let linked = self.snapshot.linked_nodes(self.node);
+        self.link_to = match self.link_to {
+            None => linked.first().copied(),
+            Some(now) => linked.into_iter().find(|other| *other > now),
+        };
+    }
+
+    /// Opens the path of a message in the Messages view, or a reorg in the Chain view.
+    pub fn trace(&mut self, relay: Option<Relay>) -> Outcome {
+        if let Some(relay) = relay.as_ref().filter(|relay| relay.kind == RelayKind::Reorg) {
+            self.reorg = self.snapshot.reorg_of(relay).cloned();
+            return Outcome::Open(ViewId::Chain);
+        }
+        self.traced_elsewhere = relay.is_some();
+        self.traced = relay;
+        if self.traced.is_some() { Outcome::Open(ViewId::Messages) } else { Outcome::Nothing }
+    }
+
+    pub fn toggle_mark(&mut self) {
+        if !self.marked.remove(&self.node) {
+            self.marked.insert(self.node);
+        }
+    }
+}
+
+/// What a mouse event can hit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Hit {
+    /// The tab of a view.
+    Tab(ViewId),
+    /// Index of a node.
+    Node(u32),
+    /// Number of a connection.
+    Peer(u64),
+    /// Position of a row in the panel's own list.
+    Row(usize),
+    /// Position of a column in the panel's table.
+    Column(usize),
+    /// A panel, numbered by its view.
+    Panel(Panel),
+}
+
+/// What a page shows as the state of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Condition<'a> {
+    State(NodeState),
+    Paused,
+    NoPeers,
+    /// Faults cut all its links.
+    CutOff,
+    /// How it misbehaves.
+    Adversary(&'a str),
+    Branch(u8),
+}
+
+/// Everything that a panel needs to draw itself.
+pub(crate) struct RenderContext<'a> {
+    pub ui: &'a UiState,
+    pub snapshot: &'a Snapshot,
+    pub theme: &'a Theme,
+    pub keys: &'a KeyMap,
+    pub glyphs: &'a Glyphs,
+    /// Areas that react to the mouse; later ones are on top.
+    pub hits: &'a mut Vec<(Rect, Hit)>,
+    /// The panel being drawn has the focus.
+    pub active: bool,
+    /// Rows in the panel with the focus.
+    pub page_rows: u16,
+    /// The selected row, without its mark.
+    pub selection: Option<Rect>,
+    pub buf: &'a mut Buffer,
+}
+
+/// `branch A`
+fn branch_name(branch: u8) -> &'static str {
+    const NAMES: [&str; 6] = ["branch A", "branch B", "branch C", "branch D", "branch E", "branch F"];
+    NAMES.get(usize::from(branch)).copied().unwrap_or("branch *")
+}
+
+impl RenderContext<'_> {
+    /// A writer for the first row of `area`.
+    pub fn line(&mut self, area: Rect) -> LineWriter<'_> {
+        LineWriter::new(self.buf, area, self.glyphs)
+    }
+
+    pub fn hit(&mut self, area: Rect, hit: Hit) {
+        if !area.is_empty() {
+            self.hits.push((area, hit));
+        }
+    }
+
+    /// Applies the style of the selected row.
+    pub fn highlight(&mut self, area: Rect) {
+        let area = area.intersection(self.buf.area);
+        self.buf.set_style(area, self.theme.selection);
+    }
+
+    /// Marks the row of a list if it is selected, and makes it react to clicks.
+    pub fn finish_row(&mut self, row: Rect, selected: bool, hit: Hit) {
+        if selected {
+            let style = self.theme.title;
+            self.line(row).put(">", style);
+            self.highlight(row);
+            self.selection.get_or_insert(layout::left(row, 1).1);
+        }
+        self.hit(row, hit);
+    }
+
+    /// Symbol, word and style of a state.
+    pub const fn state(&self, state: NodeState) -> (&'static str, &'static str, Style) {
+        let (symbol, style) = match state {
+            NodeState::Starting => (self.glyphs.starting, self.theme.label),
+            NodeState::Ok => (self.glyphs.ok, self.theme.ok),
+            NodeState::Syncing => (self.glyphs.syncing, self.theme.busy),
+            NodeState::Lagging => (self.glyphs.lagging, self.theme.warn),
+            NodeState::Down => (self.glyphs.down, self.theme.bad),
+        };
+        (symbol, state.into_str(), style)
+    }
+
+    /// What matters most about a node.
+    pub fn condition<'a>(&self, node: &'a Node) -> Condition<'a> {
+        match &node.adversary {
+            _ if node.state == NodeState::Down => Condition::State(node.state),
+            _ if node.is_paused => Condition::Paused,
+            Some(behavior) => Condition::Adversary(behavior),
+            None if self.ui.summary.cut_off.contains(&node.index) => Condition::CutOff,
+            None if node.state != NodeState::Ok => Condition::State(node.state),
+            None if diagnosis::has_no_peers(self.snapshot, node) => Condition::NoPeers,
+            None => match node.branch.filter(|_| self.ui.summary.has_fork) {
+                Some(branch) => Condition::Branch(branch),
+                None => Condition::State(node.state),
+            },
+        }
+    }
+
+    /// Symbol, word and style of a condition.
+    pub fn describe<'a>(&self, condition: Condition<'a>) -> (&'static str, &'a str, Style) {
+        match condition {
+            Condition::State(state) => self.state(state),
+            Condition::Paused => (self.glyphs.paused, "paused", self.theme.warn),
+            Condition::NoPeers => (self.glyphs.lagging, "no peers", self.theme.warn),
+            Condition::CutOff => (self.glyphs.lagging, "cut off", self.theme.warn),
+            Condition::Adversary(behavior) => (self.glyphs.adversary, behavior, self.theme.bad),
+            Condition::Branch(branch) => (self.glyphs.ok, branch_name(branch), self.theme.branch(branch).1),
+        }
+    }
+
+    pub fn node_state<'a>(&self, node: &'a Node) -> (&'static str, &'a str, Style) {
+        self.describe(self.condition(node))
+    }
+
+    /// The condition of a node, and the word that explains it.
+    pub fn explained_state(&self, node: &Node) -> (String, &'static str) {
+        let condition = self.condition(node);
+        let explained = match condition {
+            Condition::State(state) => state.into_str(),
+            Condition::Paused => "paused",
+            Condition::NoPeers => "no peers",
+            Condition::CutOff => "cut off",
+            Condition::Adversary(_) => "adversary",
+            Condition::Branch(_) => "branch",
+        };
+        (format!("{} {}", node.name, self.describe(condition).1), explained)
+    }
+
+    /// `node 3 of 8`; empty for a single node.
+    pub fn node_position(&self, node: &Node) -> String {
+        match self.snapshot.nodes.len() {
+            1 => String::new(),
+            count => {
+                let position = self.snapshot.position(node.index).unwrap_or(0) + 1;
+                format!("node {} of {}", format::exact(position as u64), format::exact(count as u64))
+            }
+        }
+    }
+
+    /// When the node entered the state that [`Self::condition`] returns.
+    pub fn state_since(&self, node: &Node) -> Duration {
+        if let Some(fault) = self.snapshot.active_fault(FaultKind::Pause, node.index).filter(|_| node.is_paused) {
+            return fault.since;
+        }
+        match self.condition(node) {
+            Condition::NoPeers => return node.alone_since.max(node.state_since),
+            Condition::CutOff => {
+                let fault = self.snapshot.faults.iter().rev().find(|fault| fault.nodes.contains(&node.index));
+                return fault.map_or(node.state_since, |fault| fault.since);
+            }
+            _ => {}
+        }
+        // It is on a branch since the first block there.
+        let is_on_branch = |block: &&ChainBlock| node.branch.is_some_and(|branch| block.place == BlockPlace::Branch(branch));
+        let first = self.snapshot.chain.iter().find(is_on_branch).filter(|_| node.state == NodeState::Ok);
+        first.map_or(node.state_since, |block| block.at.max(node.state_since))
+    }
+
+    /// Symbol and style of a severity.
+    pub const fn severity(&self, severity: Severity) -> (&'static str, Style) {
+        match severity {
+            Severity::Notice => (self.glyphs.notice, self.theme.busy),
+            Severity::Warning => (self.glyphs.lagging, self.theme.warn),
+            Severity::Critical => (self.glyphs.down, self.theme.bad),
+        }
+    }
+}

@@ -1,0 +1,504 @@
+//! The command line: goes to a node, peer, block or view, and runs commands.
+
+use super::fault_keys::{self, LINK_FAULT, NODE_FAULT, Outcome};
+use super::keys::{Action, Requires};
+use crate::app::state::{RenderContext, UiState};
+use crate::views::ViewId;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
+use ratatui::layout::Rect;
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::read_fault;
+use rumormill_scenario::state::model::{ChainBlock, ClassTopology, Peer, UserCommand};
+use rumormill_scenario::values::{LinkChange, format};
+use std::time::Duration;
+
+/// Candidates listed above the command line.
+const MAX_CANDIDATES: usize = 8;
+
+type Parse = fn(&mut Arguments<'_>) -> Result<Outcome, String>;
+
+struct Command {
+    name: &'static str,
+    /// In brackets: optional.
+    arguments: &'static str,
+    help: &'static str,
+    requires: Requires,
+    parse: Parse,
+}
+
+const fn command(name: &'static str, arguments: &'static str, requires: Requires, help: &'static str, parse: Parse) -> Command {
+    Command { name, arguments, help, requires, parse }
+}
+
+fn send(command: UserCommand) -> Result<Outcome, String> {
+    Ok(Outcome::Send(command))
+}
+
+/// Without a node, a command applies to the selected one.
+const COMMANDS: &[Command] = &[
+    command("kill", "[NODE] [TIME]", Requires::Cluster, "kills a node like kill -9", |arguments| {
+        let node = arguments.node();
+        send(UserCommand::inject(Fault::Kill(node.into()), arguments.duration(NODE_FAULT)))
+    }),
+    command("restart", "[NODE]", Requires::Cluster, "restarts a node", |arguments| {
+        send(UserCommand::inject(Fault::Restart(arguments.node().into()), None))
+    }),
+    command("pause-node", "[NODE] [TIME]", Requires::Faults, "pauses a node, or resumes it", |arguments| {
+        let node = arguments.node();
+        if fault_keys::active_pause(arguments.ui, node) {
+            return send(UserCommand::Resume(node));
+        }
+        send(UserCommand::inject(Fault::Pause(node.into()), arguments.duration(NODE_FAULT)))
+    }),
+    command(
+        "partition",
+        "NODE... [TIME]",
+        Requires::Faults,
+        "separates nodes from all others, as in partition n0..n3",
+        |arguments| {
+            let group = arguments.nodes();
+            match group.len() {
+                0 => Err("partition needs the nodes of one side, as in partition n0 n1".to_owned()),
+                _ => send(UserCommand::inject(Fault::separate(group), arguments.duration(LINK_FAULT))),
+            }
+        },
+    ),
+    command("cut", "[NODE] [NODE] [TIME]", Requires::Faults, "cuts a link, or all links of a node", |arguments| {
+        arguments.link(LinkChange::cut())
+    }),
+    command("latency", "[NODE] [NODE] DELAY [TIME]", Requires::Faults, "delays links, as in latency n0 200ms", |arguments| {
+        let delay = arguments.take(parse_duration).ok_or("latency needs a delay, as in latency n0 200ms")?;
+        arguments.link(LinkChange::latency(delay))
+    }),
+    command("loss", "[NODE] [NODE] PERCENT [TIME]", Requires::Faults, "drops packets, as in loss n0 n1 20%", |arguments| {
+        let loss = arguments.take(parse_percent).ok_or("loss needs a share, as in loss n0 20%")?;
+        arguments.link(LinkChange::loss(loss))
+    }),
+    command("bandwidth", "[NODE] [NODE] RATE [TIME]", Requires::Faults, "limits links, as in bandwidth n0 50KB", |arguments| {
+        let limit = arguments.take(parse_rate).ok_or("bandwidth needs a rate, as in bandwidth n0 50KB")?;
+        arguments.link(LinkChange::bandwidth(limit))
+    }),
+    command(
+        "fault",
+        "KEY=VALUE...",
+        Requires::Faults,
+        "injects any fault of a preset, as in fault disk_full=n3 for=20s",
+        |arguments| {
+            let text = std::mem::take(&mut arguments.words).join(" ");
+            send(UserCommand::Inject(read_fault(&text, arguments.ui.snapshot.nodes.len() as u32)?))
+        },
+    ),
+    command("undo", "[FAULT]", Requires::Faults, "undoes the last fault, or the one with a number", |arguments| {
+        send(UserCommand::Undo(arguments.take(|text, _| text.trim_start_matches('#').parse().ok())))
+    }),
+    command("clear", "", Requires::Faults, "undoes all faults", |_| send(UserCommand::ClearFaults)),
+    command("save", "", Requires::Cluster, "saves the manual faults as a preset", |_| send(UserCommand::SavePreset)),
+    command("connect", "[NODE] ADDRESS", Requires::Peers, "connects a node to an address", |arguments| {
+        let is_address = |text: &str, _: &UiState| (text.contains(':') || text.starts_with('n')).then(|| text.to_owned());
+        // The last argument is the address, which can be the name of a node.
+        let address = arguments.words.pop().and_then(|text| is_address(text, arguments.ui));
+        let address = address.ok_or("connect needs an address, as in connect n0 127.0.0.1:8081")?;
+        send(UserCommand::Connect { node: arguments.node(), address })
+    }),
+    command(
+        "topology",
+        "NAME",
+        Requires::Members,
+        "links the members of a class: free, line, ring, star, mesh or random",
+        |arguments| {
+            let topology = arguments.take(|text, _| text.parse().ok());
+            let topology = topology.ok_or_else(|| format!("topology needs one of {}", ClassTopology::NAMES.join(", ")))?;
+            send(UserCommand::Topology(topology))
+        },
+    ),
+    command("publish", "[NODE]", Requires::Peers, "publishes a test message from a node", |arguments| {
+        send(UserCommand::Publish(arguments.node()))
+    }),
+    command("pay", "[NODE] TO COINS", Requires::Peers, "pays from the account of a node, as in pay n0 n3 12.50", |arguments| {
+        let amount = arguments.take(parse_coins).ok_or("pay needs an amount, as in pay n3 12.50")?;
+        // The last argument is the receiver.
+        let receiver = arguments.words.pop().and_then(|text| Some((find_account(text, arguments.ui)?, text.to_owned())));
+        let (to, name) = receiver.ok_or("pay needs a receiver: a node, a peer, or an account of 64 digits")?;
+        let node = arguments.node();
+        match arguments.ui.snapshot.node(node) {
+            Some(payer) if payer.balance <= amount => {
+                Err(format!("{} has {} coins, and needs one hundredth for the fee", payer.name, format::coins(payer.balance)))
+            }
+            _ => send(UserCommand::Pay { node, to, name, amount }),
+        }
+    }),
+    command("disconnect", "PEER", Requires::Peers, "closes the connection with a peer of the selected node", |arguments| {
+        let (id, name) = arguments.peer()?;
+        send(UserCommand::Disconnect { node: arguments.ui.node, id, name })
+    }),
+    command("ban", "PEER [TIME]", Requires::Peers, "bans a peer of the selected node", |arguments| {
+        let (id, name) = arguments.peer()?;
+        send(UserCommand::Ban { node: arguments.ui.node, id, name, duration: arguments.duration(None) })
+    }),
+    command("pause", "", Requires::Pause, "pauses or resumes the run", |_| Ok(Outcome::Perform(Action::Pause))),
+    command("freeze", "", Requires::Nothing, "freezes or unfreezes the screen", |_| Ok(Outcome::Perform(Action::Freeze))),
+    command("help", "", Requires::Nothing, "shows all keys", |_| Ok(Outcome::Perform(Action::Help))),
+    command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Outcome::Perform(Action::Quit))),
+];
+
+/// The words after a command. Their order matters only between words of the same kind.
+struct Arguments<'a> {
+    words: Vec<&'a str>,
+    ui: &'a UiState,
+}
+
+impl Arguments<'_> {
+    /// Removes the first word that `parse` accepts.
+    fn take<T>(&mut self, parse: impl Fn(&str, &UiState) -> Option<T>) -> Option<T> {
+        let (position, value) =
+            self.words.iter().enumerate().find_map(|(position, word)| Some((position, parse(word, self.ui)?)))?;
+        self.words.remove(position);
+        Some(value)
+    }
+
+    fn node(&mut self) -> u32 {
+        self.take(find_node).unwrap_or(self.ui.node)
+    }
+
+    fn nodes(&mut self) -> Vec<u32> {
+        std::iter::from_fn(|| self.take(find_nodes)).flatten().collect()
+    }
+
+    /// The id of a peer of the selected node.
+    fn peer(&mut self) -> Result<(String, String), String> {
+        let peer = self.take(|text, ui| find_peer(text, ui).map(|peer| (peer.id.clone(), peer.name.clone())));
+        peer.ok_or_else(|| "name a peer of the selected node: its name, address, or the start of its id".to_owned())
+    }
+
+    fn duration(&mut self, default: Option<Duration>) -> Option<Duration> {
+        self.take(parse_duration).or(default)
+    }
+
+    fn link(&mut self, change: LinkChange) -> Result<Outcome, String> {
+        let (from, to) = (self.node(), self.take(find_node));
+        send(UserCommand::inject(Fault::link(from, to, change), self.duration(LINK_FAULT)))
+    }
+}
+
+/// A number followed by one of some units, times the factor of the unit.
+fn parse_quantity(text: &str, units: &[(&str, f64)]) -> Option<f64> {
+    let end = text.find(|character: char| !character.is_ascii_digit() && character != '.').unwrap_or(text.len());
+    let (number, unit) = text.split_at(end);
+    let (_, factor) = units.iter().find(|(known, _)| unit.eq_ignore_ascii_case(known))?;
+    Some(number.parse::<f64>().ok()? * factor)
+}
+
+fn parse_duration(text: &str, _: &UiState) -> Option<Duration> {
+    let seconds = parse_quantity(text, &[("ms", 0.001), ("s", 1.0), ("m", 60.0), ("min", 60.0), ("h", 3_600.0)])?;
+    Duration::try_from_secs_f64(seconds).ok().filter(|duration| !duration.is_zero())
+}
+
+/// Hundredths of a coin.
+fn parse_coins(text: &str, _: &UiState) -> Option<u64> {
+    format::parse_coins(text).ok().filter(|amount| *amount > 0)
+}
+
+/// The id of a node or peer is also its account.
+fn find_account(text: &str, ui: &UiState) -> Option<String> {
+    let is_account = text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
+    let node = find_node(text, ui).and_then(|node| ui.snapshot.node(node)).map(|node| node.id.clone());
+    let other = || ui.snapshot.others.iter().find(|(name, _)| name == text).map(|(_, id)| id.clone());
+    node.or_else(|| find_peer(text, ui).map(|peer| peer.id.clone()))
+        .or_else(other)
+        .or_else(|| is_account.then(|| text.to_owned()))
+}
+
+/// Parts per million.
+fn parse_percent(text: &str, _: &UiState) -> Option<u32> {
+    parse_quantity(text, &[("%", 10_000.0)]).filter(|parts| (1.0..=1_000_000.0).contains(parts)).map(|parts| parts as u32)
+}
+
+/// Bytes per second.
+fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
+    let text = text.strip_suffix("/s").unwrap_or(text);
+    let units = [("b", 1.0), ("k", 1e3), ("kb", 1e3), ("m", 1e6), ("mb", 1e6)];
+    parse_quantity(text, &units).filter(|rate| (1.0..=1e9).contains(rate)).map(|rate| rate as u64)
+}
+
+/// Whether a text is the start of an id, with or without its leading zeros.
+fn starts_id(text: &str, id: &str) -> bool {
+    let text = text.trim_start_matches('0');
+    text.len() >= 4 && id.trim_start_matches('0').starts_with(text)
+}
+
+fn find_node(text: &str, ui: &UiState) -> Option<u32> {
+    let nodes = &ui.snapshot.nodes;
+    let named = nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text));
+    named.or_else(|| nodes.iter().find(|node| starts_id(text, &node.id) || node.address == text)).map(|node| node.index)
+}
+
+/// A node, or a range of nodes as in a preset: `n3..n6`
+fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
+    let (first, last) = text.split_once("..").unwrap_or((text, text));
+    let range = find_node(first, ui)?..=find_node(last, ui)?;
+    Some(ui.snapshot.nodes.iter().map(|node| node.index).filter(|index| range.contains(index)).collect())
+}
+
+/// A peer of the selected node.
+fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
+    let matches = |peer: &&Peer| peer.name.eq_ignore_ascii_case(text) || peer.address == text || starts_id(text, &peer.id);
+    ui.selected_node()?.peers.iter().find(matches)
+}
+
+/// A block by its height or the start of its id, the newest one first.
+fn find_block<'a>(text: &str, ui: &'a UiState) -> Option<&'a ChainBlock> {
+    let text = text.trim_start_matches('#');
+    let height: Option<u64> = text.parse().ok();
+    let blocks = || ui.snapshot.chain.iter().rev();
+    let by_height = blocks().find(|block| Some(block.height) == height);
+    by_height.or_else(|| blocks().find(|block| starts_id(text, &block.id)))
+}
+
+/// Carries out what was typed.
+///
+/// # Errors
+/// A message for the user.
+pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
+    let mut words = text.split_whitespace();
+    let Some(first) = words.next() else { return Ok(Outcome::Nothing) };
+    let words: Vec<&str> = words.collect();
+    if let Some(command) = COMMANDS.iter().find(|command| command.name == first) {
+        if !command.requires.is_met(&ui.snapshot) {
+            return Err(format!("{first} is not available in this run: {}", command.requires.reason(&ui.snapshot)));
+        }
+        let mut arguments = Arguments { words, ui };
+        let effect = (command.parse)(&mut arguments)?;
+        return match arguments.words.first() {
+            None => Ok(effect),
+            Some(word) if first == "pause" => Err(format!("pause pauses the run; for a node, use pause-node {word}")),
+            Some(word) => Err(format!("unexpected argument '{word}'; usage: {} {}", command.name, command.arguments)),
+        };
+    }
+    let open = |view| Ok(Outcome::Open(view));
+    if !words.is_empty() {
+        return Err(format!("unknown command '{first}'; press Tab to list all commands"));
+    }
+    if let Some(view) = ViewId::find(first) {
+        return open(view);
+    }
+    if let (Some(at), Some(_)) = (format::parse_moment(first), &ui.snapshot.recording) {
+        return send(UserCommand::Seek(at));
+    }
+    if let Some(node) = find_node(first, ui) {
+        ui.select_node(node);
+        return open(ViewId::Node);
+    }
+    if let Some(connection) = find_peer(first, ui).map(|peer| peer.connection) {
+        ui.connection = Some(connection);
+        return open(ViewId::Peers);
+    }
+    if let Some(block) = find_block(first, ui).map(|block| block.id.clone()) {
+        ui.block = Some(block);
+        return open(ViewId::Chain);
+    }
+    Err(format!("there is no command, view, node, peer or block '{first}'"))
+}
+
+/// A text to complete the command line with, and its meaning.
+type Candidate = (String, String);
+
+fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
+    let start = text.rfind(' ').map_or(0, |space| space + 1);
+    let (before, word) = text.split_at(start);
+    let starts = |name: &str| name.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
+    let nodes = ui.snapshot.nodes.iter().filter(|node| starts(&node.name));
+    let nodes = nodes.map(|node| (format!("{before}{}", node.name), node.address.clone()));
+    if !before.trim().is_empty() {
+        let command = COMMANDS.iter().find(|command| text.split(' ').next() == Some(command.name));
+        let usage = command.map(|command| (text.to_owned(), format!("{} {}", command.name, command.arguments)));
+        let takes_node = command.is_some_and(|command| command.arguments.contains("NODE"));
+        return usage.into_iter().chain(nodes.filter(|_| takes_node && !word.is_empty())).take(MAX_CANDIDATES).collect();
+    }
+    let commands = COMMANDS.iter().filter(|command| command.requires.is_met(&ui.snapshot) && starts(command.name));
+    let commands = commands.map(|command| match command.arguments {
+        "" => (command.name.to_owned(), command.help.to_owned()),
+        // With a space, so that the arguments can be typed.
+        arguments => (format!("{} ", command.name), format!("{arguments}: {}", command.help)),
+    });
+    let views = ViewId::ALL.iter().map(|view| view.name()).filter(|name| starts(name));
+    let views = views.map(|name| (name.to_lowercase(), "view".to_owned()));
+    if word.is_empty() {
+        return commands.collect();
+    }
+    let peers =
+        ui.selected_node().into_iter().flat_map(|node| &node.peers).filter(|peer| peer.node.is_none() && starts(&peer.name));
+    let peers = peers.map(|peer| (peer.name.clone(), format!("peer {}", peer.address)));
+    let blocks = ui.snapshot.chain.iter().rev().filter(|block| starts(&block.id) || starts(&block.height.to_string()));
+    let blocks = blocks.map(|block| (block.id.clone(), format!("block {}", block.height)));
+    commands.chain(views).chain(nodes).chain(peers).chain(blocks).take(MAX_CANDIDATES).collect()
+}
+
+#[derive(Default)]
+pub(crate) struct CommandLine {
+    pub text: String,
+    /// What was typed before it was completed, and the position of the candidate.
+    pub candidate: Option<(String, usize)>,
+}
+
+impl CommandLine {
+    fn typed(&self) -> &str {
+        self.candidate.as_ref().map_or(&self.text, |(typed, _)| typed)
+    }
+
+    /// Replaces the text by the next or previous candidate.
+    pub fn complete(&mut self, ui: &UiState, forward: bool) {
+        let typed = self.typed().to_owned();
+        let candidates = candidates(&typed, ui);
+        let count = candidates.len().max(1);
+        let position = match self.candidate {
+            None if forward => 0,
+            None => count - 1,
+            Some((_, position)) => (position + if forward { 1 } else { count - 1 }) % count,
+        };
+        if let Some((text, _)) = candidates.get(position) {
+            self.text.clone_from(text);
+            self.candidate = Some((typed, position));
+        }
+    }
+
+    /// Lists the candidates at the lower edge of the page.
+    pub fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let candidates = candidates(self.typed(), ctx.ui);
+        let rows = (candidates.len() as u16 + 2).min(area.height);
+        if candidates.is_empty() || rows < 3 {
+            return;
+        }
+        let theme = ctx.theme;
+        let names = candidates.iter().map(|(text, _)| width(text)).max().unwrap_or(0) + 2;
+        let inside = ctx.floating_frame(layout::bottom(area, rows).1, "Go to, or run", true);
+        let selected = self.candidate.as_ref().map(|(_, position)| *position);
+        let first = selected.map_or(0, |selected| (selected + 1).saturating_sub(inside.height.into()));
+        for (row, (position, (text, help))) in candidates.iter().enumerate().skip(first).take(inside.height.into()).enumerate() {
+            let at = layout::row(inside, row);
+            ctx.line(at).skip(1).left(names, text, theme.accent).put(help, theme.label);
+            if selected == Some(position) {
+                ctx.highlight(at);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::testing::snapshots;
+    use std::sync::Arc;
+
+    fn ui() -> UiState {
+        let mut ui = UiState::default();
+        ui.show(Arc::new(snapshots::snapshot(snapshots::TICK)));
+        ui
+    }
+
+    fn sent(text: &str) -> UserCommand {
+        match run(text, &mut ui()) {
+            Ok(Outcome::Send(command)) => command,
+            other => panic!("{text}: {other:?}"),
+        }
+    }
+
+    fn error(text: &str) -> String {
+        run(text, &mut ui()).expect_err(text)
+    }
+
+    #[test]
+    fn commands_take_their_arguments_in_any_order() {
+        let minute = Some(Duration::from_secs(60));
+        assert_eq!(sent("kill n3"), UserCommand::inject(Fault::Kill(3.into()), NODE_FAULT));
+        assert_eq!(sent("kill 1m N3"), UserCommand::inject(Fault::Kill(3.into()), minute));
+        assert_eq!(sent("kill"), UserCommand::inject(Fault::Kill(0.into()), NODE_FAULT), "the selected node");
+        assert_eq!(sent("partition n1 n2 1m"), UserCommand::inject(Fault::separate([1, 2]), minute));
+        assert_eq!(sent("partition n0 n2..n4 1m"), UserCommand::inject(Fault::separate([0, 2, 3, 4]), minute));
+        let link = |fault, duration| UserCommand::inject(Fault::link(5, Some(6), fault), duration);
+        assert_eq!(sent("latency n5 n6 200ms 1m"), link(LinkChange::latency(Duration::from_millis(200)), minute));
+        assert_eq!(sent("loss n5 n6 2.5%"), link(LinkChange::loss(25_000), LINK_FAULT));
+        assert_eq!(sent("bandwidth 1.5MB/s n5 n6"), link(LinkChange::bandwidth(1_500_000), LINK_FAULT));
+        assert_eq!(sent("undo #2"), UserCommand::Undo(Some(2)));
+        assert_eq!(sent("undo"), UserCommand::Undo(None));
+        assert_eq!(sent("connect n2 127.0.0.1:8081"), UserCommand::Connect { node: 2, address: "127.0.0.1:8081".into() });
+        assert!(matches!(sent("pay n1 n2 12.50"), UserCommand::Pay { node: 1, amount: 1_250, to, .. } if to.len() == 64));
+        assert!(matches!(sent(&format!("pay {} 3", "ab".repeat(32))), UserCommand::Pay { node: 0, amount: 300, .. }));
+        assert!(matches!(sent("ban n1 10m"), UserCommand::Ban { node: 0, duration: Some(_), id, .. } if id.len() == 64));
+    }
+
+    #[test]
+    fn names_lead_to_nodes_peers_blocks_and_views() {
+        let mut ui = ui();
+        let mut open = |text: &str| match run(text, &mut ui) {
+            Ok(Outcome::Open(view)) => (view, ui.node),
+            other => panic!("{text}: {other:?}"),
+        };
+        assert_eq!(open("n7"), (ViewId::Node, 7));
+        assert_eq!(open("Peers"), (ViewId::Peers, 7));
+        assert_eq!(open("127.0.0.1:8082"), (ViewId::Node, 2));
+        let mut ui = self::ui();
+        Arc::make_mut(&mut ui.snapshot).nodes[0].peers[0].name = "other".into();
+        assert_eq!(run("other", &mut ui), Ok(Outcome::Open(ViewId::Peers)));
+        assert_eq!(ui.connection, Some(ui.snapshot.nodes[0].peers[0].connection));
+    }
+
+    #[test]
+    fn members_of_a_class_are_paid_by_name() {
+        let mut ui = ui();
+        Arc::make_mut(&mut ui.snapshot).others = vec![("bob".into(), "ab".repeat(32))];
+        let Ok(Outcome::Send(UserCommand::Pay { to, name, .. })) = run("pay n1 bob 1", &mut ui) else { panic!("bob is unknown") };
+        assert_eq!((to, name), ("ab".repeat(32), "bob".to_owned()));
+    }
+
+    #[test]
+    fn node_pays_only_what_it_has() {
+        assert!(matches!(sent("pay n1 n2 1000"), UserCommand::Pay { .. }));
+        assert!(error("pay n1 n2 50000").starts_with("n1 has 1260.50 coins"), "{}", error("pay n1 n2 50000"));
+    }
+
+    #[test]
+    fn errors_name_the_mistake() {
+        assert!(error("kill n99").contains("unexpected argument 'n99'; usage: kill [NODE] [TIME]"));
+        assert!(error("latency n1").contains("latency n0 200ms"));
+        assert!(error("loss n1 200%").contains("loss n0 20%"));
+        assert!(error("partition").contains("partition n0 n1"));
+        assert!(error("n99").contains("there is no command, view, node, peer or block 'n99'"));
+        assert!(error("fly n1").contains("unknown command 'fly'"));
+        assert!(error("pause n1").contains("use pause-node n1"));
+        assert!(error("disconnect nobody").contains("name a peer"));
+        let mut ui = ui();
+        Arc::make_mut(&mut ui.snapshot).controls.faults = false;
+        assert!(run("kill n1", &mut ui).is_err_and(|error| error.contains("not available in this run")));
+    }
+
+    #[test]
+    fn completion_steps_through_the_candidates() {
+        let ui = ui();
+        let mut line = CommandLine { text: "pa".into(), candidate: None };
+        let mut complete = |forward| {
+            line.complete(&ui, forward);
+            line.text.clone()
+        };
+        assert_eq!([true, true, true, false].map(&mut complete), ["pause-node ", "partition ", "pay ", "partition "]);
+        let mut line = CommandLine { text: "kill n".into(), candidate: None };
+        line.complete(&ui, true);
+        line.complete(&ui, true);
+        assert_eq!(line.text, "kill n0");
+        let mut line = CommandLine { text: "漢字".into(), candidate: None };
+        line.complete(&ui, true);
+        assert_eq!(line.text, "漢字");
+    }
+
+    #[test]
+    fn every_command_has_a_name_of_its_own() {
+        let mut names: Vec<&str> = COMMANDS.iter().map(|command| command.name).collect();
+        names.extend(["n0", "n1"]);
+        names.sort_unstable();
+        names.dedup();
+        assert_eq!(names.len(), COMMANDS.len() + 2);
+        for command in COMMANDS {
+            assert!(ViewId::find(command.name).is_none(), "{} is a view", command.name);
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! Fault injection from the keyboard: turns the key of a fault into a command for the selected node or link, or into a pop-up.
+
+use super::keys::Action;
+use super::popup::PopUp;
+use crate::app::state::UiState;
+use crate::views::ViewId;
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::model::{FaultKind, Snapshot, UserCommand};
+use rumormill_scenario::values::LinkChange;
+use std::time::Duration;
+
+/// Nodes named in the title of a pop-up; the others are counted.
+const MAX_NAMES: usize = 5;
+
+/// How long faults of a node last, unless the user changes it.
+pub(crate) const NODE_FAULT: Option<Duration> = Some(Duration::from_secs(30));
+
+/// The same for faults of links.
+pub(crate) const LINK_FAULT: Option<Duration> = Some(Duration::from_secs(60));
+
+/// The result of a key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Nothing,
+    Open(ViewId),
+    /// Clear the filter, return to the first panel, or return to the previous view.
+    Back,
+    /// Return to the previous view.
+    Leave,
+    /// The same as the key of an action.
+    Perform(Action),
+    Send(UserCommand),
+    /// Ask for details first.
+    Prompt(PopUp),
+    /// The reason, for the user.
+    Rejected(String),
+}
+
+/// Whether a fault pauses a node.
+pub(crate) fn active_pause(ui: &UiState, node: u32) -> bool {
+    ui.snapshot.active_fault(FaultKind::Pause, node).is_some()
+}
+
+/// Handles the key of a fault. `link` is the other end of the selected link, `None` for all links of the selected node, or the
+/// reason why the link cannot be changed.
+pub(crate) fn outcome(action: Action, ui: &UiState, link: Result<Option<u32>, String>) -> Outcome {
+    let snapshot = &*ui.snapshot;
+    let Some(node) = ui.selected_node() else { return Outcome::Nothing };
+    let (index, name) = (node.index, &node.name);
+    let prompt = |title: String, command: UserCommand| Outcome::Prompt(PopUp::new(title, command));
+    let change_link = |what: &str, change: LinkChange| match link {
+        Err(reason) => Outcome::Rejected(reason),
+        Ok(to) => {
+            let links = match to {
+                Some(other) => format!("link {name}-{}", snapshot.node_name(other)),
+                None => format!("all links of {name}"),
+            };
+            prompt(format!("{what} {links}"), UserCommand::inject(Fault::link(index, to, change), LINK_FAULT))
+        }
+    };
+    let is_class = snapshot.ranking.is_some();
+    match action {
+        Action::Kill => prompt(format!("Kill {name}"), UserCommand::inject(Fault::Kill(index.into()), NODE_FAULT)),
+        Action::Restart => Outcome::Send(UserCommand::inject(Fault::Restart(index.into()), None)),
+        Action::PauseNode if active_pause(ui, index) => Outcome::Send(UserCommand::Resume(index)),
+        Action::PauseNode if is_class => {
+            let mut popup =
+                PopUp::new(format!("Pause mining of {name}"), UserCommand::inject(Fault::Pause(index.into()), NODE_FAULT));
+            popup.help = "The member mines no blocks, and does everything else";
+            Outcome::Prompt(popup)
+        }
+        Action::PauseNode => prompt(format!("Pause {name}"), UserCommand::inject(Fault::Pause(index.into()), NODE_FAULT)),
+        Action::Partition => partition(ui, index),
+        Action::Cut => change_link("Cut", LinkChange::cut()),
+        Action::Latency => change_link("Latency on", LinkChange::latency(Duration::from_millis(200))),
+        Action::Loss => change_link("Loss on", LinkChange::loss(200_000)),
+        Action::Bandwidth => change_link("Bandwidth of", LinkChange::bandwidth(50_000)),
+        Action::Undo | Action::UndoSelected | Action::ClearFaults if snapshot.faults.is_empty() => {
+            Outcome::Rejected("there is no fault to undo".to_owned())
+        }
+        Action::Undo => Outcome::Send(UserCommand::Undo(None)),
+        Action::ClearFaults => {
+            let title = match snapshot.faults.len() {
+                1 => "Undo the only fault".to_owned(),
+                count => format!("Undo all {count} faults"),
+            };
+            prompt(title, UserCommand::ClearFaults)
+        }
+        Action::SavePreset => Outcome::Send(UserCommand::SavePreset),
+        _ => Outcome::Nothing,
+    }
+}
+
+/// Separates the marked nodes, or else the selected one, from the others.
+fn partition(ui: &UiState, selected: u32) -> Outcome {
+    let snapshot = &*ui.snapshot;
+    let mut group: Vec<u32> = ui.marked.iter().copied().filter(|index| snapshot.node(*index).is_some()).collect();
+    if group.is_empty() {
+        group.push(selected);
+    }
+    if group.len() >= snapshot.nodes.len() {
+        let reason = if snapshot.nodes.len() < 2 {
+            "a single node cannot be separated from others"
+        } else {
+            "all nodes are marked: none is left on the other side. v unmarks a node"
+        };
+        return Outcome::Rejected(reason.to_owned());
+    }
+    let title = format!("Separate {} from the rest", names(snapshot, &group));
+    Outcome::Prompt(PopUp::new(title, UserCommand::inject(Fault::separate(group), LINK_FAULT)))
+}
+
+fn names(snapshot: &Snapshot, nodes: &[u32]) -> String {
+    let mut names: Vec<_> = nodes.iter().take(MAX_NAMES).map(|index| snapshot.node_name(*index)).collect();
+    if nodes.len() > MAX_NAMES {
+        names.push(format!("{} more", nodes.len() - MAX_NAMES).into());
+    }
+    names.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::state::model::FaultKind;
+    use rumormill_scenario::testing::snapshots;
+    use std::sync::Arc;
+
+    fn ui() -> UiState {
+        let mut ui = UiState::default();
+        ui.show(Arc::new(snapshots::snapshot(snapshots::TICK)));
+        ui.select_node(5);
+        ui
+    }
+
+    /// The title of the pop-up, and its command with the default values.
+    #[track_caller]
+    fn prompt(outcome: Outcome) -> (String, UserCommand) {
+        match outcome {
+            Outcome::Prompt(popup) => (popup.title.clone(), popup.command().expect("a command")),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    #[track_caller]
+    fn rejection(outcome: Outcome) -> String {
+        match outcome {
+            Outcome::Rejected(reason) => reason,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn link_faults_apply_to_the_selected_link_or_all_links() {
+        let ui = ui();
+        let (title, command) = prompt(outcome(Action::Cut, &ui, Ok(None)));
+        assert_eq!(title, "Cut all links of n5");
+        assert_eq!(command, UserCommand::inject(Fault::link(5, None, LinkChange::cut()), LINK_FAULT));
+        let (title, command) = prompt(outcome(Action::Loss, &ui, Ok(Some(6))));
+        assert_eq!(title, "Loss on link n5-n6");
+        assert_eq!(command, UserCommand::inject(Fault::link(5, Some(6), LinkChange::loss(200_000)), LINK_FAULT));
+        assert_eq!(rejection(outcome(Action::Latency, &ui, Err("no".into()))), "no");
+    }
+
+    #[test]
+    fn node_faults_apply_to_the_selected_node() {
+        let ui = ui();
+        assert_eq!(prompt(outcome(Action::Kill, &ui, Ok(None))).0, "Kill n5");
+        assert_eq!(outcome(Action::Restart, &ui, Ok(None)), Outcome::Send(UserCommand::inject(Fault::Restart(5.into()), None)));
+        let (_, command) = prompt(outcome(Action::PauseNode, &ui, Ok(None)));
+        assert_eq!(command, UserCommand::inject(Fault::Pause(5.into()), NODE_FAULT));
+    }
+
+    #[test]
+    fn pause_key_resumes_a_paused_node() {
+        let resume = Outcome::Send(UserCommand::Resume(5));
+        for (kind, nodes, is_paused) in
+            [(FaultKind::Pause, vec![0, 5], true), (FaultKind::Pause, vec![6], false), (FaultKind::Kill, vec![5], false)]
+        {
+            let mut ui = ui();
+            let mut snapshot = snapshots::snapshot(snapshots::TICK);
+            snapshot.faults.push(snapshots::fault(3, kind, &nodes, "", 1, None));
+            ui.show(Arc::new(snapshot));
+            assert_eq!(outcome(Action::PauseNode, &ui, Ok(None)) == resume, is_paused, "{kind:?} {nodes:?}");
+        }
+    }
+
+    #[test]
+    fn partition_separates_the_marked_nodes_or_the_selected_one() {
+        let mut ui = ui();
+        let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
+        assert_eq!(title, "Separate n5 from the rest");
+        assert_eq!(command, UserCommand::inject(Fault::separate([5]), LINK_FAULT));
+        ui.marked.extend([0, 7, 1, 99]);
+        let (title, command) = prompt(outcome(Action::Partition, &ui, Ok(None)));
+        assert_eq!(title, "Separate n0, n1, n7 from the rest");
+        assert_eq!(command, UserCommand::inject(Fault::separate([0, 1, 7]), LINK_FAULT));
+        ui.marked.extend(0..8);
+        assert!(rejection(outcome(Action::Partition, &ui, Ok(None))).contains("v unmarks a node"));
+    }
+
+    #[test]
+    fn undo_applies_to_the_last_or_all_faults() {
+        let mut ui = ui();
+        assert_eq!(outcome(Action::Undo, &ui, Ok(None)), Outcome::Send(UserCommand::Undo(None)));
+        assert_eq!(prompt(outcome(Action::ClearFaults, &ui, Ok(None))), ("Undo all 2 faults".into(), UserCommand::ClearFaults));
+        ui.show(Arc::new(Snapshot { faults: Vec::new(), ..snapshots::snapshot(snapshots::TICK) }));
+        for action in [Action::Undo, Action::UndoSelected, Action::ClearFaults] {
+            assert_eq!(rejection(outcome(action, &ui, Ok(None))), "there is no fault to undo");
+        }
+    }
+}

@@ -1,0 +1,440 @@
+//! Key bindings. Dispatch, the footer, the help page and `docs/keys.md` derive from one table, of which users can
+//! change the keys.
+
+mod bindings;
+
+use crate::style::glyphs::GlyphSet;
+use crate::views::ViewId;
+use bindings::KEY_BINDINGS;
+use rumormill_scenario::state::model::{Abilities, Recording, Snapshot};
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::str::FromStr;
+
+/// What a key does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+pub(crate) enum Action {
+    Quit,
+    Help,
+    Suspend,
+    /// Freezes or unfreezes the screen while the run continues.
+    Freeze,
+    NextView,
+    PreviousView,
+    Show(ViewId),
+    Up,
+    Down,
+    PageUp,
+    PageDown,
+    HalfPageUp,
+    HalfPageDown,
+    First,
+    Last,
+    Left,
+    Right,
+    Enter,
+    Back,
+    Topology,
+    Ranking,
+    Metric,
+    Sort,
+    Reverse,
+    Filter,
+    CommandLine,
+    NextPanel,
+    PreviousPanel,
+    /// Shows only the panel with the focus, or all panels again.
+    Enlarge,
+    Copy,
+    Columns,
+    ResetCounters,
+    Follow,
+    NextLevel,
+    NextKind,
+    AllNodes,
+    /// The first row of a list, or the start of a replay.
+    Home,
+    /// The last row of a list, or the end of a replay.
+    End,
+    Kill,
+    Restart,
+    PauseNode,
+    Cut,
+    Partition,
+    Latency,
+    Loss,
+    Bandwidth,
+    NextLink,
+    Mark,
+    Undo,
+    UndoSelected,
+    ClearFaults,
+    SavePreset,
+    Publish,
+    Connect,
+    Disconnect,
+    Ban,
+    Unban,
+    Pause,
+    Step,
+    Faster,
+    Slower,
+    /// In a replay or among the last moments of a live run.
+    SeekBack,
+    SeekForward,
+    /// Shows the description of the run and its notes.
+    Describe,
+    PreviousMark,
+    NextMark,
+    Confirm,
+    Cancel,
+    PreviousField,
+    NextField,
+    Decrease,
+    Increase,
+    DeleteCharacter,
+    Accept,
+    CancelInput,
+    DeleteInputCharacter,
+    EmptyInput,
+    Complete,
+    PreviousCandidate,
+}
+
+impl Action {
+    /// The name in the configuration: `page-up`, or for a view its name.
+    fn name(self) -> String {
+        if let Self::Show(view) = self { view.name().to_lowercase() } else { self.into_str().to_owned() }
+    }
+}
+
+/// Where a key binding works.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Scope {
+    /// In every view and on the help page.
+    Everywhere,
+    Views(&'static [ViewId]),
+    /// While the user types a filter or a command.
+    Input,
+    /// While the user types a command.
+    CommandLine,
+    /// While a pop-up is open.
+    PopUp,
+}
+
+/// What the run must support for a key binding to work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Requires {
+    Nothing,
+    Faults,
+    /// Faults of nodes on this machine.
+    Cluster,
+    Peers,
+    Pause,
+    Step,
+    Speed,
+    Replay,
+    Live,
+    /// Nodes that joined a dashboard, also in a replay.
+    Class,
+    /// The same while they can be changed.
+    Members,
+}
+
+impl Requires {
+    pub const fn is_met(self, snapshot: &Snapshot) -> bool {
+        let (controls, is_replay) = (snapshot.controls, snapshot.recording.is_some());
+        match self {
+            Self::Nothing => true,
+            Self::Faults => controls.faults && !is_replay,
+            Self::Cluster => controls.faults && !is_replay && snapshot.ranking.is_none(),
+            Self::Peers => controls.peers && !is_replay,
+            Self::Pause => controls.pause,
+            Self::Step => controls.step,
+            Self::Speed => controls.speed,
+            Self::Replay => is_replay,
+            Self::Live => !is_replay,
+            Self::Class => snapshot.ranking.is_some(),
+            Self::Members => snapshot.ranking.is_some() && !is_replay,
+        }
+    }
+
+    /// Why it is not met, and where it is.
+    pub const fn reason(self, snapshot: &Snapshot) -> &'static str {
+        match self {
+            Self::Faults | Self::Cluster | Self::Peers | Self::Members if snapshot.recording.is_some() => {
+                "a replay cannot be changed"
+            }
+            Self::Cluster if snapshot.ranking.is_some() => "only in a cluster: members of a class run on other machines",
+            Self::Faults | Self::Cluster if snapshot.controls.peers => "only in a cluster or a class (watch --listen)",
+            Self::Faults | Self::Cluster | Self::Peers => "this run is read-only (--readonly)",
+            Self::Pause | Self::Step | Self::Speed => "only with --engine simulation, or in a replay",
+            Self::Replay => "only in a replay",
+            Self::Class | Self::Members => "only in a class (watch --listen)",
+            Self::Live => "not in a replay",
+            Self::Nothing => "",
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct KeyBinding {
+    pub action: Action,
+    /// Successive bindings with the same name share it in the footer: `↑↓ move`.
+    pub name: &'static str,
+    /// The footer shows the first one.
+    pub keys: &'static [Key],
+    pub scope: Scope,
+    pub requires: Requires,
+    /// One sentence.
+    pub help: &'static str,
+    pub in_footer: bool,
+}
+
+/// What receives the keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum InputMode {
+    View(ViewId),
+    Help,
+    Filter,
+    Command,
+    PopUp,
+}
+
+impl KeyBinding {
+    pub fn is_enabled(&self, mode: InputMode, snapshot: &Snapshot) -> bool {
+        self.requires.is_met(snapshot) && self.works_in(mode)
+    }
+
+    fn works_in(&self, mode: InputMode) -> bool {
+        match (self.scope, mode) {
+            (Scope::Everywhere, InputMode::View(_) | InputMode::Help)
+            | (Scope::Input, InputMode::Filter | InputMode::Command)
+            | (Scope::CommandLine, InputMode::Command)
+            | (Scope::PopUp, InputMode::PopUp) => true,
+            (Scope::Views(views), InputMode::View(view)) => views.contains(&view),
+            _ => false,
+        }
+    }
+
+    /// All keys as one text: `↑ k`.
+    pub fn key_labels(&self, set: GlyphSet) -> String {
+        let labels: Vec<_> = self.keys.iter().map(|key| key.label(set)).collect();
+        labels.join(" ")
+    }
+
+    /// The names of the views that it works in, or such as `everywhere` or `pop-up`.
+    pub fn scope_label(&self) -> String {
+        match self.scope {
+            Scope::Everywhere => "everywhere".to_owned(),
+            Scope::Input => "text input".to_owned(),
+            Scope::CommandLine => "command line".to_owned(),
+            Scope::PopUp => "pop-up".to_owned(),
+            Scope::Views(views) => views.iter().map(|view| view.name()).collect::<Vec<_>>().join(", "),
+        }
+    }
+}
+
+/// The names of keys that are not characters, and their symbols in Unicode.
+const KEY_NAMES: [(KeyCode, &str, &str); 16] = [
+    (KeyCode::Char(' '), "Space", "Space"),
+    (KeyCode::Up, "Up", "↑"),
+    (KeyCode::Down, "Down", "↓"),
+    (KeyCode::Left, "Left", "←"),
+    (KeyCode::Right, "Right", "→"),
+    (KeyCode::Enter, "Enter", "Enter"),
+    (KeyCode::Esc, "Esc", "Esc"),
+    (KeyCode::Tab, "Tab", "Tab"),
+    (KeyCode::BackTab, "Shift-Tab", "Shift-Tab"),
+    (KeyCode::Backspace, "Backspace", "Backspace"),
+    (KeyCode::Delete, "Delete", "Delete"),
+    (KeyCode::Insert, "Insert", "Insert"),
+    (KeyCode::Home, "Home", "Home"),
+    (KeyCode::End, "End", "End"),
+    (KeyCode::PageUp, "PgUp", "PgUp"),
+    (KeyCode::PageDown, "PgDn", "PgDn"),
+];
+
+impl FromStr for Key {
+    type Err = String;
+
+    /// Reads `x`, `Ctrl-U`, `PgUp` or `F5`.
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (control, name) = text.strip_prefix("Ctrl-").map_or((false, text), |name| (true, name));
+        let mut characters = name.chars();
+        let code = match (characters.next(), characters.as_str()) {
+            (Some(character), "") if !character.is_control() => {
+                // Terminals send lower case with Ctrl.
+                Some(KeyCode::Char(if control { character.to_ascii_lowercase() } else { character }))
+            }
+            (Some('F'), number) if !control => number.parse().ok().filter(|number| (1..=12).contains(number)).map(KeyCode::F),
+            _ => KEY_NAMES.iter().find(|(_, known, _)| *known == name).map(|(code, ..)| *code),
+        };
+        let code = code.ok_or_else(|| {
+            let names = KEY_NAMES.map(|(_, name, _)| name).join(", ");
+            format!("{text:?} is not a key: write a character such as \"x\", \"Ctrl-X\", \"F1\" to \"F12\", or one of {names}")
+        })?;
+        Ok(Self { code, control })
+    }
+}
+
+impl Key {
+    /// `Ctrl-C`, `↑`
+    pub(crate) fn label(self, set: GlyphSet) -> String {
+        let name = match (KEY_NAMES.iter().find(|(known, ..)| *known == self.code), self.code) {
+            (Some((_, name, symbol)), _) => set.choose(*symbol, *name).to_owned(),
+            (None, KeyCode::Char(character)) if self.control => character.to_ascii_uppercase().to_string(),
+            (None, KeyCode::Char(character)) => character.to_string(),
+            (None, KeyCode::F(number)) => format!("F{number}"),
+            (None, code) => format!("{code:?}"),
+        };
+        if self.control { format!("Ctrl-{name}") } else { name }
+    }
+}
+
+/// The key bindings with the changes of the user.
+#[derive(Clone, Debug)]
+pub struct KeyMap(Vec<KeyBinding>);
+
+impl Default for KeyMap {
+    fn default() -> Self {
+        Self(KEY_BINDINGS.to_vec())
+    }
+}
+
+impl KeyMap {
+    pub(crate) fn bindings(&self) -> &[KeyBinding] {
+        &self.0
+    }
+
+    /// The action that a key triggers.
+    pub(crate) fn lookup(&self, key: Key, mode: InputMode, snapshot: &Snapshot) -> Option<Action> {
+        let is_bound = |binding: &&KeyBinding| binding.keys.contains(&key);
+        self.0.iter().filter(is_bound).find(|binding| binding.is_enabled(mode, snapshot)).map(|binding| binding.action)
+    }
+
+    /// Why a key does nothing here, although it has an action.
+    pub(crate) fn unavailable(&self, key: Key, mode: InputMode, snapshot: &Snapshot) -> Option<String> {
+        let mut bindings = self.0.iter().filter(|binding| binding.keys.contains(&key));
+        let is_elsewhere = |binding: &&KeyBinding| matches!((binding.scope, mode), (Scope::Views(_), InputMode::View(_)));
+        let here = bindings.clone().find(|binding| binding.works_in(mode));
+        let binding = here.or_else(|| bindings.find(is_elsewhere))?;
+        let reason = match binding.scope {
+            _ if !binding.requires.is_met(snapshot) => binding.requires.reason(snapshot).to_owned(),
+            Scope::Views(views) if here.is_none() => {
+                format!("only in {}", views.iter().map(|view| view.name()).collect::<Vec<_>>().join(", "))
+            }
+            _ => return None,
+        };
+        Some(format!("{}: {reason}", binding.name))
+    }
+
+    /// The bindings whose keys can be changed. While the user types, the keys are fixed.
+    fn changeable(&mut self) -> impl Iterator<Item = &mut KeyBinding> {
+        self.0.iter_mut().filter(|binding| matches!(binding.scope, Scope::Everywhere | Scope::Views(_)))
+    }
+
+    /// The names of the actions whose keys can be changed.
+    pub fn actions() -> BTreeSet<String> {
+        Self::default().changeable().map(|binding| binding.action.name()).collect()
+    }
+
+    /// Replaces the keys of an action wherever it is available; an empty list disables it. Ctrl-C always quits. Returns false if
+    /// there is no such action.
+    pub fn set(&mut self, action: &str, keys: &[Key]) -> bool {
+        let mut keys = keys.to_vec();
+        let control_c = Key { code: KeyCode::Char('c'), control: true };
+        if action == Action::Quit.name() && !keys.contains(&control_c) {
+            keys.push(control_c);
+        }
+        // Key bindings live as long as the program.
+        let keys: &'static [Key] = keys.leak();
+        let changed = self.changeable().filter(|binding| binding.action.name() == action).map(|binding| binding.keys = keys);
+        changed.count() > 0
+    }
+
+    /// A key that triggers two actions in the same place, if there is one, and the names of these actions.
+    pub fn conflict(&self) -> Option<(String, [String; 2])> {
+        let controls = Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false };
+        let run = Snapshot { controls, ..Snapshot::default() };
+        let class = Snapshot { ranking: Some(Vec::new()), ..run.clone() };
+        let replay = Snapshot { recording: Some(Recording::default()), ..class.clone() };
+        let modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
+            InputMode::Help,
+            InputMode::Filter,
+            InputMode::Command,
+            InputMode::PopUp,
+        ]);
+        for (mode, snapshot) in modes.flat_map(|mode| [(mode, &run), (mode, &class), (mode, &replay)]) {
+            let mut seen: Vec<(Key, Action)> = Vec::new();
+            for binding in self.0.iter().filter(|binding| binding.is_enabled(mode, snapshot)) {
+                for key in binding.keys {
+                    match seen.iter().find(|(known, _)| known == key) {
+                        Some((_, other)) if *other != binding.action => {
+                            return Some((key.label(GlyphSet::Ascii), [other.name(), binding.action.name()]));
+                        }
+                        _ => seen.push((*key, binding.action)),
+                    }
+                }
+            }
+        }
+        None
+    }
+}
+
+/// The table in `docs/keys.md`.
+pub fn key_table_markdown() -> String {
+    let mut text = String::from("| Keys | Action | Where | What it does |\n|---|---|---|---|\n");
+    for binding in KEY_BINDINGS.iter() {
+        // In a table, a vertical bar needs a backslash even as code.
+        let label = |key: &Key| format!("`{}`", key.label(GlyphSet::Unicode).replace('|', "\\|"));
+        let keys: Vec<_> = binding.keys.iter().map(label).collect();
+        // Writing into a string cannot fail.
+        let (name, place) = (binding.action.name(), binding.scope_label());
+        let _ = writeln!(text, "| {} | {name} | {place} | {} |", keys.join(" "), binding.help);
+    }
+    text
+}
+
+/// A key that is not necessarily a character.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeyCode {
+    Char(char),
+    Up,
+    Down,
+    Left,
+    Right,
+    Enter,
+    Esc,
+    Tab,
+    BackTab,
+    Backspace,
+    Delete,
+    Insert,
+    Home,
+    End,
+    PageUp,
+    PageDown,
+    /// F1 to F12.
+    F(u8),
+}
+
+/// A key, possibly with Ctrl.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Key {
+    pub code: KeyCode,
+    pub control: bool,
+}
+
+/// An input. Columns and rows begin at 0.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Input {
+    Key(Key),
+    Click { column: u16, row: u16 },
+    Wheel { column: u16, row: u16, up: bool },
+    Paste(String),
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,109 @@
+use super::*;
+
+fn modes() -> impl Iterator<Item = InputMode> {
+    ViewId::ALL.iter().copied().map(InputMode::View).chain([InputMode::Help, InputMode::Filter, InputMode::PopUp])
+}
+
+/// A run with all controls, and a replay.
+fn snapshots() -> [Snapshot; 2] {
+    let controls = Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false };
+    let run = Snapshot { controls, ..Snapshot::default() };
+    [run.clone(), Snapshot { recording: Some(Recording::default()), ..run }]
+}
+
+#[test]
+fn keys_are_unambiguous() {
+    assert_eq!(KeyMap::default().conflict(), None);
+}
+
+#[test]
+fn users_can_change_keys() {
+    let mut keys = KeyMap::default();
+    let mode = InputMode::View(ViewId::Cluster);
+    let [run, _] = snapshots();
+    let action = |keys: &KeyMap, code| keys.lookup(Key { code, control: false }, mode, &run);
+    assert!(keys.set("kill", &["F5".parse().unwrap(), "K".parse().unwrap()]));
+    assert_eq!([KeyCode::F(5), KeyCode::Char('K')].map(|code| action(&keys, code)), [Some(Action::Kill); 2]);
+    assert_eq!((action(&keys, KeyCode::Char('x')), keys.conflict()), (None, None));
+    assert!(keys.set("restart", &["K".parse().unwrap()]));
+    assert_eq!(keys.conflict(), Some(("K".to_owned(), ["kill", "restart"].map(str::to_owned))));
+    assert!(!keys.set("accept", &[]), "the keys of the text input are fixed");
+    assert!(!keys.set("fly", &[]));
+    assert!(keys.set("quit", &[]));
+    let control_c = Key { code: KeyCode::Char('c'), control: true };
+    assert_eq!((action(&keys, KeyCode::Char('q')), keys.lookup(control_c, mode, &run)), (None, Some(Action::Quit)));
+}
+
+#[test]
+fn key_labels_are_parsed() {
+    for key in KEY_BINDINGS.iter().flat_map(|binding| binding.keys) {
+        assert_eq!(key.label(GlyphSet::Ascii).parse(), Ok(*key));
+    }
+    for wrong in ["", "xy", "Ctrl-", "ctrl-x", "F13", "\u{1b}"] {
+        assert!(wrong.parse::<Key>().is_err_and(|error| error.contains("PgUp")), "{wrong:?}");
+    }
+}
+
+#[test]
+fn actions_have_different_names() {
+    let mut names: Vec<_> = KEY_BINDINGS.iter().map(|binding| (binding.action.name(), format!("{:?}", binding.action))).collect();
+    names.sort_unstable();
+    names.dedup();
+    assert!(names.windows(2).all(|pair| pair[0].0 != pair[1].0), "{names:?}");
+}
+
+#[test]
+fn every_key_triggers_its_action() {
+    for (mode, snapshot) in modes().flat_map(|mode| snapshots().map(|snapshot| (mode, snapshot))) {
+        for binding in KEY_BINDINGS.iter().filter(|binding| binding.is_enabled(mode, &snapshot)) {
+            for key in binding.keys {
+                let action = KeyMap::default().lookup(*key, mode, &snapshot);
+                assert_eq!(action, Some(binding.action), "{}", binding.name);
+            }
+        }
+    }
+}
+
+#[test]
+fn every_view_has_a_key_binding() {
+    let bound = KEY_BINDINGS.iter().filter_map(|binding| match binding.action {
+        Action::Show(view) => Some((view, binding.keys)),
+        _ => None,
+    });
+    let expected: Vec<_> = ViewId::ALL.iter().map(|view| (*view, KeyCode::Char(view.digit()))).collect();
+    assert_eq!(bound.map(|(view, keys)| (view, keys[0].code)).collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn every_binding_has_a_help_text() {
+    for binding in KEY_BINDINGS.iter() {
+        assert!(!binding.keys.is_empty(), "{}", binding.name);
+        assert!(binding.help.len() > 10 && !binding.help.ends_with('.'), "{}", binding.help);
+    }
+}
+
+#[test]
+fn ascii_labels_are_ascii() {
+    for binding in KEY_BINDINGS.iter() {
+        assert!(binding.key_labels(GlyphSet::Ascii).is_ascii(), "{}", binding.name);
+    }
+}
+
+#[test]
+fn key_table_matches_snapshot() {
+    insta::assert_snapshot!("key_table", key_table_markdown());
+}
+
+#[test]
+fn keys_are_disabled_if_the_run_does_not_support_them() {
+    for binding in KEY_BINDINGS.iter().filter(|binding| !matches!(binding.requires, Requires::Nothing | Requires::Live)) {
+        for mode in modes() {
+            assert!(!binding.is_enabled(mode, &Snapshot::default()), "{}", binding.name);
+        }
+    }
+    let [run, replay] = snapshots();
+    for requires in [Requires::Faults, Requires::Peers] {
+        assert!(requires.is_met(&run));
+        assert!(!requires.is_met(&replay), "a replay cannot be changed");
+    }
+}

@@ -1,0 +1,9 @@
+//! Turns what the user types into actions and commands.
+//!
+//! One table of key bindings drives the dispatch, the footer, the help and the documentation. The key of a fault gives a command for
+//! the selected node or link, or opens a pop-up that asks for the details. The command line takes the same commands as text.
+
+pub(crate) mod command_line;
+pub(crate) mod fault_keys;
+pub(crate) mod keys;
+pub(crate) mod popup;

@@ -1,0 +1,337 @@
+//! Pop-ups that ask for details of a command: an amount, a duration or an address.
+
+use super::keys::Action;
+use crate::widgets::table::Table;
+use rumormill_scenario::preset::{Fault, TimedFault};
+use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::values::{LinkChange, format};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Unit {
+    Milliseconds,
+    Percent,
+    /// Thousands of bytes per second.
+    Kilobytes,
+    /// Run time, with the label of an unlimited duration.
+    Seconds(&'static str),
+    /// Not a number but a text.
+    Text,
+    /// 1 for a column that is shown, 0 for a hidden one.
+    Column,
+}
+
+impl Unit {
+    /// The values that the arrow keys step through, and the highest value that can be typed. A delay of a minute has the effect of
+    /// a cut, and no run takes longer than a day.
+    const fn values(self) -> (&'static [u64], u64) {
+        match self {
+            Self::Milliseconds => (&[5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000], 60_000),
+            Self::Percent => (&[1, 2, 5, 10, 20, 30, 50, 75, 90, 100], 100),
+            Self::Kilobytes => (&[1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000], 1_000_000),
+            Self::Seconds(_) => (&[5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600], 86_400),
+            Self::Column => (&[0, 1], 1),
+            Self::Text => (&[], 0),
+        }
+    }
+}
+
+/// An input field.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Field {
+    pub name: &'static str,
+    unit: Unit,
+    /// `None`: unlimited, which only a duration can be.
+    value: Option<u64>,
+    /// The value was typed. The first digit replaces a default, the next ones are appended.
+    typed: bool,
+    text: String,
+}
+
+/// Packet loss is counted in parts per million.
+const PARTS_PER_PERCENT: u32 = 10_000;
+
+/// Longest text in a field; anything longer is an accidental paste.
+const MAX_TEXT: usize = 64;
+
+impl Field {
+    const fn new(name: &'static str, unit: Unit, value: Option<u64>) -> Self {
+        Self { name, unit, value, typed: false, text: String::new() }
+    }
+
+    pub fn is_text(&self) -> bool {
+        self.unit == Unit::Text
+    }
+
+    pub fn text(&self) -> String {
+        match (self.unit, self.value) {
+            (Unit::Seconds(unlimited), None) => unlimited.to_owned(),
+            (_, None) => self.text.clone(),
+            (Unit::Column, Some(value)) => if value == 0 { "hidden" } else { "shown" }.to_owned(),
+            (_, Some(0)) => format!("{}: {} applies", self.format(0), self.format(1)),
+            (_, Some(value)) => self.format(value),
+        }
+    }
+
+    fn format(&self, value: u64) -> String {
+        match self.unit {
+            Unit::Milliseconds => format!("{value} ms"),
+            Unit::Percent => format!("{value}%"),
+            Unit::Kilobytes if self.typed => format!("{value} KB/s"),
+            Unit::Kilobytes => format::rate(value.saturating_mul(1000)),
+            Unit::Seconds(_) if !self.typed && value >= 3_600 => format!("{} h", value / 3_600),
+            Unit::Seconds(_) if !self.typed && value >= 120 => format!("{} min", value / 60),
+            Unit::Seconds(_) | Unit::Text | Unit::Column => format!("{value} s"),
+        }
+    }
+
+    /// Steps to the next or previous choice. After the longest duration comes an unlimited one.
+    fn step(&mut self, up: bool) {
+        let (choices, _) = self.unit.values();
+        self.typed = false;
+        self.value = match (self.value, up) {
+            (Some(now), true) => match choices.iter().find(|choice| **choice > now) {
+                None if matches!(self.unit, Unit::Seconds(_)) => None,
+                next => Some(next.copied().unwrap_or(now)),
+            },
+            (Some(now), false) => choices.iter().rev().find(|choice| **choice < now).copied().or(Some(now)),
+            (None, true) => None,
+            (None, false) => choices.last().copied(),
+        };
+    }
+
+    fn type_char(&mut self, character: char) {
+        if self.is_text() {
+            if character.is_ascii_graphic() && self.text.len() < MAX_TEXT {
+                self.text.push(character);
+            }
+        } else if let Some(digit) = character.to_digit(10) {
+            let before = self.value.filter(|_| self.typed).unwrap_or(0);
+            self.value = Some((before * 10 + u64::from(digit)).min(self.unit.values().1));
+            self.typed = true;
+        }
+    }
+
+    fn delete_char(&mut self) {
+        if self.is_text() {
+            self.text.pop();
+        } else {
+            self.value = Some(self.value.unwrap_or(0) / 10);
+            self.typed = true;
+        }
+    }
+}
+
+/// What a fault does, and the field for its strength if it has one.
+fn details(fault: &Fault) -> (&'static str, Option<Field>) {
+    match fault {
+        Fault::Kill(_) => ("Killed like kill -9, then restarted with its own store", None),
+        Fault::Pause(_) => ("Its connections stay open, but it does not respond", None),
+        Fault::Partition { .. } => ("Cuts all links between the two sides", None),
+        Fault::Link { change: LinkChange { latency: Some(delay), .. }, .. } => {
+            let delay = Field::new("delay", Unit::Milliseconds, Some(delay.as_millis() as u64));
+            ("The delay of each packet in both directions", Some(delay))
+        }
+        Fault::Link { change: LinkChange { loss: Some(loss), .. }, .. } => {
+            let loss = Field::new("loss", Unit::Percent, Some(u64::from(loss / PARTS_PER_PERCENT)));
+            ("The share of packets lost in both directions", Some(loss))
+        }
+        Fault::Link { change: LinkChange { bandwidth: Some(limit), .. }, .. } => {
+            ("The bandwidth limit in each direction", Some(Field::new("limit", Unit::Kilobytes, Some(limit / 1000))))
+        }
+        Fault::Link { .. } => ("Drops everything in both directions", None),
+        _ => ("", None),
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PopUp {
+    /// The action and its target.
+    pub title: String,
+    /// What the action does, in one sentence.
+    pub help: &'static str,
+    /// `None` if it chooses columns.
+    command: Option<UserCommand>,
+    pub fields: Vec<Field>,
+    /// Position of the field that the keys change.
+    pub selected: usize,
+}
+
+impl PopUp {
+    /// Asks for the details of a command. The values of `command` are the defaults.
+    pub fn new(title: String, mut command: UserCommand) -> Self {
+        let (help, detail) = match &command {
+            UserCommand::Inject(fault) => details(&fault.kind),
+            UserCommand::ClearFaults => ("Restarts killed nodes and restores links", None),
+            UserCommand::Connect { .. } => {
+                let address = Field::new("address", Unit::Text, None);
+                ("An address with a port, such as 127.0.0.1:8081; in a cluster also n5", Some(address))
+            }
+            UserCommand::Ban { .. } => ("Disconnected, and refused until the ban ends", None),
+            // The other commands have no details.
+            _ => ("", None),
+        };
+        let unlimited = if matches!(command, UserCommand::Ban { .. }) { "longer each time" } else { "until undone" };
+        let lasts = command
+            .duration_mut()
+            .map(|duration| Field::new("lasts", Unit::Seconds(unlimited), duration.map(|duration| duration.as_secs())));
+        Self { title, help, command: Some(command), fields: detail.into_iter().chain(lasts).collect(), selected: 0 }
+    }
+
+    /// Asks which columns to show.
+    pub fn columns(table: &Table) -> Self {
+        let field = |title: &&'static str| Field::new(title, Unit::Column, Some(u64::from(!table.hidden.contains(title))));
+        let fields = table.titles.iter().map(field).collect();
+        let help = "As many of the shown ones as fit are drawn";
+        Self { title: "Columns".to_owned(), help, command: None, fields, selected: 0 }
+    }
+
+    /// The titles of the hidden columns, if it chooses columns.
+    pub fn hidden_columns(&self) -> Option<BTreeSet<&'static str>> {
+        let hidden = self.fields.iter().filter(|field| field.value == Some(0));
+        self.command.is_none().then(|| hidden.map(|field| field.name).collect())
+    }
+
+    /// Handles an action other than confirming or cancelling.
+    pub fn perform(&mut self, action: Action) {
+        let count = self.fields.len();
+        let Some(field) = self.fields.get_mut(self.selected) else { return };
+        match action {
+            Action::PreviousField => self.selected = (self.selected + count - 1) % count,
+            Action::NextField => self.selected = (self.selected + 1) % count,
+            Action::Decrease => field.step(false),
+            Action::Increase => field.step(true),
+            _ => field.delete_char(),
+        }
+    }
+
+    /// Whether the selected field takes any character.
+    pub fn takes_text(&self) -> bool {
+        self.fields.get(self.selected).is_some_and(Field::is_text)
+    }
+
+    pub fn type_char(&mut self, character: char) {
+        if let Some(field) = self.fields.get_mut(self.selected) {
+            field.type_char(character);
+        }
+    }
+
+    /// Why the pop-up cannot be confirmed yet.
+    pub fn incomplete(&self) -> Option<String> {
+        let empty = self.fields.iter().find(|field| field.is_text() && field.text().is_empty())?;
+        Some(format!("type the {} first, or cancel with Esc", empty.name))
+    }
+
+    /// The value of a field, at least 1.
+    fn number(&self, name: &str) -> Option<u64> {
+        self.fields.iter().find(|field| field.name == name)?.value.map(|value| value.max(1))
+    }
+
+    /// The command with the current values.
+    pub fn command(&self) -> Option<UserCommand> {
+        let mut command = self.command.clone()?;
+        if let Some(duration) = command.duration_mut() {
+            *duration = self.number("lasts").map(Duration::from_secs);
+        }
+        match &mut command {
+            UserCommand::Inject(TimedFault { kind: Fault::Link { change, .. }, .. }) => {
+                let number = |name| self.number(name);
+                change.latency = number("delay").map(Duration::from_millis).or(change.latency);
+                // At most 100%, so it fits.
+                change.loss = number("loss").map(|percent| percent as u32 * PARTS_PER_PERCENT).or(change.loss);
+                change.bandwidth = number("limit").map(|kilobytes| kilobytes * 1000).or(change.bandwidth);
+            }
+            UserCommand::Connect { address, .. } => *address = self.fields.first().map(Field::text).unwrap_or_default(),
+            _ => {}
+        }
+        Some(command)
+    }
+
+    /// Everything in one line, for small screens: `Kill n3: lasts 30 s?`.
+    pub fn line(&self) -> String {
+        let fields: Vec<_> = self.fields.iter().map(|field| format!("{} {}", field.name, field.text())).collect();
+        let separator = if fields.is_empty() { "" } else { ": " };
+        format!("{}{separator}{}?", self.title, fields.join(", "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LATENCY: LinkChange = LinkChange::latency(Duration::from_millis(200));
+
+    fn link_fault(fault: LinkChange) -> PopUp {
+        let duration = Some(Duration::from_secs(60));
+        PopUp::new("Latency on link n1-n2".into(), UserCommand::inject(Fault::link(1, Some(2), fault), duration))
+    }
+
+    fn type_text(popup: &mut PopUp, text: &str) {
+        text.chars().for_each(|character| popup.type_char(character));
+    }
+
+    /// Fault and duration of a link fault.
+    #[track_caller]
+    fn link_command(popup: &PopUp) -> (LinkChange, Option<Duration>) {
+        match popup.command() {
+            Some(UserCommand::Inject(TimedFault { kind: Fault::Link { change, .. }, duration })) => (change, duration),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn defaults_are_used_without_input() {
+        let popup = link_fault(LATENCY);
+        assert_eq!(link_command(&popup), (LATENCY, Some(Duration::from_secs(60))));
+        assert_eq!(popup.line(), "Latency on link n1-n2: delay 200 ms, lasts 60 s?");
+        let kill = UserCommand::inject(Fault::Kill(3.into()), Some(Duration::from_secs(30)));
+        assert_eq!(PopUp::new("Kill n3".into(), kill.clone()).command(), Some(kill));
+        assert_eq!(PopUp::new(String::new(), UserCommand::ClearFaults).command(), Some(UserCommand::ClearFaults));
+    }
+
+    #[test]
+    fn typed_digits_replace_the_default() {
+        let mut popup = link_fault(LATENCY);
+        type_text(&mut popup, "3x50");
+        assert_eq!(popup.fields[0].text(), "350 ms");
+        popup.perform(Action::DeleteCharacter);
+        assert_eq!(popup.fields[0].text(), "35 ms");
+        popup.perform(Action::NextField);
+        type_text(&mut popup, "90");
+        assert_eq!(popup.fields[1].text(), "90 s");
+        assert_eq!(link_command(&popup), (LinkChange::latency(Duration::from_millis(35)), Some(Duration::from_secs(90))));
+        popup.perform(Action::NextField);
+        assert_eq!(popup.selected, 0, "the first field follows the last");
+    }
+
+    #[test]
+    fn numbers_are_limited() {
+        let mut popup = link_fault(LinkChange::loss(200_000));
+        type_text(&mut popup, "99999999999999999999999");
+        assert_eq!(popup.fields[0].text(), "100%");
+        (0..4).for_each(|_| popup.perform(Action::DeleteCharacter));
+        popup.perform(Action::NextField);
+        type_text(&mut popup, "0");
+        assert_eq!(link_command(&popup), (LinkChange::loss(10_000), Some(Duration::from_secs(1))), "zero becomes the minimum");
+    }
+
+    #[test]
+    fn unlimited_follows_the_longest_duration() {
+        let mut popup = PopUp::new(String::new(), UserCommand::inject(Fault::Kill(0.into()), Some(Duration::from_secs(30))));
+        (0..20).for_each(|_| popup.perform(Action::Increase));
+        assert_eq!(popup.fields[0].text(), "until undone");
+        assert_eq!(popup.command(), Some(UserCommand::inject(Fault::Kill(0.into()), None)));
+        popup.perform(Action::Decrease);
+        assert_eq!(popup.fields[0].text(), "1 h");
+        (0..20).for_each(|_| popup.perform(Action::Decrease));
+        assert_eq!(popup.fields[0].text(), "5 s");
+        // Other values have a maximum.
+        let mut popup = link_fault(LATENCY);
+        (0..20).for_each(|_| popup.perform(Action::Increase));
+        assert_eq!(popup.fields[0].text(), "5000 ms");
+        type_text(&mut popup, "300");
+        popup.perform(Action::Increase);
+        assert_eq!(popup.fields[0].text(), "500 ms");
+    }
+}

@@ -1,0 +1,262 @@
+//! Writes text, bars and sparklines into a row of a buffer, from left to right and never outside its area.
+//!
+//! Names, user agents and reasons come from untrusted peers. Control characters in them do not reach the terminal, and wide
+//! characters do not shift columns.
+
+use crate::style::glyphs::Glyphs;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use std::borrow::Cow;
+use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
+
+/// Whether a character could move the cursor or change the direction of the text.
+fn is_unsafe(character: char) -> bool {
+    character.is_control()
+        || matches!(character, '\u{200B}'..='\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2060}'..='\u{2069}' | '\u{FEFF}')
+}
+
+/// Removes unsafe characters.
+fn sanitize(text: &str) -> Cow<'_, str> {
+    if text.chars().any(is_unsafe) {
+        Cow::Owned(text.chars().filter(|character| !is_unsafe(*character)).collect())
+    } else {
+        Cow::Borrowed(text)
+    }
+}
+
+/// The number of columns that a text takes on the screen.
+pub(crate) fn width(text: &str) -> usize {
+    if text.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ') { text.len() } else { sanitize(text).width() }
+}
+
+/// Whether the word after a space is a unit, which belongs to the number before it: `14 s`
+fn is_before_unit(text: &str, space: usize) -> bool {
+    let unit = text[space + 1..].split(' ').next().unwrap_or_default().trim_end_matches(['.', ',', ';']);
+    unit.len() <= 2 && text[..space].ends_with(|character: char| character.is_ascii_digit())
+}
+
+/// Breaks a text into lines at its spaces. Words longer than a line are split.
+pub(crate) fn wrap(text: &str, columns: usize) -> Vec<&str> {
+    let columns = columns.max(1);
+    let mut lines = Vec::new();
+    let mut rest = text.trim();
+    while width(rest) > columns {
+        let mut used = 0;
+        let mut end = 0;
+        let mut last_space = None;
+        for (at, character) in rest.char_indices() {
+            used += character.width().unwrap_or(0);
+            // A space at the end of a line is not shown.
+            if used > columns + usize::from(character == ' ') {
+                break;
+            }
+            if character == ' ' && !is_before_unit(rest, at) {
+                last_space = Some(at);
+            }
+            end = at + character.len_utf8();
+        }
+        let end = last_space.unwrap_or(end).max(rest.chars().next().map_or(1, char::len_utf8));
+        lines.push(rest[..end].trim_end());
+        rest = rest[end..].trim_start();
+    }
+    if !rest.is_empty() || lines.is_empty() {
+        lines.push(rest);
+    }
+    lines
+}
+
+/// The value of the lowest symbol of a sparkline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Baseline {
+    Zero,
+    /// The lowest value, but at most three quarters of the highest, so that small changes look small.
+    Lowest,
+}
+
+pub(crate) struct LineWriter<'a> {
+    buf: &'a mut Buffer,
+    x: u16,
+    y: u16,
+    start: u16,
+    end: u16,
+    pub(crate) glyphs: &'a Glyphs,
+}
+
+impl<'a> LineWriter<'a> {
+    /// Writes into the first row of `area`.
+    pub fn new(buf: &'a mut Buffer, area: Rect, glyphs: &'a Glyphs) -> Self {
+        let area = area.intersection(buf.area);
+        let end = if area.height == 0 { area.x } else { area.right() };
+        Self { buf, x: area.x, y: area.y, start: area.x, end, glyphs }
+    }
+
+    /// The number of free columns.
+    pub fn room(&self) -> usize {
+        usize::from(self.end.saturating_sub(self.x))
+    }
+
+    /// Writes a text. If it does not fit, it ends with an ellipsis.
+    pub fn put(&mut self, text: &str, style: Style) -> &mut Self {
+        let room = self.room();
+        self.write(text, room, style);
+        self
+    }
+
+    /// Writes a left-aligned cell.
+    pub fn left(&mut self, columns: usize, text: &str, style: Style) -> &mut Self {
+        let columns = columns.min(self.room());
+        let start = self.x;
+        self.write(text, columns, style);
+        self.x = start.saturating_add(columns as u16);
+        self
+    }
+
+    /// Writes a right-aligned cell.
+    pub fn right(&mut self, columns: usize, text: &str, style: Style) -> &mut Self {
+        let columns = columns.min(self.room());
+        let padding = columns.saturating_sub(width(text));
+        self.skip(padding).left(columns - padding, text, style)
+    }
+
+    pub fn skip(&mut self, columns: usize) -> &mut Self {
+        self.x = self.x.saturating_add(columns.min(self.room()) as u16);
+        self
+    }
+
+    /// Moves forward to `columns` before the right edge.
+    pub fn end_at(&mut self, columns: usize) -> &mut Self {
+        let x = self.end.saturating_sub(u16::try_from(columns).unwrap_or(u16::MAX));
+        self.x = self.x.max(x);
+        self
+    }
+
+    /// Moves forward to a column, counted from the start of the row.
+    pub fn column(&mut self, column: usize) -> &mut Self {
+        let x = self.start.saturating_add(u16::try_from(column).unwrap_or(u16::MAX)).min(self.end);
+        self.x = self.x.max(x);
+        self
+    }
+
+    /// Draws a bar, `columns` wide including its ends: `━━━╸────` or `[|||   ]`. A value above zero fills at least half a cell.
+    pub fn bar(&mut self, columns: usize, value: f64, max: f64, fill: Style, track: Style) -> &mut Self {
+        let [start, end] = self.glyphs.set.choose(["", ""], ["[", "]"]);
+        // Empty, half full, full. They are thin, so that bars in adjacent rows stay apart.
+        let symbols = self.glyphs.set.choose(["─", "╸", "━"], [" ", "|", "|"]);
+        let cells = columns.saturating_sub(start.len() + end.len());
+        if cells == 0 {
+            return self;
+        }
+        let share = if max > 0.0 { (value / max).clamp(0.0, 1.0) } else { 0.0 };
+        let min = usize::from(share > 0.0);
+        let halves = ((share * (cells * 2) as f64).round() as usize).max(min);
+        self.put(start, track);
+        for cell in 0..cells {
+            let level = halves.saturating_sub(cell * 2).min(2);
+            self.put(symbols[level], if level == 0 { track } else { fill });
+        }
+        self.put(end, track)
+    }
+
+    /// Draws the last `columns` values, newest on the right.
+    pub fn sparkline(
+        &mut self,
+        columns: usize,
+        values: impl ExactSizeIterator<Item = u64> + Clone,
+        baseline: Baseline,
+        style: Style,
+    ) -> &mut Self {
+        let symbols = self.glyphs.set.choose(["▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"], ["_", ".", "-", ":", "=", "+", "*", "#"]);
+        let visible = values.len().min(columns);
+        let values = values.clone().skip(values.len() - visible);
+        let high = values.clone().max().unwrap_or(0).max(1);
+        let low = match baseline {
+            Baseline::Zero => 0,
+            Baseline::Lowest => values.clone().min().unwrap_or(0).min(high - high / 4),
+        };
+        let range = u128::from((high - low).max(1));
+        self.skip(columns - visible);
+        for value in values {
+            let height = (u128::from(value - low) * 7 + range / 2) / range;
+            self.put(symbols[height.min(7) as usize], style);
+        }
+        self
+    }
+
+    fn write(&mut self, text: &str, columns: usize, style: Style) {
+        if columns == 0 || self.room() == 0 {
+            return;
+        }
+        let text = sanitize(text);
+        let needed = text.width();
+        // Removes the style of what was drawn here before.
+        let area = Rect { x: self.x, y: self.y, width: needed.min(columns) as u16, height: 1 };
+        self.buf.set_style(area, Style::reset());
+        if needed <= columns {
+            (self.x, _) = self.buf.set_stringn(self.x, self.y, &text, columns, style);
+        } else {
+            let (x, _) = self.buf.set_stringn(self.x, self.y, &text, columns - 1, style);
+            (self.x, _) = self.buf.set_stringn(x, self.y, self.glyphs.ellipsis, 1, style);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::style::glyphs::GlyphSet;
+
+    /// The content of a row after something was written.
+    fn written(columns: u16, write: impl FnOnce(&mut LineWriter<'_>)) -> String {
+        let mut buf = Buffer::empty(Rect::new(0, 0, columns, 1));
+        let area = buf.area;
+        write(&mut LineWriter::new(&mut buf, area, &Glyphs::new(GlyphSet::Unicode)));
+        buf.content().iter().map(ratatui::buffer::Cell::symbol).collect()
+    }
+
+    #[test]
+    fn long_text_ends_with_an_ellipsis() {
+        let row = written(12, |writer| {
+            writer.left(5, "abcdefg", Style::new()).right(4, "42", Style::new()).put("xyzzy", Style::new());
+        });
+        assert_eq!(row, "abcd…  42xy…");
+    }
+
+    #[test]
+    fn wide_characters_stay_in_their_cell() {
+        let row = written(6, |writer| {
+            writer.left(4, "漢字漢字", Style::new()).put("ab", Style::new());
+        });
+        assert!(row.ends_with("ab"), "{row}");
+    }
+
+    #[test]
+    fn control_characters_are_removed() {
+        let row = written(8, |writer| {
+            writer.put("a\u{1b}[31m\u{202e}b\n", Style::new());
+        });
+        assert_eq!(row, "a[31mb  ");
+        assert_eq!(width("a\u{1b}[31m\u{202e}b\n"), 6);
+    }
+
+    #[test]
+    fn nothing_is_written_outside_the_buffer() {
+        let mut buf = Buffer::empty(Rect::new(0, 0, 4, 1));
+        LineWriter::new(&mut buf, Rect::new(9, 9, 5, 5), &Glyphs::new(GlyphSet::Unicode))
+            .put("text", Style::new())
+            .right(9, "1", Style::new())
+            .end_at(3)
+            .column(7)
+            .skip(70);
+        assert_eq!(buf, Buffer::empty(buf.area));
+    }
+
+    #[test]
+    fn text_is_wrapped_at_spaces() {
+        assert_eq!(wrap("one two  three", 7), ["one two", "three"]);
+        assert_eq!(wrap("abcdefgh ij", 3), ["abc", "def", "gh", "ij"]);
+        assert_eq!(wrap("漢字漢字", 5), ["漢字", "漢字"]);
+        assert_eq!(wrap("", 5), [""]);
+        assert_eq!(wrap("left: 14 s. Press u", 8), ["left:", "14 s.", "Press u"]);
+    }
+}
