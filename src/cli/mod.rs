@@ -48,12 +48,18 @@ Exit codes:
   2  an invalid argument, configuration or preset
   130  a study, or a run with --duration or --seeds, that was ended before its verdict";
 
+/// The version, with the commit if the build knew it: `0.1.1 (abcd1234)`.
+fn version() -> String {
+    let version = env!("CARGO_PKG_VERSION");
+    rumormill_scenario::report::COMMIT.map_or_else(|| version.to_owned(), |commit| format!("{version} ({commit})"))
+}
+
 /// A peer-to-peer blockchain playground in a terminal.
 ///
 /// Runs one node or a whole local cluster, with real networking, mining, gossip and chain synchronization, and shows what every
 /// peer does on a live dashboard.
 #[derive(Debug, Parser)]
-#[command(name = "rumormill", version, propagate_version = true, after_help = EXAMPLES)]
+#[command(name = "rumormill", version = version(), propagate_version = true, after_help = EXAMPLES)]
 pub struct Arguments {
     #[command(subcommand)]
     subcommand: Subcommand,

@@ -186,6 +186,10 @@ impl Layers {
         // Errors in a stable order.
         variables.sort();
         for (name, value) in variables {
+            // It is meant for the build, and `cargo run` passes it on.
+            if name == "RUMORMILL_COMMIT" {
+                continue;
+            }
             if name == CONFIG_VARIABLE {
                 config = Some(value.into());
                 continue;

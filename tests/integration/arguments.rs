@@ -244,5 +244,13 @@ fn help_and_version_succeed() {
             .code(0)
             .stdout(contains("Examples").and(contains("rumormill node").or(contains("rumormill cluster"))));
     }
-    rumormill(&["--version"]).code(0).stdout(contains(env!("CARGO_PKG_VERSION")));
+    let commit = rumormill_scenario::report::COMMIT.map(|commit| format!(" ({commit})")).unwrap_or_default();
+    rumormill(&["--version"]).code(0).stdout(format!("rumormill {}{commit}\n", env!("CARGO_PKG_VERSION")));
+}
+
+/// `cargo run` passes the variables of the build on to the program.
+#[test]
+fn the_variable_of_the_build_is_not_a_setting() {
+    let mut command = assert_cmd::Command::from_std(crate::common::rumormill());
+    command.env("RUMORMILL_COMMIT", "abcd1234").args(["node", "--ephemeral", "--print-config"]).assert().success();
 }

@@ -45,6 +45,10 @@ use std::time::Duration;
 use worker::Worker;
 use world::{PORT, World};
 
+/// Replaces the default agent of simulated nodes. Handshakes are part of the trace and of the byte counts, which a new version number
+/// alone must not change.
+const AGENT: &str = "rumormill/0.1.0";
+
 /// A network of nodes in virtual time.
 pub struct Simulation {
     now: Time,
@@ -149,7 +153,10 @@ impl Simulation {
     }
 
     /// Adds a node without starting it. Returns its index; [`Simulation::restart`] starts it.
-    pub fn add_stopped(&mut self, config: Config, keys: KeyPair, store: Box<dyn Store>) -> usize {
+    pub fn add_stopped(&mut self, mut config: Config, keys: KeyPair, store: Box<dyn Store>) -> usize {
+        if config.agent == Config::default().agent {
+            AGENT.clone_into(&mut config.agent);
+        }
         let index = self.hosts.len();
         self.world.add(keys.node_id());
         self.hosts.push(Host::new(index, Config { port: PORT, ..config }, keys, store));

@@ -33,3 +33,19 @@ fn nodes_on_different_chains_disconnect_with_a_reason() {
     assert!(reasons.iter().all(is_wrong_chain), "{reasons:?}");
     assert!(!events.iter().any(|event| matches!(event.event, Event::Banned { .. } | Event::NewPeer { .. })));
 }
+
+#[test]
+fn the_trace_does_not_depend_on_the_version_of_the_crate() {
+    let trace = |config: Config| {
+        let mut sim = Simulation::new(Arc::new(ChainSpec::lab()), 11);
+        for (seed, bootstrap) in [(1, Vec::new()), (2, vec![Simulation::address(0)])] {
+            sim.add(Config { bootstrap, ..config.clone() }, KeyPair::from_seed([seed; 32]), Box::new(MemoryStore::new()))
+                .unwrap();
+        }
+        sim.run_for(Duration::from_secs(1));
+        sim.trace_hash()
+    };
+    let with_agent = |agent: &str| trace(Config { agent: agent.to_owned(), ..Config::default() });
+    assert_eq!(trace(Config::default()), with_agent("rumormill/0.1.0"));
+    assert_ne!(trace(Config::default()), with_agent("another/1"));
+}

@@ -12,7 +12,7 @@ pub struct Page {
 
 macro_rules! pages {
     ($($file:literal $speed:literal $figures:expr,)*) => {
-        [$(Page { text: include_str!(concat!(env!("PRESETS"), "/lessons/", $file, ".md")), speed: $speed, figures: &$figures }),*]
+        [$(Page { text: include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/lessons/", $file, ".md")), speed: $speed, figures: &$figures }),*]
     };
 }
 

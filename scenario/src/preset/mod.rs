@@ -46,7 +46,7 @@ use std::path::Path;
 
 macro_rules! built_in {
     ($($name:literal),* $(,)?) => {
-        &[$(($name, include_str!(concat!(env!("PRESETS"), "/", $name, ".toml")))),*]
+        &[$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/", $name, ".toml")))),*]
     };
 }
 

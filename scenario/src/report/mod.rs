@@ -1,7 +1,10 @@
 //! A run's report as text, JSON, and JUnit XML for continuous integration; the arrivals of its blocks as CSV, and the block tree as a
 //! graph.
 
+mod version;
+
 pub use crate::compat::moved_from_report::*;
+pub use version::COMMIT;
 
 use crate::measure::student_t;
 use crate::measure::{Arrival, Histogram, Outcome, PastFault, Propagation, RunFacts, Traffic};
