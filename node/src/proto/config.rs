@@ -1,7 +1,7 @@
 //! Configuration of a node.
 
-use super::HostPeer;
 use super::limits::{BODIES_PER_PEER, INITIAL_DOWNLOAD, REFUSAL};
+use super::{HostPeer, canonical};
 use crate::chain::{AccountId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -310,6 +310,17 @@ impl Timing {
 }
 
 impl Config {
+    /// The only node that is accepted at an address, if there is one.
+    pub(crate) fn pinned_at(&self, address: SocketAddr) -> Option<NodeId> {
+        self.pinned.iter().find(|(pinned, _)| canonical(*pinned) == canonical(address)).map(|(_, node)| *node)
+    }
+
+    /// Accepts only this node at an address, instead of any that was pinned there before.
+    pub(crate) fn pin(&mut self, address: SocketAddr, node: NodeId) {
+        self.pinned.retain(|(pinned, _)| canonical(*pinned) != canonical(address));
+        self.pinned.push((address, node));
+    }
+
     /// Whether a node may be a peer if its address is no bootstrap address.
     pub(super) fn may_be_peer(&self, node: &NodeId) -> bool {
         self.neighbors.as_ref().is_none_or(|neighbors| neighbors.contains_key(node))

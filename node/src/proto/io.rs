@@ -66,7 +66,7 @@ pub enum Command {
     Connect(SocketAddr),
     /// The same for a host name, whose addresses can change: the node looks it up whenever it is not connected, and dials all of them.
     ConnectHost(HostPeer),
-    /// Accepts only this node at an address.
+    /// Accepts only this node at an address. It replaces any node that was pinned there before.
     Pin(SocketAddr, NodeId),
     /// Links this node only with these nodes, which it dials where they listen, and with those at bootstrap addresses; `None`: with
     /// any.

@@ -51,9 +51,10 @@ impl Host {
 }
 
 impl Discovery {
-    /// Connects to a peer by its host name from now on.
+    /// Connects to a peer by its host name from now on. A node id replaces the one that was given for the same name and port.
     pub(crate) fn connect_host(&mut self, cx: &mut Context, peers: &Peers, peer: HostPeer) {
-        self.hosts.retain(|host| host.peer != peer);
+        let is_corrected = |old: &HostPeer| peer.node.is_some() && old.host == peer.host && old.port == peer.port;
+        self.hosts.retain(|host| host.peer != peer && !is_corrected(&host.peer));
         self.hosts.extend(hosts(&[peer], cx.now));
         self.on_hosts_timer(cx, peers);
     }
@@ -115,7 +116,7 @@ impl Discovery {
             }
             if let Some(node) = host.peer.node {
                 let new = found.iter().filter(|address| !host.addresses.contains(address));
-                cx.config.pinned.extend(new.map(|address| (*address, node)));
+                new.for_each(|address| cx.config.pin(*address, node));
             }
             // IPv4 goes first, because nodes listen on the IPv4 loopback address by default.
             let has_ipv4 = found.iter().any(SocketAddr::is_ipv4);

@@ -28,9 +28,10 @@ impl State {
         } else if !discovery.on_query_connected(connection, &address, &id) && id != cx.id {
             return peers.close(cx, connection, CloseReason::Abrupt(DisconnectReason::UnexpectedNode));
         }
-        let pinned = cx.config.pinned.iter().find(|(pinned, _)| direction == Direction::Outbound && *pinned == address);
-        if let Some((_, expected)) = pinned.filter(|(_, expected)| *expected != id) {
-            let reason = DisconnectReason::NotPinned(*expected);
+        if let Some(expected) =
+            cx.config.pinned_at(address).filter(|expected| direction == Direction::Outbound && *expected != id)
+        {
+            let reason = DisconnectReason::NotPinned(expected);
             return peers.close(cx, connection, CloseReason::Abrupt(reason));
         }
         if direction == Direction::Outbound && discovery.book.is_bootstrap(&address) {

@@ -1,4 +1,7 @@
 //! Owns the components and routes each input to the ones that it concerns.
+//!
+//! `connections` handles new and ended connections, `messages` checks the rate of messages from peers and dispatches them, and
+//! `behavior` is the interface through which drivers run a node.
 
 mod behavior;
 mod connections;
@@ -347,7 +350,7 @@ impl State {
             Command::MineBlock => self.run_miner(Miner::mine_block),
             Command::PauseSync(paused) => self.sync.set_paused(cx, peers, paused),
             Command::LookUp(node) => self.discovery.look_up(cx, peers, node),
-            Command::Pin(address, id) => cx.config.pinned.push((address, id)),
+            Command::Pin(address, id) => cx.config.pin(address, id),
             Command::Connect(address) => self.discovery.connect(cx, peers, address),
             Command::ConnectHost(peer) => self.discovery.connect_host(cx, peers, peer),
             Command::Neighbors(neighbors) => self.discovery.set_neighbors(cx, peers, neighbors),

@@ -151,3 +151,16 @@ fn peer_with_a_name_can_be_added_later() {
     test.wait(limits::HOST_FAMILY_DELAY);
     assert_eq!(test.take_dialed(), ["10.0.0.1:9000", "[::1]:9000"]);
 }
+
+#[test]
+fn later_node_id_corrects_that_of_a_name() {
+    let mut test = with_host(Some(peer_keys(2).node_id()));
+    test.resolve(&["10.0.0.1"]);
+    let corrected = HostPeer { host: NAME.to_owned(), port: 9_000, node: Some(peer_keys(1).node_id()) };
+    test.handle(Input::Command(Command::ConnectHost(corrected)));
+    test.wait(2 * SECOND);
+    test.resolve(&["10.0.0.1", "10.0.0.2"]);
+    test.answer_dial(2, "10.0.0.2:9000");
+    test.answer_dial(1, "10.0.0.1:9000");
+    assert_eq!(test.node.ready_peers(), [peer_keys(1).node_id()]);
+}
