@@ -3,7 +3,8 @@
 use crate::util::Rate;
 use std::time::Duration;
 
-/// Timeout of a transport's whole handshake: three messages over the slowest link in use.
+/// Timeout of a transport's whole handshake: three messages over the slowest link in use. A longer `Timing::handshake`
+/// replaces it.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Longest HTTP request of a peer that opens a WebSocket. Browsers send about 500 bytes, and cookies for the same host.
 pub const UPGRADE_REQUEST: u64 = 16 << 10;

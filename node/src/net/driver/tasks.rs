@@ -15,6 +15,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 
@@ -30,7 +31,7 @@ impl Driver {
             let _address_slot = address_slot;
             // Without it, the connection is only slower.
             let _ = stream.set_nodelay(true);
-            let deadline = shared.pause.deadline(HANDSHAKE_TIMEOUT);
+            let deadline = shared.pause.deadline(shared.transport_timeout());
             let securing = async {
                 let mut stream = tokio::select! {
                     biased;
@@ -140,7 +141,7 @@ impl Shared {
         };
         // Connections gather frames into large writes, so the system must not delay them.
         stream.set_nodelay(true).map_err(|error| dial_error(&error))?;
-        let deadline = self.pause.deadline(HANDSHAKE_TIMEOUT);
+        let deadline = self.pause.deadline(self.transport_timeout());
         let securing = secure_until(&mut stream, &self.credentials, Direction::Outbound, deadline.passed());
         let secured = securing.await.map_err(|error| match error {
             SecureError::TimedOut => DialError::TimedOut,
@@ -156,6 +157,11 @@ impl Shared {
             return Err(DialError::TimedOut);
         };
         Ok((Stream::Tcp(stream), secured, handle))
+    }
+
+    /// Timeout of the transport's handshake. A user who allows more time for the whole handshake allows it for this part too.
+    fn transport_timeout(&self) -> Duration {
+        self.timing.handshake.max(HANDSHAKE_TIMEOUT)
     }
 
     /// Runs a secured connection until it ends.
