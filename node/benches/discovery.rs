@@ -5,14 +5,12 @@
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
-mod common;
-
-use common::{keys, random};
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Config, Discovery};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
+use rumormill_node::testing::bench::{keys, random};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -10,20 +10,15 @@
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
-mod common;
-#[path = "../tests/integration/common/nodes.rs"]
-mod nodes;
-#[path = "../tests/integration/common/raw_peer.rs"]
-mod raw_peer;
-
-use nodes::{Lab, with_admission};
-use raw_peer::RawPeer;
 use rumormill_node::Node;
 use rumormill_node::chain::{ChainSpec, KeyPair};
 use rumormill_node::net::Transport;
 use rumormill_node::net::limits::REFERRALS;
 use rumormill_node::net::secure::{Credentials, secure};
 use rumormill_node::proto::{Admission, Config, Direction, Timing};
+use rumormill_node::testing::bench;
+use rumormill_node::testing::nodes::{Lab, with_admission};
+use rumormill_node::testing::raw_peer::RawPeer;
 use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
@@ -160,11 +155,11 @@ fn rate() {
 }
 
 fn processor_time() -> Duration {
-    common::processor_time().expect("/proc, which only Linux has")
+    bench::processor_time().expect("/proc, which only Linux has")
 }
 
 fn resident_memory() -> u64 {
-    common::resident_memory().expect("/proc, which only Linux has")
+    bench::resident_memory().expect("/proc, which only Linux has")
 }
 
 fn memory() {

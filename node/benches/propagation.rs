@@ -5,13 +5,11 @@
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
-mod common;
-
-use common::keys;
 use rumormill_node::Node;
 use rumormill_node::chain::{BlockId, ChainSpec, Transaction};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Command, Config, Discovery, Event, EventSink, Mining, NodeEvent};
+use rumormill_node::testing::bench::keys;
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};

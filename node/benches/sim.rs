@@ -6,14 +6,12 @@
 
 #![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
-mod common;
-
-use common::{keys, processor_time, random, resident_memory};
 use rumormill_node::chain::{ChainSpec, SealKind};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Config, Discovery, Mining, Timing};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::MemoryStore;
+use rumormill_node::testing::bench::{keys, processor_time, random, resident_memory};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -27,7 +27,7 @@
 //! - `tcp`: the TCP driver and the database. Without it, the crate does no I/O and compiles to WebAssembly.
 //! - `tls`: `tcp` with [`Transport::Tls`](net::Transport::Tls).
 //! - `net` (default): all of the above.
-//! - `upnp`: asks the gateway to forward the node's port.
+//! - `upnp`: `net`, and asks the gateway to forward the node's port.
 //!
 //! # Modules
 //!
@@ -47,19 +47,26 @@
 #![warn(missing_docs)]
 
 pub mod chain;
+mod compat;
 pub mod link;
 #[cfg(feature = "tcp")]
 #[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "does I/O")]
 pub mod net;
+/// The part of the TCP driver that a node in a web page uses: the handshake and the encryption.
 #[cfg(all(feature = "browser", not(feature = "tcp")))]
-#[path = "net/browser.rs"]
-pub mod net;
+pub mod net {
+    pub mod limits;
+    pub mod secure;
+}
 pub mod proto;
 pub mod sim;
 #[doc(hidden)] // For the crate `rumormill-scenario`.
 pub mod small_map;
 #[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "does I/O")]
 pub mod store;
+#[cfg(feature = "testing")]
+#[doc(hidden)]
+pub mod testing;
 pub mod util;
 pub mod wire;
 

@@ -1,4 +1,4 @@
-//! A map for few entries, which compiles faster than `BTreeMap`: the compiler generates the code of a map for each type of key and value.
+//! A map for few entries. Simulations run measurably faster with it than with `BTreeMap`; `docs/decisions.md` has the figures.
 
 use std::iter::Zip;
 use std::slice;

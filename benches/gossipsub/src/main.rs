@@ -2,8 +2,6 @@
 
 #![forbid(unsafe_code)]
 
-#[path = "../../../node/benches/common/mod.rs"]
-mod common;
 mod deliveries;
 mod flood;
 mod gossipsub;
@@ -75,7 +73,7 @@ fn create_graph(nodes: usize, dials: usize) -> Vec<Vec<usize>> {
     let mut choose = |node: usize| {
         let mut earlier: Vec<_> = (0..node).collect();
         while earlier.len() > dials {
-            earlier.swap_remove(common::random(&mut seed, earlier.len()));
+            earlier.swap_remove(rumormill_node::testing::bench::random(&mut seed, earlier.len()));
         }
         earlier
     };

@@ -1,6 +1,6 @@
 //! One round of one system: starts it, publishes messages, and measures.
 
-use crate::common::processor_time;
+use rumormill_node::testing::bench::processor_time;
 use crate::deliveries::{Deliveries, message};
 use crate::{Graph, LARGE_BYTES, Publish, Result, System, flood, gossipsub, rumormill};
 use rumormill_node::wire::limits::MAX_DATA;

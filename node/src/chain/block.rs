@@ -5,7 +5,7 @@ use sha2::{Digest, Sha256};
 use std::fmt;
 
 /// A block header.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Header {
     /// Version of the consensus rules.
     pub version: u16,
@@ -31,7 +31,7 @@ pub struct Header {
 }
 
 /// A header and its transactions.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, bincode::Encode)]
 pub struct Block {
     /// The header.
     pub header: Header,

@@ -5,7 +5,7 @@ use std::fmt;
 macro_rules! id {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]
+        #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, bincode::Encode, bincode::Decode)]
         pub struct $name(pub [u8; 32]);
 
         impl $name {
@@ -32,7 +32,7 @@ macro_rules! id {
 
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+                f.write_str(&hex::encode(self.0))
             }
         }
 
@@ -46,8 +46,7 @@ macro_rules! id {
             type Err = ParseIdError;
 
             fn from_str(text: &str) -> Result<Self, ParseIdError> {
-                let mut bytes = [0; 32];
-                decode_hex(text, &mut bytes).map(|()| Self(bytes)).ok_or(ParseIdError)
+                hex::FromHex::from_hex(text).map(Self).map_err(|_| ParseIdError)
             }
         }
 
@@ -81,14 +80,7 @@ fn first_eight(bytes: &[u8; 32]) -> u64 {
 
 /// Decodes hexadecimal digits into `bytes`. Returns `None` if their number is wrong or there are other characters.
 pub fn decode_hex(text: &str, bytes: &mut [u8]) -> Option<()> {
-    if text.len() != 2 * bytes.len() {
-        return None;
-    }
-    let digit = |digit: u8| char::from(digit).to_digit(16);
-    for (byte, pair) in bytes.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
-        *byte = (digit(pair[0])? << 4 | digit(pair[1])?) as u8;
-    }
-    Some(())
+    hex::decode_to_slice(text, bytes).ok()
 }
 
 /// A text is not an id.

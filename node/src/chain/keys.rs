@@ -3,14 +3,13 @@
 //! [ZIP 215](https://zips.z.cash/zip-0215) defines the edge cases of Ed25519 so that batch verification and single verification
 //! agree. All nodes must agree on the validity of a block, however they verify it.
 
-use super::ids::decode_hex;
 use super::{AccountId, NodeId};
 use std::fmt;
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
 /// An Ed25519 signature.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Signature(pub [u8; 64]);
 
 /// A secret key and its public key. Clones share the secret key, and dropping the last one wipes it from memory.
@@ -56,7 +55,7 @@ impl fmt::Debug for KeyPair {
 
 impl fmt::Display for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        f.write_str(&hex::encode(self.0))
     }
 }
 
@@ -68,11 +67,9 @@ impl serde::Serialize for Signature {
 
 impl<'de> serde::Deserialize<'de> for Signature {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (text, mut bytes) = (<std::borrow::Cow<'de, str>>::deserialize(deserializer)?, [0; 64]);
-        let decoded = decode_hex(&text, &mut bytes);
-        decoded
-            .map(|()| Self(bytes))
-            .ok_or_else(|| serde::de::Error::custom("invalid signature: expected 128 hexadecimal digits"))
+        let text = <std::borrow::Cow<'de, str>>::deserialize(deserializer)?;
+        let bytes = hex::FromHex::from_hex(&*text);
+        bytes.map(Self).map_err(|_| serde::de::Error::custom("invalid signature: expected 128 hexadecimal digits"))
     }
 }
 
@@ -87,8 +84,7 @@ impl Signature {
 
 impl fmt::Debug for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [a, b, c, d, ..] = self.0;
-        write!(f, "Signature({a:02x}{b:02x}{c:02x}{d:02x})")
+        write!(f, "Signature({})", hex::encode(&self.0[..4]))
     }
 }
 

@@ -174,7 +174,7 @@ impl Template {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::testing::*;
+    use crate::testing::chain::*;
 
     #[test]
     fn transactions_that_cannot_be_executed_are_left_out() {

@@ -1,5 +1,8 @@
 //! The ledger: blocks, accounts, validation, fork choice and the mempool.
 //!
+//! Transfers between accounts are signed with Ed25519, and the accounts form a Merkle tree. Blocks are sealed by proof of work, proof
+//! of space or a lottery, and the chain with the most work is the main chain.
+//!
 //! Everything here is deterministic. Times are arguments: Unix time in milliseconds.
 
 mod block;
@@ -14,8 +17,6 @@ mod mining;
 pub(crate) mod seal;
 mod spec;
 mod state;
-#[cfg(test)]
-pub(crate) mod testing;
 mod transaction;
 mod validate;
 

@@ -260,8 +260,8 @@ pub fn next_difficulty(parent: u64, parent_time: u64, grandparent_time: u64, blo
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::testing::*;
     use crate::chain::{HeaderError, HeaderRule, Ledger, MiningJob, Stream, Template};
+    use crate::testing::chain::*;
     use rand::rngs::ChaCha8Rng;
     use rand::{RngExt, SeedableRng};
     use std::sync::Arc;

@@ -4,7 +4,20 @@ use super::limits::{COIN, DEFAULT_TRIES_PER_SECOND, HEADER_VERSION, MAX_FUTURE_M
 use super::{Account, AccountId, Block, BlockId, Header, KeyPair, Seal, SealKind, State, encode};
 
 /// Number of a chain. Part of every signature, so that a transfer is valid on one chain only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    serde::Serialize,
+    serde::Deserialize,
+    bincode::Encode,
+    bincode::Decode,
+)]
 pub struct ChainId(pub u32);
 
 /// Parameters of a stream: blocks of one chain with their own difficulty. Every block follows the last one of any stream.

@@ -3,7 +3,7 @@
 use super::{AccountId, ChainId, KeyPair, Signature, TransactionError, TxId, encode};
 
 /// A transfer between accounts. Amounts are in the smallest unit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
 pub struct Transfer {
     /// The chain on which it is valid.
     pub chain: ChainId,
@@ -20,7 +20,7 @@ pub struct Transfer {
 }
 
 /// A transfer with the payer's signature.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
 pub struct Transaction {
     /// The signed transfer.
     pub transfer: Transfer,

@@ -176,8 +176,8 @@ impl<'a> Execution<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::testing::*;
     use crate::chain::{Account, AccountId, ChainId, ExecutionError, Hash256, Transfer, transaction_root};
+    use crate::testing::chain::*;
 
     fn job(builder: &Builder, block: Block) -> ValidationJob {
         let parent_state = builder.state.clone();

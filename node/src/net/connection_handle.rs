@@ -22,7 +22,7 @@ struct QueuedFrame {
 }
 
 #[derive(Default)]
-struct State {
+struct SharedState {
     outbox: Outbox<QueuedFrame>,
     pacer: Pacer,
     close: Option<CloseReason>,
@@ -54,7 +54,7 @@ impl Default for Uplink {
 /// The node task's access to one connection.
 #[derive(Default)]
 pub struct ConnectionHandle {
-    state: Mutex<State>,
+    state: Mutex<SharedState>,
     pub limits: ReceiveLimits,
     /// Bytes that the peer has accepted.
     written: AtomicU64,
@@ -71,7 +71,13 @@ impl ConnectionHandle {
     pub(super) fn new(pause: Arc<PauseControl>, uplink: Arc<Uplink>, conditions: LinkConditions, seed: u64) -> Self {
         let new_conditions = Some(conditions).filter(|conditions| !conditions.is_clear());
         let pacer = Pacer::new(uplink.bandwidth.peer);
-        Self { state: Mutex::new(State { new_conditions, pacer, ..State::default() }), seed, pause, uplink, ..Self::default() }
+        Self {
+            state: Mutex::new(SharedState { new_conditions, pacer, ..SharedState::default() }),
+            seed,
+            pause,
+            uplink,
+            ..Self::default()
+        }
     }
 
     /// The peer's handshake has arrived.
@@ -138,7 +144,7 @@ impl ConnectionHandle {
     /// frames are moved in chunks if the peer supports that. Returns whether there were any.
     pub(super) fn pop_frames(&self, now: Instant, bytes: usize, into: &mut VecDeque<Bytes>) -> bool {
         let mut state = lock(&self.state);
-        let State { outbox, pacer, .. } = &mut *state;
+        let SharedState { outbox, pacer, .. } = &mut *state;
         let mut total = self.uplink.bandwidth.total.map(|_| lock(&self.uplink.pacer));
         let time = self.time(now);
         let mut taken = 0;

@@ -19,11 +19,11 @@ pub struct LinkTable {
     node: NodeId,
     pause: Arc<PauseControl>,
     uplink: Arc<Uplink>,
-    state: Mutex<State>,
+    state: Mutex<Links>,
 }
 
 #[derive(Default)]
-struct State {
+struct Links {
     /// Peers whose link is not clear.
     conditioned: BTreeMap<NodeId, ConditionedLink>,
     connections: Vec<(NodeId, Weak<ConnectionHandle>)>,

@@ -5,7 +5,7 @@
 //!
 //! | Module | Content |
 //! |---|---|
-//! | `node`, `builder`, `events` | the public interface |
+//! | `node`, `builder` | the public interface |
 //! | `driver`, `clock` | the node's task, and the tasks it spawns; its time |
 //! | `listener`, `pending_inbound` | accepts connections, and limits those whose handshake is not complete |
 //! | `secure` | transports: Noise, TLS or plain |

@@ -26,7 +26,7 @@ struct Pending {
 }
 
 #[derive(Default)]
-struct State {
+struct PendingConnections {
     /// In the order of arrival.
     pending: BTreeMap<u64, Pending>,
     next_id: u64,
@@ -36,7 +36,7 @@ struct State {
 #[derive(Default)]
 pub struct PendingInbound {
     pause: Arc<PauseControl>,
-    state: Mutex<State>,
+    state: Mutex<PendingConnections>,
     freed: Notify,
 }
 
@@ -94,7 +94,7 @@ impl PendingInbound {
     }
 }
 
-impl State {
+impl PendingConnections {
     /// Selects the oldest connection of the host with the most pending ones, among those past their grace period.
     fn select_eviction_candidate(&self, now: Instant) -> Option<u64> {
         let mut per_host: BTreeMap<IpAddr, usize> = BTreeMap::new();

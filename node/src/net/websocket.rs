@@ -4,7 +4,6 @@
 
 use super::connection::Socket;
 use super::limits::UPGRADE_REQUEST;
-use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use std::io::{self, ErrorKind, IoSlice};
 use std::net::IpAddr;
 use std::pin::Pin;
@@ -12,9 +11,8 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadBuf};
 use tokio::net::TcpStream;
+use tungstenite::handshake::derive_accept_key;
 
-/// Every server appends this to the client's key (RFC 6455, section 1.3).
-const KEY_SUFFIX: &str = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const CONTINUATION: u8 = 0;
 const BINARY: u8 = 2;
 const CLOSE: u8 = 8;
@@ -176,7 +174,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
     /// It was refused.
     pub async fn accept(stream: S) -> io::Result<Self> {
         let mut stream = BufReader::new(stream);
-        let (status, error) = match read_request(&mut stream).await?.answer() {
+        let (status, error) = match answer(&read_request(&mut stream).await?) {
             Ok(answer) => {
                 stream.write_all(answer.as_bytes()).await?;
                 return Ok(Self {
@@ -330,55 +328,41 @@ fn append_frame(out: &mut Vec<u8>, opcode: u8, length: usize, content: &[u8]) {
     out.extend_from_slice(content);
 }
 
-/// The headers of an HTTP request that matter here.
-#[derive(Default)]
-struct Request {
-    upgrade: String,
-    version: String,
-    key: String,
-    host: String,
-    origin: Option<String>,
-}
-
-async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Request> {
-    let (mut request, mut lines) = (Request::default(), stream.take(UPGRADE_REQUEST));
-    loop {
-        let mut line = String::new();
-        if lines.read_line(&mut line).await? == 0 {
+/// Reads an HTTP request up to the empty line that ends its headers. Frames may follow it.
+async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Vec<u8>> {
+    let (mut request, mut lines) = (Vec::new(), stream.take(UPGRADE_REQUEST));
+    while !request.ends_with(b"\n\r\n") && !request.ends_with(b"\n\n") {
+        if lines.read_until(b'\n', &mut request).await? == 0 {
             return Err(io::Error::new(ErrorKind::InvalidData, "incomplete or too long HTTP request"));
         }
-        let line = line.trim_end();
-        if line.is_empty() {
-            return Ok(request);
-        }
-        let Some((name, value)) = line.split_once(':') else { continue };
-        let value = value.trim().to_owned();
-        match name.to_ascii_lowercase().as_str() {
-            "upgrade" => request.upgrade = value,
-            "sec-websocket-version" => request.version = value,
-            "sec-websocket-key" => request.key = value,
-            "host" => request.host = value,
-            "origin" => request.origin = Some(value),
-            _ => {}
-        }
     }
+    Ok(request)
 }
 
-impl Request {
-    /// The answer that opens the WebSocket, or a status and the reason why there is none.
-    fn answer(&self) -> Result<String, (&'static str, &'static str)> {
-        if !self.upgrade.eq_ignore_ascii_case("websocket") || self.key.is_empty() || self.version != "13" {
-            return Err(("400 Bad Request", "This port is for nodes, and for pages that are nodes. It has no page."));
-        }
-        if self.origin.as_deref().is_some_and(|origin| !is_same_host(origin, &self.host)) {
-            return Err(("403 Forbidden", "Only a page from the IP address of this node can connect to it."));
-        }
-        let hash = digest(&SHA1_FOR_LEGACY_USE_ONLY, format!("{}{KEY_SUFFIX}", self.key).as_bytes());
-        let accept = base64(hash.as_ref());
-        Ok(format!(
-            "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {accept}\r\n\r\n"
-        ))
+/// The answer that opens the WebSocket, or a status and the reason why there is none.
+fn answer(request: &[u8]) -> Result<String, (&'static str, &'static str)> {
+    const NO_PAGE: (&str, &str) = ("400 Bad Request", "This port is for nodes, and for pages that are nodes. It has no page.");
+    let mut headers = vec![httparse::EMPTY_HEADER; request.split(|byte| *byte == b'\n').count()];
+    let mut parsed = httparse::Request::new(&mut headers);
+    if !parsed.parse(request).is_ok_and(|status| status.is_complete()) {
+        return Err(NO_PAGE);
     }
+    let header = |name: &str| {
+        let header = parsed.headers.iter().rfind(|header| header.name.eq_ignore_ascii_case(name))?;
+        Some(String::from_utf8_lossy(header.value))
+    };
+    let [upgrade, version, key, host] =
+        ["upgrade", "sec-websocket-version", "sec-websocket-key", "host"].map(|name| header(name).unwrap_or_default());
+    if !upgrade.eq_ignore_ascii_case("websocket") || key.is_empty() || version != "13" {
+        return Err(NO_PAGE);
+    }
+    if header("origin").is_some_and(|origin| !is_same_host(&origin, &host)) {
+        return Err(("403 Forbidden", "Only a page from the IP address of this node can connect to it."));
+    }
+    let accept = derive_accept_key(key.as_bytes());
+    Ok(format!(
+        "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {accept}\r\n\r\n"
+    ))
 }
 
 /// Whether a page comes from the host that it connects to. Any other page that somebody opens could use their browser to reach nodes in
@@ -390,17 +374,6 @@ fn is_same_host(origin: &str, host: &str) -> bool {
     };
     let (Some((_, origin)), host) = (origin.split_once("://"), name(host)) else { return false };
     name(origin) == host && (host == "localhost" || host.parse::<IpAddr>().is_ok())
-}
-
-fn base64(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let encode = |chunk: &[u8]| {
-        let bits = (0..3).fold(0, |bits, index| bits << 8 | usize::from(chunk.get(index).copied().unwrap_or(0)));
-        (0..4)
-            .map(move |index| if index <= chunk.len() { char::from(DIGITS[bits >> (18 - 6 * index) & 63]) } else { '=' })
-            .collect::<String>()
-    };
-    bytes.chunks(3).map(encode).collect()
 }
 
 #[cfg(test)]
@@ -510,6 +483,8 @@ mod tests {
     async fn browsers_and_endless_requests_are_refused() {
         let (answer, _) = refused("GET / HTTP/1.1\r\nHost: 127.0.0.1:8080\r\n\r\n").await;
         assert!(answer.starts_with("HTTP/1.1 400 ") && answer.contains("This port is for nodes"), "{answer}");
+        let (answer, _) = refused(&format!("{REQUEST}no header\r\n\r\n")).await;
+        assert!(answer.starts_with("HTTP/1.1 400 "), "{answer}");
         let (answer, error) = refused(&"GET / ".repeat(9_000)).await;
         assert!(answer.is_empty() && error.to_string().contains("too long"), "{error}");
     }

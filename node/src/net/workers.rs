@@ -234,8 +234,8 @@ fn attempt<T>(work: impl Fn() -> T) -> Option<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::testing::{Builder, easy_spec, pay};
     use crate::chain::{AccountId, ChainSpec, Ledger, Need, Transfer, transaction_root};
+    use crate::testing::chain::{Builder, easy_spec, pay};
     use std::time::Duration;
 
     const TIMEOUT: Duration = Duration::from_secs(20);

@@ -4,6 +4,9 @@ use super::Mining;
 use crate::wire::limits::MAX_PAYLOAD;
 use std::time::Duration;
 
+#[allow(deprecated, reason = "its path in earlier releases")]
+pub use crate::compat::DUPLICATE_KEY_PINGS;
+
 /// Limit of messages that wait for one peer.
 pub const OUTBOX_MESSAGES: usize = 1_000;
 /// Limit of bytes that wait for one peer. A message above 6 MiB counts as 6 MiB, so that the largest block fits.

@@ -215,10 +215,10 @@ impl Miner {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::testing::{Builder, easy_spec, pay};
     use crate::proto::context::Context;
     use crate::proto::testing::context;
     use crate::proto::{Config, Mining};
+    use crate::testing::chain::{Builder, easy_spec, pay};
     use std::time::Duration;
 
     const READY: Conditions = Conditions { has_peers: true, has_bootstrap: true, catching_up_until: None, tip_since: Time(0) };

@@ -3,8 +3,8 @@
 use super::context::Context;
 use super::peers::{Peer, Peers, Purpose};
 use super::{Config, ConnectionId, Direction, Event, Output, Time};
-use crate::chain::testing::easy_spec;
 use crate::chain::{KeyPair, NodeId};
+use crate::testing::chain::easy_spec;
 use crate::wire::{Capabilities, Hello, Message};
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -30,7 +30,7 @@ enum Phase {
 }
 
 /// One end of a connection.
-pub(super) struct Connection {
+pub(super) struct ConnectionEnd {
     peer: usize,
     phase: Phase,
     /// The link toward the peer.
@@ -99,7 +99,7 @@ impl Host {
     fn connect(&mut self, connection: ConnectionId, peer: usize, phase: Phase, cx: &Context<'_>) {
         let seed = derived_seed(cx.world.seed, connection.0);
         let link = SimLink::new(cx.world.conditions(self.index, peer), self.config.bandwidth.peer, seed);
-        self.connections.insert(connection, Connection { peer, phase, link });
+        self.connections.insert(connection, ConnectionEnd { peer, phase, link });
     }
 
     /// Sends a message over an open connection.
@@ -175,7 +175,7 @@ impl Host {
 
     /// Payload reaches the node, or the line with limited bandwidth before it.
     pub(super) fn on_arrival(&mut self, id: ConnectionId, payload: Payload, cx: &mut Context<'_>) -> Option<Input> {
-        let is_open = |connection: &Connection| connection.phase != Phase::Closed;
+        let is_open = |connection: &ConnectionEnd| connection.phase != Phase::Closed;
         let downlink = self.downlink.as_mut().filter(|_| self.connections.get(&id).is_some_and(is_open));
         let Some(downlink) = downlink else { return self.on_payload(id, payload, cx) };
         if let Some(time) = downlink.push(id, payload, cx.now) {
@@ -282,7 +282,7 @@ impl Host {
     pub(super) fn start_next_uploads(&mut self, cx: &mut Context<'_>) {
         while self.sequential_uploads {
             let total = self.total();
-            let transfer = |connection: &Connection| connection.link.waiting_transfer(total);
+            let transfer = |connection: &ConnectionEnd| connection.link.waiting_transfer(total);
             if self.uploading.and_then(|id| self.connections.get(&id)).is_some_and(|current| transfer(current).is_some()) {
                 return;
             }

@@ -1,6 +1,6 @@
 //! One machine: its node, its store, its miner.
 
-use super::connections::Connection;
+use super::connections::ConnectionEnd;
 use super::downlink::Downlink;
 use super::mailbox::Mailbox;
 use super::queue::{Numbers, Queue, RemoteEvent, SimEvent};
@@ -137,7 +137,7 @@ pub(super) struct Host {
     event_numbers: Numbers,
     /// When the node needs [`Input::Deadline`].
     deadline: Time,
-    pub(super) connections: SmallMap<ConnectionId, Connection>,
+    pub(super) connections: SmallMap<ConnectionId, ConnectionEnd>,
     pub(super) connection_numbers: Numbers,
     /// Addresses of unanswered dials.
     pub(super) dials: SmallMap<ConnectionId, SocketAddr>,

@@ -3,6 +3,7 @@
 //! The nodes are the same [`State`]s that `net` runs over TCP. Work that a real node does outside its state machine (validation,
 //! signatures, disk) takes no virtual time, unless a time for validation is set, and its results are shared by the nodes of a thread.
 //!
+//! It is a conservative parallel discrete-event simulation, whose lookahead is the latency of the links.
 //! Each node has its own event queue, ordered by time. Nodes have an effect on each other only through messages, which take at
 //! least the latency of a link. So each node runs alone for a window of that length, and then they exchange their messages. Nodes
 //! must not share state in any other way.

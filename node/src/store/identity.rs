@@ -7,8 +7,7 @@ use super::StoreError;
 use super::directory::replace_file;
 use super::limits::KEY_FILE_BYTES;
 use super::text_file::text_of;
-use crate::chain::{KeyPair, decode_hex};
-use std::fmt::Write;
+use crate::chain::KeyPair;
 use std::fs::File;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -64,7 +63,7 @@ pub fn load(path: &Path) -> Result<Option<KeyPair>, StoreError> {
         return Err(damaged("expected one line besides comments"));
     };
     let mut seed = Zeroizing::new([0; 32]);
-    decode_hex(line, seed.as_mut()).ok_or_else(|| damaged("expected 64 hexadecimal digits"))?;
+    hex::decode_to_slice(line, seed.as_mut()).map_err(|_| damaged("expected 64 hexadecimal digits"))?;
     Ok(Some(KeyPair::from_seed(*seed)))
 }
 
@@ -77,15 +76,12 @@ pub fn generate() -> Result<KeyPair, StoreError> {
 
 fn create(path: &Path) -> Result<KeyPair, StoreError> {
     let keys = generate()?;
-    // Large enough not to be moved, which would leave a copy in memory.
-    let mut text = Zeroizing::new(String::with_capacity(COMMENT.len() + 65));
-    text.push_str(COMMENT);
-    for byte in keys.seed().iter() {
-        // Writing to a string cannot fail.
-        let _ = write!(text, "{byte:02x}");
-    }
-    text.push('\n');
-    let written = replace_file(path, text.as_bytes());
+    // Each buffer has its final size from the start: one that grows would leave a copy of the key in memory.
+    let mut digits = Zeroizing::new([0; 64]);
+    let encoded = hex::encode_to_slice(keys.seed().as_slice(), digits.as_mut_slice());
+    debug_assert!(encoded.is_ok(), "there are two digits for each byte");
+    let text = Zeroizing::new([COMMENT.as_bytes(), digits.as_slice(), b"\n"].concat());
+    let written = replace_file(path, &text);
     written.map_err(|error| StoreError::NotWritable { path: path.to_owned(), reason: error.to_string() })?;
     Ok(keys)
 }

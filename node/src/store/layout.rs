@@ -10,13 +10,13 @@
 //!
 //! Format 1 has no `first-block` and no snapshot.
 //!
-//! Headers and blocks have the encoding of the wire protocol. Everything is verified when it is read: a header against the id in
+//! Headers and blocks are encoded by bincode, as on the wire. Everything is verified when it is read: a header against the id in
 //! its key, a block against its checksum and id, the accounts against the state root of the tip.
 
 use super::StoreError;
 use super::limits::CHECKSUM_BYTES;
 use crate::chain::{Account, Block, BlockId, Header};
-use crate::wire::{Encoding, read_all};
+use crate::wire::{Encoding, decode_value};
 use redb::TableDefinition;
 use sha2::{Digest, Sha256};
 
@@ -41,7 +41,7 @@ pub(super) fn encode(value: &impl Encoding) -> Vec<u8> {
 }
 
 pub(super) fn decode_header(key: &[u8; 40], bytes: &[u8]) -> Result<(BlockId, Header), StoreError> {
-    let header = read_all(bytes, Header::read).map_err(|error| StoreError::Damaged(format!("a header: {error}")))?;
+    let header = decode_value::<Header>(bytes).map_err(|error| StoreError::Damaged(format!("a header: {error}")))?;
     let id = header.id();
     if header_key(header.height, &id) != *key {
         return Err(StoreError::Damaged(format!("header {} has the key of another one", id.short())));
@@ -60,7 +60,7 @@ pub(super) fn decode_block(id: &BlockId, bytes: &[u8]) -> Result<Block, StoreErr
     if *stored != checksum(bytes) {
         return Err(damaged("wrong checksum"));
     }
-    let block = read_all(bytes, Block::read).map_err(|error| damaged(&error.to_string()))?;
+    let block = decode_value::<Block>(bytes).map_err(|error| damaged(&error.to_string()))?;
     if block.id() != *id {
         return Err(damaged("another block is stored in its place"));
     }

@@ -1,4 +1,16 @@
 //! Stores blocks, states, keys and addresses, in memory or in a node's data directory.
+//!
+//! A [`Store`] commits blocks and the changes to the state atomically. On disk it is a redb database, which is a copy-on-write B-tree.
+//!
+//! | Module | Content |
+//! |---|---|
+//! | `memory`, `disk`, `layout` | the two stores of a chain; the tables of the database |
+//! | `directory` | the data directory and its lock |
+//! | `identity` | the key file |
+//! | `addresses`, `address_file` | the saved address book |
+//! | `plot_file` | plots for proofs of space |
+//! | [`text_file`] | text files in the encodings of common editors |
+//! | [`limits`] | every limit with its reason |
 
 use crate::chain::{Block, BlockId, Header, Snapshot, State, Stored};
 use std::sync::Arc;
@@ -32,11 +44,7 @@ pub use error::{ChainMark, StoreError};
 pub use memory::{DiskSwitch, MemoryStore, SharedStore};
 
 #[cfg(all(test, feature = "tcp"))]
-mod crash_tests;
-#[cfg(all(test, feature = "tcp"))]
 pub(crate) mod disk_fixture;
-#[cfg(all(test, feature = "tcp"))]
-mod disk_tests;
 #[cfg(test)]
 pub(crate) mod fixture;
 

@@ -13,7 +13,7 @@ pub fn mapped(ip: IpAddr) -> [u8; 16] {
 }
 
 /// An address that a peer reports. Not authenticated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct PeerAddress {
     /// IPv6, or IPv4 mapped into it.
     pub ip: [u8; 16],
@@ -42,7 +42,7 @@ const DOMAIN: &[u8] = b"rumormill/node-record/1";
 
 /// A node's address, signed by the node: what Kademlia lookups return. Like the signed records of Ethereum (EIP-778), in another
 /// format.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct NodeRecord {
     /// The node, which is also the signer.
     pub node: NodeId,

@@ -1,7 +1,7 @@
 //! What a node can do beyond the first version of the protocol.
 
 /// Optional features of a node, as a set of bits. Unknown bits are ignored.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Capabilities(pub u64);
 
 impl Capabilities {

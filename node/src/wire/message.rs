@@ -1,6 +1,6 @@
 //! The messages of the protocol: the single table that codec, limits, priorities and metrics derive from.
 
-use super::codec::{DecodeError, Encoding};
+use super::codec::{DecodeError, Decoder, Encoding};
 use super::limits::{MAX_PAYLOAD, MAX_UNREQUESTED_BLOCK};
 use super::{Capabilities, NodeRecord, PeerAddress};
 use crate::chain::{Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Transaction, TxId};
@@ -39,7 +39,7 @@ pub struct Hello {
 }
 
 /// An account with its id.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct StateEntry {
     /// The account's id.
     pub id: AccountId,
@@ -47,63 +47,36 @@ pub struct StateEntry {
     pub account: Account,
 }
 
-/// Defines an enum that is sent as a number.
-macro_rules! numbered_enum {
-    ($(#[$meta:meta])* $name:ident { $($(#[$doc:meta])* $variant:ident = $code:literal,)* }) => {
-        $(#[$meta])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-        #[serde(rename_all = "kebab-case")]
-        pub enum $name {
-            $($(#[$doc])* $variant = $code,)*
-        }
-
-        impl Encoding for $name {
-            const MAX_SIZE: usize = u32::MAX_SIZE;
-
-            fn write(&self, out: &mut Vec<u8>) {
-                (*self as u32).write(out);
-            }
-
-            fn read(input: &mut &[u8]) -> Result<Self, DecodeError> {
-                match u32::read(input)? {
-                    $($code => Ok(Self::$variant),)*
-                    _ => Err(DecodeError::InvalidValue),
-                }
-            }
-        }
-    };
+/// Why a node closes a connection that has no error. The number on the wire is the position of the variant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
+#[serde(rename_all = "kebab-case")]
+pub enum GoodbyeReason {
+    /// The node shuts down.
+    ShuttingDown = 0,
+    /// No slot is free.
+    Full = 1,
+    /// The two nodes already have a connection.
+    Duplicate = 2,
+    /// The peer's reputation is too low.
+    Reputation = 3,
+    /// The peer is banned.
+    Banned = 4,
+    /// The connection is no longer needed.
+    Idle = 5,
 }
 
-numbered_enum! {
-    /// Why a node closes a connection that has no error.
-    GoodbyeReason {
-        /// The node shuts down.
-        ShuttingDown = 0,
-        /// No slot is free.
-        Full = 1,
-        /// The two nodes already have a connection.
-        Duplicate = 2,
-        /// The peer's reputation is too low.
-        Reputation = 3,
-        /// The peer is banned.
-        Banned = 4,
-        /// The connection is no longer needed.
-        Idle = 5,
-    }
-}
-
-numbered_enum! {
-    /// Why a node rejects a peer.
-    ErrorCode {
-        /// Another chain, or another genesis block.
-        WrongChain = 0,
-        /// The ranges of protocol versions do not overlap.
-        NoCommonVersion = 1,
-        /// The Hello contains another node id than the transport authenticated.
-        WrongIdentity = 2,
-        /// A malformed message, or one that is not allowed at this point.
-        BadMessage = 3,
-    }
+/// Why a node rejects a peer. The number on the wire is the position of the variant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]
+#[serde(rename_all = "kebab-case")]
+pub enum ErrorCode {
+    /// Another chain, or another genesis block.
+    WrongChain = 0,
+    /// The ranges of protocol versions do not overlap.
+    NoCommonVersion = 1,
+    /// The Hello contains another node id than the transport authenticated.
+    WrongIdentity = 2,
+    /// A malformed message, or one that is not allowed at this point.
+    BadMessage = 3,
 }
 
 /// Priority of a message. The outbox sends messages of higher priority first.
@@ -204,9 +177,9 @@ macro_rules! messages {
                 }
             }
 
-            pub(super) fn read_payload(kind: MessageKind, input: &mut &[u8]) -> Result<Self, DecodeError> {
+            pub(super) fn read_payload(kind: MessageKind, decoder: &mut Decoder<'_>) -> Result<Self, DecodeError> {
                 Ok(match kind {
-                    $(MessageKind::$name => Self::$name $({ $($field: Encoding::read(input)?,)* })?,)*
+                    $(MessageKind::$name => Self::$name $({ $($field: Encoding::read(decoder)?,)* })?,)*
                 })
             }
         }

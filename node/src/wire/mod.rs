@@ -1,5 +1,7 @@
 //! The wire protocol: messages, their encoding and size caps, and frames.
 //!
+//! A frame is a length, a message code and a payload. Payloads are encoded by bincode, and large ones may be compressed with LZ4.
+//!
 //! `docs/protocol.md` describes it for other implementations. To add a message, add an entry to the table in `message.rs` and a
 //! handler in [`proto`](crate::proto).
 
@@ -14,7 +16,7 @@ pub use address::{NodeRecord, PeerAddress, mapped};
 pub use capabilities::Capabilities;
 pub use codec::{DecodeError, WireError, append, block_payload, decode, encode, encoded_len};
 #[cfg(feature = "tcp")]
-pub(crate) use codec::{Encoding, read_all};
+pub(crate) use codec::{Encoding, decode_value};
 pub use frame::compress;
 pub use frame::{Frame, FrameReader, chunk_header};
 pub use message::{ErrorCode, GoodbyeReason, Hello, Message, MessageKind, Priority, StateEntry, Unrequested};

@@ -2,11 +2,11 @@
 //!
 //! No test sleeps until something has happened: each waits for events, with a timeout that only a bug reaches.
 
-use crate::common::nodes::{Lab, TIMEOUT, address, config, keys};
 use rumormill_node::Node;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Config, ConnectionId, Direction, DisconnectReason, Event, EventSink, NodeEvent};
 use rumormill_node::store::AddressFile;
+use rumormill_node::testing::nodes::{Lab, TIMEOUT, address, config, keys};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
 /// A connection as reported by events.
-struct Connection {
+struct ReportedConnection {
     peer: NodeId,
     outbound: bool,
     established: bool,
@@ -25,7 +25,7 @@ struct TestNodes {
     lab: Lab,
     sink: EventSink,
     received: mpsc::UnboundedReceiver<NodeEvent>,
-    connections: BTreeMap<u32, BTreeMap<ConnectionId, Connection>>,
+    connections: BTreeMap<u32, BTreeMap<ConnectionId, ReportedConnection>>,
     events: Vec<NodeEvent>,
 }
 
@@ -66,7 +66,7 @@ impl TestNodes {
             Event::Started { .. } => connections.clear(),
             Event::Connected { connection, direction, peer, .. } => {
                 let outbound = *direction == Direction::Outbound;
-                connections.insert(*connection, Connection { peer: *peer, outbound, established: false });
+                connections.insert(*connection, ReportedConnection { peer: *peer, outbound, established: false });
             }
             Event::NewPeer { connection, .. } => connections.get_mut(connection).unwrap().established = true,
             Event::Disconnected { connection, .. } => drop(connections.remove(connection)),
@@ -75,7 +75,7 @@ impl TestNodes {
         self.events.push(event);
     }
 
-    fn count_peers(&self, node: u32, filter: impl Fn(&Connection) -> bool) -> usize {
+    fn count_peers(&self, node: u32, filter: impl Fn(&ReportedConnection) -> bool) -> usize {
         let connections = self.connections.get(&node).into_iter().flat_map(BTreeMap::values);
         let peers =
             connections.filter(|connection| connection.established && filter(connection)).map(|connection| connection.peer);

@@ -1,8 +1,8 @@
 //! DNS seeds and port mapping, with a resolver and a gateway of the test.
 
-use crate::common::nodes::{EventLog, Lab, TIMEOUT, address, stop};
 use rumormill_node::net::{DnsResolver, NodeBuilder, StartError, Upnp, UpnpError};
 use rumormill_node::proto::{Config, Discovery, Event};
+use rumormill_node::testing::nodes::{EventLog, Lab, TIMEOUT, address, stop};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use tokio::sync::Notify;
@@ -81,7 +81,7 @@ async fn port_is_not_mapped_if_the_gateway_cannot_reach_the_node() {
 #[cfg(feature = "upnp")]
 mod upnp {
     use super::*;
-    use crate::common::gateway::{GatewayBehavior, TestGateway};
+    use rumormill_node::testing::gateway::{GatewayBehavior, TestGateway};
     use std::net::SocketAddr;
     use std::time::Duration;
 

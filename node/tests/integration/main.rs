@@ -3,7 +3,6 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "tests use the real clock")]
 
 mod adversaries;
-mod common;
 mod discovery;
 mod dns_and_upnp;
 mod examples;
@@ -15,3 +14,4 @@ mod sockets;
 mod stale_blocks;
 mod transports;
 mod version_1;
+mod websocket_proxy;

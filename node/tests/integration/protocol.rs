@@ -1,17 +1,17 @@
 //! Compares the tables, numbers and examples of `docs/protocol.md` with the code.
 
-use crate::common::vectors::{unhex, vector};
 use rumormill_node::chain::{
     Account, AccountId, ChainSpec, KeyPair, Signature, State, Transaction, Transfer, TxId, transaction_root, verify_signatures,
 };
 use rumormill_node::proto::{Timing, limits as proto};
+use rumormill_node::testing::vectors::{unhex, vector};
 use rumormill_node::wire::limits::VERSION_HIGHEST;
 use rumormill_node::wire::{Message, MessageKind, decode, encode};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 fn document() -> String {
-    std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/protocol.md")).unwrap()
+    std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/protocol.md")).unwrap()
 }
 
 /// Returns the cells of the table under a heading.

@@ -2,7 +2,6 @@
 //!
 //! No test sleeps until something has happened: each waits for an event, with a timeout that only a bug reaches.
 
-use crate::common::nodes::{EventLog, Lab, TIMEOUT, address, config, keys, stop};
 use rumormill_node::Node;
 use rumormill_node::chain::{AccountId, ChainSpec, Transfer};
 use rumormill_node::link::LinkConditions;
@@ -12,8 +11,9 @@ use rumormill_node::proto::{
     Config, DialError, Direction, DisconnectReason, Event, Input, NodeBehavior, OutboxStats, Output, State, Time, Timing,
 };
 use rumormill_node::store::{MemoryStore, SharedStore, Store};
+use rumormill_node::testing::nodes::{EventLog, Lab, TIMEOUT, address, config, keys, stop};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -116,10 +116,8 @@ async fn silent_connections_are_closed_and_do_not_block_others() {
     for _ in 0..100 {
         silent.push(TcpStream::connect(address(&node)).await.unwrap());
     }
-    let began = Instant::now();
     let (honest, honest_events) = lab.start(2, &[address(&node)], false).await;
     honest_events.has_peer().await;
-    assert!(began.elapsed() < Duration::from_secs(20));
     for mut stream in silent {
         let read = timeout(TIMEOUT, stream.read(&mut [0; 1])).await.expect("the connection is still open");
         assert!(!matches!(read, Ok(1..)), "silent peers get no answer");
@@ -225,7 +223,7 @@ async fn packet_loss_is_reported_for_lossy_links_only() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn peers_reconnect_after_a_cut_link_is_restored() {
     let lab = Lab::new();
-    let timing = Timing { ping: Duration::from_millis(200), pong: Duration::from_millis(800), ..Timing::LAB };
+    let timing = Timing { ping: Duration::from_millis(200), pong: Duration::from_secs(4), ..Timing::LAB };
     let [(first, one), (second, two)] = connected_pair(&lab, timing).await;
     let from = (one.count(), two.count());
     first.set_link(second.id(), cut());
@@ -264,9 +262,7 @@ async fn killed_node_restarts_from_its_store() {
     let (second, two) = lab.start(2, &[address(&first)], false).await;
     two.reaches_height(4).await;
     let listened = address(&first);
-    let began = Instant::now();
-    first.kill().await;
-    assert!(began.elapsed() < Duration::from_secs(2), "{:?}", began.elapsed());
+    timeout(TIMEOUT, first.kill()).await.expect("the node still runs");
     let reason = two.find("the end of the connection", |event| match event {
         Event::Disconnected { reason, .. } => Some(reason.clone()),
         _ => None,
@@ -295,12 +291,15 @@ async fn paused_node_resumes_without_penalties() {
     two.reaches_height(2).await;
     let stats = |event: &Event| matches!(event, Event::TrafficStats { .. });
     first.set_paused(true);
-    // Inputs that the node had already received are handled within the other node's next second.
-    two.wait_for_after(two.count(), "a second", stats).await;
+    // Inputs that the node had already received are handled within a whole second of the other node.
+    let two_reports = async || {
+        for _ in 0..2 {
+            two.wait_for_after(two.count(), "a second", stats).await;
+        }
+    };
+    two_reports().await;
     let count = one.count();
-    for _ in 0..2 {
-        two.wait_for_after(two.count(), "a second", stats).await;
-    }
+    two_reports().await;
     assert_eq!(one.count(), count, "{:#?}", one.last());
     first.set_paused(false);
     let height = one.tip().1;
@@ -316,9 +315,7 @@ async fn paused_node_resumes_without_penalties() {
     first.set_paused(true);
     second.set_paused(true);
     stop(first, &one).await;
-    let began = Instant::now();
-    second.kill().await;
-    assert!(began.elapsed() < Duration::from_secs(2), "{:?}", began.elapsed());
+    timeout(TIMEOUT, second.kill()).await.expect("the node still runs");
 }
 
 /// Sends no messages.

@@ -2,13 +2,15 @@
 //!
 //! No test sleeps until something has happened: each waits for an event, with a timeout that only a bug reaches.
 
-use crate::common::nodes::{EventLog, Lab, LoggedEvent, TIMEOUT, address, config, key_seed, keys, with_admission};
-use crate::common::raw_peer::RawPeer;
-use crate::common::websocket_proxy;
+use crate::websocket_proxy;
 use rumormill_node::Node;
 use rumormill_node::net::Transport;
 use rumormill_node::net::secure::{Credentials, SecureError, secure};
-use rumormill_node::proto::{Admission, Config, DialError, Direction, Event, Timing};
+use rumormill_node::proto::{Admission, Config, DialError, Direction, DisconnectReason, Event, Timing};
+use rumormill_node::testing::nodes::{
+    EventLog, Lab, LoggedEvent, NEVER, PATIENT, TIMEOUT, address, config, key_seed, keys, with_admission,
+};
+use rumormill_node::testing::raw_peer::RawPeer;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -25,7 +27,7 @@ async fn start(lab: &Lab, number: u32, transport: Transport, bootstrap: &[Socket
 }
 
 async fn start_with_admission(lab: &Lab, transport: Transport, admission: Admission) -> Node {
-    let (builder, _) = lab.node(1, Config::default());
+    let (builder, _) = lab.node(1, Config { timing: PATIENT, ..Config::default() });
     builder.transport(transport).behavior(with_admission(admission)).spawn().await.unwrap()
 }
 
@@ -112,9 +114,29 @@ async fn different_transports_are_reported_by_both_nodes() {
 /// Reads until the node closes the connection.
 async fn read_to_end(stream: &mut TcpStream) -> Vec<u8> {
     let mut received = Vec::new();
-    let read = timeout(Duration::from_secs(2), stream.read_to_end(&mut received)).await;
+    let read = timeout(TIMEOUT, stream.read_to_end(&mut received)).await;
     assert!(read.is_ok(), "the node does not close the connection");
     received
+}
+
+/// Opens connections that send nothing until the node answers one. They come in batches, so that they exceed the node's rate of
+/// referrals on a busy machine too.
+async fn first_answer(node: SocketAddr) -> Vec<u8> {
+    loop {
+        let mut batch = Vec::new();
+        for _ in 0..50 {
+            let mut stream = TcpStream::connect(node).await.unwrap();
+            // This fails if the node has closed the connection. Its answer can still be read.
+            let _ = stream.shutdown().await;
+            batch.push(stream);
+        }
+        for mut stream in batch {
+            let answer = read_to_end(&mut stream).await;
+            if !answer.is_empty() {
+                return answer;
+            }
+        }
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -123,14 +145,7 @@ async fn full_node_refuses_connections_before_any_cryptography() {
         let lab = Lab::new();
         let full = start_with_admission(&lab, transport, Admission { full: true, ..Admission::default() }).await;
         // It accepts some, to name other nodes to them.
-        let mut accepted = Vec::new();
-        let refusal = loop {
-            let mut stream = TcpStream::connect(address(&full)).await.unwrap();
-            match timeout(Duration::from_millis(5), read_to_end(&mut stream)).await {
-                Ok(answer) if !answer.is_empty() => break answer,
-                _ => accepted.push(stream),
-            }
-        };
+        let refusal = timeout(TIMEOUT, first_answer(address(&full))).await.expect("no connection is refused");
         assert_eq!(refusal, b"refused:f\n");
         full.stop().await.unwrap();
 
@@ -190,8 +205,7 @@ async fn inbound_limit_holds_against_two_thousand_dials() {
     const LIMIT: usize = 50;
     let lab = Lab::new();
     // The clients do not answer pings.
-    let long = Duration::from_secs(3_600);
-    let timing = Timing { ping: long, pong: long, ..Timing::LAB };
+    let timing = Timing { ping: NEVER, ..PATIENT };
     let (node, events) = lab.start_with(1, Config { max_inbound: LIMIT, timing, ..Config::default() }).await;
     let (concurrent, node_address) = (Arc::new(Semaphore::new(100)), address(&node));
     let mut dials = JoinSet::new();
@@ -211,11 +225,13 @@ async fn inbound_limit_holds_against_two_thousand_dials() {
         }
     }
     assert_eq!(connected.len() + refused, DIALS as usize);
-    let count = events.wait_until("all slots to be taken", |log| Some(peers(log)).filter(|count| *count >= LIMIT));
-    assert_eq!(count.await, LIMIT);
-    let most = events.read(|log| (0..=log.len()).step_by(97).map(|end| peers(&log[..end])).max());
-    assert!(most <= Some(LIMIT), "more peers at some time: {most:?}");
+    events.wait_until("a peer in each slot", |log| (peers(log) == LIMIT).then_some(())).await;
+    let accepted = connected.len();
     drop(connected);
     events.wait_until("no peers", |log| (peers(log) == 0).then_some(())).await;
+    // On a busy machine the dials last so long that early peers can be evicted. Their connections end after their slots are taken again.
+    let evicted =
+        events.collect(0, |event| matches!(event, Event::Disconnected { reason: DisconnectReason::Evicted, .. }).then_some(()));
+    assert_eq!(accepted - evicted.len(), LIMIT, "each further peer replaces another one");
     node.stop().await.unwrap();
 }

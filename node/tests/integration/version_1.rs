@@ -5,10 +5,10 @@
 
 use crate::adversaries::client::{Session, connect};
 use crate::adversaries::noise::Identity;
-use crate::common::nodes::{Lab, address, stop};
-use crate::common::vectors::vector;
 use rumormill_node::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, MiningJob, Transaction, Transfer, ValidationJob};
 use rumormill_node::proto::Config;
+use rumormill_node::testing::nodes::{Lab, address, stop};
+use rumormill_node::testing::vectors::vector;
 use rumormill_node::wire::{
     Capabilities, ErrorCode, GoodbyeReason, Hello, Message, MessageKind, NodeRecord, PeerAddress, decode, encode, mapped,
 };

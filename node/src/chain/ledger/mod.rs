@@ -1,4 +1,16 @@
 //! The block tree: headers, fork choice, and the order of validation.
+//!
+//! The main chain is the validated one with the most work (Nakamoto consensus). Headers are added first, and their bodies follow and are
+//! validated in order. When another branch gets more work, the ledger reorganizes to it.
+//!
+//! | File | Topic |
+//! |---|---|
+//! | `tree` | the tree of headers, and the main chain by height |
+//! | `branches` | unvalidated blocks that may lead to a better tip |
+//! | `bodies` | bodies in memory, and their limits |
+//! | `validation` | checks headers, creates validation jobs, and moves the tip |
+//! | `snapshot` | states of recent blocks, and the start from a downloaded one |
+//! | `requests` | the times of blocks that are mined on request |
 
 mod bodies;
 mod branches;

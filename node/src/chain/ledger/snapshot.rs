@@ -115,7 +115,7 @@ impl Ledger {
 ///
 /// A reorg replays blocks from the nearest state below the fork. States share unchanged accounts, so each takes memory for its changes only.
 pub(super) struct States {
-    entries: BTreeMap<Index, Entry>,
+    entries: BTreeMap<Index, CachedState>,
     inserted: u64,
     /// Transactions in the blocks of all inserted states.
     transactions: u64,
@@ -124,7 +124,7 @@ pub(super) struct States {
     pruned_transactions: u64,
 }
 
-struct Entry {
+struct CachedState {
     state: State,
     /// `inserted` and `transactions` when it was inserted.
     number: u64,
@@ -133,7 +133,7 @@ struct Entry {
 
 impl States {
     pub(super) fn new(genesis: State) -> Self {
-        let genesis = Entry { state: genesis, number: 0, transactions: 0 };
+        let genesis = CachedState { state: genesis, number: 0, transactions: 0 };
         Self { entries: BTreeMap::from([(GENESIS, genesis)]), inserted: 0, transactions: 0, pruned: 0, pruned_transactions: 0 }
     }
 
@@ -145,7 +145,7 @@ impl States {
     pub(super) fn insert(&mut self, index: Index, state: State, transactions: usize) {
         self.inserted += 1;
         self.transactions += transactions as u64;
-        self.entries.insert(index, Entry { state, number: self.inserted, transactions: self.transactions });
+        self.entries.insert(index, CachedState { state, number: self.inserted, transactions: self.transactions });
     }
 
     /// Drops states that are not recent, checkpoints or snapshots.

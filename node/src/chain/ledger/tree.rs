@@ -11,7 +11,7 @@ pub(super) type Index = usize;
 pub(super) const GENESIS: Index = 0;
 
 /// A header and the state of its block.
-pub(super) struct Entry {
+pub(super) struct TreeNode {
     pub(super) id: BlockId,
     pub(super) header: Header,
     /// Genesis is its own parent.
@@ -32,7 +32,7 @@ pub(super) struct Entry {
     pub(super) requested: bool,
 }
 
-impl Entry {
+impl TreeNode {
     /// Whether the body is in memory or in the store.
     pub(super) fn has_body(&self) -> bool {
         self.stored || self.in_memory
@@ -47,7 +47,7 @@ impl Entry {
 /// All known headers.
 #[derive(Default)]
 pub(super) struct Tree {
-    entries: BTreeMap<Index, Box<Entry>>,
+    entries: BTreeMap<Index, Box<TreeNode>>,
     by_id: BTreeMap<BlockId, Index>,
     next: Index,
     /// Blocks that are neither validated nor stored. Their number is limited by [`Tree::prune`], since peers can add any number
@@ -86,7 +86,7 @@ impl Tree {
         if let Some(last) = last_of_streams.get_mut(usize::from(header.stream)) {
             *last = index;
         }
-        let entry = Entry {
+        let entry = TreeNode {
             id,
             header,
             parent,
@@ -118,12 +118,12 @@ impl Tree {
         self.by_id.get(id).copied()
     }
 
-    pub(super) fn get(&self, index: Index) -> &Entry {
+    pub(super) fn get(&self, index: Index) -> &TreeNode {
         &self.entries[&index]
     }
 
     /// Changes the state of a block.
-    pub(super) fn update(&mut self, index: Index, change: impl FnOnce(&mut Entry)) {
+    pub(super) fn update(&mut self, index: Index, change: impl FnOnce(&mut TreeNode)) {
         let Some(entry) = self.entries.get_mut(&index) else { return };
         let (had_body, was_wanted) = (entry.has_body(), entry.is_wanted());
         change(entry);

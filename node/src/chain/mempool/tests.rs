@@ -1,6 +1,6 @@
 use super::*;
-use crate::chain::testing::{keys, pay};
 use crate::chain::{Account, Signature, Transfer};
+use crate::testing::chain::{keys, pay};
 use proptest::prelude::*;
 
 const HOUR: u64 = POOL_EXPIRY_MS;

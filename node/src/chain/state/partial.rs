@@ -7,7 +7,7 @@ use crate::chain::{AccountId, Hash256};
 use std::collections::BTreeMap;
 
 /// Identifies a subtree of the state: the accounts whose keys start with these digits.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, bincode::Encode, bincode::Decode)]
 pub struct Prefix {
     /// Number of hexadecimal digits.
     pub digits: u8,
@@ -115,7 +115,7 @@ impl PartialState {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::testing::keys;
+    use crate::testing::chain::keys;
 
     fn state(accounts: u64) -> State {
         State::from_accounts((0..accounts).map(|number| {

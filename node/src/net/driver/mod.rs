@@ -1,4 +1,6 @@
 //! The node's task: passes inputs to the state machine and executes its outputs.
+//!
+//! It is the only owner of the state machine, so that needs no lock. `tasks` has the tasks that it spawns, and `shutdown` ends them.
 
 mod shutdown;
 mod tasks;
@@ -95,7 +97,7 @@ pub struct Sources {
     pub mapping: Option<MappingRequest>,
 }
 
-struct Connection {
+struct OpenConnection {
     handle: Arc<ConnectionHandle>,
     /// Its further inputs are ignored.
     closing: bool,
@@ -121,7 +123,7 @@ pub struct Driver {
     store: StoreThread,
     events: EventPublisher,
     miner: Option<Miner>,
-    connections: HashMap<ConnectionId, Connection>,
+    connections: HashMap<ConnectionId, OpenConnection>,
     filter: Arc<ConnectionFilter>,
     tasks: JoinSet<()>,
     pending: Pending,
@@ -324,7 +326,7 @@ impl Driver {
                         continue;
                     }
                     let entry =
-                        Connection { handle, closing: false, outbox: OutboxStats::default(), packets: Packets::default() };
+                        OpenConnection { handle, closing: false, outbox: OutboxStats::default(), packets: Packets::default() };
                     self.connections.insert(connection, entry);
                     self.handle(Input::Connected { connection, address, direction, peer });
                 }
@@ -419,7 +421,7 @@ impl Driver {
         let compressed = LazyCell::new(|| compress(&frame));
         let now = Instant::now();
         for connection in to {
-            let Some(Connection { handle, closing, .. }) = self.connections.get_mut(connection) else { continue };
+            let Some(OpenConnection { handle, closing, .. }) = self.connections.get_mut(connection) else { continue };
             handle.limits.on_sent(message.kind());
             let short_frame = short_frame.as_ref().filter(|_| handle.is_backed_up());
             let compressed = if handle.compresses() { compressed.as_ref() } else { None };

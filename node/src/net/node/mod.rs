@@ -1,4 +1,6 @@
 //! The handle to a running node.
+//!
+//! A [`Node`] sends commands and requests to the node's task, and stops it. [`Events`] receives what happens in the node.
 
 use super::builder::NodeBuilder;
 use super::driver::Request;

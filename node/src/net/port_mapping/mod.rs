@@ -92,8 +92,3 @@ impl MappingRequest {
         task.release().await;
     }
 }
-
-#[cfg(all(test, feature = "upnp"))]
-mod gateway_tests;
-#[cfg(all(test, feature = "upnp"))]
-mod task_tests;

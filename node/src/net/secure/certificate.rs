@@ -8,14 +8,10 @@
 //! Name, dates, issuer and the certificate's own signature are not checked: the proof names the node, and the handshake's
 //! signature shows that the peer holds the key.
 
-use super::der::{
-    BIT_STRING, GENERALIZED_TIME, INTEGER, OBJECT_IDENTIFIER, OCTET_STRING, SEQUENCE, SET, UTC_TIME, UTF8_STRING, der,
-};
 use super::{PROOF, SecureError, prove, verify_proof};
-use crate::chain::{KeyPair, NodeId, decode_hex};
+use crate::chain::{KeyPair, NodeId};
 use crate::net::limits::MAX_CERTIFICATE;
-use ring::rand::SystemRandom;
-use ring::signature::{Ed25519KeyPair, KeyPair as _};
+use rcgen::{CertificateParams, PublicKeyData, SanType};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, ServerName, UnixTime};
@@ -31,47 +27,18 @@ const SCHEME: &str = "rumormill:";
 pub(super) const SIGNATURES: WebPkiSupportedAlgorithms =
     WebPkiSupportedAlgorithms { all: &[webpki::ring::ED25519], mapping: &[(SignatureScheme::ED25519, &[webpki::ring::ED25519])] };
 
-/// `commonName`, `subjectAltName` and `id-Ed25519` (RFC 5280 and RFC 8410).
-const COMMON_NAME: &[u8] = &[0x55, 0x04, 0x03];
-const ALTERNATIVE_NAMES: &[u8] = &[0x55, 0x1d, 0x11];
-const ED25519: &[u8] = &[0x2b, 0x65, 0x70];
-
 /// Creates a key and its certificate.
 pub fn generate(keys: &KeyPair) -> Result<(CertificateDer<'static>, PrivateKeyDer<'static>), SecureError> {
-    let document = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new()).map_err(|_| Error::FailedToGetRandomBytes)?;
-    let key = Ed25519KeyPair::from_pkcs8(document.as_ref()).map_err(|error| Error::General(error.to_string()))?;
-    let certificate = issue(&key, &prove(keys, DOMAIN, &subject_public_key_info(&key)));
-    Ok((certificate, PrivatePkcs8KeyDer::from(document.as_ref().to_vec()).into()))
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519)?;
+    let certificate = issue(&key, &prove(keys, DOMAIN, &key.subject_public_key_info()))?;
+    Ok((certificate, PrivatePkcs8KeyDer::from(key.serialize_der()).into()))
 }
 
-/// Creates a certificate for `key` with this proof. It never expires.
-fn issue(key: &Ed25519KeyPair, proof: &[u8; PROOF]) -> CertificateDer<'static> {
-    let digits: String = proof.iter().map(|byte| format!("{byte:02x}")).collect();
-    let algorithm = algorithm();
-    let name = der(SEQUENCE, &[&der(OBJECT_IDENTIFIER, &[COMMON_NAME]), &der(UTF8_STRING, &[b"rumormill"])]);
-    let name = der(SEQUENCE, &[&der(SET, &[&name])]);
-    let validity = der(SEQUENCE, &[&der(UTC_TIME, &[b"750101000000Z"]), &der(GENERALIZED_TIME, &[b"99991231235959Z"])]);
-    let names = der(SEQUENCE, &[&der(URI, &[SCHEME.as_bytes(), digits.as_bytes()])]);
-    let names = der(SEQUENCE, &[&der(OBJECT_IDENTIFIER, &[ALTERNATIVE_NAMES]), &der(OCTET_STRING, &[&names])]);
-    let (version, serial) = (der(VERSION, &[&der(INTEGER, &[&[2]])]), der(INTEGER, &[&[1]]));
-    let extensions = der(EXTENSIONS, &[&der(SEQUENCE, &[&names])]);
-    let content =
-        der(SEQUENCE, &[&version, &serial, &algorithm, &name, &validity, &name, &subject_public_key_info(key), &extensions]);
-    let signature = key.sign(&content);
-    der(SEQUENCE, &[&content, &algorithm, &der(BIT_STRING, &[&[0], signature.as_ref()])]).into()
-}
-
-/// Tags of a certificate's fields.
-const VERSION: u8 = 0xa0;
-const EXTENSIONS: u8 = 0xa3;
-const URI: u8 = 0x86;
-
-fn algorithm() -> Vec<u8> {
-    der(SEQUENCE, &[&der(OBJECT_IDENTIFIER, &[ED25519])])
-}
-
-fn subject_public_key_info(key: &Ed25519KeyPair) -> Vec<u8> {
-    der(SEQUENCE, &[&algorithm(), &der(BIT_STRING, &[&[0], key.public_key().as_ref()])])
+/// Creates a certificate for `key` with this proof.
+pub(super) fn issue(key: &rcgen::KeyPair, proof: &[u8; PROOF]) -> Result<CertificateDer<'static>, rcgen::Error> {
+    let mut params = CertificateParams::default();
+    params.subject_alt_names = vec![SanType::URI(format!("{SCHEME}{}", hex::encode(proof)).try_into()?)];
+    Ok(params.self_signed(key)?.into())
 }
 
 /// Returns the node id whose proof for the certificate's key is in it.
@@ -82,7 +49,7 @@ pub fn verify(certificate: &CertificateDer<'_>) -> Result<NodeId, Error> {
     let parsed = webpki::EndEntityCert::try_from(certificate).map_err(|_| CertificateError::BadEncoding)?;
     let mut proof = [0; PROOF];
     let digits = parsed.valid_uri_names().find_map(|uri| uri.strip_prefix(SCHEME));
-    digits.and_then(|digits| decode_hex(digits, &mut proof)).ok_or(CertificateError::NotValidForName)?;
+    digits.and_then(|digits| hex::decode_to_slice(digits, &mut proof).ok()).ok_or(CertificateError::NotValidForName)?;
     let node = verify_proof(&proof, DOMAIN, &parsed.subject_public_key_info());
     Ok(node.ok_or(CertificateError::ApplicationVerificationFailure)?)
 }

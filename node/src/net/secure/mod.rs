@@ -1,24 +1,24 @@
 //! Transports: the handshakes that prove the peers' node ids, and the records after them.
 //!
+//! Both Noise XX and TLS 1.3 authenticate a key of their own, which the node id signs.
+//!
 //! | Module | Content |
 //! |---|---|
 //! | `negotiation` | the first bytes of a connection, by which transports recognize each other |
 //! | `noise` | Noise XX |
 //! | `tls`, `certificate` | TLS 1.3, and the certificate that binds its key to a node id |
+//! | `without_tls` | stands in for `tls` if that feature is off |
 //! | `channel` | records of all transports |
 
 #[cfg(feature = "tls")]
 mod certificate;
 mod channel;
-#[cfg(feature = "tls")]
-mod der;
 mod negotiation;
 mod noise;
 #[cfg(feature = "tls")]
 mod tls;
 #[cfg(not(feature = "tls"))]
-#[path = "without_tls.rs"]
-mod tls;
+mod without_tls;
 
 pub use channel::Channel;
 pub use negotiation::{REFUSAL, Refusal};
@@ -30,6 +30,8 @@ use std::str::FromStr;
 use std::{fmt, io};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::sleep;
+#[cfg(not(feature = "tls"))]
+use without_tls as tls;
 
 /// A connection before its handshake.
 pub trait ByteStream: AsyncRead + AsyncWrite + Unpin {}
@@ -117,6 +119,10 @@ pub enum SecureError {
     #[cfg(feature = "tls")]
     #[error("TLS failed: {0}")]
     Tls(#[from] rustls::Error),
+    /// The node's own certificate could not be created.
+    #[cfg(feature = "tls")]
+    #[error("cannot create the TLS certificate: {0}")]
+    Certificate(#[from] rcgen::Error),
     /// The crate was compiled without TLS.
     #[cfg(not(feature = "tls"))]
     #[error("this program was built without TLS: enable the cargo feature `tls`, or use another transport")]

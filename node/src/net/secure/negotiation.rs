@@ -133,7 +133,7 @@ mod tests {
         let document = include_str!("../../../../docs/protocol.md");
         for refusal in Refusal::ALL {
             assert_eq!(Refusal::parse(&refusal.bytes()), Some(refusal));
-            let hex = refusal.bytes().map(|byte| format!("{byte:02x}")).join(" ");
+            let hex = refusal.bytes().map(|byte| hex::encode([byte])).join(" ");
             let row = format!("| `{}` | `{hex}` |", char::from(refusal.bytes()[8]));
             assert!(document.contains(&row), "section 1.4 should say: {row}");
         }

@@ -9,13 +9,11 @@ use crate::chain::{KeyPair, NodeId};
 use crate::net::limits::{MAX_EMPTY_TLS_RECORDS, MAX_TLS_HANDSHAKE};
 use crate::proto::Direction;
 use bytes::{BufMut, BytesMut};
-use ring::rand::SystemRandom;
 use rustls::client::Resumption;
-use rustls::crypto::ring::{DEFAULT_CIPHER_SUITES, kx_group, sign::any_eddsa_type};
-use rustls::crypto::{CryptoProvider, GetRandomFailed, KeyProvider, SecureRandom};
+use rustls::crypto::CryptoProvider;
+use rustls::crypto::ring::{default_provider, kx_group};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::NoServerSessionStorage;
-use rustls::sign::SigningKey;
 use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection, version::TLS13};
 use std::io::{Read, Write};
 use std::sync::Arc;
@@ -63,32 +61,12 @@ impl Identity {
     }
 }
 
-/// X25519 and Ed25519 only. The other algorithms of `ring` would make the program larger, and no node uses them.
+/// X25519 and Ed25519 only: no node uses other algorithms.
 fn provider() -> CryptoProvider {
     CryptoProvider {
-        cipher_suites: DEFAULT_CIPHER_SUITES.to_vec(),
         kx_groups: vec![kx_group::X25519],
         signature_verification_algorithms: certificate::SIGNATURES,
-        secure_random: &Ring,
-        key_provider: &Ring,
-    }
-}
-
-#[derive(Debug)]
-struct Ring;
-
-impl SecureRandom for Ring {
-    fn fill(&self, bytes: &mut [u8]) -> Result<(), GetRandomFailed> {
-        ring::rand::SecureRandom::fill(&SystemRandom::new(), bytes).map_err(|_| GetRandomFailed)
-    }
-}
-
-impl KeyProvider for Ring {
-    fn load_private_key(&self, key: PrivateKeyDer<'static>) -> Result<Arc<dyn SigningKey>, rustls::Error> {
-        match key {
-            PrivateKeyDer::Pkcs8(key) => any_eddsa_type(&key),
-            _ => Err(rustls::Error::General("the key is not in PKCS #8".to_owned())),
-        }
+        ..default_provider()
     }
 }
 
@@ -285,12 +263,8 @@ mod tests {
         prove(&keys(number), certificate::DOMAIN, &rcgen::PublicKeyData::subject_public_key_info(key))
     }
 
-    /// A certificate as version 0.1.0 creates it.
     fn issue(key: &rcgen::KeyPair, proof: &[u8; PROOF]) -> CertificateDer<'static> {
-        let digits: String = proof.iter().map(|byte| format!("{byte:02x}")).collect();
-        let mut params = rcgen::CertificateParams::default();
-        params.subject_alt_names = vec![rcgen::SanType::URI(format!("rumormill:{digits}").try_into().unwrap())];
-        params.self_signed(key).unwrap().into()
+        certificate::issue(key, proof).unwrap()
     }
 
     fn private_key(key: &rcgen::KeyPair) -> PrivateKeyDer<'static> {

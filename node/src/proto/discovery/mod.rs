@@ -14,8 +14,7 @@
 //! |---|---|
 //! | `address_book` | the known addresses |
 //! | `dialer` | which addresses are dialed for a connection, and which are only tested |
-//! | `neighbors` | the only nodes that this one is linked with, if the user names them |
-//! | `exchange` | addresses requested from peers, and announced by them |
+//! | `exchange` | addresses requested from peers, and announced by them; neighbors that the user names |
 //! | `hosts` | peers with host names |
 //! | `seeds` | DNS seeds |
 //! | `kademlia` | lookups of nodes by their ids |

@@ -279,7 +279,7 @@ impl Throughput {
 }
 
 #[cfg(test)]
-mod throughput_tests {
+mod tests {
     use super::*;
 
     const SECOND: Duration = Duration::from_secs(1);

@@ -1,5 +1,8 @@
 //! Peers: connections, their limits, and the reputation of each peer.
 //!
+//! A node without a free inbound slot evicts a peer, but protects the useful ones, as Bitcoin Core does. Pings find dead connections.
+//! Misbehavior lowers a reputation, and a low one leads to a ban.
+//!
 //! | File | Topic |
 //! |---|---|
 //! | `peer` | one connection |

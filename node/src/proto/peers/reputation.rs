@@ -57,7 +57,7 @@ impl Contribution {
     }
 }
 
-struct Entry {
+struct Score {
     value: i32,
     at: Time,
     /// Earned with transactions in the current period, and when the period began.
@@ -66,7 +66,7 @@ struct Entry {
 
 #[derive(Default)]
 pub(super) struct Reputations {
-    entries: BTreeMap<NodeId, Entry>,
+    entries: BTreeMap<NodeId, Score>,
 }
 
 /// The reputation that is left of `value` (in hundredths) after `passed` without a change. It halves every ten minutes, linearly
@@ -91,7 +91,7 @@ impl Reputations {
         let value = self.value(peer, now).saturating_add(delta).clamp(LOWEST, HIGHEST);
         if self.entries.len() >= MAX_ENTRIES && !self.entries.contains_key(peer) {
             // An entry with earnings in the current period goes last, or the peer could earn them again.
-            let importance = |(id, entry): &(&NodeId, &Entry)| {
+            let importance = |(id, entry): &(&NodeId, &Score)| {
                 let earns = entry.earned.0 > 0 && now.since(entry.earned.1) <= EARNING_PERIOD;
                 (earns, decayed(entry.value, now.since(entry.at)).abs(), **id)
             };
@@ -100,7 +100,7 @@ impl Reputations {
                 self.entries.remove(&least);
             }
         }
-        let entry = self.entries.entry(*peer).or_insert(Entry { value: 0, at: now, earned: (0, now) });
+        let entry = self.entries.entry(*peer).or_insert(Score { value: 0, at: now, earned: (0, now) });
         (entry.value, entry.at) = (value, now);
         value
     }

@@ -1,4 +1,7 @@
 //! Custom protocols: state machines of users. They run over sockets and in the simulation.
+//!
+//! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those with Plumtree (epidemic broadcast
+//! trees), and `receipts` repeats a message to a peer until it is confirmed.
 
 mod publish;
 mod receipts;

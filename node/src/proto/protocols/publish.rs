@@ -1,4 +1,4 @@
-//! Relays published messages along a tree.
+//! Relays published messages along a tree, with Plumtree.
 //!
 //! A new message is sent in full to some neighbors, and only announced to the others. At first this is a random choice. A node
 //! that receives a message a second time asks the sender to announce only, so that the remaining links form a tree. If an

@@ -10,7 +10,7 @@ use crate::proto::{ConnectionId, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Entry {
+pub(crate) struct KnownTransaction {
     /// Peers that have it, in the order of their announcements. Closed connections stay; their numbers are never reused.
     pub(crate) holders: Vec<ConnectionId>,
     pub(crate) status: Status,
@@ -25,7 +25,7 @@ pub(crate) enum Status {
     Requested(ConnectionId, Time),
 }
 
-impl Entry {
+impl KnownTransaction {
     /// Returns whether this is new.
     pub(crate) fn add_holder(&mut self, connection: ConnectionId) -> bool {
         let new = !self.holders.contains(&connection);
@@ -47,8 +47,8 @@ impl Entry {
 }
 
 pub(crate) struct Inventory {
-    young: BTreeMap<TxId, Entry>,
-    old: BTreeMap<TxId, Entry>,
+    young: BTreeMap<TxId, KnownTransaction>,
+    old: BTreeMap<TxId, KnownTransaction>,
     since: Time,
     /// Transactions that are requested.
     requested: BTreeSet<TxId>,
@@ -59,7 +59,7 @@ impl Inventory {
         Self { young: BTreeMap::new(), old: BTreeMap::new(), since: now, requested: BTreeSet::new() }
     }
 
-    pub(crate) fn get_mut(&mut self, id: &TxId) -> Option<&mut Entry> {
+    pub(crate) fn get_mut(&mut self, id: &TxId) -> Option<&mut KnownTransaction> {
         match self.young.get_mut(id) {
             Some(entry) => Some(entry),
             None => self.old.get_mut(id),
@@ -67,7 +67,7 @@ impl Inventory {
     }
 
     /// The entry of a transaction. A new one counts as arrived.
-    pub(crate) fn entry(&mut self, id: TxId, now: Time) -> &mut Entry {
+    pub(crate) fn entry(&mut self, id: TxId, now: Time) -> &mut KnownTransaction {
         // First, so that the entry is not split between generations.
         self.rotate(now);
         if self.old.contains_key(&id) {
@@ -214,7 +214,7 @@ mod tests {
 
     #[test]
     fn holder_is_added_once() {
-        let mut entry = Entry::default();
+        let mut entry = KnownTransaction::default();
         assert!(entry.add_holder(ConnectionId(1)));
         assert!(!entry.add_holder(ConnectionId(1)));
         assert!(entry.add_holder(ConnectionId(2)));

@@ -1,4 +1,14 @@
 //! Relay: announces blocks and transactions to peers, and serves what they request.
+//!
+//! Both spread by gossip. A small new block is sent in full to a few peers, and the others get its header or a compact block (as in
+//! BIP 152). A transaction is pushed in full over a few links and announced by its id over the others, whose peers pull what they miss.
+//!
+//! | File | Topic |
+//! |---|---|
+//! | `blocks` | announces and serves blocks |
+//! | `transactions` | requests, checks and passes on transactions |
+//! | `announcements` | which peers get transactions in full, and which only their ids |
+//! | `inventory` | recently announced transactions, and the peers that have them |
 
 mod announcements;
 pub(crate) mod blocks;

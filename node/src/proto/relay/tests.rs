@@ -1,9 +1,9 @@
 use super::*;
-use crate::chain::testing::{Builder, easy_spec, pay};
 use crate::chain::{AccountId, Hash256, Ledger, Mempool, Transaction};
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTION_REQUEST};
 use crate::proto::testing::{Fixture, peer_keys};
 use crate::proto::{Config, Direction, DropReason, Event, Output};
+use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::{Capabilities, Message, MessageKind};
 
 fn fixture(peers: u8) -> (Fixture, Relay, Ledger, Mempool) {

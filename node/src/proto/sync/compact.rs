@@ -101,11 +101,11 @@ impl Sync {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chain::testing::{Builder, easy_spec, pay};
     use crate::chain::{Block, Ledger, Signature};
     use crate::proto::relay::blocks::compact_block;
     use crate::proto::testing::{Fixture, peer_keys};
     use crate::proto::{Config, Direction, Output};
+    use crate::testing::chain::{Builder, easy_spec, pay};
     use crate::wire::{Capabilities, encoded_len};
 
     /// What the receiver of a compact block sends and validates.

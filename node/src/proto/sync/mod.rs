@@ -1,7 +1,8 @@
 //! Synchronization: downloads headers first, then bodies from every peer that has them, and validates the blocks in order.
 //!
 //! Each peer may offer its own branch. All branches are downloaded at the same time, each from the peers that offer it, so a
-//! peer that withholds the bodies of its headers delays only its own branch.
+//! peer that withholds the bodies of its headers delays only its own branch. The bodies of new blocks arrive as compact blocks (as in
+//! BIP 152), and a new node can start from a snapshot of the state.
 //!
 //! | File | Topic |
 //! |---|---|

@@ -4,9 +4,9 @@ use super::counters::Metric;
 use super::testing::peer_keys;
 use super::timers::Timer;
 use super::*;
-use crate::chain::testing::{Builder, easy_spec, pay};
 use crate::chain::{AccountId, Block, BlockId, ChainSpec, Hash256, KeyPair, Ledger, NodeId, Transaction, TxId};
 use crate::store::SavedAddresses;
+use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::{Capabilities, ErrorCode, GoodbyeReason, Hello, Message, NodeRecord, WireError};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -506,5 +506,23 @@ fn only_the_pinned_node_is_accepted_at_an_address() {
         assert_eq!(test.was_closed(1), !accepted);
         test.handle(connected(2, Direction::Inbound));
         assert!(!test.was_closed(2), "the pin is about dialed addresses");
+    }
+}
+
+#[test]
+fn later_pin_corrects_the_node_of_an_address() {
+    let address: SocketAddr = "81.1.1.1:9000".parse().unwrap();
+    let mapped: SocketAddr = "[::ffff:81.1.1.1]:9000".parse().unwrap();
+    for (wrong, right) in [(address, address), (mapped, address), (address, mapped)] {
+        let mut test = TestNode::new(Config { pinned: vec![(wrong, peer_keys(1).node_id())], ..Config::default() });
+        let is_accepted = |test: &mut TestNode, number: u8, node: u8| {
+            let (connection, peer) = (connection(number.into()), peer_keys(node).node_id());
+            test.handle(Input::Connected { connection, address, direction: Direction::Outbound, peer });
+            !test.was_closed(number.into())
+        };
+        assert!(!is_accepted(&mut test, 1, 2), "{wrong} is pinned to another node");
+        test.handle(Input::Command(Command::Pin(right, peer_keys(2).node_id())));
+        assert!(!is_accepted(&mut test, 2, 1), "the pin of {wrong} is replaced");
+        assert!(is_accepted(&mut test, 3, 2), "the pin of {right} counts");
     }
 }

@@ -1,7 +1,7 @@
 //! Headers whose bodies never arrive.
 
 use super::*;
-use crate::chain::testing::BLOCK_TIME;
+use crate::testing::chain::BLOCK_TIME;
 use crate::wire::PeerAddress;
 use crate::wire::limits::MAX_HEADERS;
 use std::collections::BTreeMap;

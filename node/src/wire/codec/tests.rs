@@ -1,8 +1,13 @@
 use super::*;
-use crate::wire::{ErrorCode, GoodbyeReason};
+use crate::chain::{AccountId, BlockId, ChainId, Hash256, Header, NodeId, Seal, Signature, Transfer, TxId};
+use crate::wire::limits::{
+    MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS, MAX_RECORDS, MAX_TEXT,
+};
+use crate::wire::{Capabilities, ErrorCode, GoodbyeReason, Hello, NodeRecord, PeerAddress};
 use proptest::collection::vec;
 use proptest::option;
 use proptest::prelude::*;
+use std::sync::Arc;
 
 fn hello(agent: &str) -> Hello {
     Hello {
@@ -134,6 +139,39 @@ fn list_longer_than_its_bytes_is_rejected() {
         header().write(&mut payload);
         payload.extend(u64::MAX.to_le_bytes());
         assert!(decode(kind as u8, &payload).is_err());
+    }
+}
+
+#[test]
+fn malformed_payloads_name_their_fault_and_allocate_nothing_for_missing_bytes() {
+    let list = |before: &[u8], length: usize, content: &[u8]| [before, &(length as u64).to_le_bytes(), content].concat();
+    let too_long = |max: usize| DecodeError::TooLong { length: max as u64 + 1, max };
+    let mut header_bytes = Vec::new();
+    header().write(&mut header_bytes);
+    let with_seal =
+        |code: u32, number: u64| [&header_bytes[..Header::MAX_SIZE - 12], &code.to_le_bytes(), &number.to_le_bytes()].concat();
+    for (kind, payload, error) in [
+        (MessageKind::Ping, vec![0; 15], DecodeError::Truncated),
+        (MessageKind::Goodbye, vec![0; 7], DecodeError::TrailingBytes(3)),
+        (MessageKind::Goodbye, vec![6, 0, 0, 0], DecodeError::InvalidValue),
+        (MessageKind::Peers, list(&[2], 0, &[]), DecodeError::InvalidValue),
+        (MessageKind::FindNode, vec![2; 41], DecodeError::InvalidValue),
+        (MessageKind::ProofSubmission, with_seal(2, 1), DecodeError::InvalidValue),
+        (MessageKind::ProofSubmission, with_seal(3, 0), DecodeError::InvalidValue),
+        (MessageKind::Announce, vec![0; 7], DecodeError::Truncated),
+        (MessageKind::Announce, list(&[], MAX_IDS, &[0; 32]), DecodeError::Truncated),
+        (MessageKind::Announce, list(&[], MAX_IDS + 1, &[]), too_long(MAX_IDS)),
+        (MessageKind::Block, list(&header_bytes, 50_000, &[]), DecodeError::Truncated),
+        (MessageKind::Error, list(&[0; 4], 1, &[0xff]), DecodeError::InvalidUtf8),
+        (MessageKind::Error, list(&[0; 4], MAX_TEXT, b"a"), DecodeError::Truncated),
+        (MessageKind::Handshake, list(&[0; 72], MAX_TEXT + 1, &[]), too_long(MAX_TEXT)),
+        (MessageKind::Custom, list(&[0; 24], MAX_DATA, &[]), DecodeError::Truncated),
+        (MessageKind::Custom, list(&[0; 24], MAX_DATA + 1, &[]), too_long(MAX_DATA)),
+    ] {
+        let mut decoded = Ok(None);
+        let allocated = allocation_counter::measure(|| decoded = decode(kind as u8, &payload)).bytes_total;
+        assert_eq!(decoded, Err(WireError::Malformed { kind, error }));
+        assert!(allocated <= payload.len() as u64, "{kind:?}: {allocated} bytes");
     }
 }
 

@@ -296,8 +296,9 @@ pub fn compress(frame: &[u8]) -> Option<Bytes> {
 }
 
 /// Restores a payload of at most `max` bytes.
-pub(super) fn decompress(mut data: &[u8], max: usize) -> Result<Vec<u8>, DecodeError> {
-    let length = u32::read(&mut data)?;
+pub(super) fn decompress(compressed: &[u8], max: usize) -> Result<Vec<u8>, DecodeError> {
+    let (length, data) = compressed.split_first_chunk().ok_or(DecodeError::Truncated)?;
+    let length = u32::from_le_bytes(*length);
     let max = max.min(data.len().saturating_mul(MAX_EXPANSION));
     if length as usize > max {
         return Err(DecodeError::TooLong { length: length.into(), max });

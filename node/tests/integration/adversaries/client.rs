@@ -1,13 +1,13 @@
 //! A raw client: a socket, its own encryption, and any bytes that an attack needs. It can stop at any step.
 
 use super::noise::{Cipher, Handshake, Identity, TAG};
-use crate::common::nodes::TIMEOUT;
-use crate::common::raw_peer;
 use rumormill_node::chain::{ChainSpec, NodeId};
+use rumormill_node::testing::nodes::TIMEOUT;
+use rumormill_node::testing::raw_peer;
 use rumormill_node::wire::{Hello, Message, decode, encode};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::timeout;
@@ -49,12 +49,10 @@ pub async fn read_prefixed(stream: &mut TcpStream) -> Option<Vec<u8>> {
     timeout(TIMEOUT, read).await.expect("neither an answer nor a close")
 }
 
-/// Reads until the node closes the connection, and returns how long that took.
-pub async fn closed(stream: &mut TcpStream) -> Duration {
-    let began = Instant::now();
+/// Reads until the node closes the connection.
+pub async fn closed(stream: &mut TcpStream) {
     let reading = async { while stream.read(&mut [0; 4_096]).await.is_ok_and(|count| count > 0) {} };
     timeout(TIMEOUT, reading).await.expect("the connection stays open");
-    began.elapsed()
 }
 
 /// Returns bytes that are never the same twice.

@@ -2,16 +2,12 @@
 
 use super::client::{Session, connect};
 use super::noise::Identity;
-use crate::common::nodes::{self, EventLog};
 use rumormill_node::Node;
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::proto::{Config, DisconnectReason, Event, Mining};
+use rumormill_node::testing::nodes::{self, EventLog, PATIENT};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, Once};
-use std::time::Duration;
-
-/// Less than the node's own timeouts, and enough for a busy machine.
-pub const SOON: Duration = Duration::from_secs(3);
 
 const MINING_RATE: u64 = 10_000;
 const BLOCK_MILLIS: u64 = 150;
@@ -24,7 +20,10 @@ fn record_panics() {
     ONCE.call_once(|| {
         let previous = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {
-            if info.location().is_some_and(|location| !location.file().contains("tests/")) {
+            if info
+                .location()
+                .is_some_and(|location| !["tests/", "testing/"].iter().any(|folder| location.file().contains(folder)))
+            {
                 PANICS.lock().unwrap().push(info.to_string());
             }
             previous(info);
@@ -82,6 +81,11 @@ pub struct Fixture {
 impl Fixture {
     pub async fn new() -> Self {
         Self::with(|_| ()).await
+    }
+
+    /// The victim ends no connection because of a timeout.
+    pub async fn patient() -> Self {
+        Self::with(|config| config.timing = PATIENT).await
     }
 
     pub async fn with(configure: impl FnOnce(&mut Config)) -> Self {

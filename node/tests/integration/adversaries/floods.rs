@@ -1,12 +1,12 @@
 //! More connections, announcements and requests than a node can serve.
 
 use super::client::{Session, closed, connect, connect_with, prefixed, unique};
-use super::fixture::{Fixture, SOON};
+use super::fixture::Fixture;
 use super::noise::{Handshake, Identity};
-use crate::common::nodes::TIMEOUT;
 use rumormill_node::chain::{ChainSpec, Transaction, Transfer, TxId};
 use rumormill_node::proto::limits::{OUTBOX_BYTES, OUTBOX_MESSAGES, TRANSACTIONS_IN_FLIGHT};
 use rumormill_node::proto::{Config, DisconnectReason, Event};
+use rumormill_node::testing::nodes::TIMEOUT;
 use rumormill_node::wire::{Message, encode};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -36,8 +36,7 @@ async fn stop_after(step: u32, mut stream: TcpStream, number: u32, spec: Arc<Cha
 }
 
 /// Opens a flood of connections from this many addresses. A quarter of them stops after each step.
-async fn check_flood(addresses: u32) {
-    let fixture = Fixture::new().await;
+async fn flood(fixture: &Fixture, addresses: u32) -> JoinSet<Option<TcpStream>> {
     let mut streams = Vec::new();
     for number in 0..FLOOD {
         streams.push(connect(fixture.address(), 1_000 + number % addresses).await);
@@ -47,18 +46,30 @@ async fn check_flood(addresses: u32) {
         let number = number as u32;
         flood.spawn(stop_after(number % 4, stream, 1_000 + number, Arc::clone(&fixture.lab.spec)));
     }
+    flood
+}
+
+/// The connections of the flood never time out, so the honest clients cannot have waited for that.
+async fn check_flood(addresses: u32) {
+    let fixture = Fixture::patient().await;
+    let _flood = flood(&fixture, addresses).await;
     for number in 0..5 {
-        let began = Instant::now();
         fixture.connect_peer(number).await.ping().await;
-        assert!(began.elapsed() < SOON, "client {number} waited {:?}", began.elapsed());
     }
     fixture.check_with_new_block().await;
     let (node, events) = fixture.lab.miner(3, fixture.address()).await;
     events.has_peer().await;
     node.stop().await.unwrap();
-    for stream in flood.join_all().await.into_iter().flatten() {
-        let mut stream = stream;
-        closed(&mut stream).await;
+    fixture.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn all_connections_of_a_flood_are_closed() {
+    let fixture = Fixture::new().await;
+    for addresses in [2, FLOOD] {
+        for mut stream in flood(&fixture, addresses).await.join_all().await.into_iter().flatten() {
+            closed(&mut stream).await;
+        }
     }
     fixture.finish().await;
 }

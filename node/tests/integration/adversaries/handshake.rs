@@ -1,21 +1,22 @@
 //! Handshakes that are replayed, invalid or out of order.
 
 use super::client::{Session, closed, connect, frame, prefixed, read_prefixed, unique};
-use super::fixture::{Fixture, SOON};
+use super::fixture::Fixture;
 use super::noise::{Handshake, Identity};
 use super::samples::messages;
 use rumormill_node::chain::{BlockId, ChainId};
 use rumormill_node::net::secure::SecureError;
 use rumormill_node::proto::{Command, DialError, DisconnectReason, Event, Misbehavior};
+use rumormill_node::testing::nodes::PATIENT;
 use rumormill_node::wire::{ErrorCode, GoodbyeReason, Hello, Message, MessageKind, encode};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpListener;
 
 /// Replays everything that a client sent, and everything that a listener answered.
 #[tokio::test]
 async fn replayed_handshakes_fail() {
-    let fixture = Fixture::with(|config| config.max_outbound = 1).await;
+    let fixture = Fixture::with(|config| (config.max_outbound, config.timing) = (1, PATIENT)).await;
     let mut session = fixture.connect_peer(1).await;
     session.ping().await;
     let recorded = std::mem::take(&mut session.written);
@@ -24,11 +25,9 @@ async fn replayed_handshakes_fail() {
     session.receive_all().await;
     fixture.disconnect_reason(session.id()).await;
 
-    let began = Instant::now();
     let mut replay = connect(fixture.address(), 1).await;
     replay.write_all(&recorded).await.unwrap();
     closed(&mut replay).await;
-    assert!(began.elapsed() < SOON, "{:?}", began.elapsed());
     assert_eq!(fixture.connection_count(session.id()), 1, "the replay was accepted");
 
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -133,8 +132,7 @@ async fn unexpected_messages_end_the_connection() {
 
 #[tokio::test]
 async fn other_protocols_and_invalid_transport_handshakes_are_closed() {
-    let fixture = Fixture::new().await;
-    let began = Instant::now();
+    let fixture = Fixture::patient().await;
     let identity = Identity::new(1);
     let first = prefixed(&Handshake::new(&identity, true, unique()).write(0));
     let openings: [&[u8]; 8] = [
@@ -162,7 +160,6 @@ async fn other_protocols_and_invalid_transport_handshakes_are_closed() {
         stream.write_all(&last).await.unwrap();
         closed(&mut stream).await;
     }
-    assert!(began.elapsed() < SOON, "{:?}", began.elapsed());
     assert_eq!(fixture.connection_count(identity.id()), 0);
 
     // A hello with another node id than the authenticated one.

@@ -1,15 +1,15 @@
 //! Several connections between the same two nodes.
 
 use super::client::{Session, connect};
-use super::fixture::{Fixture, Lab, SOON, ipv4_address};
+use super::fixture::{Fixture, Lab, ipv4_address};
 use super::noise::Identity;
-use crate::common::nodes::{EventLog, LoggedEvent};
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{Command, Config, ConnectionId, Direction, Event};
+use rumormill_node::proto::{Command, Config, ConnectionId, Direction, Event, Timing};
+use rumormill_node::testing::nodes::{EventLog, LoggedEvent, NEVER, PATIENT};
 use rumormill_node::wire::{GoodbyeReason, Message};
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
@@ -48,37 +48,35 @@ async fn one_connection(one: &EventLog, two: &EventLog) -> [ConnectionId; 2] {
     }
 }
 
+/// The simulation checks how soon, in `simultaneous_dials_are_resolved_within_a_second`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_that_dial_each_other_keep_one_connection() {
     let lab = Lab::new();
     let configure = |config: &mut Config| {
         config.max_outbound = 1;
-        config.timing.ping = Duration::from_millis(100);
+        // On a busy machine, a node would dial again before the connection that stays is complete, or replace that connection because
+        // its pong takes longer than the interval of pings. Without another dial, closing both connections fails the test.
+        config.timing = Timing { ping: NEVER, redial: (NEVER, NEVER), ..PATIENT };
     };
-    let mut times = Vec::new();
     for round in 0..20 {
         let (first, one) = lab.node(10 + round, "127.0.0.1:0", configure).await;
         let (second, two) = lab.node(110 + round, "127.0.0.1:0", configure).await;
-        let began = Instant::now();
         first.command(Command::Connect(ipv4_address(&second)));
         second.command(Command::Connect(ipv4_address(&first)));
         let connections = one_connection(&one, &two).await;
-        times.push(began.elapsed());
-        for (events, kept) in [(&one, connections[0]), (&two, connections[1])] {
-            for _ in 0..2 {
-                let pong = |event: &Event| matches!(event, Event::RoundTrip { connection, .. } if *connection == kept);
-                events.wait_for_after(events.count(), "a pong", pong).await;
-            }
-            assert_eq!(events.read(only_connection), Some(kept));
-            let ended = events.collect(0, |event| matches!(event, Event::Disconnected { .. }).then_some(()));
-            assert!(ended.len() <= 1, "round {round}: {} connections ended", ended.len());
-            assert!(!events.contains(0, |event| matches!(event, Event::Reputation { .. } | Event::Banned { .. })));
+        for (height, miner, receiver) in [(1, &first, &two), (2, &second, &one)] {
+            miner.command(Command::MineBlock);
+            receiver.reaches_height(height).await;
+        }
+        assert_eq!(one_connection(&one, &two).await, connections);
+        for events in [&one, &two] {
+            let ended = events.collect(0, |event| matches!(event, Event::Disconnected { .. }).then(|| event.clone()));
+            assert!(ended.len() <= 1, "round {round}: {ended:#?}");
+            assert!(!events.contains(0, |event| matches!(event, Event::Reputation { delta: ..0, .. } | Event::Banned { .. })));
         }
         first.stop().await.unwrap();
         second.stop().await.unwrap();
     }
-    times.sort_unstable();
-    assert!(times[10] < Duration::from_secs(1) && times[19] < SOON, "{times:?}");
 }
 
 /// Checks that a further connection of a peer is refused.

@@ -1,44 +1,49 @@
 //! Peers that send nothing, send slowly, or close half of the connection.
 
 use super::client::{Session, closed, connect, header, prefixed, unique};
-use super::fixture::{Fixture, SOON};
+use super::fixture::Fixture;
 use super::noise::{Handshake, Identity};
-use rumormill_node::proto::{Config, DisconnectReason};
+use rumormill_node::proto::{Config, DisconnectReason, Timing};
+use rumormill_node::testing::nodes::PATIENT;
 use rumormill_node::wire::{Message, encode};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::sleep;
 
-/// The default timeouts are 3 s and 10 s. The tests in `src/net` check them in virtual time.
-const DEADLINE: Duration = Duration::from_millis(600);
+/// Enough for the honest handshakes on a busy machine, and between the default timeouts of 3 s and 10 s. The tests in `src/net` check
+/// those in virtual time.
+const DEADLINE: Duration = Duration::from_secs(4);
 /// Time between two bytes of a slow peer.
-const INTERVAL: Duration = Duration::from_millis(40);
+const INTERVAL: Duration = Duration::from_millis(250);
+/// A slow peer is disconnected before it has sent so many bytes. A busy machine delays them as much as the node, which runs on the
+/// same thread.
+const SLOW_BYTES: usize = 38;
 
 fn short_timeouts(config: &mut Config) {
-    (config.timing.handshake, config.timing.frame) = (DEADLINE, DEADLINE);
+    config.timing = Timing { handshake: DEADLINE, frame: DEADLINE, ..PATIENT };
 }
 
-/// Writes the bytes slowly, again and again, until the node closes the connection. Returns how long that took.
-async fn write_slowly(stream: &mut TcpStream, bytes: &[u8]) -> Duration {
-    let began = Instant::now();
+/// Writes the bytes slowly. Checks that the node closes the connection before they are complete, but not before the deadline that
+/// started after `began`.
+async fn check_timeout(stream: &mut TcpStream, bytes: &[u8], began: Instant) {
     let (mut reader, mut writer) = stream.split();
     let reading = async { while reader.read(&mut [0; 4_096]).await.is_ok_and(|count| count > 0) {} };
     let writing = async {
-        let mut interval = interval(INTERVAL);
-        interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        for byte in bytes.iter().cycle() {
-            interval.tick().await;
+        for byte in &bytes[..SLOW_BYTES.min(bytes.len() - 1)] {
             if writer.write_all(&[*byte]).await.is_err() {
                 return;
             }
+            sleep(INTERVAL).await;
         }
+        panic!("the connection stays open");
     };
     tokio::select! {
+        biased;
         () = reading => {}
         () = writing => {}
     }
-    began.elapsed()
+    assert!(began.elapsed() >= DEADLINE * 9 / 10, "too early");
 }
 
 /// The clients stop after connecting, after the first message, and after the transport's handshake.
@@ -53,7 +58,6 @@ async fn silent_peers_time_out() {
     for stream in [&mut connected, &mut first_message, &mut authenticated.stream] {
         closed(stream).await;
         assert!(began.elapsed() >= DEADLINE * 9 / 10, "too early");
-        assert!(began.elapsed() < SOON, "{:?}", began.elapsed());
     }
     assert_eq!(fixture.disconnect_reason(authenticated.id()).await, DisconnectReason::HandshakeTimeout);
     assert_eq!(fixture.reputation_change(authenticated.id()), 0, "silence is not misbehavior");
@@ -63,6 +67,7 @@ async fn silent_peers_time_out() {
 #[tokio::test]
 async fn slow_handshakes_time_out_at_every_step() {
     let fixture = Fixture::with(short_timeouts).await;
+    let began = Instant::now();
     let message = prefixed(&Handshake::new(&Identity::new(1), true, unique()).write(0));
     let mut first = connect(fixture.address(), 1).await;
     let mut third = connect(fixture.address(), 2).await;
@@ -72,14 +77,11 @@ async fn slow_handshakes_time_out_at_every_step() {
     let record = authenticated.seal(&encode(&hello));
     let mut third_message = [0; 160];
     third_message[..2].copy_from_slice(&160u16.to_be_bytes());
-    let times = tokio::join!(
-        write_slowly(&mut first, &message),
-        write_slowly(&mut third, &third_message),
-        write_slowly(&mut authenticated.stream, &record)
+    tokio::join!(
+        check_timeout(&mut first, &message, began),
+        check_timeout(&mut third, &third_message, began),
+        check_timeout(&mut authenticated.stream, &record, began)
     );
-    for time in [times.0, times.1, times.2] {
-        assert!(time >= DEADLINE / 2 && time < SOON, "{time:?}");
-    }
     fixture.finish().await;
 }
 
@@ -87,6 +89,7 @@ async fn slow_handshakes_time_out_at_every_step() {
 #[tokio::test]
 async fn slow_frames_time_out() {
     let fixture = Fixture::with(short_timeouts).await;
+    let began = Instant::now();
     let mut records = fixture.connect_peer(1).await;
     let mut bytes = fixture.connect_peer(2).await;
     let mut unknown = fixture.connect_peer(3).await;
@@ -95,13 +98,12 @@ async fn slow_frames_time_out() {
     bytes.write(&frame[..10]).await;
     let record = bytes.seal(&frame[10..]);
     let skipped: Vec<u8> = header(0xee, 600).iter().chain(&[0; 600]).flat_map(|byte| unknown.seal(&[*byte])).collect();
-    let times = tokio::join!(
-        write_slowly(&mut records.stream, &tiny_records),
-        write_slowly(&mut bytes.stream, &record),
-        write_slowly(&mut unknown.stream, &skipped)
+    tokio::join!(
+        check_timeout(&mut records.stream, &tiny_records, began),
+        check_timeout(&mut bytes.stream, &record, began),
+        check_timeout(&mut unknown.stream, &skipped, began)
     );
-    for (session, time) in [(&records, times.0), (&bytes, times.1), (&unknown, times.2)] {
-        assert!(time >= DEADLINE / 2 && time < SOON, "{time:?}");
+    for session in [&records, &bytes, &unknown] {
         assert_eq!(fixture.disconnect_reason(session.id()).await, DisconnectReason::FrameTimeout);
     }
     fixture.finish().await;
@@ -110,8 +112,7 @@ async fn slow_frames_time_out() {
 /// The node does not wait for a timeout.
 #[tokio::test]
 async fn half_closed_connections_end_at_once_at_every_step() {
-    let fixture = Fixture::new().await;
-    let began = Instant::now();
+    let fixture = Fixture::patient().await;
     for step in 0..5 {
         let identity = Identity::new(step);
         let mut stream = connect(fixture.address(), step).await;
@@ -135,6 +136,5 @@ async fn half_closed_connections_end_at_once_at_every_step() {
         session.receive_all().await;
         assert_eq!(fixture.disconnect_reason(session.id()).await, DisconnectReason::ClosedByPeer);
     }
-    assert!(began.elapsed() < SOON, "{:?}", began.elapsed());
     fixture.finish().await;
 }

@@ -38,7 +38,7 @@ impl Dishonest {
                 let message = Arc::make_mut(message);
                 match (self.kind, &mut *message) {
                     (Kind::WrongBodies, Message::Block { block }) => {
-                        Arc::make_mut(block).transactions.push(crate::common::chain::testing::pay(1, 0, 1, 1));
+                        Arc::make_mut(block).transactions.push(rumormill_node::testing::chain::pay(1, 0, 1, 1));
                     }
                     (Kind::MissingBodies, Message::Block { block }) => {
                         *message = Message::NotFound { ids: vec![rumormill_node::chain::Hash256(block.id().0)] };

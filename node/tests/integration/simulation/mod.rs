@@ -1,11 +1,11 @@
 //! Networks of nodes in the simulation.
 
-use crate::common::chain::testing::Builder;
 use rumormill_node::chain::{AccountId, ChainSpec, KeyPair};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Config, DisconnectReason, Discovery, Event, Mining, NodeEvent, Relay};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::{Batch, MemoryStore, Store};
+use rumormill_node::testing::chain::Builder;
 use rumormill_node::wire::GoodbyeReason;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -227,7 +227,7 @@ fn stored(builder: &Builder) -> Box<MemoryStore> {
 
 /// A chain without difficulty, so that thousands of blocks are mined immediately.
 fn long_chain(blocks: usize) -> (Arc<ChainSpec>, Builder) {
-    let spec = crate::common::chain::testing::easy_spec();
+    let spec = rumormill_node::testing::chain::easy_spec();
     let mut builder = Builder::new(Arc::clone(&spec));
     builder.grow(blocks, 1);
     (spec, builder)

@@ -1,9 +1,9 @@
 //! Duplicate connections, slots, health and lost peers in whole networks.
 
 use super::*;
-use crate::common::chain::testing::{easy_spec, pay};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Bandwidth, ConnectionId, NamedCount};
+use rumormill_node::testing::chain::{easy_spec, pay};
 
 impl Net {
     /// The events of one node, in order.

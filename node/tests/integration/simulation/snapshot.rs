@@ -17,7 +17,7 @@ fn network(count: usize, seed: u64) -> (Net, Builder, Box<MemoryStore>) {
         id[..4].copy_from_slice(&number.to_be_bytes());
         (AccountId(id), 1_000)
     });
-    let spec = Arc::new(ChainSpec { allocation: allocation.collect(), ..(*crate::common::chain::testing::easy_spec()).clone() });
+    let spec = Arc::new(ChainSpec { allocation: allocation.collect(), ..(*rumormill_node::testing::chain::easy_spec()).clone() });
     let mut chain = Builder::new(Arc::clone(&spec));
     chain.grow(BLOCKS, 1);
     let snapshot = Snapshot { id: chain.blocks[SNAPSHOT].id(), state: chain.fork_at(SNAPSHOT).state };

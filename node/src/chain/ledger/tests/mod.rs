@@ -5,7 +5,7 @@ mod rules;
 mod store;
 
 use super::*;
-use crate::chain::testing::*;
+use crate::testing::chain::*;
 use std::collections::BTreeMap;
 
 /// After the time of all blocks.

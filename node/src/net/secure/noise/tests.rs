@@ -1,8 +1,6 @@
-#[path = "../../../../tests/integration/common/vectors.rs"]
-mod vectors;
-
 use super::super::tests::noise_connection;
 use super::*;
+use crate::testing::vectors::{unhex, vector};
 use crate::wire::{Frame, FrameReader, Message, encode};
 use bytes::BytesMut;
 use proptest::collection::vec;
@@ -12,7 +10,6 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use tokio::io::{AsyncWrite, DuplexStream, ReadBuf, duplex};
-use vectors::{unhex, vector};
 
 fn identity(number: u8) -> Identity {
     Identity::new(&KeyPair::from_seed([number; 32]), Zeroizing::new([number + 100; 32]))

@@ -16,7 +16,7 @@ pub(super) enum ConnectionState {
     Connected(ConnectionId),
 }
 
-pub(super) struct Entry {
+pub(super) struct AddressEntry {
     /// From the bootstrap list. Never removed.
     pub(super) bootstrap: bool,
     /// Whether it ever answered.
@@ -47,7 +47,7 @@ pub(super) struct Entry {
     pub(super) order: u64,
 }
 
-impl Entry {
+impl AddressEntry {
     pub(super) fn new(node: Option<NodeId>, origin: AddressSource, seen: Time, now: Time, order: u64) -> Self {
         Self {
             bootstrap: false,

@@ -1,6 +1,6 @@
 //! Indexes of the address book: the worst address of each source, the next due dial, dials.
 
-use super::entry::{ConnectionState, Entry};
+use super::entry::{AddressEntry, ConnectionState};
 use crate::proto::Time;
 use crate::proto::scope::group;
 use crate::store::AddressSource;
@@ -23,7 +23,7 @@ pub(super) struct Index {
 }
 
 impl Index {
-    pub(super) fn insert(&mut self, address: SocketAddr, entry: &Entry) {
+    pub(super) fn insert(&mut self, address: SocketAddr, entry: &AddressEntry) {
         match entry.kind() {
             Kind::Bootstrap => {
                 self.bootstrap += 1;
@@ -39,7 +39,7 @@ impl Index {
         }
     }
 
-    pub(super) fn remove(&mut self, address: SocketAddr, entry: &Entry) {
+    pub(super) fn remove(&mut self, address: SocketAddr, entry: &AddressEntry) {
         match entry.kind() {
             Kind::Bootstrap => {
                 self.bootstrap -= 1;

@@ -8,7 +8,6 @@
 //!
 //! | File | Topic |
 //! |---|---|
-//! | `scope` | routable addresses, network groups |
 //! | `entry` | one address, and its source |
 //! | `index` | indexes: the worst address of a source, the next due dial |
 //! | `outcome` | the results of dials and connections |
@@ -34,7 +33,7 @@ use crate::proto::peer_data::Known;
 use crate::proto::scope::{self, GROUP, Prefix, SUBNET};
 use crate::proto::{AddressScope, Config, Time};
 use crate::store::AddressSource;
-use entry::{ConnectionState, Entry};
+use entry::{AddressEntry, ConnectionState};
 use index::Index;
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
@@ -46,7 +45,7 @@ use std::net::{IpAddr, SocketAddr};
 const STREAM: u64 = 1;
 
 /// An address that can be sent to peers. Only those that were seen alive are passed on. Otherwise dead ones would circulate forever.
-fn known(address: SocketAddr, entry: &Entry) -> Option<Known> {
+fn known(address: SocketAddr, entry: &AddressEntry) -> Option<Known> {
     let node = entry.node.filter(|_| entry.seen > Time(0))?;
     Some(Known { address, node, seen: entry.seen })
 }
@@ -54,7 +53,7 @@ fn known(address: SocketAddr, entry: &Entry) -> Option<Known> {
 pub(crate) struct AddressBook {
     scope: AddressScope,
     rng: ChaCha8Rng,
-    entries: BTreeMap<SocketAddr, Entry>,
+    entries: BTreeMap<SocketAddr, AddressEntry>,
     index: Index,
     /// This node's own addresses, at most [`OWN_ADDRESSES`].
     own: BTreeSet<SocketAddr>,
@@ -92,12 +91,12 @@ impl AddressBook {
         book
     }
 
-    fn entry(&self, address: &SocketAddr) -> Option<&Entry> {
+    fn entry(&self, address: &SocketAddr) -> Option<&AddressEntry> {
         self.entries.get(&scope::canonical(*address))
     }
 
     /// Changes an entry and its index.
-    fn update<T>(&mut self, address: &SocketAddr, change: impl FnOnce(&mut Entry) -> T) -> Option<T> {
+    fn update<T>(&mut self, address: &SocketAddr, change: impl FnOnce(&mut AddressEntry) -> T) -> Option<T> {
         let address = scope::canonical(*address);
         let entry = self.entries.get_mut(&address)?;
         self.index.remove(address, entry);
@@ -106,14 +105,14 @@ impl AddressBook {
         Some(result)
     }
 
-    fn insert(&mut self, address: SocketAddr, entry: Entry) {
+    fn insert(&mut self, address: SocketAddr, entry: AddressEntry) {
         self.remove(&address);
         self.index.insert(address, &entry);
         self.entries.insert(address, entry);
         self.changed = true;
     }
 
-    fn remove(&mut self, address: &SocketAddr) -> Option<Entry> {
+    fn remove(&mut self, address: &SocketAddr) -> Option<AddressEntry> {
         let entry = self.entries.remove(address)?;
         self.index.remove(*address, &entry);
         self.challenges.remove(address);
@@ -132,7 +131,7 @@ impl AddressBook {
                 self.drop_worst();
             }
             let order = self.rng.next_u64();
-            self.insert(address, Entry::new(None, Source::Bootstrap.origin(address.ip(), None), Time(0), now, order));
+            self.insert(address, AddressEntry::new(None, Source::Bootstrap.origin(address.ip(), None), Time(0), now, order));
         }
         self.update(&address, |entry| {
             entry.bootstrap = true;
@@ -188,11 +187,11 @@ impl AddressBook {
             return false;
         }
         let order = self.rng.next_u64();
-        self.admit(address, Entry::new(node, origin, seen, now, order), source.is_there())
+        self.admit(address, AddressEntry::new(node, origin, seen, now, order), source.is_there())
     }
 
     /// Adds a new entry if the limits allow it or a worse one can be removed. If `is_confirmed`, its node is known to be there.
-    fn admit(&mut self, address: SocketAddr, entry: Entry, is_confirmed: bool) -> bool {
+    fn admit(&mut self, address: SocketAddr, entry: AddressEntry, is_confirmed: bool) -> bool {
         let (ip, has_limits) = (address.ip(), scope::group(address.ip()).is_some());
         let limits = [(SUBNET, ADDRESSES_PER_SUBNET), (GROUP, ADDRESSES_PER_GROUP)];
         let is_full = |(network, limit): &(Prefix, usize)| has_limits && self.in_network(ip, *network).count() >= *limit;
@@ -212,7 +211,7 @@ impl AddressBook {
     }
 
     /// The addresses in a network, without bootstrap addresses. There are only a few hundred because of its limit.
-    fn in_network(&self, ip: IpAddr, network: Prefix) -> impl Iterator<Item = (&SocketAddr, &Entry)> {
+    fn in_network(&self, ip: IpAddr, network: Prefix) -> impl Iterator<Item = (&SocketAddr, &AddressEntry)> {
         let (first, last) = scope::span(ip, network);
         self.entries.range(first..=last).filter(|(_, entry)| !entry.bootstrap)
     }
@@ -240,7 +239,7 @@ impl AddressBook {
     }
 
     /// Makes room for a new entry in its source's share and in the book. Returns false if no address is worse.
-    fn make_room(&mut self, entry: &Entry) -> bool {
+    fn make_room(&mut self, entry: &AddressEntry) -> bool {
         // Each round but the last returns an address to a smaller source.
         loop {
             let share = self.index.new.share(&entry.origin);
@@ -340,7 +339,7 @@ impl AddressBook {
     /// Removes addresses that were not seen for long.
     pub(crate) fn drop_stale(&mut self, now: Time) {
         self.dropped.retain(|_, until| *until > now);
-        let is_stale = |entry: &Entry| {
+        let is_stale = |entry: &AddressEntry| {
             let max_age = if entry.tried { STALE_TRIED } else { STALE_NEW };
             !entry.bootstrap && entry.connection == ConnectionState::None && now.since(entry.seen.max(entry.since)) > max_age
         };

@@ -1,7 +1,7 @@
 //! Results of dials and connections.
 
 use super::entry::ConnectionState;
-use super::{AddressBook, Entry, Source};
+use super::{AddressBook, AddressEntry, Source};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{
@@ -141,7 +141,8 @@ impl AddressBook {
                 self.promote(challenger);
             }
         }
-        let unreliable = |entry: &Entry| !entry.bootstrap && entry.attempts >= LEAST_ATTEMPTS && entry.quality() < LEAST_QUALITY;
+        let unreliable =
+            |entry: &AddressEntry| !entry.bootstrap && entry.attempts >= LEAST_ATTEMPTS && entry.quality() < LEAST_QUALITY;
         if self.entries.get(&address).is_some_and(unreliable) {
             self.remove(&address);
             self.block(address, cx.now + cx.config.timing.redial.1);
@@ -189,7 +190,7 @@ impl AddressBook {
 }
 
 /// One more failure in a row. Returns the time until the next dial.
-fn back_off_further(entry: &mut Entry, cx: &mut Context) -> Duration {
+fn back_off_further(entry: &mut AddressEntry, cx: &mut Context) -> Duration {
     if entry.failures == 0 {
         entry.failing = cx.now;
     }
@@ -200,7 +201,7 @@ fn back_off_further(entry: &mut Entry, cx: &mut Context) -> Duration {
 }
 
 /// Returns the time until the next dial after this many failures.
-fn wait_for(entry: &mut Entry, failures: u32, cx: &mut Context) -> Duration {
+fn wait_for(entry: &mut AddressEntry, failures: u32, cx: &mut Context) -> Duration {
     let wait = back_off(failures, cx);
     entry.next = entry.next.max(cx.now + wait);
     entry.next.since(cx.now)

@@ -1,6 +1,6 @@
 //! Converts the address book for saving, and back.
 
-use super::{AddressBook, Entry};
+use super::{AddressBook, AddressEntry};
 use crate::chain::NodeId;
 use crate::proto::Time;
 use crate::proto::limits::{ANCHORS, BOOK_ADDRESSES};
@@ -39,7 +39,7 @@ impl AddressBook {
             }
             let seen = Time(kept.seen.saturating_mul(SECOND)).min(now);
             let order = self.rng.next_u64();
-            let mut entry = Entry::new(kept.node, kept.source.clone(), seen, now, order);
+            let mut entry = AddressEntry::new(kept.node, kept.source.clone(), seen, now, order);
             entry.since = Time(kept.since.saturating_mul(SECOND)).min(now);
             entry.attempts = kept.attempts;
             entry.successes = kept.successes.min(kept.attempts);
@@ -54,7 +54,7 @@ impl AddressBook {
             for anchor in saved.anchors.iter().take(ANCHORS).map(|anchor| canonical(*anchor)) {
                 if !self.entries.contains_key(&anchor) && self.is_usable(anchor) {
                     let order = self.rng.next_u64();
-                    self.admit(anchor, Entry::new(None, AddressSource::Own, now, now, order), true);
+                    self.admit(anchor, AddressEntry::new(None, AddressSource::Own, now, now, order), true);
                 }
                 if self.entries.get(&anchor).is_some_and(|entry| !entry.bootstrap) {
                     self.anchors.push(anchor);

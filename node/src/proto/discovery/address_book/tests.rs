@@ -521,7 +521,7 @@ fn step() -> impl Strategy<Value = Step> {
 
 /// The index must match the entries exactly.
 fn index_is_true(book: &AddressBook) {
-    let count = |wanted: &dyn Fn(&Entry) -> bool| book.entries.values().filter(|entry| wanted(entry)).count();
+    let count = |wanted: &dyn Fn(&AddressEntry) -> bool| book.entries.values().filter(|entry| wanted(entry)).count();
     assert_eq!(book.index.new.len(), count(&|entry| !entry.bootstrap && !entry.tried));
     assert_eq!(book.index.tried.len(), count(&|entry| !entry.bootstrap && entry.tried));
     assert_eq!(book.index.bootstrap, count(&|entry| entry.bootstrap));

@@ -21,7 +21,7 @@ pub(crate) enum Purpose {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
+enum QueryStatus {
     Fresh,
     Asking,
     Answered,
@@ -32,7 +32,7 @@ struct Candidate {
     node: NodeId,
     /// Its signed address; `None` for a peer without a known record, which can be queried only over its connection.
     record: Option<NodeRecord>,
-    state: State,
+    state: QueryStatus,
 }
 
 pub(crate) struct Lookup {
@@ -77,10 +77,10 @@ impl Lookup {
         if record.is_some_and(|record| self.is_subnet_full(&record)) {
             return;
         }
-        self.candidates.insert(key, Candidate { node, record, state: State::Fresh });
+        self.candidates.insert(key, Candidate { node, record, state: QueryStatus::Fresh });
         if self.candidates.len() > LOOKUP_CANDIDATES {
             let farthest =
-                self.candidates.iter().rev().find(|(_, candidate)| candidate.state == State::Fresh).map(|(key, _)| *key);
+                self.candidates.iter().rev().find(|(_, candidate)| candidate.state == QueryStatus::Fresh).map(|(key, _)| *key);
             farthest.map(|key| self.candidates.remove(&key));
         }
     }
@@ -97,39 +97,42 @@ impl Lookup {
         if self.pending() >= ALPHA || self.asked >= LOOKUP_QUERIES || self.is_found() {
             return None;
         }
-        let closest = self.candidates.values().filter(|candidate| candidate.state != State::Failed).take(BUCKET);
-        closest.into_iter().find(|candidate| candidate.state == State::Fresh).map(|candidate| (candidate.node, candidate.record))
+        let closest = self.candidates.values().filter(|candidate| candidate.state != QueryStatus::Failed).take(BUCKET);
+        closest
+            .into_iter()
+            .find(|candidate| candidate.state == QueryStatus::Fresh)
+            .map(|candidate| (candidate.node, candidate.record))
     }
 
     /// Number of queries without an answer yet.
     fn pending(&self) -> usize {
-        self.candidates.values().filter(|candidate| candidate.state == State::Asking).count()
+        self.candidates.values().filter(|candidate| candidate.state == QueryStatus::Asking).count()
     }
 
     /// A query was sent.
     pub(crate) fn asking(&mut self, node: &NodeId) {
-        if self.set(node, State::Fresh, State::Asking) {
+        if self.set(node, QueryStatus::Fresh, QueryStatus::Asking) {
             self.asked += 1;
         }
     }
 
     /// A node answered. The nodes in its answer are offered afterwards and count for the same round.
     pub(crate) fn answered(&mut self, node: &NodeId) {
-        if self.set(node, State::Asking, State::Answered) {
+        if self.set(node, QueryStatus::Asking, QueryStatus::Answered) {
             self.answered += 1;
         }
     }
 
     /// A node did not answer or cannot be queried.
     pub(crate) fn failed(&mut self, node: &NodeId) {
-        if self.set(node, State::Asking, State::Failed) {
+        if self.set(node, QueryStatus::Asking, QueryStatus::Failed) {
             self.failed += 1;
         } else {
-            self.set(node, State::Fresh, State::Failed);
+            self.set(node, QueryStatus::Fresh, QueryStatus::Failed);
         }
     }
 
-    fn set(&mut self, node: &NodeId, from: State, to: State) -> bool {
+    fn set(&mut self, node: &NodeId, from: QueryStatus, to: QueryStatus) -> bool {
         match self.candidates.get_mut(&distance(&self.target, node)) {
             Some(candidate) if candidate.state == from => {
                 candidate.state = to;

@@ -155,7 +155,7 @@ impl VerifiedRecords {
 }
 
 #[cfg(test)]
-mod records_tests {
+mod tests {
     use super::*;
     use crate::chain::KeyPair;
 

@@ -27,7 +27,7 @@ fn bucket_of(distance: &Distance) -> Option<u8> {
     u8::try_from(255 - zeros).ok()
 }
 
-pub(super) struct Entry {
+pub(super) struct Contact {
     record: NodeRecord,
     /// Unanswered queries in a row.
     failures: u32,
@@ -36,7 +36,7 @@ pub(super) struct Entry {
 #[derive(Default)]
 struct Bucket {
     /// The node seen longest ago first.
-    entries: VecDeque<Entry>,
+    entries: VecDeque<Contact>,
     /// Replaces a node that does not answer.
     waiting: Option<NodeRecord>,
     /// When a node was last tested because the bucket is full.
@@ -88,7 +88,7 @@ impl Table {
             return None;
         }
         let bucket = self.buckets.get_or_insert_with(index, Bucket::default);
-        let entry = Entry { record, failures: 0 };
+        let entry = Contact { record, failures: 0 };
         if bucket.entries.len() < BUCKET {
             bucket.entries.push_back(entry);
             return None;
@@ -126,7 +126,7 @@ impl Table {
     }
 
     /// A node answered.
-    pub(super) fn alive(&mut self, node: &NodeId) -> Option<&mut Entry> {
+    pub(super) fn alive(&mut self, node: &NodeId) -> Option<&mut Contact> {
         let (bucket, at) = self.find(node)?;
         let mut entry = bucket.entries.remove(at)?;
         entry.failures = 0;
@@ -150,7 +150,7 @@ impl Table {
             // It may have taken a place that became free meanwhile.
             && self.get(&next.node).is_none()
         {
-            self.buckets.get_or_insert_with(index, Bucket::default).entries.push_back(Entry { record: next, failures: 0 });
+            self.buckets.get_or_insert_with(index, Bucket::default).entries.push_back(Contact { record: next, failures: 0 });
         }
         self.drop_empty();
     }

@@ -1,4 +1,4 @@
-use super::task::{Gateway, MapError, MappingTask};
+use super::{Gateway, MapError, MappingTask};
 use crate::net::limits::{GATEWAY_REQUEST, GATEWAY_SEARCH, MAPPING_LEASE, MAPPING_RETRY, UNMAP_TIMEOUT};
 use crate::proto::Input;
 use std::collections::VecDeque;

@@ -168,3 +168,6 @@ impl<G: Gateway, R: Fn(Input) + Send> MappingTask<G, R> {
 async fn limited<T>(limit: Duration, request: impl Future<Output = Result<T, MapError>>) -> Result<T, MapError> {
     timeout(limit, request).await.unwrap_or(Err(MapError::TimedOut))
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,7 +1,9 @@
-use super::fixture::{Chain, check, spec};
-use super::limits::{CHAIN_FILE, FORMAT};
-use super::{DiskStore, MemoryStore, Store, StoreError};
+mod crash;
+
 use crate::chain::{BlockId, ChainId, ChainSpec, Ledger};
+use crate::store::fixture::{Chain, check, spec};
+use crate::store::limits::{CHAIN_FILE, FORMAT};
+use crate::store::{DiskStore, MemoryStore, Store, StoreError};
 use std::path::Path;
 
 fn open(path: &Path) -> DiskStore {
@@ -69,7 +71,7 @@ fn chain_of_genesis_alone_is_stored() {
     let directory = tempfile::tempdir().unwrap();
     let (genesis, state) = spec().genesis();
     let mut store = open(directory.path());
-    store.commit(&super::Batch::new(Vec::new(), genesis.id(), state)).unwrap();
+    store.commit(&crate::store::Batch::new(Vec::new(), genesis.id(), state)).unwrap();
     drop(store);
     let stored = open(directory.path()).load().unwrap().unwrap();
     assert_eq!((stored.headers.len(), stored.tip), (0, genesis.id()));
@@ -97,7 +99,7 @@ fn newer_format_is_rejected() {
     let database = redb::Database::open(directory.path().join(CHAIN_FILE)).unwrap();
     let write = database.begin_write().unwrap();
     let later = (FORMAT + 1).to_le_bytes();
-    write.open_table(super::layout::META).unwrap().insert("format", later.as_slice()).unwrap();
+    write.open_table(crate::store::layout::META).unwrap().insert("format", later.as_slice()).unwrap();
     write.commit().unwrap();
     drop(database);
     let error = DiskStore::open(directory.path(), &spec()).err().unwrap();
@@ -206,7 +208,7 @@ fn damaged_data_is_never_returned() {
     assert!(errors > 20, "{errors}");
 }
 
-/// Prints the memory and time that the store takes: `cargo test --release --test unit store::disk_tests::memory -- --ignored
+/// Prints the memory and time that the store takes: `cargo test --release --test unit store::disk::tests::memory -- --ignored
 /// --nocapture`.
 #[test]
 #[ignore = "measures the whole process, so it must run alone"]

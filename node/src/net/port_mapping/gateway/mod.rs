@@ -131,3 +131,6 @@ fn request_error(error: &RequestError) -> MapError {
 fn short(message: &str) -> String {
     sanitize(&message.chars().take(MAX_MESSAGE).collect::<String>())
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,8 +1,6 @@
 //! Helpers for several benchmarks.
 
-#![allow(dead_code, reason = "not all benchmarks need everything")]
-
-use rumormill_node::chain::KeyPair;
+use crate::chain::KeyPair;
 use std::time::Duration;
 
 /// Returns the keys of a simulated node.

@@ -1,4 +1,6 @@
 //! Stores a chain in a redb database. A batch is one durable transaction.
+//!
+//! The state is written as its difference to that of the last batch. `layout` describes the tables.
 
 use super::directory::{create_private, lock_holder, sync_directory};
 use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
@@ -433,3 +435,6 @@ fn io_error(path: &Path, error: &std::io::Error) -> StoreError {
         _ => StoreError::Io(format!("disk error in {}: {error}. Check the disk", path.display())),
     }
 }
+
+#[cfg(test)]
+mod tests;

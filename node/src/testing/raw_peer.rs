@@ -1,13 +1,11 @@
 //! A client that connects to a node and completes both handshakes, without running a node.
 
-#![allow(dead_code, reason = "not all users need everything")]
-
+use crate::chain::{ChainSpec, KeyPair, NodeId};
+use crate::net::Transport;
+use crate::net::secure::{Channel, Credentials, SecureError, Secured, secure};
+use crate::proto::Direction;
+use crate::wire::{Capabilities, Frame, FrameReader, GoodbyeReason, Hello, Message, decode, encode};
 use bytes::BytesMut;
-use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
-use rumormill_node::net::Transport;
-use rumormill_node::net::secure::{Channel, Credentials, SecureError, Secured, secure};
-use rumormill_node::proto::Direction;
-use rumormill_node::wire::{Capabilities, Frame, FrameReader, GoodbyeReason, Hello, Message, decode, encode};
 use std::net::SocketAddr;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;

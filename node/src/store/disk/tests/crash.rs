@@ -1,9 +1,9 @@
 //! What a store contains after power failures, on full disks, and after its process was killed.
 
-use super::disk_fixture::SimulatedDisk;
-use super::fixture::{Chain, check, spec};
-use super::{Batch, DataDirectory, DiskStore, Store, StoreError};
 use crate::chain::BlockId;
+use crate::store::disk_fixture::SimulatedDisk;
+use crate::store::fixture::{Chain, check, spec};
+use crate::store::{Batch, DataDirectory, DiskStore, Store, StoreError};
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -159,7 +159,7 @@ fn killed_process_loses_no_committed_batch() {
     // Kills the child alternately after and during a commit.
     for last_line in [2, 5, 8, 11, 14, 17] {
         let mut child = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "store::crash_tests::child", "--nocapture"])
+            .args(["--exact", "store::disk::tests::crash::child", "--nocapture"])
             .env(CHILD_DIRECTORY, directory.path())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())

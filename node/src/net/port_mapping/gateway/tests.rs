@@ -1,14 +1,11 @@
 //! UPnP requests over real sockets, to a test gateway.
 
-#[path = "../../../tests/integration/common/gateway.rs"]
-mod test_gateway;
-
-use super::gateway::UpnpGateway;
-use super::task::{Gateway, MapError};
+use super::UpnpGateway;
 use crate::net::limits::{GATEWAY_SEARCH, MAPPING_LEASE};
+use crate::net::port_mapping::task::{Gateway, MapError};
+use crate::testing::gateway::{GatewayBehavior, TestGateway};
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
-use test_gateway::{GatewayBehavior, TestGateway};
 use tokio::time::{Instant, timeout};
 
 const PORT: u16 = 8_080;

@@ -1,7 +1,5 @@
 //! A UPnP gateway on loopback, which can misbehave.
 
-#![allow(dead_code, reason = "not all users need everything")]
-
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -1,12 +1,10 @@
 //! Nodes on loopback in this process, and logs of their events.
 
-#![allow(dead_code, reason = "not all users need everything")]
-
-use rumormill_node::Node;
-use rumormill_node::chain::{BlockId, ChainSpec, KeyPair};
-use rumormill_node::net::{NodeBuilder, Workers};
-use rumormill_node::proto::{
-    Admission, BehaviorWrapper, Config, Event, EventSink, Input, Mining, NodeBehavior, NodeEvent, Output, State, Time,
+use crate::Node;
+use crate::chain::{BlockId, ChainSpec, KeyPair};
+use crate::net::{NodeBuilder, Workers};
+use crate::proto::{
+    Admission, BehaviorWrapper, Config, Event, EventSink, Input, Mining, NodeBehavior, NodeEvent, Output, State, Time, Timing,
 };
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -16,6 +14,10 @@ use tokio::time::timeout;
 
 /// Timeout of every step: ten times what a busy machine needs.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
+/// Longer than any test.
+pub const NEVER: Duration = Duration::from_secs(3_600);
+/// No timeout of a connection passes during a test. So if a connection ends, the node did not just wait, however slow the machine is.
+pub const PATIENT: Timing = Timing { connect: NEVER, handshake: NEVER, frame: NEVER, stalled: NEVER, pong: NEVER, ..Timing::LAB };
 /// Tries per second of a miner.
 pub const MINING_RATE: u64 = 20_000;
 /// What [`Node::stop`] promises.

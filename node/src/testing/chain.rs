@@ -1,12 +1,12 @@
-//! Fixtures for tests.
+//! Chains, keys and payments for tests.
 
-use super::*;
+use crate::chain::*;
 use std::sync::{Arc, LazyLock};
 
-pub(crate) const BLOCK_TIME: u64 = 4_000;
+pub const BLOCK_TIME: u64 = 4_000;
 
 /// A chain on which every nonce is a valid seal, with 20 funded accounts.
-pub(crate) fn easy_spec() -> Arc<ChainSpec> {
+pub fn easy_spec() -> Arc<ChainSpec> {
     // Tests need it thousands of times, and deriving the keys is slow.
     static SPEC: LazyLock<Arc<ChainSpec>> = LazyLock::new(|| {
         let allocation = (0..20).map(|n| (keys(n).account_id(), 1_000_000)).collect();
@@ -15,11 +15,11 @@ pub(crate) fn easy_spec() -> Arc<ChainSpec> {
     Arc::clone(&SPEC)
 }
 
-pub(crate) fn keys(n: u8) -> KeyPair {
+pub fn keys(n: u8) -> KeyPair {
     KeyPair::from_seed([n + 100; 32])
 }
 
-pub(crate) fn pay(from: u8, nonce: u64, amount: u64, fee: u64) -> Transaction {
+pub fn pay(from: u8, nonce: u64, amount: u64, fee: u64) -> Transaction {
     let keys_from = keys(from);
     Transfer { chain: ChainId(1), from: keys_from.account_id(), to: keys(from + 1).account_id(), amount, fee, nonce }
         .sign(&keys_from)
@@ -27,19 +27,19 @@ pub(crate) fn pay(from: u8, nonce: u64, amount: u64, fee: u64) -> Transaction {
 
 /// Builds chains without a ledger.
 #[derive(Clone)]
-pub(crate) struct Builder {
-    pub(crate) spec: Arc<ChainSpec>,
-    pub(crate) blocks: Vec<Arc<Block>>,
-    pub(crate) state: State,
+pub struct Builder {
+    pub spec: Arc<ChainSpec>,
+    pub blocks: Vec<Arc<Block>>,
+    pub state: State,
 }
 
 impl Builder {
-    pub(crate) fn new(spec: Arc<ChainSpec>) -> Self {
+    pub fn new(spec: Arc<ChainSpec>) -> Self {
         let (genesis, state) = spec.genesis();
         Self { spec, blocks: vec![Arc::new(genesis)], state }
     }
 
-    pub(crate) fn job(&self, transactions: Vec<Transaction>, miner: u8) -> MiningJob {
+    pub fn job(&self, transactions: Vec<Transaction>, miner: u8) -> MiningJob {
         let parent = self.blocks[self.blocks.len() - 1].header;
         MiningJob {
             spec: Arc::clone(&self.spec),
@@ -66,7 +66,7 @@ impl Builder {
     }
 
     /// Adds a block `after` milliseconds after the last one.
-    pub(crate) fn mine_after(&mut self, transactions: Vec<Transaction>, miner: u8, after: u64) -> Arc<Block> {
+    pub fn mine_after(&mut self, transactions: Vec<Transaction>, miner: u8, after: u64) -> Arc<Block> {
         let job = self.job(transactions, miner);
         let template = job.build(job.parent.time + after);
         let block = Arc::new(template.search(0, u64::MAX).unwrap());
@@ -84,19 +84,19 @@ impl Builder {
     }
 
     /// Adds a block on time.
-    pub(crate) fn mine(&mut self, transactions: Vec<Transaction>, miner: u8) -> Arc<Block> {
+    pub fn mine(&mut self, transactions: Vec<Transaction>, miner: u8) -> Arc<Block> {
         self.mine_after(transactions, miner, BLOCK_TIME)
     }
 
     /// Adds empty blocks on time.
-    pub(crate) fn grow(&mut self, count: usize, miner: u8) {
+    pub fn grow(&mut self, count: usize, miner: u8) {
         for _ in 0..count {
             self.mine(Vec::new(), miner);
         }
     }
 
     /// The same chain up to this height.
-    pub(crate) fn fork_at(&self, height: usize) -> Self {
+    pub fn fork_at(&self, height: usize) -> Self {
         let mut fork = Self::new(Arc::clone(&self.spec));
         for block in &self.blocks[1..=height] {
             let validation = ValidationJob {
@@ -113,13 +113,13 @@ impl Builder {
         fork
     }
 
-    pub(crate) fn tip(&self) -> BlockId {
+    pub fn tip(&self) -> BlockId {
         self.blocks[self.blocks.len() - 1].id()
     }
 }
 
 /// Changes a block's header. The seal stays valid on the chain of [`easy_spec`].
-pub(crate) fn with_header(block: &Block, change: impl FnOnce(&mut Header)) -> Arc<Block> {
+pub fn with_header(block: &Block, change: impl FnOnce(&mut Header)) -> Arc<Block> {
     let mut block = block.clone();
     change(&mut block.header);
     Arc::new(block)
