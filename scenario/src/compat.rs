@@ -32,9 +32,10 @@ pub mod fixture {
     pub use crate::testing::snapshots::*;
 }
 
-#[deprecated(since = "0.1.1", note = "use `values::format`")]
+#[deprecated(since = "0.1.1", note = "use `values::format`, and the parsers in `values`")]
 pub mod format {
     pub use crate::values::format::*;
+    pub use crate::values::{parse_coins, parse_moment};
 }
 
 #[deprecated(since = "0.1.1", note = "use `state::model`, where `Controls` is `Abilities` and `Fault` is `FaultLine`")]

@@ -4,7 +4,7 @@ use crate::error::CliError;
 #[cfg(feature = "export")]
 use crate::export::{self, ExportError, Target};
 use crate::output::{align, write_stderr, write_stdout};
-use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError};
+use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError, format_duration};
 #[cfg(feature = "export")]
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -149,7 +149,7 @@ fn summary(preset: &Preset) -> String {
         Some(format!("{} nodes", preset.nodes.count)),
         count(preset.edges().len(), "link", "links"),
         Some(preset.engine.into_str().to_owned()),
-        preset.duration.map(|duration| humantime::format_duration(duration).to_string()),
+        preset.duration.map(format_duration),
         count(preset.timeline.len(), "timeline entry", "timeline entries"),
         count(preset.adversaries.len(), "adversary", "adversaries"),
         count(preset.expectations.len(), "expectation", "expectations"),

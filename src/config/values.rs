@@ -6,7 +6,7 @@ use rumormill_node::chain::{ChainId, ChainSpec, SealKind, Stream};
 pub use rumormill_scenario::PeerAddress;
 use rumormill_scenario::limits::{MAX_CONNECTIONS, MAX_TRIES};
 use rumormill_scenario::state::limits::SPEEDS;
-use rumormill_scenario::values::{format, parse_duration, parse_size};
+use rumormill_scenario::values::{parse_duration, parse_moment, parse_size};
 use rumormill_scenario::{PEER_FORMAT, Speed};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use serde_json::Value;
@@ -39,7 +39,7 @@ pub fn port(text: &str) -> Result<u16, String> {
 /// An amount of coins, in hundredths.
 #[cfg(feature = "wallet")]
 pub fn coins(text: &str) -> Result<u64, String> {
-    format::parse_coins(text).map_err(str::to_owned)
+    rumormill_scenario::values::parse_coins(text).map_err(str::to_owned)
 }
 
 /// A host name that resolves to addresses of nodes: `host` or `host:port`.
@@ -184,7 +184,7 @@ pub fn duration(text: &str) -> Result<Duration, String> {
 
 /// A moment of a run, such as `1:10`.
 pub fn moment(text: &str) -> Result<Duration, String> {
-    format::parse_moment(text).ok_or_else(|| "write a time since the start of the run, as in 1:10 or 70s".to_owned())
+    parse_moment(text).ok_or_else(|| "write a time since the start of the run, as in 1:10 or 70s".to_owned())
 }
 
 /// A size of a file, such as `100MB`.

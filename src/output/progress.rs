@@ -2,6 +2,7 @@
 
 use super::write_stderr;
 use rumormill_scenario::state::progress_bar;
+use rumormill_scenario::values::format_duration;
 use std::io::{IsTerminal, Write, stderr};
 use std::time::{Duration, Instant};
 
@@ -50,6 +51,6 @@ impl Progress {
         let text = (self.describe)(done, self.all, rate);
         let Some(rate) = rate else { return text };
         let left = Duration::from_secs(((self.all - done) as f64 / rate).ceil() as u64);
-        format!("{text}, {} left", humantime::format_duration(left))
+        format!("{text}, {} left", format_duration(left))
     }
 }

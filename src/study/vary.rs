@@ -1,6 +1,6 @@
 //! `--vary`: the values that a study gives to a key of the preset, as a list or a range.
 
-use rumormill_scenario::values::{parse_bandwidth, parse_duration, parse_size};
+use rumormill_scenario::values::{parse_bandwidth, parse_duration, parse_share, parse_size};
 use std::str::FromStr;
 
 /// A range of more values needs their number: `50ms..200ms` rarely means 151 values.
@@ -49,11 +49,10 @@ fn numbers(values: &[String]) -> Option<(&'static str, Vec<f64>)> {
 
 /// A value as a number with the unit that columns of a report have in their names.
 fn quantity(text: &str) -> Option<(&'static str, f64)> {
-    let number = |text: &str| text.trim().parse().ok().filter(|number: &f64| number.is_finite());
-    if let Some(plain) = number(text) {
+    if let Some(plain) = text.trim().parse().ok().filter(|number: &f64| number.is_finite()) {
         Some(("", plain))
-    } else if let Some(percent) = text.strip_suffix('%') {
-        Some(("percent", number(percent)?))
+    } else if let Some(parts) = parse_share(text) {
+        Some(("percent", f64::from(parts) / 1e4))
     } else if let Some(duration) = parse_duration(text) {
         Some(("us", duration.as_nanos() as f64 / 1e3))
     } else if let Some(rate) = parse_bandwidth(text) {
@@ -197,7 +196,7 @@ mod tests {
     fn numbers_have_the_unit_of_their_key() {
         let quantities = |text: &str| text.parse::<Vary>().unwrap().numbers;
         assert_eq!(quantities("a=50ms,1s"), Some(("us", vec![50_000.0, 1_000_000.0])));
-        assert_eq!(quantities("a=1%,2.5%"), Some(("percent", vec![1.0, 2.5])));
+        assert_eq!(quantities("a=1%,2.5%,0.57%"), Some(("percent", vec![1.0, 2.5, 0.57])));
         assert_eq!(quantities("a=1 MB/s,8 Mbit/s"), Some(("bytes_per_s", vec![1e6, 1e6])));
         assert_eq!(quantities("a=1,2"), Some(("", vec![1.0, 2.0])));
         assert_eq!(quantities("a=1 kB"), Some(("bytes", vec![1_000.0])));

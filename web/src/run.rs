@@ -6,7 +6,7 @@ use rumormill_scenario::measure::SpeedMeter;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::state::model::{ClockMode, Snapshot, UserCommand};
 use rumormill_scenario::state::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo, RunState};
-use rumormill_scenario::values::format;
+use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{
     Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, Speed,
     preset_change, preset_with_faults, supported_controls,
@@ -40,7 +40,7 @@ impl Settings {
             preset.seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed: write a whole number"))?;
         }
         let speed = if speed.is_empty() { Speed::REAL } else { speed.parse()? };
-        let moment = || format::parse_moment(at).ok_or_else(|| format!("{at:?} is not a moment: write 1:10 or 70s"));
+        let moment = || parse_moment(at).ok_or_else(|| format!("{at:?} is not a moment: write 1:10 or 70s"));
         let at = if at.is_empty() { None } else { Some(moment()?) };
         Ok(Self { preset, speed, at })
     }

@@ -12,8 +12,7 @@ use super::{Adversaries, AttackKind, Fault, FaultRate, Preset, RandomFault, Time
 use crate::limits::{MAX_LINK_LATENCY, MAX_LINKS, MAX_MESHED};
 use crate::topology::{AdditionalLinks, REGIONS, Region, RegionLatency, Topology, components, is_defined, latency};
 use crate::values::toml_errors::{Diagnostic, Span};
-use crate::values::units::duration_text;
-use crate::values::{LinkChange, Selection, connects};
+use crate::values::{LinkChange, Selection, connects, exact};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::limits::PUBLISH_RATE;
 use rumormill_node::util::derived_seed;
@@ -36,7 +35,7 @@ impl Reader<'_, '_> {
 
     fn check_within_run(&self, table: &Node<'_>, key: &str, time: Duration) {
         if let Some(end) = self.duration.filter(|end| time > *end) {
-            let label = format!("the run ends at {}", duration_text(end));
+            let label = format!("the run ends at {}", exact::duration(end));
             self.mistake(value_span(table, key), format!("`{key}` is after the end of the run"), label);
         }
     }
@@ -166,7 +165,7 @@ impl Reader<'_, '_> {
     fn check_latency(&self, change: &LinkChange, table: &Node<'_>) {
         for (key, time) in [("latency", change.latency), ("jitter", change.jitter)] {
             if time.is_some_and(|time| time > MAX_LINK_LATENCY) {
-                let limit = duration_text(MAX_LINK_LATENCY);
+                let limit = exact::duration(MAX_LINK_LATENCY);
                 let label = format!("wanted: at most {limit}; a fault can set up to 1m");
                 self.mistake(value_span(table, key), format!("with a `{key}` above {limit} nodes cannot connect"), label);
             }
@@ -204,7 +203,7 @@ impl Reader<'_, '_> {
             Topology::Degrees { degrees } => {
                 let sum: u64 = degrees.iter().map(|entry| u64::from(entry.share)).sum();
                 if !is_whole(sum, degrees.len()) {
-                    let what = format!("the shares add up to {}%", sum as f64 / 1e4);
+                    let what = format!("the shares add up to {}", exact::share(sum));
                     self.mistake(value_span(table, "degrees"), what, "wanted: 100%");
                 }
             }
@@ -299,7 +298,7 @@ impl Reader<'_, '_> {
                 && *at <= end
                 && at.saturating_add(duration) > end
             {
-                let label = format!("the run ends {} after it begins", duration_text(end - *at));
+                let label = format!("the run ends {} after it begins", exact::duration(end - *at));
                 self.mistake(value_span(table, "for"), "this fault is undone after the end of the run", label);
             }
         }
@@ -313,7 +312,7 @@ impl Reader<'_, '_> {
                 self.mistake(
                     value_span(table, "until"),
                     "this fault never occurs",
-                    format!("wanted: after {}", duration_text(*at)),
+                    format!("wanted: after {}", exact::duration(*at)),
                 );
             }
             if let (FaultRate::Session { .. }, Fault::Partition { .. }) = (rate, &fault.kind) {
@@ -398,12 +397,12 @@ impl Reader<'_, '_> {
     pub fn check_measure_from(&self, from: Option<Duration>, expectations: &[(Expectation, &Node<'_>)]) {
         let (Some(from), Some(node)) = (from, self.node("measure_from")) else { return };
         if let Some(end) = self.duration.filter(|end| from >= *end) {
-            self.mistake(node.span(), "nothing is measured", format!("the run ends at {}", duration_text(end)));
+            self.mistake(node.span(), "nothing is measured", format!("the run ends at {}", exact::duration(end)));
         }
         for (expectation, table) in expectations.iter().filter(|(expectation, _)| expectation.what.has_warm_up()) {
             if expectation.time().is_some_and(|time| time <= from) {
                 let key = if expectation.by.is_some() { "by" } else { "from" };
-                let label = format!("`measure_from` is {}", duration_text(from));
+                let label = format!("`measure_from` is {}", exact::duration(from));
                 self.mistake(value_span(table, key), "nothing is measured until then", label);
             }
         }

@@ -1,7 +1,7 @@
 //! Expectations: what is measured, its bounds, and when it is evaluated.
 
-use crate::values::Selection;
-use crate::values::units::{Unit, duration, format_duration, share_text};
+use crate::values::units::{Unit, duration};
+use crate::values::{Selection, exact, format_duration};
 use rumormill_node::proto::Event;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -213,7 +213,7 @@ pub fn format_value(what: &What, value: f64) -> String {
         _ if what.unit() == Some(Unit::Seconds) => format_duration(Duration::try_from_secs_f64(value).unwrap_or(Duration::MAX)),
         What::Memory => format!("{:.1} MB", value / 1e6),
         // A tenth of a percent is enough.
-        What::MainChainShare | What::StaleRate => share_text((value / 1e3).round() as u32 * 1_000),
+        What::MainChainShare | What::StaleRate => exact::share((value / 1e3).round() as u32 * 1_000),
         What::DuplicatesPerDelivery => format!("{value:.2}"),
         _ if value.fract() == 0.0 => format!("{value}"),
         _ => format!("{value:.1}"),

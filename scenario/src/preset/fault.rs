@@ -1,7 +1,7 @@
 //! The faults that can be injected into a run.
 
-use crate::values::units::{clock_skew, format_duration};
-use crate::values::{LinkChange, Selection};
+use crate::values::units::clock_skew;
+use crate::values::{LinkChange, Selection, format_duration};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -130,7 +130,7 @@ mod tests {
             ..LinkChange::default()
         };
         let fault = Fault::Link { from: Selection::of_nodes([5]), to: Selection::All, one_way: false, change };
-        assert_eq!(fault.to_string(), "latency 80ms, jitter 1s 500ms, loss 0.5%, bandwidth 1.5 MB/s n5 <-> all");
+        assert_eq!(fault.to_string(), "latency 80ms, jitter 1s 500ms, loss 0.5%, bandwidth 1500 kB/s n5 <-> all");
         let skew = Fault::ClockSkew { nodes: Selection::of_nodes([1, 2, 3, 7]), millis: 90_000 };
         assert_eq!(skew.to_string(), "clock of n1..n3, n7 1m 30s ahead");
     }

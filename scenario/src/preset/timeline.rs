@@ -2,7 +2,8 @@
 
 use super::Fault;
 use crate::limits::{MIN_FAULT_INTERVAL, MIN_SESSION};
-use crate::values::units::{duration, format_duration, node, truncate};
+use crate::values::format::{format_duration, truncate};
+use crate::values::units::{duration, node};
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 use std::fmt;

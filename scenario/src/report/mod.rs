@@ -11,7 +11,7 @@ use crate::measure::{Arrival, Histogram, Outcome, PastFault, Propagation, RunFac
 use crate::preset::{Plan, Preset};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::topology::Topology;
-use crate::values::units::format_duration;
+use crate::values::format_duration;
 use rumormill_node::chain::Hash256;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};

@@ -1,6 +1,7 @@
 //! Speed and progress of a synchronization, as text.
 
 use super::limits::{SYNC_SAMPLE, SYNC_SMOOTHING};
+use crate::values::format_duration;
 use rumormill_node::proto::SyncPhase;
 use std::time::Duration;
 
@@ -77,7 +78,7 @@ impl SyncStatus<'_> {
         if matches!(self.phase, SyncPhase::Blocks | SyncPhase::Validating)
             && let Some(left) = self.progress.eta(now, self.target.saturating_sub(self.height))
         {
-            let left = humantime::format_duration(Duration::from_secs(left.as_secs().max(1)));
+            let left = format_duration(Duration::from_secs(left.as_secs().max(1)));
             let rate = self.progress.rate(now);
             let decimals = usize::from(rate < 10.0);
             text.push_str(&format!(", {rate:.decimals$} blocks/s, {left} left"));

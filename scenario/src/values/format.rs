@@ -1,6 +1,7 @@
-//! Formats numbers and times for people. Each format has a maximum width, so that columns do not move while values change.
+//! Prints rounded numbers and times for people. Formats for tables have a maximum width, so that columns do not move while values
+//! change.
 
-use super::units::parse_duration;
+use super::{Speed, exact};
 use rumormill_node::proto::{Direction, SyncPhase};
 use std::time::Duration;
 
@@ -18,19 +19,6 @@ pub const MILLIS_WIDTH: usize = 6;
 /// An amount in hundredths of a coin: `12.50`.
 pub fn coins(hundredths: u64) -> String {
     format!("{}.{:02}", hundredths / 100, hundredths % 100)
-}
-
-/// Reads an amount with up to two decimals, in hundredths of a coin.
-///
-/// # Errors
-/// What is wrong with the text.
-pub fn parse_coins(text: &str) -> Result<u64, &'static str> {
-    let (whole, part) = text.split_once('.').unwrap_or((text, ""));
-    let is_number = |text: &str| text.bytes().all(|digit| digit.is_ascii_digit());
-    if whole.is_empty() || part.len() > 2 || !is_number(whole) || !is_number(part) {
-        return Err("write an amount with up to two decimals, such as 12.50");
-    }
-    format!("{whole}{part:0<2}").parse().map_err(|_| "the amount is too large")
 }
 
 /// Scales a value by thousands. It has a decimal if it is less than `max_tenths` tenths of the unit.
@@ -83,6 +71,17 @@ pub fn rate(bytes_per_second: u64) -> String {
     text
 }
 
+/// Formats a duration for a sentence, as `1m 30s` or `80ms`. From 10 ms on it is cut to whole milliseconds.
+pub fn format_duration(duration: Duration) -> String {
+    let unit = if duration >= Duration::from_millis(10) { Duration::from_millis(1) } else { Duration::from_micros(1) };
+    exact::duration(truncate(duration, unit))
+}
+
+/// Cuts a duration to a whole number of `unit`, a fraction of a second.
+pub(crate) fn truncate(duration: Duration, unit: Duration) -> Duration {
+    duration - Duration::from_nanos((duration.subsec_nanos() % unit.subsec_nanos()).into())
+}
+
 /// `0 s`, `41 s`, `3m 41s`, `2h 05m`, `4d 03h`
 pub fn duration(value: Duration) -> String {
     let seconds = value.as_secs();
@@ -109,18 +108,6 @@ pub fn millis(value: Duration) -> String {
 pub fn clock(value: Duration) -> String {
     let seconds = value.as_secs();
     format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
-}
-
-/// The moment of a run that a text names: `1:10`, `1:02:03` or `70s`.
-pub fn parse_moment(text: &str) -> Option<Duration> {
-    if !text.contains(':') {
-        return parse_duration(text);
-    }
-    let mut parts =
-        text.split(':').map(|part| part.parse::<u64>().ok().filter(|_| part.bytes().all(|byte| byte.is_ascii_digit())));
-    let first = parts.next()??;
-    let seconds = parts.try_fold(first, |sum, part| sum.checked_mul(60)?.checked_add(part.filter(|part| *part < 60)?))?;
-    (text.matches(':').count() <= 2).then(|| Duration::from_secs(seconds))
 }
 
 /// `0:41`, `12:05`, `1:02:03`
@@ -157,7 +144,7 @@ pub fn moment(value: Duration) -> String {
 
 /// `1.0x`, `0.25x`, `20x`, `max`
 pub fn speed(percent: u32) -> String {
-    if percent == crate::state::model::Clock::FULL_SPEED {
+    if percent == Speed::FULL.percent() {
         "max".to_owned()
     } else if percent >= 1000 {
         format!("{}x", percent / 100)
@@ -273,29 +260,5 @@ mod tests {
     fn short_id_omits_leading_zeros() {
         let ids = ["0123456789", "0000a0b0c0d0e0", "0000000000abc", "ab", "", "漢字漢字漢"].map(short_id);
         assert_eq!(ids, ["12345678", "a0b0c0d0", "00000abc", "ab", "", "漢字漢字漢"]);
-    }
-
-    #[test]
-    fn moments_are_read() {
-        let seconds = |text| parse_moment(text).map(|moment| moment.as_secs());
-        for (text, expected) in [("1:10", 70), ("0:05", 5), ("1:02:03", 3_723), ("70s", 70), ("2m 5s", 125), ("100:00", 6_000)] {
-            assert_eq!(seconds(text), Some(expected), "{text}");
-        }
-        for text in [
-            "",
-            ":",
-            "1:",
-            ":10",
-            "1:60",
-            "1:-5",
-            "+1:10",
-            "1:2:3:4",
-            "10",
-            "n3:1",
-            "99999999999999999999:00",
-            "18446744073709551615:00",
-        ] {
-            assert_eq!(seconds(text), None, "{text}");
-        }
     }
 }

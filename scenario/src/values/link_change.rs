@@ -1,6 +1,7 @@
 //! Changes to the conditions of a link, as presets, network files and faults make them.
 
-use super::units::{bandwidth, duration, format_duration, share, share_text};
+use super::units::{bandwidth, duration, share};
+use super::{exact, format_duration};
 use crate::limits::MAX_LATENCY;
 use rumormill_node::link::LinkConditions;
 use schemars::JsonSchema;
@@ -87,23 +88,15 @@ impl fmt::Display for LinkChange {
         let values = [
             ("latency", self.latency.map(format_duration)),
             ("jitter", self.jitter.map(format_duration)),
-            ("loss", self.loss.map(share_text)),
-            ("bandwidth", self.bandwidth.map(format_bandwidth)),
-            ("reorder", self.reorder.map(share_text)),
-            ("duplicate", self.duplicate.map(share_text)),
-            ("corrupt", self.corrupt.map(share_text)),
+            ("loss", self.loss.map(exact::share)),
+            ("bandwidth", self.bandwidth.map(exact::bandwidth)),
+            ("reorder", self.reorder.map(exact::share)),
+            ("duplicate", self.duplicate.map(exact::share)),
+            ("corrupt", self.corrupt.map(exact::share)),
         ];
         let values = values.into_iter().filter_map(|(name, value)| Some(format!("{name} {}", value?)));
         let changes: Vec<String> = cut.into_iter().chain(values).collect();
         f.write_str(if changes.is_empty() { "no change" } else { "" })?;
         f.write_str(&changes.join(", "))
-    }
-}
-
-fn format_bandwidth(bytes_per_second: u64) -> String {
-    match bytes_per_second {
-        rate if rate >= 1_000_000 => format!("{} MB/s", rate as f64 / 1e6),
-        rate if rate >= 1_000 => format!("{} kB/s", rate as f64 / 1e3),
-        rate => format!("{rate} B/s"),
     }
 }

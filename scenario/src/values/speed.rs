@@ -1,5 +1,7 @@
 //! The speed of a run or a replay, as in `--speed 10x`.
 
+use super::decimal::Decimal;
+use super::exact;
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
@@ -47,16 +49,16 @@ impl FromStr for Speed {
         if text == "max" {
             return Ok(Self::FULL);
         }
-        let factor: f64 = text.strip_suffix('x').unwrap_or(text).parse().map_err(|_| ERROR)?;
-        let percent = (factor * 100.0).round();
-        let allowed = f64::from(SLOWEST)..=f64::from(FASTEST);
-        if allowed.contains(&percent) { Ok(Self(percent as u32)) } else { Err(ERROR) }
+        let factor = text.strip_suffix('x').unwrap_or(text);
+        let factor = Decimal::parse(factor.strip_prefix('+').unwrap_or(factor)).ok_or(ERROR)?;
+        let percent = factor.times(Decimal::new(1, 2)).round();
+        percent.filter(|percent| (SLOWEST..=FASTEST).contains(percent)).map(Self).ok_or(ERROR)
     }
 }
 
 impl fmt::Display for Speed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if *self == Self::FULL { f.write_str("max") } else { write!(f, "{}x", f64::from(self.0) / 100.0) }
+        if *self == Self::FULL { f.write_str("max") } else { write!(f, "{}x", exact::decimal(self.0.into(), 2)) }
     }
 }
 
@@ -68,6 +70,7 @@ mod tests {
     fn speed_outside_the_range_is_rejected() {
         assert_eq!("10x".parse(), Ok(Speed(1_000)));
         assert_eq!("0.5".parse(), Ok(Speed(50)));
+        assert_eq!("+1.005x".parse(), Ok(Speed(101)));
         assert_eq!("max".parse(), Ok(Speed::FULL));
         for invalid in ["", "x", "-1x", "0x", "NaN", "inf", "1e9x", "fast"] {
             assert!(invalid.parse::<Speed>().is_err(), "{invalid}");

@@ -1,4 +1,4 @@
-//! Values with units. A preset file has them as text ("3m", "2%", "10 MB/s"), the types that serde reads as plain numbers.
+//! Units in the JSON schema of presets. A file has values as text ("3m", "2%", "10 MB/s"), and serde reads them as plain numbers.
 
 use rumormill_node::link::MILLION;
 use schemars::{Schema, SchemaGenerator, json_schema};
@@ -8,6 +8,7 @@ use std::time::Duration;
 use toml::de::DeValue;
 
 use super::toml_errors::number;
+use super::{exact, parse_bandwidth, parse_duration, parse_share, parse_size};
 use crate::limits::{MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MIN_BANDWIDTH};
 
 /// The unit of a value, in the schema under [`Unit::KEY`].
@@ -99,7 +100,8 @@ impl Unit {
                 (json!(sign * i64::try_from(time.as_millis()).ok()?), time.as_secs_f64())
             }
             Self::Share => {
-                let parts = text().map_or_else(|| share_of(number(written)?), share_in)?;
+                // Adding zero removes the sign of -0.0.
+                let parts = text().map_or_else(|| parse_share(&(number(written)? + 0.0).to_string()), parse_share)?;
                 (json!(parts), f64::from(parts) / f64::from(MILLION))
             }
             Self::BandwidthLimit if text()? == "unlimited" => (json!(UNLIMITED), MAX_BANDWIDTH as f64),
@@ -113,16 +115,16 @@ impl Unit {
     pub fn text(self, value: &Value) -> String {
         let whole = value.as_f64().unwrap_or_default().abs() as u64;
         match self {
-            Self::Duration => duration_text(Duration::deserialize(value).unwrap_or_default()),
-            Self::Seconds => duration_text(Duration::try_from_secs_f64(value.as_f64().unwrap_or_default()).unwrap_or_default()),
+            Self::Duration => exact::duration(Duration::deserialize(value).unwrap_or_default()),
+            Self::Seconds => exact::duration(Duration::try_from_secs_f64(value.as_f64().unwrap_or_default()).unwrap_or_default()),
             Self::ClockSkew => {
                 let sign = if value.as_i64() < Some(0) { "-" } else { "" };
-                format!("{sign}{}", duration_text(Duration::from_millis(whole)))
+                format!("{sign}{}", exact::duration(Duration::from_millis(whole)))
             }
-            Self::Share => share_text(whole as u32),
+            Self::Share => exact::share(whole),
             Self::BandwidthLimit if value.as_u64() == Some(UNLIMITED) => "unlimited".to_owned(),
-            Self::Bandwidth | Self::BandwidthLimit => format!("{}/s", size_text(whole)),
-            Self::Size => size_text(whole),
+            Self::Bandwidth | Self::BandwidthLimit => exact::bandwidth(whole),
+            Self::Size => exact::size(whole),
             Self::Node => format!("n{whole}"),
             Self::Nodes | Self::Count | Self::Number => value.as_str().map_or_else(|| value.to_string(), str::to_owned),
         }
@@ -172,107 +174,6 @@ pub fn size(_: &mut SchemaGenerator) -> Schema {
     Unit::Size.schema()
 }
 
-/// The bytes per second of "10 MB/s" or "1 Mbit/s".
-pub fn parse_bandwidth(text: &str) -> Option<u64> {
-    parse_size(text.trim().strip_suffix("/s")?)
-}
-
-/// The duration of "250ms" or "1m 30s".
-pub fn parse_duration(text: &str) -> Option<Duration> {
-    if let Ok(exact) = humantime::parse_duration(text) {
-        return Some(exact);
-    }
-    // `humantime` rejects decimals below a nanosecond, as in measured latencies, and exponents, as in small numbers of programs.
-    let (mut sum, mut rest) = (Duration::ZERO, text.trim());
-    while !rest.is_empty() {
-        let is_exponent =
-            |at| rest[at..].trim_start_matches(['e', 'E']).starts_with(|c: char| c.is_ascii_digit() || "+-".contains(c));
-        let end = rest.char_indices().find(|(at, c)| !c.is_ascii_digit() && !"+-.".contains(*c) && !is_exponent(*at))?.0;
-        let (number, behind) = rest.split_at(end);
-        let behind = behind.trim_start();
-        let (unit, behind) = behind.split_at(behind.find(|c: char| !c.is_alphabetic()).unwrap_or(behind.len()));
-        // The Greek letter in place of the micro sign.
-        let unit = humantime::parse_duration(&format!("1{}", unit.replace('\u{3bc}', "\u{b5}"))).ok()?;
-        sum = sum.checked_add(Duration::try_from_secs_f64(unit.as_secs_f64() * decimal(number)?).ok()?)?;
-        rest = behind.trim_start();
-    }
-    Some(sum).filter(|sum| !sum.is_zero())
-}
-
-pub fn duration_text(duration: Duration) -> String {
-    humantime::format_duration(duration).to_string()
-}
-
-/// Formats a duration as `1m 30s` or `80ms`. From 10 ms on it is cut to whole milliseconds.
-pub fn format_duration(duration: Duration) -> String {
-    let unit = if duration >= Duration::from_millis(10) { Duration::from_millis(1) } else { Duration::from_micros(1) };
-    duration_text(truncate(duration, unit))
-}
-
-/// Cuts a duration to a whole number of `unit`, a fraction of a second.
-pub fn truncate(duration: Duration, unit: Duration) -> Duration {
-    duration - Duration::from_nanos((duration.subsec_nanos() % unit.subsec_nanos()).into())
-}
-
-/// The parts of a million of "2%" or "0.02".
-fn share_in(text: &str) -> Option<u32> {
-    match text.strip_suffix('%') {
-        Some(percent) => share_of(decimal(percent.trim())? / 100.0),
-        None => share_of(decimal(text.trim())?),
-    }
-}
-
-fn share_of(fraction: f64) -> Option<u32> {
-    (0.0..=1.0).contains(&fraction).then(|| (fraction * f64::from(MILLION)).round() as u32)
-}
-
-pub fn share_text(millionths: u32) -> String {
-    let (whole, rest) = (millionths / 10_000, millionths % 10_000);
-    if rest == 0 { format!("{whole}%") } else { format!("{}%", format!("{whole}.{rest:04}").trim_end_matches('0')) }
-}
-
-/// Units of sizes and bandwidths, in bits.
-const UNITS: &[(&str, f64)] = &[
-    ("B", 8.0),
-    ("kB", 8e3),
-    ("KB", 8e3),
-    ("MB", 8e6),
-    ("GB", 8e9),
-    ("KiB", 8.0 * 1024.0),
-    ("MiB", 8.0 * 1_048_576.0),
-    ("GiB", 8.0 * 1_073_741_824.0),
-    ("bit", 1.0),
-    ("kbit", 1e3),
-    ("Mbit", 1e6),
-    ("Gbit", 1e9),
-];
-
-/// The bytes of "64 MB" or "1.5 MiB".
-pub fn parse_size(text: &str) -> Option<u64> {
-    let text = text.trim();
-    let split = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-    let (number, unit) = text.split_at(split);
-    let (_, bits) = UNITS.iter().find(|(name, _)| *name == unit.trim())?;
-    let bytes = (decimal(number)? * bits / 8.0).round();
-    // Below 2^53 every whole number is exact.
-    (bytes < 9e15).then_some(bytes as u64)
-}
-
-/// A size in the largest unit that represents it exactly.
-fn size_text(bytes: u64) -> String {
-    let units = [(1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
-    match units.into_iter().find(|(unit, _)| bytes > 0 && bytes.is_multiple_of(*unit)) {
-        Some((unit, name)) => format!("{} {name}", bytes / unit),
-        None => format!("{bytes} B"),
-    }
-}
-
-/// Parses a number such as "12.5" or "1e-3". Rejects "inf" and "-1", which `f64` accepts.
-fn decimal(text: &str) -> Option<f64> {
-    text.starts_with(|c: char| c.is_ascii_digit() || c == '.')
-        .then(|| text.parse().ok().filter(|number: &f64| number.is_finite()))?
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -283,39 +184,21 @@ mod tests {
     }
 
     #[test]
-    fn text_with_units_is_parsed() {
+    fn values_are_converted_to_their_plain_unit() {
         assert_eq!(parse(Unit::Share, "2%"), Some(json!(20_000)));
-        assert_eq!(parse(Unit::Share, "0.02"), Some(json!(20_000)));
-        assert_eq!(parse(Unit::Share, "0.05 %"), Some(json!(500)));
-        assert_eq!(parse(Unit::Bandwidth, "10 MB/s"), Some(json!(10_000_000)));
         assert_eq!(parse(Unit::Bandwidth, "1 Mbit/s"), Some(json!(125_000)));
-        assert_eq!(parse(Unit::Bandwidth, "56kbit/s"), Some(json!(7_000)));
         assert_eq!(parse(Unit::Size, "1.5 MiB"), Some(json!(1_572_864)));
         assert_eq!(parse(Unit::Seconds, "300ms"), Some(json!(0.3)));
         assert_eq!(parse(Unit::ClockSkew, "-5m"), Some(json!(-300_000)));
-        for (text, nanos) in [
-            ("1m 30s", 90_000_000_000),
-            ("45.24048611111111ms", 45_240_486),
-            ("1e2ms", 100_000_000),
-            ("1.5E-05 s", 15_000),
-            ("100\u{3bc}s", 100_000),
-            ("1m 0.33333333333333 s", 60_333_333_333),
-            ("0.0011h", 3_960_000_000),
-            ("0ms", 0),
-        ] {
-            assert_eq!(parse_duration(text), Some(Duration::from_nanos(nanos)), "{text}");
-        }
-        for wrong in ["", "3", "1.2.3ms", "4.5.ms", ".ms", "1.00000000000001 parsecs", "99999999999999999999999 years", "-1ms"] {
-            assert_eq!(parse_duration(wrong), None, "{wrong:?}");
-        }
         assert_eq!(Unit::Share.text(&json!(500)), "0.05%");
         assert_eq!(Unit::Bandwidth.text(&json!(125_000)), "125 kB/s");
-        for wrong in ["", "%", "-1%", "101%", "1e3%", "inf", "NaN%", "two%"] {
-            assert_eq!(parse(Unit::Share, wrong), None, "{wrong:?}");
-        }
-        for wrong in ["10 MB", "10/s", "MB/s", "1.2.3 MB/s", "-1 MB/s", "99999999999999999999 GB/s", "1 mb/s"] {
-            assert_eq!(parse(Unit::Bandwidth, wrong), None, "{wrong:?}");
-        }
+    }
+
+    #[test]
+    fn share_can_be_a_number() {
+        let share = |text| Unit::Share.parse(DeValue::parse(text).unwrap().get_ref()).map(|(parts, _)| parts);
+        assert_eq!(["0.0057", "+1", "-0.0"].map(share), [5_700, MILLION, 0].map(|parts| Some(json!(parts))));
+        assert_eq!(["-0.1", "1.1", "nan"].map(share), [None, None, None]);
     }
 
     proptest! {

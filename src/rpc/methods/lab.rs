@@ -5,7 +5,7 @@ use super::{Call, NoParameters, Registry, RpcError, find_node};
 use rumormill_scenario::CommandRequest;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{FaultLine, UserCommand};
-use rumormill_scenario::values::LinkChange;
+use rumormill_scenario::values::{LinkChange, parse_share};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -95,12 +95,18 @@ enum Change {
     Cut(bool),
 }
 
+/// Parts per million.
+fn loss(percent: f64) -> Result<u32, RpcError> {
+    // Adding zero removes the sign of -0.0.
+    let parts = parse_share(&format!("{}%", percent + 0.0));
+    parts.ok_or_else(|| RpcError::Parameters(format!("loss_percent is {percent}, not 0 to 100")))
+}
+
 async fn link(call: Call<LinkParameters>) -> Result<String, RpcError> {
     let LinkParameters { from, to, change, seconds } = &call.parameters;
     let change = match change {
         Change::LatencyMs(millis) => LinkChange::latency(Duration::from_millis(*millis)),
-        Change::LossPercent(percent) if (0.0..=100.0).contains(percent) => LinkChange::loss((percent * 10_000.0) as u32),
-        Change::LossPercent(percent) => return Err(RpcError::Parameters(format!("loss_percent is {percent}, not 0 to 100"))),
+        Change::LossPercent(percent) => LinkChange::loss(loss(*percent)?),
         Change::Bandwidth(bytes) => LinkChange::bandwidth((*bytes).max(1)),
         Change::Cut(true) => LinkChange::cut(),
         Change::Cut(false) => return Err(RpcError::Parameters("cut: false changes nothing: use lab_undo".to_owned())),
@@ -192,4 +198,15 @@ struct SnapshotNumber {
 
 async fn revert(call: Call<SnapshotNumber>) -> Result<String, RpcError> {
     call.run(UserCommand::RestoreChains(call.parameters.snapshot)).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn loss_is_converted_exactly() {
+        let parts = |percent| loss(percent).ok();
+        assert_eq!([0.57, 100.0, -0.0, -0.1, 100.1].map(parts), [Some(5_700), Some(1_000_000), Some(0), None, None]);
+    }
 }

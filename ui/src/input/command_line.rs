@@ -10,7 +10,7 @@ use ratatui::layout::Rect;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::read_fault;
 use rumormill_scenario::state::model::{ChainBlock, ClassTopology, Peer, UserCommand};
-use rumormill_scenario::values::{LinkChange, format};
+use rumormill_scenario::values::{self, LinkChange, format};
 use std::time::Duration;
 
 /// Candidates listed above the command line.
@@ -65,19 +65,16 @@ const COMMANDS: &[Command] = &[
         },
     ),
     command("cut", "[NODE] [NODE] [TIME]", Requires::Faults, "cuts a link, or all links of a node", |arguments| {
-        arguments.link(LinkChange::cut())
+        arguments.link(|_| Ok(LinkChange::cut()))
     }),
     command("latency", "[NODE] [NODE] DELAY [TIME]", Requires::Faults, "delays links, as in latency n0 200ms", |arguments| {
-        let delay = arguments.take(parse_duration).ok_or("latency needs a delay, as in latency n0 200ms")?;
-        arguments.link(LinkChange::latency(delay))
+        arguments.link(|rest| rest.take(parse_duration).map(LinkChange::latency).ok_or("latency needs a delay, as in latency n0 200ms"))
     }),
     command("loss", "[NODE] [NODE] PERCENT [TIME]", Requires::Faults, "drops packets, as in loss n0 n1 20%", |arguments| {
-        let loss = arguments.take(parse_percent).ok_or("loss needs a share, as in loss n0 20%")?;
-        arguments.link(LinkChange::loss(loss))
+        arguments.link(|rest| rest.take(parse_percent).map(LinkChange::loss).ok_or("loss needs a share, as in loss n0 20%"))
     }),
     command("bandwidth", "[NODE] [NODE] RATE [TIME]", Requires::Faults, "limits links, as in bandwidth n0 50KB", |arguments| {
-        let limit = arguments.take(parse_rate).ok_or("bandwidth needs a rate, as in bandwidth n0 50KB")?;
-        arguments.link(LinkChange::bandwidth(limit))
+        arguments.link(|rest| rest.take(parse_rate).map(LinkChange::bandwidth).ok_or("bandwidth needs a rate, as in bandwidth n0 50KB"))
     }),
     command(
         "fault",
@@ -175,28 +172,22 @@ impl Arguments<'_> {
         self.take(parse_duration).or(default)
     }
 
-    fn link(&mut self, change: LinkChange) -> Result<Outcome, String> {
+    /// Takes the nodes before the change, because the start of an id can look like a value: `1234d`.
+    fn link(&mut self, change: fn(&mut Self) -> Result<LinkChange, &'static str>) -> Result<Outcome, String> {
         let (from, to) = (self.node(), self.take(find_node));
+        let change = change(self)?;
         send(UserCommand::inject(Fault::link(from, to, change), self.duration(LINK_FAULT)))
     }
 }
 
-/// A number followed by one of some units, times the factor of the unit.
-fn parse_quantity(text: &str, units: &[(&str, f64)]) -> Option<f64> {
-    let end = text.find(|character: char| !character.is_ascii_digit() && character != '.').unwrap_or(text.len());
-    let (number, unit) = text.split_at(end);
-    let (_, factor) = units.iter().find(|(known, _)| unit.eq_ignore_ascii_case(known))?;
-    Some(number.parse::<f64>().ok()? * factor)
-}
-
+/// Units can be typed in any case, so `M` is a minute.
 fn parse_duration(text: &str, _: &UiState) -> Option<Duration> {
-    let seconds = parse_quantity(text, &[("ms", 0.001), ("s", 1.0), ("m", 60.0), ("min", 60.0), ("h", 3_600.0)])?;
-    Duration::try_from_secs_f64(seconds).ok().filter(|duration| !duration.is_zero())
+    values::parse_duration(&text.to_lowercase()).filter(|duration| !duration.is_zero())
 }
 
 /// Hundredths of a coin.
 fn parse_coins(text: &str, _: &UiState) -> Option<u64> {
-    format::parse_coins(text).ok().filter(|amount| *amount > 0)
+    values::parse_coins(text).ok().filter(|amount| *amount > 0)
 }
 
 /// The id of a node or peer is also its account.
@@ -209,16 +200,16 @@ fn find_account(text: &str, ui: &UiState) -> Option<String> {
         .or_else(|| is_account.then(|| text.to_owned()))
 }
 
-/// Parts per million.
+/// Parts per million. The sign is required, so that `1` does not lose every packet.
 fn parse_percent(text: &str, _: &UiState) -> Option<u32> {
-    parse_quantity(text, &[("%", 10_000.0)]).filter(|parts| (1.0..=1_000_000.0).contains(parts)).map(|parts| parts as u32)
+    values::parse_share(text).filter(|parts| text.ends_with('%') && *parts > 0)
 }
 
-/// Bytes per second.
+/// Bytes per second. `/s` is optional, and `50k` and `50kb` are short for `50kB`.
 fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
-    let text = text.strip_suffix("/s").unwrap_or(text);
-    let units = [("b", 1.0), ("k", 1e3), ("kb", 1e3), ("m", 1e6), ("mb", 1e6)];
-    parse_quantity(text, &units).filter(|rate| (1.0..=1e9).contains(rate)).map(|rate| rate as u64)
+    let size = Some(text.strip_suffix("/s").unwrap_or(text)).filter(|size| size.ends_with(char::is_alphabetic))?;
+    let in_bytes = || values::parse_size(&format!("{}B", size.strip_suffix('b').unwrap_or(size)));
+    values::parse_size(size).or_else(in_bytes).filter(|rate| *rate > 0)
 }
 
 /// Whether a text is the start of an id, with or without its leading zeros.
@@ -282,7 +273,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
     if let Some(view) = ViewId::find(first) {
         return open(view);
     }
-    if let (Some(at), Some(_)) = (format::parse_moment(first), &ui.snapshot.recording) {
+    if let (Some(at), Some(_)) = (values::parse_moment(first), &ui.snapshot.recording) {
         return send(UserCommand::Seek(at));
     }
     if let Some(node) = find_node(first, ui) {
@@ -425,6 +416,28 @@ mod tests {
         assert!(matches!(sent("pay n1 n2 12.50"), UserCommand::Pay { node: 1, amount: 1_250, to, .. } if to.len() == 64));
         assert!(matches!(sent(&format!("pay {} 3", "ab".repeat(32))), UserCommand::Pay { node: 0, amount: 300, .. }));
         assert!(matches!(sent("ban n1 10m"), UserCommand::Ban { node: 0, duration: Some(_), id, .. } if id.len() == 64));
+    }
+
+    #[test]
+    fn values_are_exact_and_can_be_short() {
+        let link = |change| UserCommand::inject(Fault::link(2, None, change), LINK_FAULT);
+        assert_eq!(sent("loss n2 0.57%"), link(LinkChange::loss(5_700)));
+        for rate in ["1.001m", "1.001Mb", "1001K", "1001kb/s", "1001KB", "1001000b", "8008kbit/s"] {
+            assert_eq!(sent(&format!("bandwidth n2 {rate}")), link(LinkChange::bandwidth(1_001_000)), "{rate}");
+        }
+        for delay in ["30S", "0.5M", ".5min", "30000MS", "29s1000ms"] {
+            assert_eq!(sent(&format!("latency n2 {delay}")), link(LinkChange::latency(Duration::from_secs(30))), "{delay}");
+        }
+        for wrong in ["loss n2 1", "loss n2 0%", "bandwidth n2 50", "bandwidth n2 0k", "latency n2 0s"] {
+            assert!(error(wrong).contains("needs a"), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn start_of_an_id_is_not_a_delay() {
+        let mut ui = ui();
+        Arc::make_mut(&mut ui.snapshot).nodes[2].id = "1234d".repeat(12);
+        assert_eq!(run("latency 1234d 200ms", &mut ui), Ok(Outcome::Send(sent("latency n2 200ms"))));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use super::{PastFault, RunFacts, Tallies};
 use crate::preset::Plan;
 use crate::preset::expectation::{Expectation, What};
 use crate::state::model::{ExpectationLine, Verdict};
-use crate::values::units::format_duration;
+use crate::values::format_duration;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use std::sync::Arc;
 use std::time::Duration;

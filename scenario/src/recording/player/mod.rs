@@ -11,7 +11,7 @@ use crate::measure::SpeedMeter;
 use crate::state::limits::SPEEDS;
 use crate::state::model::{Abilities, ClockMode, Load, LogLevel, Recording, Snapshot, UserCommand};
 use crate::state::{Record, RunEvent, RunState};
-use crate::values::Speed;
+use crate::values::{Speed, format_duration};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -206,7 +206,7 @@ impl Player {
             self.playhead.restore(checkpoint)?;
         }
         self.seeking_to = Some(to);
-        self.set_notice(&format!("seeking to {}", humantime::format_duration(Duration::from_secs(to.as_secs()))));
+        self.set_notice(&format!("seeking to {}", format_duration(Duration::from_secs(to.as_secs()))));
         Ok(())
     }
 

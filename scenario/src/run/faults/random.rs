@@ -6,7 +6,7 @@
 use crate::preset::traffic::exponential;
 use crate::preset::{Fault, FaultRate, Plan, RandomFault, TimedFault, TimelineEntry};
 use crate::values::Selection;
-use crate::values::units::truncate;
+use crate::values::format::truncate;
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use std::collections::BTreeSet;

@@ -1,9 +1,11 @@
 //! Joins the nodes and links of a file to a network.
 
 use super::columns::{Column, Field, is_drawing};
-use super::values::{Numbers, Quantity, split_unit};
+use super::values::{Numbers, Quantity, Signed};
 use super::{Conditions, Link, Mistake, Network, Node, limits};
 use crate::limits::{MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH};
+use crate::values::decimal::Decimal;
+use crate::values::parse::split_unit;
 use crate::values::toml_errors::nearest;
 use rumormill_node::link::MILLION;
 use std::borrow::Cow;
@@ -68,6 +70,13 @@ struct Direction {
     at: usize,
 }
 
+/// The highest of some numbers, and where the first of them is.
+#[derive(Clone, Copy, Debug)]
+struct Highest {
+    value: f64,
+    first_at: usize,
+}
+
 #[derive(Debug, Default)]
 pub struct Builder {
     pub numbers: Numbers,
@@ -77,8 +86,8 @@ pub struct Builder {
     /// Number of nodes that the file describes.
     described: usize,
     directions: Vec<Direction>,
-    /// The highest latency and jitter without a unit, and where the first is.
-    without_unit: [Option<(f64, usize)>; 2],
+    /// The highest latency and jitter without a unit.
+    without_unit: [Option<Highest>; 2],
     unused: Vec<String>,
 }
 
@@ -104,7 +113,7 @@ impl Builder {
         let node = Node {
             name: name.unwrap_or(id),
             region: values.text(Field::Region)?.map(|(region, _)| region),
-            hash_power: self.number(&mut values, Field::HashPower)?.map(|(power, _)| power),
+            hash_power: self.number(&mut values, Field::HashPower)?.map(|(power, _)| power.to_f64()),
             upload: self.bandwidth(&mut values, Field::Upload, MIN_SEND_BANDWIDTH)?.or(both),
             download: self.bandwidth(&mut values, Field::Download, MIN_SEND_BANDWIDTH)?.or(both),
         };
@@ -161,7 +170,7 @@ impl Builder {
     }
 
     /// A number that is not negative, in its basic unit, and where it is.
-    fn number(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<(f64, usize)>, Mistake> {
+    fn number(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<(Decimal, usize)>, Mistake> {
         let Some((column, text, at)) = values.slots[field as usize].take() else { return Ok(None) };
         let Some(quantity) = field.quantity() else { return Ok(None) };
         let (number, unit) = split_unit(&text);
@@ -174,51 +183,51 @@ impl Builder {
         } else {
             Some(quantity.factor(unit).ok_or_else(|| wrong("no value with a known unit"))?)
         };
-        let number = self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
-        if number < 0.0 {
+        let Signed { is_negative, magnitude: number } = self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
+        if is_negative {
             return Err(wrong("negative"));
         }
         if factor.is_none() && quantity == Quantity::Time {
-            let highest = self.without_unit[usize::from(field == Field::Jitter)].get_or_insert((number, at));
-            highest.0 = highest.0.max(number);
+            let highest = self.without_unit[usize::from(field == Field::Jitter)].get_or_insert(Highest { value: 0.0, first_at: at });
+            highest.value = highest.value.max(number.to_f64());
         }
-        if factor.is_none() && quantity == Quantity::Share && number >= 1.0 {
+        if factor.is_none() && quantity == Quantity::Share && number.to_f64() >= 1.0 {
             return Err(wrong("a share without a unit, and these are below 1"));
         }
-        let halves = if column.is_round_trip { 0.5 } else { 1.0 };
-        Ok(Some((number * factor.unwrap_or(quantity.default_factor()) * halves, at)))
+        let value = number.times(factor.unwrap_or(quantity.default_factor()));
+        Ok(Some((if column.is_round_trip { value.times(Decimal::new(5, -1)) } else { value }, at)))
     }
 
     fn time(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<Duration>, Mistake> {
-        let Some((seconds, at)) = self.number(values, field)? else { return Ok(None) };
-        if seconds > MAX_LINK_LATENCY.as_secs_f64() {
-            let limit = MAX_LINK_LATENCY.as_secs();
+        let Some((nanos, at)) = self.number(values, field)? else { return Ok(None) };
+        let time = nanos.round().map(Duration::from_nanos).filter(|time| *time <= MAX_LINK_LATENCY);
+        if time.is_none() {
+            let (seconds, limit) = (nanos.times(Decimal::new(1, -9)).to_f64(), MAX_LINK_LATENCY.as_secs());
             let cause = format!(
                 "{seconds} s is too long: above {limit} s nodes cannot connect. Without a unit, times are in milliseconds"
             );
             return Err(Mistake::new(at, cause));
         }
-        Ok(Some(Duration::from_nanos((seconds * 1e9).round() as u64)))
+        Ok(time)
     }
 
     fn loss(&mut self, values: &mut Values<'_>) -> Result<Option<u32>, Mistake> {
-        match self.number(values, Field::Loss)? {
-            Some((share, at)) if share > 1.0 => Err(Mistake::new(at, "more than 100% is lost")),
-            share => Ok(share.map(|(share, _)| (share * f64::from(MILLION)).round() as u32)),
-        }
+        let Some((parts, at)) = self.number(values, Field::Loss)? else { return Ok(None) };
+        parts.round().filter(|parts| *parts <= MILLION).map(Some).ok_or_else(|| Mistake::new(at, "more than 100% is lost"))
     }
 
     fn bandwidth(&mut self, values: &mut Values<'_>, field: Field, least: u64) -> Result<Option<u64>, Mistake> {
         let Some((rate, at)) = self.number(values, field)? else { return Ok(None) };
-        if !(least as f64..=MAX_BANDWIDTH as f64).contains(&rate) {
+        let bytes = rate.round().filter(|bytes| (least..=MAX_BANDWIDTH).contains(bytes));
+        if bytes.is_none() {
             let kbits = least as f64 / 125.0;
             let cause = format!(
                 "a bandwidth of {} Mbit/s is impossible: wanted are {kbits} kbit/s to 100 Gbit/s. Without a unit, it is in Mbit/s",
-                rate / 125_000.0
+                rate.times(Decimal::new(8, -6)).to_f64()
             );
             return Err(Mistake::new(at, cause));
         }
-        Ok(Some(rate.round() as u64))
+        Ok(bytes)
     }
 
     /// The network, if its parts fit together.
@@ -229,7 +238,7 @@ impl Builder {
             return Err(Mistake::new(at, format!("{text:?} can mean {plain} or {decimal}0: write one of these")));
         }
         for (name, highest) in ["latency", "jitter"].into_iter().zip(self.without_unit) {
-            if let Some((_, at)) = highest.filter(|(highest, _)| *highest > 0.0 && *highest < 1.0) {
+            if let Some(Highest { first_at: at, .. }) = highest.filter(|highest| highest.value > 0.0 && highest.value < 1.0) {
                 let cause = format!(
                     "no {name} has a unit, and all are below 1: rename `{name}` to `{name}_s` if they are in seconds, or to `{name}_ms`"
                 );

@@ -1,6 +1,7 @@
 //! The names of columns and attributes that programs and people use, and what they mean.
 
 use super::values::Quantity;
+use crate::values::decimal::Decimal;
 
 /// A value of a node or a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +42,7 @@ impl Field {
 pub struct Column {
     pub field: Field,
     /// The factor of the unit in its name.
-    pub factor: Option<f64>,
+    pub factor: Option<Decimal>,
     /// It has round trips, which are twice the latency.
     pub is_round_trip: bool,
     /// If a node or link has several columns for one field, the lowest counts.
@@ -143,7 +144,7 @@ fn compact(name: &str) -> String {
 }
 
 /// The position of a name in a list, and the factor of the unit behind it: `latency_ms`, `Latency (ms)`, `bandwidthMbps`, `avg_rtt`.
-fn position(name: &str, known: &[&str], quantity: Option<Quantity>) -> Option<(usize, Option<f64>)> {
+fn position(name: &str, known: &[&str], quantity: Option<Quantity>) -> Option<(usize, Option<Decimal>)> {
     let whole = compact(name);
     let Some(quantity) = quantity else { return Some((known.iter().position(|known| *known == whole)?, None)) };
     let average = ["average", "avg", "mean", "median"];

@@ -136,6 +136,12 @@ fn units_are_in_the_name_or_the_value_or_neither() {
 }
 
 #[test]
+fn lowest_latency_is_not_one_in_minutes() {
+    let network = parse("source,target,latency_min\na,b,1");
+    assert_eq!((network.links[0].there.latency, network.unused), (None, vec!["latency_min".to_owned()]));
+}
+
+#[test]
 fn tables_are_read_as_spreadsheets_save_them() {
     for text in [
         "source;target;latency_ms\r\na;b;12,5\r\n;;\r\n\r\n",

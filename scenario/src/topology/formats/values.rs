@@ -1,11 +1,14 @@
-//! Numbers with units, as people, programs and spreadsheets write them.
+//! What network files add to the parser of units: units in any case, default units, and numbers as spreadsheets write them.
+
+use crate::values::decimal::Decimal;
+use crate::values::parse::{share_unit, size_unit, time_unit};
 
 /// What a number measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Quantity {
-    /// In seconds.
+    /// In nanoseconds.
     Time,
-    /// As a fraction.
+    /// In parts per million.
     Share,
     /// In bytes per second.
     Bandwidth,
@@ -15,72 +18,50 @@ pub enum Quantity {
 
 impl Quantity {
     /// The factor of a unit; `None` if it is not one of this quantity.
-    pub fn factor(self, unit: &str) -> Option<f64> {
+    pub fn factor(self, unit: &str) -> Option<Decimal> {
         match self {
-            Self::Time => Some(match &*unit.to_lowercase() {
-                "ns" | "nanosecond" | "nanoseconds" => 1e-9,
-                // The micro sign, and the Greek letter.
-                "us" | "\u{b5}s" | "\u{3bc}s" | "usec" | "micros" | "microsecond" | "microseconds" => 1e-6,
-                "ms" | "msec" | "msecs" | "millis" | "millisecond" | "milliseconds" => 1e-3,
-                "s" | "sec" | "secs" | "second" | "seconds" => 1.0,
-                _ => return None,
-            }),
-            Self::Share => match &*unit.to_lowercase() {
-                "%" | "percent" | "pct" => Some(0.01),
-                "ppm" => Some(1e-6),
-                "fraction" | "ratio" => Some(1.0),
-                _ => None,
-            },
+            // Units end at the second: `latency_min` is the lowest latency, and not one in minutes.
+            Self::Time => time_unit(&unit.to_lowercase()).filter(|nanos| nanos.round() <= Some(1_000_000_000_u64)),
+            Self::Share => share_unit(&unit.to_lowercase()),
             Self::Bandwidth => bandwidth_factor(unit),
-            Self::Relative => ["%", "percent", "share"].contains(&unit).then_some(1.0),
+            Self::Relative => ["%", "percent", "share"].contains(&unit).then_some(self.default_factor()),
         }
     }
 
-    /// The factor of numbers without a unit.
-    pub fn default_factor(self) -> f64 {
+    /// The factor of numbers without a unit, which are milliseconds, fractions, or Mbit/s.
+    pub fn default_factor(self) -> Decimal {
         match self {
-            Self::Time => 1e-3,
-            Self::Bandwidth => 125_000.0,
-            Self::Share | Self::Relative => 1.0,
+            Self::Time | Self::Share => Decimal::new(1, 6),
+            Self::Bandwidth => Decimal::new(125, 3),
+            Self::Relative => Decimal::new(1, 0),
         }
     }
 }
 
 /// `Mbit/s`, `Mbps`, `MB/s`, `megabit`, `KiB/s`, `bytes_per_second`: a lower-case b is a bit.
-fn bandwidth_factor(unit: &str) -> Option<f64> {
+fn bandwidth_factor(unit: &str) -> Option<Decimal> {
     let unit = unit.replace('_', " ");
     let lower = unit.to_ascii_lowercase();
     let per_second = ["/second", "/sec", "/s", " per second", " per sec", " s", "ps"];
-    let lower = per_second.into_iter().find_map(|end| lower.strip_suffix(end)).unwrap_or(&lower).trim_end();
+    let size = unit[..per_second.into_iter().find_map(|end| lower.strip_suffix(end)).unwrap_or(&lower).len()].trim_end();
     // In capital letters, as in a header, the case says nothing, and bits are usual.
-    let is_byte = unit.get(..lower.len()).is_some_and(|amount| amount.ends_with('B')) && !unit.ends_with("PS");
-    let ends = [("bits", 0.125), ("bit", 0.125), ("bytes", 1.0), ("byte", 1.0), ("b", if is_byte { 1.0 } else { 0.125 })];
-    let (prefix, bytes) = ends.into_iter().find_map(|(end, bytes)| Some((lower.strip_suffix(end)?, bytes)))?;
-    Some(match prefix {
-        "" => bytes,
-        "k" | "kilo" => 1e3 * bytes,
-        "m" | "mega" => 1e6 * bytes,
-        "g" | "giga" => 1e9 * bytes,
-        "t" | "tera" => 1e12 * bytes,
-        "ki" | "kibi" => 1024.0 * bytes,
-        "mi" | "mebi" => 1_048_576.0 * bytes,
-        "gi" | "gibi" => 1_073_741_824.0 * bytes,
-        _ => return None,
-    })
+    match size.strip_suffix('b').or_else(|| size.strip_suffix('B').filter(|_| unit.ends_with("PS"))) {
+        Some(prefix) => size_unit(&format!("{prefix}bit")),
+        None => size_unit(size),
+    }
 }
 
-/// A number and its unit: `12.5 ms`, `1e-3`, `100Mbit`.
-pub fn split_unit(text: &str) -> (&str, &str) {
-    let bytes = text.as_bytes();
-    let is_exponent = |at: usize| {
-        matches!(bytes[at], b'e' | b'E')
-            && at > 0
-            && bytes[at - 1].is_ascii_digit()
-            && matches!(bytes.get(at + 1), Some(b'0'..=b'9' | b'+' | b'-'))
-    };
-    let end = text.char_indices().find(|(at, c)| (c.is_alphabetic() || matches!(c, '%' | '\u{b5}')) && !is_exponent(*at));
-    let (number, unit) = text.split_at(end.map_or(text.len(), |(at, _)| at));
-    (number.trim(), unit.trim())
+/// A number with its sign.
+pub struct Signed {
+    pub is_negative: bool,
+    pub magnitude: Decimal,
+}
+
+impl Signed {
+    fn parse(text: &str) -> Option<Self> {
+        let magnitude = Decimal::parse(text.strip_prefix(['+', '-']).unwrap_or(text))?;
+        Some(Self { is_negative: text.starts_with('-') && !magnitude.is_zero(), magnitude })
+    }
 }
 
 /// Reads the numbers of a file, and notices which decimal mark it has.
@@ -98,9 +79,7 @@ pub struct Numbers {
 
 impl Numbers {
     /// The value of a number at a position in the file; `None` if it is not a finite number.
-    pub fn parse(&mut self, text: &str, at: usize) -> Option<f64> {
-        let is_plain = |text: &str| text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'.' | b'-' | b'+' | b'e' | b'E'));
-        let finite = |text: &str| text.parse::<f64>().ok().filter(|number| is_plain(text) && number.is_finite());
+    pub fn parse(&mut self, text: &str, at: usize) -> Option<Signed> {
         let (points, commas) = (text.matches('.').count(), text.matches(',').count());
         // Spaces and apostrophes between the digits of large numbers.
         let is_space = |c: char| matches!(c, ' ' | '\u{a0}' | '\u{202f}' | '\'' | '\u{2019}');
@@ -108,7 +87,7 @@ impl Numbers {
             if points == 1 {
                 note(text, '.', at, &mut self.point, &mut self.unclear_point);
             }
-            return finite(text);
+            return Signed::parse(text);
         }
         // The last mark is the decimal one, unless it occurs twice.
         let mark = text.rfind(['.', ',']).map(|at| if text.as_bytes()[at] == b',' { ',' } else { '.' });
@@ -122,7 +101,7 @@ impl Numbers {
         }
         let groups: Vec<_> = whole.split(|c: char| is_space(c) || matches!(c, '.' | ',')).collect();
         let in_threes = groups.len() == 1 || groups[1..].iter().all(|group| group.len() == 3);
-        in_threes.then(|| finite(&format!("{}.{decimals}", groups.concat())))?
+        in_threes.then(|| Signed::parse(&format!("{}.{decimals}", groups.concat())))?
     }
 
     /// A number that can mean two things, where the others do not tell which.

@@ -1,6 +1,7 @@
 //! Writes a network so that other programs, and this one, can read it.
 
 use super::{Conditions, Link, Network, Node};
+use crate::values::exact::decimal;
 use csv::WriterBuilder;
 use quick_xml::escape::escape;
 use rumormill_node::link::MILLION;
@@ -88,13 +89,6 @@ fn link_values(conditions: &Conditions) -> Named {
         conditions.bandwidth.map(|rate| decimal(rate.saturating_mul(8), 6)),
     ];
     OF_LINKS.into_iter().zip(values).filter_map(|(name, value)| Some((name, value?))).collect()
-}
-
-/// A whole number divided by a power of ten, without rounding.
-fn decimal(number: u64, places: usize) -> String {
-    let unit = 10u64.pow(places as u32);
-    let text = format!("{}.{:0places$}", number / unit, number % unit);
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
 /// Marks a text with an apostrophe if a spreadsheet would take it for a formula.

@@ -1,0 +1,64 @@
+//! Prints values without rounding, for files and for limits in errors. The parser reads each text back as the same value.
+
+use std::time::Duration;
+
+/// A whole number divided by a power of ten: `decimal(1_250, 3)` is `1.25`.
+pub fn decimal(number: u64, places: usize) -> String {
+    let digits = format!("{number:0>width$}", width = places + 1);
+    let (whole, fraction) = digits.split_at(digits.len() - places);
+    match fraction.trim_end_matches('0') {
+        "" => whole.to_owned(),
+        fraction => format!("{whole}.{fraction}"),
+    }
+}
+
+/// `1m 30s`, `1s 500ms`
+pub fn duration(duration: Duration) -> String {
+    humantime::format_duration(duration).to_string()
+}
+
+/// Parts per million as percent: `20%`, `0.057%`
+pub fn share(parts: impl Into<u64>) -> String {
+    format!("{}%", decimal(parts.into(), 4))
+}
+
+/// A whole number of the largest unit that allows one: `2 MB`, `1500 kB`
+pub fn size(bytes: u64) -> String {
+    let units = [(1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
+    match units.into_iter().find(|(unit, _)| bytes > 0 && bytes.is_multiple_of(*unit)) {
+        Some((unit, name)) => format!("{} {name}", bytes / unit),
+        None => format!("{bytes} B"),
+    }
+}
+
+/// `125 kB/s`
+pub fn bandwidth(bytes_per_second: u64) -> String {
+    format!("{}/s", size(bytes_per_second))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::values::{parse_bandwidth, parse_duration, parse_share, parse_size};
+    use proptest::prelude::*;
+
+    #[test]
+    fn values_have_no_needless_digits() {
+        assert_eq!([decimal(0, 2), decimal(100, 2), decimal(5, 3), decimal(120, 0)], ["0", "1", "0.005", "120"]);
+        assert_eq!([share(500_u32), size(0), bandwidth(125_000)], ["0.05%", "0 B", "125 kB/s"]);
+    }
+
+    proptest! {
+        #[test]
+        fn printed_values_are_read_back(
+            time in any::<Duration>(),
+            parts in 0_u32..=1_000_000,
+            bytes in prop_oneof![0_u64..1 << 53, (0_u64..1_000, 0_u32..12).prop_map(|(count, zeros)| count * 10_u64.pow(zeros))],
+        ) {
+            prop_assert_eq!(parse_duration(&duration(time)), Some(time));
+            prop_assert_eq!(parse_share(&share(parts)), Some(parts));
+            prop_assert_eq!(parse_size(&size(bytes)), Some(bytes));
+            prop_assert_eq!(parse_bandwidth(&bandwidth(bytes)), Some(bytes));
+        }
+    }
+}
