@@ -1,6 +1,7 @@
 //! Token buckets, bounded collections, throttled warnings, text from untrusted sources, and tools for threads that may panic.
 
 use crate::proto::Time;
+use std::borrow::Cow;
 use std::cell::Cell;
 #[allow(clippy::disallowed_types, reason = "see `RecentIds`")]
 use std::collections::HashSet;
@@ -173,13 +174,35 @@ pub const fn derived_seed(seed: u64, number: u64) -> u64 {
     seed ^ number.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
-/// Replaces characters that could change how a terminal shows text from an untrusted source: control characters, and marks that
-/// change the direction of writing.
+/// Whether a character from an untrusted source must not reach a terminal. Control characters move the cursor and begin escape
+/// sequences, marks of the direction of writing reorder a line, and invisible characters make different texts look the same.
+///
+/// The joiners U+200C and U+200D are printable, because some scripts and emoji need them.
+pub fn is_unprintable(character: char) -> bool {
+    let changes_direction =
+        matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let breaks_line = matches!(character, '\u{2028}' | '\u{2029}');
+    let is_invisible = matches!(character, '\u{200b}' | '\u{2060}'..='\u{2065}' | '\u{206a}'..='\u{206f}' | '\u{feff}');
+    character.is_control() || changes_direction || breaks_line || is_invisible
+}
+
+/// Replaces the [unprintable](is_unprintable) characters of a text from an untrusted source, which makes it a single line.
 pub fn sanitize(text: &str) -> String {
-    let is_unsafe = |c: char| {
-        c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}')
-    };
-    text.chars().map(|c| if is_unsafe(c) { char::REPLACEMENT_CHARACTER } else { c }).collect()
+    text.replace(is_unprintable, "\u{fffd}")
+}
+
+/// Makes whole output safe for a terminal: writes [unprintable](is_unprintable) characters as `\u001b`, except for tabs and the ends
+/// of lines. JSON has the same value afterwards.
+pub fn escape_unprintable(text: &str) -> Cow<'_, str> {
+    let (mut escaped, mut copied) = (String::new(), 0);
+    for (at, character) in text.char_indices().filter(|(_, character)| is_unprintable(*character)) {
+        if !matches!(character, '\t' | '\n') && !text[at..].starts_with("\r\n") {
+            escaped.push_str(&text[copied..at]);
+            escaped.push_str(&format!("\\u{:04x}", u32::from(character)));
+            copied = at + character.len_utf8();
+        }
+    }
+    if copied == 0 { text.into() } else { (escaped + &text[copied..]).into() }
 }
 
 thread_local! {
@@ -264,6 +287,14 @@ mod tests {
     #[test]
     fn control_characters_are_replaced() {
         assert_eq!(sanitize("n0\u{1b}[2J\r\n\u{202e}ü漢"), "n0\u{fffd}[2J\u{fffd}\u{fffd}\u{fffd}ü漢");
+        assert_eq!(sanitize("\u{9b}\u{61c}\u{200b}\u{2028}\u{2060}\u{feff}"), "\u{fffd}".repeat(6));
+        assert_eq!(sanitize("می\u{200c}روم"), "می\u{200c}روم");
+    }
+
+    #[test]
+    fn output_keeps_its_lines_and_shows_control_characters() {
+        assert_eq!(escape_unprintable("a\tü\r\nb\n"), "a\tü\r\nb\n");
+        assert_eq!(escape_unprintable("\u{1b}[2J\r\u{202e}漢\n"), "\\u001b[2J\\u000d\\u202e漢\n");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use crate::error::CliError;
 #[cfg(feature = "export")]
 use crate::export::{self, ExportError, Target};
-use crate::output::{align, write_stderr, write_stdout};
+use crate::output::{align, write_document, write_stderr, write_stdout};
 use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError, format_duration};
 #[cfg(feature = "export")]
 use std::path::{Path, PathBuf};
@@ -67,7 +67,7 @@ Examples:
 pub fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
     match command {
         PresetCommand::List => write_stdout(&list()?),
-        PresetCommand::Show { preset } => write_stdout(&Preset::text(preset)?),
+        PresetCommand::Show { preset } => write_document(&Preset::text(preset)?),
         PresetCommand::Check { presets } => return Ok(check(presets)),
         #[cfg(feature = "export")]
         PresetCommand::Export { preset, to, out, force } => {
@@ -89,8 +89,8 @@ fn export(preset: &Preset, target: Target, out: Option<&Path>, force: bool) -> R
             let count = if files.len() == 1 { "a file".to_owned() } else { format!("{} files", files.len()) };
             write_stderr(format_args!("wrote {count} to {}", directory.display()));
         }
-        None if is_network => files.values().for_each(|text| write_stdout(text)),
-        None => files.iter().for_each(|(name, text)| write_stdout(&format!("# {name}\n{text}---\n"))),
+        None if is_network => files.values().for_each(|text| write_document(text)),
+        None => files.iter().for_each(|(name, text)| write_document(&format!("# {name}\n{text}---\n"))),
     }
     let omitted = export::omitted(preset, is_network);
     if !omitted.is_empty() {

@@ -222,7 +222,7 @@ fn print_job(arguments: &SweepArguments, study: &Study) -> Result<ExitCode, CliE
     let set = arguments.set.iter().flat_map(|set| ["--set".to_owned(), set.clone()]);
     let seeds = ["--seeds".to_owned(), format!("{}..{}", study.seeds.start(), study.seeds.end())];
     let options = vary.chain(set).chain(seeds).collect();
-    write_stdout(&export::sweep_job(&study.base, &text, options, arguments.pods)?);
+    output::write_document(&export::sweep_job(&study.base, &text, options, arguments.pods)?);
     Ok(ExitCode::SUCCESS)
 }
 

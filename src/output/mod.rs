@@ -2,19 +2,21 @@
 //!
 //! A closed pipe or terminal is no error. Output that is lost for another reason, such as a full disk, makes the program exit with 1.
 //! Files replace earlier ones by an atomic rename.
+//!
+//! Text from files, peers and servers can contain escape sequences, so both streams get it with its control characters escaped.
 
 pub mod file;
 pub mod progress;
 pub mod report;
 
-use rumormill_node::util::lock;
+use rumormill_node::util::{escape_unprintable, lock};
 use std::fmt;
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::Mutex;
 
 /// Like `eprintln!`, but does not panic if the terminal was closed.
 pub fn write_stderr(message: fmt::Arguments<'_>) {
-    let _ = writeln!(std::io::stderr(), "{message}");
+    let _ = writeln!(std::io::stderr(), "{}", escape_unprintable(&message.to_string()));
 }
 
 /// Why output is missing, for example because a disk is full. The program then exits with 1.
@@ -38,8 +40,17 @@ pub fn is_lost(error: &io::Error) -> bool {
     error.kind() != ErrorKind::BrokenPipe
 }
 
-/// Writes to standard output, and ignores a closed pipe.
+/// Writes text for people, or JSON, to standard output, and ignores a closed pipe.
 pub fn write_stdout(text: &str) {
+    write_unchanged(&escape_unprintable(text));
+}
+
+/// Writes the content of a file to standard output. It is unchanged unless a terminal shows it.
+pub fn write_document(text: &str) {
+    if io::stdout().is_terminal() { write_stdout(text) } else { write_unchanged(text) }
+}
+
+fn write_unchanged(text: &str) {
     let mut out = io::stdout();
     check_stdout(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
 }

@@ -9,6 +9,7 @@ mod dashboard;
 mod documentation;
 mod eclipse;
 mod examples;
+mod foreign_text;
 mod fuzz;
 mod killed_sync;
 mod lessons;

@@ -7,6 +7,7 @@ use super::RecordingError;
 use super::reader::Reader;
 use crate::state::Record;
 use crate::state::labels::{Names, describe};
+use crate::values::is_unprintable;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{ConnectionId, Event};
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -87,7 +88,7 @@ pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, Recordin
                 .map_or_else(|| format!("connection {}", connection.0), |peer| names.peer(peer))
         };
         let text = describe(&event.event, &names, &peer_name).replace('\n', " ");
-        let host = |node: u32| names.node(node).replace(char::is_whitespace, "_");
+        let host = |node: u32| names.node(node).replace(|c: char| c.is_whitespace() || is_unprintable(c), "_");
         let clock: BTreeMap<String, u64> =
             clocks.advance(node, item, from).iter().map(|(node, count)| (host(*node), *count)).collect();
         writeln!(out, "{text}\n{} {}", host(node), serde_json::json!(clock)).map_err(RecordingError::Write)?;
@@ -122,7 +123,7 @@ mod tests {
             peer: id(from),
         };
         let started = |node| Event::Started { id: id(node), height: 0, tip, balance: 0, max_peers: 1, mining: None };
-        let run = RunInfo { nodes: vec!["a".to_owned(), "b c".to_owned(), "d".to_owned()], ..RunInfo::default() };
+        let run = RunInfo { nodes: vec!["a".to_owned(), "b\u{1b} c".to_owned(), "d".to_owned()], ..RunInfo::default() };
         let events = [(0, started(0)), (1, started(1)), (2, started(2)), (0, mined), (1, received(0)), (2, received(1))];
         let lines = events.map(|(node, event)| Record::Event(NodeEvent { at: Time(1), node, event }).to_json(Time(0)));
         let text: Vec<_> = std::iter::once(run.to_json()).chain(lines).map(|line| format!("{}\n", line.get())).collect();
@@ -130,6 +131,6 @@ mod tests {
         let mut log = Vec::new();
         assert_eq!(export(&mut Reader::open(&path).unwrap(), &mut log).unwrap(), 6);
         let log = String::from_utf8(log).unwrap();
-        assert_eq!(log.lines().last().unwrap(), r#"d {"a":2,"b_c":2,"d":2}"#, "{log}");
+        assert_eq!(log.lines().last().unwrap(), r#"d {"a":2,"b__c":2,"d":2}"#, "{log}");
     }
 }

@@ -1,5 +1,6 @@
 //! Mistakes in TOML files that people write, with line, column, caret and the name that was probably meant.
 
+use rumormill_node::util::{is_unprintable, sanitize};
 use std::cell::RefCell;
 use std::ops::Range;
 use toml::de::DeValue;
@@ -72,7 +73,7 @@ impl Diagnostic {
         let margin = " ".repeat(number.to_string().len());
         let shown: String = printable(line).chars().take(WIDTH.max(before.chars().count() + WIDTH / 2)).collect();
 
-        let (what, column) = (printable(&self.what), before.chars().count() + 1);
+        let (what, origin, column) = (printable(&self.what), printable(origin), before.chars().count() + 1);
         let (source, marks) = (format!("{number} | {shown}"), format!("{padding}{carets} {}", printable(&self.label)));
         let (source, marks) = (source.trim_end(), marks.trim_end());
         let note = if self.note.is_empty() { String::new() } else { format!("\n{margin} = {}", printable(&self.note)) };
@@ -85,12 +86,12 @@ const WIDTH: usize = 160;
 
 /// Terminal columns of a [`printable`] character.
 fn columns(c: char) -> usize {
-    unicode_width::UnicodeWidthChar::width(c).unwrap_or(1)
+    unicode_width::UnicodeWidthChar::width(c).filter(|_| !is_unprintable(c)).unwrap_or(1)
 }
 
-/// Replaces control characters: a file must not send escape sequences to the terminal.
+/// A file must not send escape sequences to the terminal. Its tabs stay, so that the carets are below what they point at.
 fn printable(text: &str) -> String {
-    text.chars().map(|c| if c.is_control() && c != '\t' { '\u{fffd}' } else { c }).collect()
+    text.split('\t').map(sanitize).collect::<Vec<_>>().join("\t")
 }
 
 /// Collects mistakes in any order.
@@ -209,6 +210,13 @@ pub fn describe(value: &DeValue<'_>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn carets_are_below_their_text_after_unprintable_characters() {
+        let source = "\t\u{202e}x = 1";
+        let rendered = Diagnostic::new(4..5, "wrong").render("\u{1b}", source);
+        assert_eq!(rendered, "error: wrong\n --> \u{fffd}:1:3\n  |\n1 | \t\u{fffd}x = 1\n  | \t ^");
+    }
 
     #[test]
     fn nearest_name_is_found() {

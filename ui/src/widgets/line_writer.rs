@@ -7,27 +7,23 @@ use crate::style::glyphs::Glyphs;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_scenario::values::is_unprintable;
 use std::borrow::Cow;
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
-/// Whether a character could move the cursor or change the direction of the text.
-fn is_unsafe(character: char) -> bool {
-    character.is_control()
-        || matches!(character, '\u{200B}'..='\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2060}'..='\u{2069}' | '\u{FEFF}')
+/// Whether a character is left out. Terminals disagree about the width of what the joiners join, which would shift columns.
+fn is_omitted(character: char) -> bool {
+    is_unprintable(character) || matches!(character, '\u{200c}' | '\u{200d}')
 }
 
-/// Removes unsafe characters.
-fn sanitize(text: &str) -> Cow<'_, str> {
-    if text.chars().any(is_unsafe) {
-        Cow::Owned(text.chars().filter(|character| !is_unsafe(*character)).collect())
-    } else {
-        Cow::Borrowed(text)
-    }
+/// The characters of a text that are drawn.
+fn visible(text: &str) -> Cow<'_, str> {
+    if text.contains(is_omitted) { text.replace(is_omitted, "").into() } else { text.into() }
 }
 
 /// The number of columns that a text takes on the screen.
 pub(crate) fn width(text: &str) -> usize {
-    if text.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ') { text.len() } else { sanitize(text).width() }
+    if text.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ') { text.len() } else { visible(text).width() }
 }
 
 /// Whether the word after a space is a unit, which belongs to the number before it: `14 s`
@@ -187,7 +183,7 @@ impl<'a> LineWriter<'a> {
         if columns == 0 || self.room() == 0 {
             return;
         }
-        let text = sanitize(text);
+        let text = visible(text);
         let needed = text.width();
         // Removes the style of what was drawn here before.
         let area = Rect { x: self.x, y: self.y, width: needed.min(columns) as u16, height: 1 };
@@ -237,6 +233,7 @@ mod tests {
         });
         assert_eq!(row, "a[31mb  ");
         assert_eq!(width("a\u{1b}[31m\u{202e}b\n"), 6);
+        assert_eq!(visible("a\u{2028}\u{61c}\u{200d}b"), "ab");
     }
 
     #[test]

@@ -36,7 +36,7 @@ use super::{EventQueue, Names, Record, RunEvent, RunInfo};
 use crate::preset::Scene;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Event, NodeEvent, SyncPhase, Time};
-use rumormill_node::util::sanitize;
+use rumormill_node::util::{escape_unprintable, sanitize};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, Write};
@@ -293,7 +293,7 @@ impl<W: Write> Lines<W> {
     fn print(&mut self, line: &str) -> std::io::Result<()> {
         // The bar is drawn again below this line.
         let clear = if self.bar.take().is_some() { "\r\x1b[K" } else { "" };
-        let result = if self.is_closed { Ok(()) } else { writeln!(self.out, "{clear}{line}") };
+        let result = if self.is_closed { Ok(()) } else { writeln!(self.out, "{clear}{}", escape_unprintable(line)) };
         self.check(result)
     }
 
@@ -303,7 +303,7 @@ impl<W: Write> Lines<W> {
             return Ok(());
         }
         self.bar = Some(node);
-        let result = write!(self.out, "\r{bar}\x1b[K");
+        let result = write!(self.out, "\r{}\x1b[K", sanitize(bar));
         self.check(result)
     }
 
