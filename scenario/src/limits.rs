@@ -26,6 +26,12 @@ pub const MAX_LINK_LATENCY: Duration = Duration::from_secs(5);
 /// One-way latency or jitter of a fault, and the delay of a slow adversary: beyond every timeout of a node.
 pub const MAX_LATENCY: Duration = Duration::from_secs(60);
 
+/// Shortest duration of a fault.
+pub const MIN_FAULT_DURATION: Duration = Duration::from_millis(1);
+
+/// Smallest clock skew: the clocks of nodes count milliseconds.
+pub const MIN_CLOCK_SKEW: Duration = Duration::from_millis(1);
+
 /// Clock skew: a day. Two minutes are enough to make a block invalid.
 pub const MAX_CLOCK_SKEW: Duration = Duration::from_secs(24 * 3_600);
 

@@ -8,8 +8,8 @@ use super::schema::{Variant, fault_schema};
 use super::strategy;
 use super::traffic::TrafficRate;
 use super::tuning::Tuning;
-use super::{Adversaries, AttackKind, Fault, FaultRate, Preset, RandomFault, TimedFault, TimelineEntry};
-use crate::limits::{MAX_LINK_LATENCY, MAX_LINKS, MAX_MESHED};
+use super::{Adversaries, AttackKind, Fault, FaultRate, Objection, Preset, RandomFault, TimedFault, TimelineEntry};
+use crate::limits::{MAX_LATENCY, MAX_LINK_LATENCY, MAX_LINKS, MAX_MESHED};
 use crate::topology::{AdditionalLinks, REGIONS, Region, RegionLatency, Topology, components, is_defined, latency};
 use crate::values::toml_errors::{Diagnostic, Span};
 use crate::values::{LinkChange, Selection, connects, exact};
@@ -166,7 +166,7 @@ impl Reader<'_, '_> {
         for (key, time) in [("latency", change.latency), ("jitter", change.jitter)] {
             if time.is_some_and(|time| time > MAX_LINK_LATENCY) {
                 let limit = exact::duration(MAX_LINK_LATENCY);
-                let label = format!("wanted: at most {limit}; a fault can set up to 1m");
+                let label = format!("wanted: at most {limit}; a fault can set up to {}", exact::duration(MAX_LATENCY));
                 self.mistake(value_span(table, key), format!("with a `{key}` above {limit} nodes cannot connect"), label);
             }
         }
@@ -293,7 +293,8 @@ impl Reader<'_, '_> {
         for (TimelineEntry { at, fault }, table) in entries {
             self.check_within_run(table, "at", *at);
             let Some(table) = table.get_ref().get("fault") else { continue };
-            if self.check_fault(fault, table, nodes, edges)
+            self.check_fault(fault, table, nodes, edges);
+            if fault.kind.can_be_undone()
                 && let (Some(duration), Some(end)) = (fault.duration, self.duration)
                 && *at <= end
                 && at.saturating_add(duration) > end
@@ -325,54 +326,40 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// Returns whether the fault may have a duration.
-    fn check_fault(&self, fault: &TimedFault, table: &Node<'_>, nodes: &Nodes, edges: Option<&[(u32, u32)]>) -> bool {
-        let is_undone = !matches!(fault.kind, Fault::Restart(_) | Fault::Join(_));
-        if !is_undone && fault.duration.is_some() {
-            let label = "remove `for`, and add a `kill` or a `leave`";
-            self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
-        }
-        match &fault.kind {
-            Fault::Partition { groups } => self.check_partition(groups, table, nodes),
-            Fault::Join(joining) => {
-                if let Some(node) = joining.iter(nodes.count).find(|node| nodes.starts.contains(*node)) {
+    fn check_fault(&self, fault: &TimedFault, table: &Node<'_>, nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+        for objection in fault.objections(nodes, edges) {
+            match objection {
+                Objection::CannotBeUndone => {
+                    let label = "remove `for`, and add a `kill` or a `leave`";
+                    self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
+                }
+                Objection::RunsFromStart(node) => {
                     let label = "leave it out of `starts` in [nodes], or use `restart`";
                     self.mistake(value_span(table, "join"), format!("n{node} runs from the start and cannot join"), label);
                 }
+                Objection::ChangesNothing => {
+                    let label = format!("wanted: one of {}", keys(&Variant::all(fault_schema())).join(", "));
+                    self.mistake(table.span(), "this entry has no fault", label);
+                }
+                Objection::NoLink { from, to } => {
+                    let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
+                    let label = "wanted: nodes that the topology links";
+                    self.mistake(value_span(table, key), format!("no link goes from {from} to {to}"), label);
+                }
+                Objection::CanBeBypassed => {
+                    let what = "nodes that look for peers would connect around this partition";
+                    let label = format!("remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes");
+                    self.mistake(key_span(table, "partition"), what, label);
+                }
+                Objection::InTwoGroups { node, group } => {
+                    let span = items(Some(table), "partition").nth(group).map_or(table.span(), |group| group.span());
+                    self.mistake(span, format!("n{node} is in two groups of the partition"), "a node can be in one group");
+                }
+                Objection::SeparatesNothing => {
+                    let label = "wanted: two groups, or one without all nodes";
+                    self.mistake(value_span(table, "partition"), "this partition separates no nodes", label);
+                }
             }
-            Fault::Link { change, .. } if *change == LinkChange::default() => {
-                let label = format!("wanted: one of {}", keys(&Variant::all(fault_schema())).join(", "));
-                self.mistake(table.span(), "this entry has no fault", label);
-            }
-            Fault::Link { from, to, .. }
-                if !nodes.seek_peers()
-                    && edges.is_some_and(|edges| !edges.iter().any(|pair| connects(from, to, false, *pair))) =>
-            {
-                let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
-                let label = "wanted: nodes that the topology links";
-                self.mistake(value_span(table, key), format!("no link goes from {from} to {to}"), label);
-            }
-            _ => {}
-        }
-        is_undone
-    }
-
-    fn check_partition(&self, groups: &[Selection], table: &Node<'_>, nodes: &Nodes) {
-        if nodes.count > MAX_MESHED && nodes.seek_peers() {
-            let what = "nodes that look for peers would connect around this partition";
-            let label = format!("remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes");
-            self.mistake(key_span(table, "partition"), what, label);
-        }
-        let selections: Vec<_> = groups.iter().collect();
-        for (position, group) in items(Some(table), "partition").enumerate() {
-            if let Some((node, _)) = self.overlap(selections[position], &selections[..position]) {
-                let what = format!("n{node} is in two groups of the partition");
-                self.mistake(group.span(), what, "a node can be in one group");
-            }
-        }
-        if groups.is_empty() || groups.iter().any(|group| group.size(nodes.count) == nodes.count) {
-            let label = "wanted: two groups, or one without all nodes";
-            self.mistake(value_span(table, "partition"), "this partition separates no nodes", label);
         }
     }
 

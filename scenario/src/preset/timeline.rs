@@ -1,7 +1,7 @@
 //! The timeline of a preset: faults at fixed and at random times, and the scenes of its story.
 
 use super::Fault;
-use crate::limits::{MIN_FAULT_INTERVAL, MIN_SESSION};
+use crate::limits::{MIN_FAULT_DURATION, MIN_FAULT_INTERVAL, MIN_SESSION};
 use crate::values::format::{format_duration, truncate};
 use crate::values::units::{duration, node};
 use schemars::{JsonSchema, Schema};
@@ -25,7 +25,7 @@ pub struct TimedFault {
     pub kind: Fault,
     /// How long the fault lasts. Default: to the end of the run.
     #[serde(default, rename = "for")]
-    #[schemars(schema_with = "duration", extend("minimum" = 0.001))]
+    #[schemars(schema_with = "duration", extend("minimum" = MIN_FAULT_DURATION.as_secs_f64()))]
     pub duration: Option<Duration>,
 }
 

@@ -2,18 +2,15 @@
 
 use super::backend::NodeAction;
 use super::runner::ScenarioRunner;
-use crate::preset::{EngineKind, Fault, Preset, TimelineEntry};
+use crate::preset::{EngineKind, Fault};
 use crate::state::RunEvent;
 use crate::state::model::{Abilities, UserCommand};
 use crate::values::format::coins;
-use crate::values::{PEER_FORMAT, PeerAddress, Selection, Speed, connects};
+use crate::values::{PEER_FORMAT, PeerAddress, Selection, Speed};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Command;
 use rumormill_node::store::{MemoryStore, SharedStore, Store};
-use std::fs::File;
-use std::io::{ErrorKind, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::Path;
 use std::time::Duration;
 use tokio::sync::oneshot;
 use web_time::Instant;
@@ -226,57 +223,6 @@ fn parse_address(text: &str, address: impl Fn(u32) -> Option<SocketAddr>) -> Res
     let local = (peer.host == "localhost").then(|| SocketAddr::from((Ipv4Addr::LOCALHOST, peer.port)));
     // Names are resolved when a node starts with them.
     peer.socket_address().or(local).ok_or_else(|| format!("{text:?} is a name: write the address, as in 127.0.0.1:8080"))
-}
-
-/// File names tried for a saved preset.
-const MAX_SAVED_PRESETS: u32 = 100;
-
-/// How long a saved preset runs after its last fault: a node that was down redials within half a minute.
-const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
-
-/// A preset with the manual faults on its timeline, as TOML, and a remark for the user about those that it cannot contain.
-pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String, String) {
-    let edges = preset.edges();
-    // A fault on a manually connected link has no effect in a new run.
-    let has_effect = |fault: &Fault| {
-        let Fault::Link { from, to, .. } = fault else { return true };
-        preset.nodes.seek_peers() || edges.iter().any(|pair| connects(from, to, false, *pair))
-    };
-    let (kept, omitted): (Vec<_>, Vec<_>) = manual.iter().partition(|entry| has_effect(&entry.fault.kind));
-    let omitted = match omitted.len() {
-        0 => String::new(),
-        1 => ", without the fault on a manually connected link".to_owned(),
-        count => format!(", without {count} faults on manually connected links"),
-    };
-    let mut saved = preset.clone();
-    saved.title.push_str(", with manual faults");
-    saved.timeline.extend(kept.into_iter().map(TimelineEntry::rounded));
-    saved.timeline.sort_by_key(|entry| entry.at);
-    // On the dashboard, a run continues after the preset's end, but a preset must end after its last fault.
-    let last_fault_end = saved.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at)).max();
-    if let (Some(duration), Some(end)) = (&mut saved.duration, last_fault_end)
-        && *duration < end
-    {
-        *duration = Duration::from_secs(end.saturating_add(TIME_AFTER_LAST_FAULT).as_secs());
-    }
-    (saved.to_toml(), omitted)
-}
-
-/// Saves a preset with the manual faults on its timeline as a new file in `directory`. Returns a message for the
-/// user.
-pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) -> String {
-    let (text, omitted) = preset_with_faults(preset, manual);
-    for number in 1..=MAX_SAVED_PRESETS {
-        let suffix = if number == 1 { String::new() } else { format!("-{number}") };
-        let path = directory.join(format!("{}-manual{suffix}.toml", preset.name));
-        // Never overwrites a file.
-        match File::create_new(&path).and_then(|mut file| file.write_all(text.as_bytes())) {
-            Ok(()) => return format!("saved as {}{omitted}", path.display()),
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-            Err(error) => return format!("cannot save {}: {error}", path.display()),
-        }
-    }
-    format!("cannot save: there are {MAX_SAVED_PRESETS} presets with this name already; remove some")
 }
 
 #[cfg(test)]

@@ -13,17 +13,19 @@ mod pace;
 #[cfg(feature = "tcp")]
 mod reorg;
 mod runner;
+mod save;
 mod settings;
 
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]
 pub use backend::{CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
-pub use commands::{CommandRequest, NodeCommand, node_command, preset_with_faults, save_preset, supported_controls};
+pub use commands::{CommandRequest, NodeCommand, node_command, supported_controls};
 pub use faults::FaultScheduler;
 pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;
 pub use runner::{RunListener, SavePreset, ScenarioRunner};
+pub use save::{preset_with_faults, save_preset};
 pub use settings::{Readers, RunSettings};
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use toml::de::DeValue;
 
 use super::toml_errors::number;
 use super::{exact, parse_bandwidth, parse_duration, parse_share, parse_size};
-use crate::limits::{MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MIN_BANDWIDTH};
+use crate::limits::{MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MIN_BANDWIDTH, MIN_CLOCK_SKEW};
 
 /// The unit of a value, in the schema under [`Unit::KEY`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +51,7 @@ impl Unit {
             Self::Count => return json_schema!({ "type": "integer", "minimum": 0 }),
             Self::Number => return json_schema!({ "type": "number" }),
             Self::Duration | Self::Seconds => text(&format!("^{DURATION}"), 0.0, MAX_DURATION.as_secs_f64()),
-            Self::ClockSkew => text(&format!("^-?{DURATION}"), 0.001, MAX_CLOCK_SKEW.as_secs_f64()),
+            Self::ClockSkew => text(&format!("^-?{DURATION}"), MIN_CLOCK_SKEW.as_secs_f64(), MAX_CLOCK_SKEW.as_secs_f64()),
             Self::Bandwidth => text("^[0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)/s$", MIN_BANDWIDTH as f64, MAX_BANDWIDTH as f64),
             Self::BandwidthLimit => {
                 text("^([0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)/s|unlimited)$", MIN_BANDWIDTH as f64, MAX_BANDWIDTH as f64)

@@ -2,6 +2,7 @@
 
 use super::keys::Action;
 use crate::widgets::table::Table;
+use rumormill_scenario::limits::MAX_LATENCY;
 use rumormill_scenario::preset::{Fault, TimedFault};
 use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::values::{LinkChange, format};
@@ -23,11 +24,11 @@ enum Unit {
 }
 
 impl Unit {
-    /// The values that the arrow keys step through, and the highest value that can be typed. A delay of a minute has the effect of
-    /// a cut, and no run takes longer than a day.
+    /// The values that the arrow keys step through, and the highest value that can be typed. All are within the limits of a
+    /// fault.
     const fn values(self) -> (&'static [u64], u64) {
         match self {
-            Self::Milliseconds => (&[5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000], 60_000),
+            Self::Milliseconds => (&[5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000], MAX_LATENCY.as_millis() as u64),
             Self::Percent => (&[1, 2, 5, 10, 20, 30, 50, 75, 90, 100], 100),
             Self::Kilobytes => (&[1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000], 1_000_000),
             Self::Seconds(_) => (&[5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600], 86_400),

@@ -2,6 +2,7 @@
 //!
 //! It is a state machine without a clock, so it behaves the same on every backend. The state of links and nodes always follows
 //! from the plan and the active faults, in the order in which they began. When a fault ends, the effects of the others remain.
+//! Random faults and traffic have exponentially distributed intervals, drawn from the seed of the run.
 
 mod network_state;
 mod random;
@@ -175,15 +176,18 @@ impl FaultScheduler {
         self.traffic.resume(elapsed);
     }
 
-    /// Injects a manual fault. Returns a description of what was done.
+    /// Injects a manual fault, with its values capped at the limits of presets. Returns a description of what was done, which names
+    /// the limits that were exceeded.
     ///
     /// # Errors
     /// A message for the user if it would have no effect.
     pub fn inject(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
         self.check(&fault)?;
-        let entry = TimelineEntry { at: elapsed, fault: TimedFault { kind: fault, duration } };
+        let mut entry = TimelineEntry { at: elapsed, fault: TimedFault { kind: fault, duration } };
+        let limits = entry.fault.cap();
         self.manual.push(entry.clone());
-        Ok(self.begin_fault(entry, Some(self.manual.len() - 1)))
+        let description = self.begin_fault(entry, Some(self.manual.len() - 1));
+        Ok(if limits.is_empty() { description } else { format!("{description} ({})", limits.join(", ")) })
     }
 
     /// Ends the pause of a node. Returns a description of what was done.

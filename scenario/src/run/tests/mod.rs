@@ -1,4 +1,3 @@
-use super::commands::save_preset;
 use super::faults::FaultScheduler;
 use super::runner::{RunListener, SavePreset, ScenarioRunner};
 use super::settings::RunSettings;

@@ -294,6 +294,18 @@ fn fault_without_effect_is_rejected() {
 }
 
 #[test]
+fn values_beyond_the_limits_of_presets_are_capped() {
+    let mut scheduler = started(&plan());
+    let description = scheduler.inject(S, change(0, 1, latency(120_000)), Some(5 * S)).unwrap();
+    assert_eq!(description, "fault #1: latency 1m n0 -> n1 for 5s (latency is at most 1m)");
+    assert_eq!(scheduler.actions, [set_link(0, 1, LinkConditions { latency: 60 * S, ..base() })]);
+    let description = scheduler.inject(S, change(0, 1, LinkChange::bandwidth(1)), Some(Duration::MAX)).unwrap();
+    assert!(description.ends_with("(bandwidth is at least 125 B/s, duration is at most 7days)"), "{description}");
+    let description = scheduler.inject(S, Fault::ClockSkew { nodes: nodes([1]), millis: i64::MIN }, None).unwrap();
+    assert_eq!(description, "fault #3: clock of n1 1day behind (clock skew is at most 1day)");
+}
+
+#[test]
 fn partition_that_nodes_can_bypass_is_rejected() {
     let large = Plan { count: MAX_MESHED + 1, seeks_peers: true, ..plan() };
     let partition = || Fault::Partition { groups: vec![nodes([0])] };

@@ -1,0 +1,118 @@
+//! The limits of a fault's values, and the rules for the faults of a timeline.
+//!
+//! A file with a value beyond a limit is rejected by the schema, which has the same constants. A run caps such a value instead, so
+//! that it can save every fault as a preset.
+
+use super::{Fault, Nodes, TimedFault};
+use crate::limits::{
+    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_LATENCY, MAX_MESHED, MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
+};
+use crate::values::{LinkChange, Selection, connects, exact};
+use rumormill_node::link::MILLION;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+/// Why the timeline of a preset cannot contain a fault.
+#[derive(Debug)]
+pub(crate) enum Objection<'f> {
+    /// It has a duration.
+    CannotBeUndone,
+    /// A node that joins.
+    RunsFromStart(u32),
+    ChangesNothing,
+    NoLink {
+        from: &'f Selection,
+        to: &'f Selection,
+    },
+    /// Nodes would connect around the partition.
+    CanBeBypassed,
+    /// `group` is the position of the later group.
+    InTwoGroups {
+        node: u32,
+        group: usize,
+    },
+    SeparatesNothing,
+}
+
+/// The limits that values were capped at: `latency is at most 1m`.
+#[derive(Default)]
+struct Caps(Vec<String>);
+
+impl Caps {
+    fn apply<T: Copy + Ord>(&mut self, name: &str, value: T, allowed: RangeInclusive<T>, print: fn(T) -> String) -> T {
+        let capped = value.clamp(*allowed.start(), *allowed.end());
+        if capped != value {
+            self.0.push(format!("{name} is at {} {}", if capped < value { "most" } else { "least" }, print(capped)));
+        }
+        capped
+    }
+}
+
+impl Fault {
+    /// Whether a preset can give it a duration.
+    pub(crate) fn can_be_undone(&self) -> bool {
+        !matches!(self, Self::Restart(_) | Self::Join(_))
+    }
+}
+
+impl TimedFault {
+    /// Caps each value at its limits. Returns the limits that were exceeded, for the user.
+    pub(crate) fn cap(&mut self) -> Vec<String> {
+        let mut caps = Caps::default();
+        match &mut self.kind {
+            Fault::Link { change, .. } => {
+                let LinkChange { latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut: _ } = change;
+                for (name, delay) in [("latency", latency), ("jitter", jitter)] {
+                    *delay = delay.map(|delay| caps.apply(name, delay, Duration::ZERO..=MAX_LATENCY, exact::duration));
+                }
+                for (name, share) in [("loss", loss), ("reorder", reorder), ("duplicate", duplicate), ("corrupt", corrupt)] {
+                    *share = share.map(|share| caps.apply(name, share, 0..=MILLION, exact::share));
+                }
+                *bandwidth = bandwidth.map(|rate| caps.apply("bandwidth", rate, MIN_BANDWIDTH..=MAX_BANDWIDTH, exact::bandwidth));
+            }
+            Fault::ClockSkew { millis, .. } => {
+                let skew = Duration::from_millis(millis.unsigned_abs());
+                let skew = caps.apply("clock skew", skew, MIN_CLOCK_SKEW..=MAX_CLOCK_SKEW, exact::duration).as_millis() as i64;
+                *millis = if *millis < 0 { -skew } else { skew };
+            }
+            _ => {}
+        }
+        let allowed = MIN_FAULT_DURATION..=MAX_DURATION;
+        self.duration = self.duration.map(|duration| caps.apply("duration", duration, allowed, exact::duration));
+        caps.0
+    }
+
+    /// Why a preset with these nodes cannot contain the fault. `edges` are its links, if they are known.
+    pub(crate) fn objections(&self, nodes: &Nodes, edges: Option<&[(u32, u32)]>) -> Vec<Objection<'_>> {
+        let mut objections = Vec::new();
+        if self.duration.is_some() && !self.kind.can_be_undone() {
+            objections.push(Objection::CannotBeUndone);
+        }
+        match &self.kind {
+            Fault::Join(joining) => {
+                let running = joining.iter(nodes.count).find(|node| nodes.starts.contains(*node));
+                objections.extend(running.map(Objection::RunsFromStart));
+            }
+            Fault::Link { change, .. } if *change == LinkChange::default() => objections.push(Objection::ChangesNothing),
+            Fault::Link { from, to, .. } if !nodes.seek_peers() => {
+                let has_link = edges.is_none_or(|edges| edges.iter().any(|pair| connects(from, to, false, *pair)));
+                objections.extend((!has_link).then_some(Objection::NoLink { from, to }));
+            }
+            Fault::Partition { groups } => {
+                if nodes.count > MAX_MESHED && nodes.seek_peers() {
+                    objections.push(Objection::CanBeBypassed);
+                }
+                for (group, members) in groups.iter().enumerate() {
+                    let is_taken = |node: &u32| groups[..group].iter().any(|earlier| earlier.contains(*node));
+                    let taken = members.iter(nodes.count).find(is_taken);
+                    objections.extend(taken.map(|node| Objection::InTwoGroups { node, group }));
+                }
+                if groups.is_empty() || groups.iter().any(|group| group.size(nodes.count) == nodes.count) {
+                    objections.push(Objection::SeparatesNothing);
+                }
+            }
+            _ => {}
+        }
+        objections
+    }
+}

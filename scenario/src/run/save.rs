@@ -1,0 +1,189 @@
+//! Saves the manual faults of a run as a preset that repeats them.
+
+use crate::limits::MAX_DURATION;
+use crate::preset::{Fault, Objection, Preset, TimedFault, TimelineEntry};
+use std::fs::File;
+use std::io::{ErrorKind, Write};
+use std::path::Path;
+use std::time::Duration;
+
+/// File names tried for a saved preset.
+const MAX_SAVED_PRESETS: u32 = 100;
+
+/// How long a saved preset runs after its last fault: a node that was down redials within half a minute.
+const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
+
+/// A preset with the manual faults on its timeline, as TOML, and a remark for the user about those that it cannot contain.
+pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String, String) {
+    let edges = preset.edges();
+    let mut saved = preset.clone();
+    saved.title.push_str(", with manual faults");
+    let (mut without_link, mut not_allowed) = (0, Vec::new());
+    for entry in manual {
+        let (mut entry, end) = as_in_preset(entry);
+        let selects_none = entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(preset.nodes.count) == 0);
+        match entry.fault.objections(&preset.nodes, Some(&edges))[..] {
+            [] if entry.at <= MAX_DURATION && !selects_none => saved.timeline.extend([entry].into_iter().chain(end)),
+            // A fault on a manually connected link has no effect in a new run.
+            [Objection::NoLink { .. }] => without_link += 1,
+            _ => not_allowed.push(entry.fault.kind.to_string()),
+        }
+    }
+    saved.timeline.sort_by_key(|entry| entry.at);
+    // On the dashboard, a run continues after the preset's end, but a preset must end after its last fault.
+    let last_fault_end = saved.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at)).max();
+    if let (Some(duration), Some(end)) = (&mut saved.duration, last_fault_end)
+        && *duration < end
+    {
+        *duration = Duration::from_secs(end.saturating_add(TIME_AFTER_LAST_FAULT).as_secs()).min(MAX_DURATION);
+    }
+    let mut remark = match without_link {
+        0 => String::new(),
+        1 => ", without the fault on a manually connected link".to_owned(),
+        count => format!(", without {count} faults on manually connected links"),
+    };
+    if !not_allowed.is_empty() {
+        remark.push_str(&format!(", without what a preset does not allow ({})", not_allowed.join("; ")));
+    }
+    (saved.to_toml(), remark)
+}
+
+/// A manual fault as a preset has it, and the entry that ends it, if it needs one.
+fn as_in_preset(manual: &TimelineEntry) -> (TimelineEntry, Option<TimelineEntry>) {
+    let mut entry = manual.rounded();
+    // A fault that ends after the longest run lasts to the end of any.
+    let end = entry.end().filter(|end| *end <= MAX_DURATION);
+    if end.is_none() || !entry.fault.kind.can_be_undone() {
+        entry.fault.duration = None;
+    }
+    let leave = match (&entry.fault.kind, end) {
+        (Fault::Join(nodes), Some(at)) => {
+            Some(TimelineEntry { at, fault: TimedFault { kind: Fault::Leave(nodes.clone()), duration: None } })
+        }
+        _ => None,
+    };
+    (entry, leave)
+}
+
+/// Saves a preset with the manual faults on its timeline as a new file in `directory`. Returns a message for the
+/// user.
+pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) -> String {
+    let (text, omitted) = preset_with_faults(preset, manual);
+    for number in 1..=MAX_SAVED_PRESETS {
+        let suffix = if number == 1 { String::new() } else { format!("-{number}") };
+        let path = directory.join(format!("{}-manual{suffix}.toml", preset.name));
+        // Never overwrites a file.
+        match File::create_new(&path).and_then(|mut file| file.write_all(text.as_bytes())) {
+            Ok(()) => return format!("saved as {}{omitted}", path.display()),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            Err(error) => return format!("cannot save {}: {error}", path.display()),
+        }
+    }
+    format!("cannot save: there are {MAX_SAVED_PRESETS} presets with this name already; remove some")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::preset::{Plan, read_fault};
+    use crate::run::FaultScheduler;
+    use crate::values::{LinkChange, Selection};
+    use proptest::collection::vec;
+    use proptest::option;
+    use proptest::prelude::*;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    /// A ring of five nodes, of which n4 does not run from the start.
+    fn started() -> (Preset, FaultScheduler) {
+        let text = "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes = { count = 5, starts = 'n0..n3' }\ntopology.kind = 'ring'";
+        let preset = Preset::parse("ring", text).unwrap();
+        let mut scheduler = FaultScheduler::new(&Plan::new(&preset));
+        scheduler.start();
+        (preset, scheduler)
+    }
+
+    /// The timeline and the remark after these faults.
+    fn saved(faults: &[&str]) -> (Vec<String>, String) {
+        let (preset, mut scheduler) = started();
+        for fault in faults {
+            let TimedFault { kind, duration } = read_fault(fault, 5).unwrap();
+            scheduler.inject(SECOND, kind, duration).unwrap();
+        }
+        let (text, remark) = preset_with_faults(&preset, scheduler.manual_faults());
+        (Preset::parse("saved", &text).unwrap().timeline.iter().map(TimelineEntry::to_toml).collect(), remark)
+    }
+
+    #[test]
+    fn durations_that_a_preset_does_not_allow_are_written_in_another_way() {
+        let (timeline, remark) = saved(&["join=n4 for=5s", "restart=n0 for=5s", "pause=n1 for=7days"]);
+        let expected = [
+            r#"{ at = "1s", fault = { join = "n4" } }"#,
+            r#"{ at = "1s", fault = { restart = "n0" } }"#,
+            r#"{ at = "1s", fault = { pause = "n1" } }"#,
+            r#"{ at = "6s", fault = { leave = "n4" } }"#,
+        ];
+        assert_eq!(timeline, expected);
+        assert_eq!(remark, "");
+    }
+
+    #[test]
+    fn omitted_faults_are_named() {
+        let (timeline, remark) = saved(&["join=n0", "kill=n1", "partition = ['n0..n4']"]);
+        assert_eq!(timeline.len(), 1);
+        assert_eq!(remark, ", without what a preset does not allow (join n0; partition n0..n4 | rest)");
+    }
+
+    /// Numbers of every magnitude.
+    fn number() -> impl Strategy<Value = u64> {
+        (any::<u64>(), 0..64_u32).prop_map(|(number, shift)| number >> shift)
+    }
+
+    fn time() -> impl Strategy<Value = Duration> {
+        prop_oneof![5 => number().prop_map(Duration::from_nanos), 1 => Just(MAX_DURATION), 1 => Just(Duration::MAX)]
+    }
+
+    fn nodes() -> impl Strategy<Value = Selection> {
+        prop_oneof![1 => Just(Selection::All), 5 => vec(0..5_u32, 0..3).prop_map(Selection::of_nodes)]
+    }
+
+    fn change() -> impl Strategy<Value = LinkChange> {
+        let share = || option::of(0..2_000_000_u32);
+        let values = (option::of(time()), option::of(time()), option::of(number()), [share(), share(), share(), share()]);
+        (values, any::<Option<bool>>()).prop_map(|((latency, jitter, bandwidth, [loss, reorder, duplicate, corrupt]), cut)| {
+            LinkChange { latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut }
+        })
+    }
+
+    fn fault() -> impl Strategy<Value = Fault> {
+        let of_nodes: [fn(Selection) -> Fault; 6] =
+            [Fault::Pause, Fault::Kill, Fault::Restart, Fault::Join, Fault::Leave, Fault::DiskFull];
+        prop_oneof![
+            3 => (0..of_nodes.len(), nodes()).prop_map(move |(kind, nodes)| of_nodes[kind](nodes)),
+            1 => vec(nodes(), 0..3).prop_map(|groups| Fault::Partition { groups }),
+            1 => (nodes(), number()).prop_map(|(nodes, millis)| Fault::ClockSkew { nodes, millis: millis as i64 }),
+            3 => (change(), nodes(), nodes(), any::<bool>())
+                .prop_map(|(change, from, to, one_way)| Fault::Link { change, from, to, one_way }),
+        ]
+    }
+
+    proptest! {
+        #[test]
+        fn saved_preset_loads_after_any_faults(steps in vec((number(), fault(), option::of(time()), any::<bool>()), 1..6)) {
+            let (preset, mut scheduler) = started();
+            let mut now = Duration::ZERO;
+            for (wait, fault, duration, undoes) in steps {
+                // Up to 13 days.
+                now += Duration::from_nanos(wait >> 14);
+                scheduler.advance(now);
+                if undoes {
+                    scheduler.undo_all(now);
+                }
+                let _ = scheduler.inject(now, fault, duration);
+            }
+            let (text, remark) = preset_with_faults(&preset, scheduler.manual_faults());
+            let read = Preset::parse("saved", &text).map_err(|error| TestCaseError::fail(format!("{error}\n{text}")))?;
+            prop_assert!(read.timeline.len() >= scheduler.manual_faults().len() || !remark.is_empty());
+        }
+    }
+}
