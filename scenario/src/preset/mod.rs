@@ -4,6 +4,7 @@
 //! before serde sees it, so that one run reports all mistakes with their lines. A [`Plan`] is what a run needs of a [`Preset`].
 
 mod adversaries;
+mod changes;
 mod checks;
 mod document;
 mod engine;

@@ -1,5 +1,6 @@
 //! Parses a preset file: the tables are checked against the schema and read one by one, so that one run reports all mistakes.
 
+use super::changes;
 use super::document::{Checker, Entry, Node};
 use super::file_format::{Nodes, Preset};
 use super::names::NodeNames;
@@ -14,10 +15,8 @@ use crate::values::{LinkChange, Selection};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use std::collections::BTreeSet;
 use std::time::Duration;
-use toml::Spanned;
-use toml::de::{DeTable, DeValue};
+use toml::de::DeTable;
 
 /// Parses a preset. Errors call its file `origin`. `changes` are lines of TOML that replace values of the file.
 pub fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<Preset, PresetError> {
@@ -37,7 +36,11 @@ pub fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<
         let (changed, syntax) = DeTable::parse_recoverable(change);
         let mut changed = changed.into_inner();
         rename_keys(&mut changed);
-        replace(&mut document, &changed, schema());
+        if changed.is_empty() && syntax.is_empty() {
+            let whole = change.len() - change.trim_start().len()..change.len();
+            report.add(Diagnostic::new(whole, "this changes nothing").label("write KEY=VALUE, as in relay.fan_out=5").warning());
+        }
+        changes::apply(&mut document, &changed, schema(), &report);
         report.add_syntax(change, &syntax);
     }
     let preset = Reader::new(&report, &document).preset(name, origin);
@@ -85,42 +88,6 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
             Err("the fault itself is missing, such as kill=n3".to_owned())
         }
         _ => Ok(fault),
-    }
-}
-
-/// Replaces the values of a table. Tables in it keep their other keys. In a list of tables, the changes apply to the one with the
-/// given number (`expect.0.at_most`), or to all (`expect.at_most`).
-fn replace<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'static Value) {
-    let variants = Variant::all(schema);
-    let is_chosen = |(tag, name)| changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name));
-    if let Some(variant) = variants.iter().find(|variant| variant.tag().is_some_and(is_chosen)) {
-        // Such as another kind of topology: the keys of the old one do not belong to it.
-        *table = std::mem::take(table).into_iter().filter(|(key, _)| variant.property(key.get_ref()).is_some()).collect();
-    }
-    for (key, value) in changes {
-        let schema = variants.iter().find_map(|variant| variant.property(key.get_ref())).unwrap_or(&Value::Null);
-        match (table.get_mut(key.get_ref().as_ref()).map(Spanned::get_mut), value.get_ref()) {
-            (Some(DeValue::Table(old)), DeValue::Table(new)) => replace(old, new, schema),
-            (Some(DeValue::Array(old)), DeValue::Table(new)) => {
-                let tables = old.iter().filter_map(|item| item.get_ref().as_table());
-                let known: BTreeSet<String> =
-                    tables.flat_map(|table| table.keys().map(|key| key.get_ref().to_string())).collect();
-                for (position, item) in old.iter_mut().enumerate() {
-                    let DeValue::Table(item) = item.get_mut() else { continue };
-                    // Where only some entries have a table, such as the faults of a timeline, the others do not get a part of one.
-                    let applies = |key: &str, value: &DeValue<'_>| {
-                        key.parse::<usize>().is_err() && (!value.is_table() || item.contains_key(key) || !known.contains(key))
-                    };
-                    let general =
-                        new.clone().into_iter().filter(|(key, value)| applies(key.get_ref(), value.get_ref())).collect();
-                    replace(item, &general, &schema["items"]);
-                    if let Some(DeValue::Table(new)) = new.get(position.to_string().as_str()).map(Spanned::get_ref) {
-                        replace(item, new, &schema["items"]);
-                    }
-                }
-            }
-            _ => drop(table.insert(key.clone(), value.clone())),
-        }
     }
 }
 
@@ -395,27 +362,4 @@ pub(super) fn value_span(table: &Node<'_>, key: &str) -> Span {
 pub(super) fn key_span(table: &Node<'_>, key: &str) -> Span {
     let entry = table.get_ref().as_table().and_then(|table| table.get_key_value(key));
     entry.map_or_else(|| table.span(), |(key, _)| key.span())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde::Deserialize;
-
-    #[test]
-    fn change_of_a_part_applies_where_the_whole_exists() {
-        let mut document = DeTable::parse("entry = [{ fault = { for = 1 } }, { note = 2 }]").unwrap().into_inner();
-        for (change, expected) in [
-            ("entry.fault.for = 5", "entry = [{ fault = { for = 5 } }, { note = 2 }]"),
-            ("entry.note = 6", "entry = [{ fault = { for = 5 }, note = 6 }, { note = 6 }]"),
-            (
-                "entry.falt.for = 7",
-                "entry = [{ fault = { for = 5 }, note = 6, falt = { for = 7 } }, { note = 6, falt = { for = 7 } }]",
-            ),
-        ] {
-            replace(&mut document, DeTable::parse(change).unwrap().get_ref(), &Value::Null);
-            let changed = toml::Table::deserialize(toml::Deserializer::from(Spanned::new(0..0, document.clone()))).unwrap();
-            assert_eq!(changed, expected.parse().unwrap(), "{change}");
-        }
-    }
 }

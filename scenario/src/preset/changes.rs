@@ -1,0 +1,133 @@
+//! Applies the changes of `--set` to a preset, before it is checked.
+
+use super::schema::Variant;
+use crate::values::toml_errors::{Diagnostic, Report};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use toml::Spanned;
+use toml::de::{DeArray, DeString, DeTable, DeValue};
+
+/// Replaces the values of a table. Tables in it keep their other keys. Reports changes that have no place in it.
+pub fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'static Value, report: &Report) {
+    let variants = Variant::all(schema);
+    let is_chosen = |(tag, name)| changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name));
+    if let Some(variant) = variants.iter().find(|variant| variant.tag().is_some_and(is_chosen)) {
+        // Such as another kind of topology: the keys of the old one do not belong to it.
+        *table = std::mem::take(table).into_iter().filter(|(key, _)| variant.property(key.get_ref()).is_some()).collect();
+    }
+    for (key, value) in changes {
+        let schema = variants.iter().find_map(|variant| variant.property(key.get_ref())).unwrap_or(&Value::Null);
+        match (table.get_mut(key.get_ref().as_ref()).map(Spanned::get_mut), value.get_ref()) {
+            (Some(DeValue::Table(old)), DeValue::Table(new)) => apply(old, new, schema, report),
+            (Some(DeValue::Array(old)), DeValue::Table(new)) => apply_to_list(key, old, new, &schema["items"], report),
+            _ => drop(table.insert(key.clone(), value.clone())),
+        }
+    }
+}
+
+/// In a list of tables, a change applies to the entry with the given number (`expect.0.at_most`), or to all (`expect.at_most`).
+fn apply_to_list<'i>(
+    name: &Spanned<DeString<'i>>,
+    list: &mut DeArray<'i>,
+    changes: &DeTable<'i>,
+    schema: &'static Value,
+    report: &Report,
+) {
+    let (span, name) = (name.span(), name.get_ref());
+    let entries = list.iter_mut().map(|entry| if let DeValue::Table(entry) = entry.get_mut() { Some(entry) } else { None });
+    let Some(mut entries) = entries.collect::<Option<Vec<_>>>() else {
+        let label = format!("set the whole list, as in {name}=[...]");
+        return report.add(Diagnostic::new(span, format!("`{name}` is not a list of tables")).label(label));
+    };
+    let number = |key: &str| key.parse::<usize>().ok();
+    let known: BTreeSet<String> = entries.iter().flat_map(|entry| entry.keys().map(|key| key.get_ref().to_string())).collect();
+    for entry in &mut entries {
+        // Where only some entries have a table, such as the faults of a timeline, the others do not get a part of one.
+        let applies = |key: &str, value: &DeValue<'_>| {
+            number(key).is_none() && (!value.is_table() || entry.contains_key(key) || !known.contains(key))
+        };
+        let general = changes.clone().into_iter().filter(|(key, value)| applies(key.get_ref(), value.get_ref())).collect();
+        apply(entry, &general, schema, report);
+    }
+    let last = entries.len().checked_sub(1);
+    for (key, value) in changes {
+        let Some(number) = number(key.get_ref()) else {
+            if last.is_none() {
+                report.add(Diagnostic::new(key.span(), "this changes nothing").label(format!("`{name}` is empty")).warning());
+            }
+            continue;
+        };
+        match (entries.get_mut(number), value.get_ref()) {
+            (Some(entry), DeValue::Table(new)) => apply(entry, new, schema, report),
+            (Some(_), _) => {
+                let label = format!("set one of its keys, as in {name}.{number}.KEY=VALUE");
+                report.add(Diagnostic::new(value.span(), format!("entry {number} of `{name}` is a table")).label(label));
+            }
+            (None, _) => {
+                let label = last.map_or("the list is empty".to_owned(), |last| format!("its entries are numbered 0 to {last}"));
+                let missing = Diagnostic::new(key.span(), format!("`{name}` has no entry {number}")).label(label);
+                report.add(missing.note(format!("to add an entry, set the whole list, as in {name}=[{{ ... }}]")));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::preset::Preset;
+    use serde::Deserialize;
+
+    #[test]
+    fn change_of_a_part_applies_where_the_whole_exists() {
+        let mut document = DeTable::parse("entry = [{ fault = { for = 1 } }, { note = 2 }]").unwrap().into_inner();
+        for (change, expected) in [
+            ("entry.fault.for = 5", "entry = [{ fault = { for = 5 } }, { note = 2 }]"),
+            ("entry.note = 6", "entry = [{ fault = { for = 5 }, note = 6 }, { note = 6 }]"),
+            (
+                "entry.falt.for = 7",
+                "entry = [{ fault = { for = 5 }, note = 6, falt = { for = 7 } }, { note = 6, falt = { for = 7 } }]",
+            ),
+        ] {
+            apply(&mut document, DeTable::parse(change).unwrap().get_ref(), &Value::Null, &Report::default());
+            let changed = toml::Table::deserialize(toml::Deserializer::from(Spanned::new(0..0, document.clone()))).unwrap();
+            assert_eq!(changed, expected.parse().unwrap(), "{change}");
+        }
+    }
+
+    fn changed(changes: &[&str]) -> Result<Preset, String> {
+        let text = "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes.count = 2\n\
+                    topology = { kind = 'edges', edges = [['n0', 'n1']] }\nexpect = [{ what = 'same-tip' }, { what = 'synced' }]";
+        let changes: Vec<_> = changes.iter().map(|change| (*change).to_owned()).collect();
+        Preset::parse_with("two", text, &changes).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn change_of_an_entry_that_does_not_exist_is_a_mistake() {
+        for (changes, parts) in [
+            (&["expect.99.nonsense = 1"][..], ["`expect` has no entry 99", "--set:1:8", "numbered 0 to 1"]),
+            (&["expect.2.by = '5s'"], ["`expect` has no entry 2", "--set:1:8", "numbered 0 to 1"]),
+            (&["expect = []", "expect.0.by = '5s'"], ["`expect` has no entry 0", "--set:2:8", "the list is empty"]),
+            (&["expect.1 = 5"], ["entry 1 of `expect` is a table", "--set:1:12", "expect.1.KEY=VALUE"]),
+            (&["topology.edges.0 = ['n1', 'n0']"], ["`edges` is not a list of tables", "--set:1:10", "the whole list"]),
+            (&["topology.edges.to = 'n1'"], ["`edges` is not a list of tables", "--set:1:10", "the whole list"]),
+        ] {
+            let error = changed(changes).unwrap_err();
+            assert!(parts.iter().all(|part| error.contains(part)), "{error}");
+        }
+    }
+
+    #[test]
+    fn number_of_an_entry_can_have_leading_zeros() {
+        let preset = changed(&["expect.01.by = '5s'"]).unwrap();
+        assert_eq!(preset.expectations.iter().map(|expectation| expectation.by.is_some()).collect::<Vec<_>>(), [false, true]);
+    }
+
+    #[test]
+    fn change_without_effect_is_a_warning() {
+        for (changes, part) in [(&["expect = []", "expect.by = '5s'"][..], "`expect` is empty"), (&["#seed = 2"], "--set:1:1")] {
+            let warnings = changed(changes).unwrap().warnings;
+            assert!(matches!(&warnings[..], [only] if only.contains("this changes nothing") && only.contains(part)), "{warnings:?}");
+        }
+    }
+}
