@@ -357,11 +357,6 @@ mod tests {
         assert_eq!(key(KeyModifiers::NONE, KeyEventKind::Release), None);
         assert_eq!(key(KeyModifiers::ALT, KeyEventKind::Press), None);
     }
-}
-
-#[cfg(test)]
-mod clipboard_tests {
-    use super::*;
 
     #[test]
     fn long_text_passes_screen_in_parts() {

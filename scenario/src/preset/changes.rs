@@ -127,7 +127,10 @@ mod tests {
     fn change_without_effect_is_a_warning() {
         for (changes, part) in [(&["expect = []", "expect.by = '5s'"][..], "`expect` is empty"), (&["#seed = 2"], "--set:1:1")] {
             let warnings = changed(changes).unwrap().warnings;
-            assert!(matches!(&warnings[..], [only] if only.contains("this changes nothing") && only.contains(part)), "{warnings:?}");
+            assert!(
+                matches!(&warnings[..], [only] if only.contains("this changes nothing") && only.contains(part)),
+                "{warnings:?}"
+            );
         }
     }
 }

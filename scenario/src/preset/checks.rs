@@ -1,6 +1,6 @@
 //! Checks that a schema cannot express. Each mistake is reported where its value is written.
 
-use super::document::{Node, keys};
+use super::document::{SpannedValue, keys};
 use super::expectation::{Expectation, What};
 use super::file_format::{Chain, Group, LinkRule, Links, Nodes, Seal};
 use super::read::{Reader, items, key_span, value_span};
@@ -33,7 +33,7 @@ impl Reader<'_, '_> {
         self.report.add(Diagnostic::new(span, what).label(label).follows());
     }
 
-    fn check_within_run(&self, table: &Node<'_>, key: &str, time: Duration) {
+    fn check_within_run(&self, table: &SpannedValue<'_>, key: &str, time: Duration) {
         if let Some(end) = self.duration.filter(|end| time > *end) {
             let label = format!("the run ends at {}", exact::duration(end));
             self.mistake(value_span(table, key), format!("`{key}` is after the end of the run"), label);
@@ -162,7 +162,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    fn check_latency(&self, change: &LinkChange, table: &Node<'_>) {
+    fn check_latency(&self, change: &LinkChange, table: &SpannedValue<'_>) {
         for (key, time) in [("latency", change.latency), ("jitter", change.jitter)] {
             if time.is_some_and(|time| time > MAX_LINK_LATENCY) {
                 let limit = exact::duration(MAX_LINK_LATENCY);
@@ -245,7 +245,7 @@ impl Reader<'_, '_> {
     }
 
     /// Known regions have latencies. Others need one to each region, and within the region if it has several nodes.
-    fn check_region_latencies(&self, regions: &[Region], latencies: &[RegionLatency], table: &Node<'_>) {
+    fn check_region_latencies(&self, regions: &[Region], latencies: &[RegionLatency], table: &SpannedValue<'_>) {
         for (entry, table) in latencies.iter().zip(items(Some(table), "latency")) {
             if let Some(name) = entry.between.iter().find(|name| regions.iter().all(|region| region.name != **name)) {
                 let names: Vec<_> = regions.iter().map(|region| &*region.name).collect();
@@ -273,7 +273,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    fn check_degree(&self, topology: &Topology, degree: u32, count: u32, table: &Node<'_>) {
+    fn check_degree(&self, topology: &Topology, degree: u32, count: u32, table: &SpannedValue<'_>) {
         let is_scale_free = matches!(topology, Topology::ScaleFree { .. });
         let label = if degree >= count {
             format!("at most {}: a node has that many others", count.saturating_sub(1))
@@ -289,7 +289,7 @@ impl Reader<'_, '_> {
         self.mistake(value_span(table, "degree"), format!("a `degree` of {degree} is impossible with {count} nodes"), label);
     }
 
-    pub fn check_timeline(&self, entries: &[(TimelineEntry, &Node<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+    pub fn check_timeline(&self, entries: &[(TimelineEntry, &SpannedValue<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
         for (TimelineEntry { at, fault }, table) in entries {
             self.check_within_run(table, "at", *at);
             let Some(table) = table.get_ref().get("fault") else { continue };
@@ -305,7 +305,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub fn check_random_faults(&self, faults: &[(RandomFault, &Node<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+    pub fn check_random_faults(&self, faults: &[(RandomFault, &SpannedValue<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
         for (RandomFault { at, rate, until, fault }, table) in faults {
             self.check_within_run(table, "at", *at);
             until.iter().for_each(|until| self.check_within_run(table, "until", *until));
@@ -326,7 +326,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    fn check_fault(&self, fault: &TimedFault, table: &Node<'_>, nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+    fn check_fault(&self, fault: &TimedFault, table: &SpannedValue<'_>, nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
         for objection in fault.objections(nodes, edges) {
             match objection {
                 Objection::CannotBeUndone => {
@@ -381,7 +381,7 @@ impl Reader<'_, '_> {
     }
 
     /// Checks that something can be measured.
-    pub fn check_measure_from(&self, from: Option<Duration>, expectations: &[(Expectation, &Node<'_>)]) {
+    pub fn check_measure_from(&self, from: Option<Duration>, expectations: &[(Expectation, &SpannedValue<'_>)]) {
         let (Some(from), Some(node)) = (from, self.node("measure_from")) else { return };
         if let Some(end) = self.duration.filter(|end| from >= *end) {
             self.mistake(node.span(), "nothing is measured", format!("the run ends at {}", exact::duration(end)));
@@ -395,7 +395,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub fn check_adversaries(&self, adversaries: &[(Adversaries, &Node<'_>)]) {
+    pub fn check_adversaries(&self, adversaries: &[(Adversaries, &SpannedValue<'_>)]) {
         let selections: Vec<_> = adversaries.iter().map(|(some, _)| &some.nodes).collect();
         for (position, (some, table)) in adversaries.iter().enumerate() {
             if let Some((node, _)) = self.overlap(&some.nodes, &selections[..position]) {
@@ -413,7 +413,12 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub fn check_expectation(&self, expectation: &Expectation, table: &Node<'_>, adversaries: &[(Adversaries, &Node<'_>)]) {
+    pub fn check_expectation(
+        &self,
+        expectation: &Expectation,
+        table: &SpannedValue<'_>,
+        adversaries: &[(Adversaries, &SpannedValue<'_>)],
+    ) {
         let Expectation { what, at_least, at_most, nodes, by, from } = expectation;
         by.iter().for_each(|time| self.check_within_run(table, "by", *time));
         from.iter().for_each(|time| self.check_within_run(table, "from", *time));

@@ -12,14 +12,15 @@ use std::cmp::Reverse;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-pub type Node<'i> = Spanned<DeValue<'i>>;
+/// A value of the document, and where it is written.
+pub type SpannedValue<'i> = Spanned<DeValue<'i>>;
 
 /// A key of a table, with its value.
-pub struct Entry<'d, 'i> {
+pub struct KeyValue<'d, 'i> {
     /// The key that was meant.
     pub key: &'static str,
     pub key_span: Span,
-    pub value: &'d Node<'i>,
+    pub value: &'d SpannedValue<'i>,
 }
 
 pub struct Checker<'a> {
@@ -35,7 +36,7 @@ impl<'a> Checker<'a> {
     }
 
     /// The keys of a table, in the order in which they are written. Reports unknown keys.
-    pub fn entries<'d, 'i>(&self, variants: &[Variant<'static>], path: &str, table: &'d DeTable<'i>) -> Vec<Entry<'d, 'i>> {
+    pub fn entries<'d, 'i>(&self, variants: &[Variant<'static>], path: &str, table: &'d DeTable<'i>) -> Vec<KeyValue<'d, 'i>> {
         let known = keys(variants);
         let mut entries = Vec::new();
         for (written, value) in table {
@@ -45,14 +46,14 @@ impl<'a> Checker<'a> {
                 self.report.add(Diagnostic::unknown(key_span.clone(), what, found, known.iter().copied()));
                 nearest(found, known.iter().copied()).filter(|meant| !table.contains_key(*meant))
             });
-            entries.extend(key.map(|key| Entry { key, key_span, value }));
+            entries.extend(key.map(|key| KeyValue { key, key_span, value }));
         }
         entries.sort_by_key(|entry| entry.key_span.start);
         entries
     }
 
     /// Reports the keys of `variant` that must be present but are not.
-    pub fn check_required(&self, variant: Variant<'static>, path: &str, span: &Span, entries: &[Entry<'_, '_>]) {
+    pub fn check_required(&self, variant: Variant<'static>, path: &str, span: &Span, entries: &[KeyValue<'_, '_>]) {
         for key in variant.required().filter(|key| !entries.iter().any(|entry| entry.key == *key)) {
             let tag = variant.tag().filter(|(tag, _)| *tag != key);
             let tag_entry = tag.and_then(|(tag, _)| entries.iter().find(|entry| entry.key == tag));
@@ -96,7 +97,7 @@ impl<'a> Checker<'a> {
     }
 
     /// The variant that a table is meant to be: the one with its tag, or else the one that has most of its keys.
-    fn variant(&self, variants: &[Variant<'static>], entries: &[Entry<'_, '_>]) -> Option<Variant<'static>> {
+    fn variant(&self, variants: &[Variant<'static>], entries: &[KeyValue<'_, '_>]) -> Option<Variant<'static>> {
         let tag = variants.iter().find_map(|variant| Some(variant.tag()?.0));
         let written = tag.and_then(|tag| entries.iter().find(|entry| entry.key == tag));
         let name = match written {
@@ -115,7 +116,7 @@ impl<'a> Checker<'a> {
     }
 
     /// One of several names, or the nearest one after a report.
-    fn name<'s>(&self, names: Vec<&'s str>, key: &str, value: &Node<'_>) -> Option<&'s str> {
+    fn name<'s>(&self, names: Vec<&'s str>, key: &str, value: &SpannedValue<'_>) -> Option<&'s str> {
         let Some(found) = value.get_ref().as_str() else {
             let what = format!("`{key}` is {}", describe(value.get_ref()));
             self.report.add(Diagnostic::new(value.span(), what).label(format!("wanted: one of {}", names.join(", "))));
@@ -129,7 +130,7 @@ impl<'a> Checker<'a> {
     }
 
     /// Checks a value and converts it; `None` after a report.
-    pub fn value(&self, schema: &'static Value, key: &str, path: &str, value: &Node<'_>) -> Option<Value> {
+    pub fn value(&self, schema: &'static Value, key: &str, path: &str, value: &SpannedValue<'_>) -> Option<Value> {
         if let Some(names) = names(schema) {
             return self.name(names, key, value).map(|name| json!(name));
         }
@@ -185,7 +186,7 @@ impl<'a> Checker<'a> {
         converted
     }
 
-    pub fn item(&self, schema: &'static Value, key: &str, path: &str, item: &Node<'_>) -> Option<Value> {
+    pub fn item(&self, schema: &'static Value, key: &str, path: &str, item: &SpannedValue<'_>) -> Option<Value> {
         match item.get_ref() {
             DeValue::Table(table) if schema.get("type") == Some(&json!("object")) || schema.get("oneOf").is_some() => {
                 Some(Value::Object(self.table(schema, &format!("[[{path}]]"), &item.span(), table)))
@@ -207,15 +208,20 @@ pub fn keys<'s>(variants: &[Variant<'s>]) -> Vec<&'s str> {
 }
 
 /// A key that belongs to another variant.
-fn misplaced(variants: &[Variant<'_>], variant: Variant<'_>, entry: &Entry<'_, '_>, entries: &[Entry<'_, '_>]) -> Diagnostic {
+fn misplaced(
+    variants: &[Variant<'_>],
+    variant: Variant<'_>,
+    entry: &KeyValue<'_, '_>,
+    entries: &[KeyValue<'_, '_>],
+) -> Diagnostic {
     let properties = variant.properties().filter(|(_, property)| property.get("const").is_none());
     let allowed: Vec<_> = properties.map(|(key, _)| key).collect();
     let beside = match variant.tag() {
         Some((tag, name)) => format!("{tag} = {name:?}"),
         None => {
             let others = || variants.iter().filter(|other| other.property(entry.key).is_some());
-            let is_own = |own: &&Entry<'_, '_>| variant.property(own.key).is_some();
-            let conflicts = |own: &&Entry<'_, '_>| is_own(own) && others().all(|other| other.property(own.key).is_none());
+            let is_own = |own: &&KeyValue<'_, '_>| variant.property(own.key).is_some();
+            let conflicts = |own: &&KeyValue<'_, '_>| is_own(own) && others().all(|other| other.property(own.key).is_none());
             let own = entries.iter().find(conflicts).or_else(|| entries.iter().find(is_own));
             own.map_or_else(String::new, |own| format!("`{}`", own.key))
         }

@@ -1,6 +1,6 @@
 //! Names of nodes in a preset: `all`, `none`, `n2`, `n0..n3`, groups, regions, `honest` and `adversaries`.
 
-use super::document::Node;
+use super::document::SpannedValue;
 use crate::topology::NetworkFile;
 use crate::values::Selection;
 use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest};
@@ -43,7 +43,7 @@ impl NodeNames {
     }
 
     /// The nodes that a text or a list of texts selects; `None` after a report, or if they cannot be determined.
-    pub fn resolve(&self, report: &Report, value: &Node<'_>, may_be_empty: bool) -> Option<Selection> {
+    pub fn resolve(&self, report: &Report, value: &SpannedValue<'_>, may_be_empty: bool) -> Option<Selection> {
         let texts: Vec<_> = value.get_ref().as_array().map_or_else(|| vec![value], |list| list.iter().collect());
         let mut selected = Some(Vec::new());
         for text in texts {
@@ -70,7 +70,7 @@ impl NodeNames {
     }
 
     /// The index of the one node that a text selects.
-    pub fn resolve_one(&self, report: &Report, value: &Node<'_>) -> Option<u32> {
+    pub fn resolve_one(&self, report: &Report, value: &SpannedValue<'_>) -> Option<u32> {
         let selection = self.resolve(report, value, true)?;
         if selection.single().is_none() {
             let several = Diagnostic::new(value.span(), format!("{selection} is not one node"));

@@ -1,7 +1,7 @@
 //! A preset and network files: the names and warnings that follow from its file, and its own network as one.
 
 use super::Preset;
-use super::document::Node;
+use super::document::SpannedValue;
 use super::link_table::LinkTable;
 use super::read::{Reader, key_span};
 use crate::topology::formats::{self, Conditions, Link, Network};
@@ -66,7 +66,7 @@ fn look_alikes<'n>(names: impl Iterator<Item = &'n str> + Clone) -> Option<[&'n 
 
 impl Reader<'_, '_> {
     /// Warns of what a file contains without an effect.
-    pub fn check_network_file(&self, file: &NetworkFile, seek_peers: bool, table: &Node<'_>) {
+    pub fn check_network_file(&self, file: &NetworkFile, seek_peers: bool, table: &SpannedValue<'_>) {
         let warn = |what: String, label: &str| {
             self.report.add(Diagnostic::new(key_span(table, "file"), what).label(label).warning());
         };

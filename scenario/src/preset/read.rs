@@ -1,7 +1,7 @@
 //! Parses a preset file: the tables are checked against the schema and read one by one, so that one run reports all mistakes.
 
 use super::changes;
-use super::document::{Checker, Entry, Node};
+use super::document::{Checker, KeyValue, SpannedValue};
 use super::file_format::{Nodes, Preset};
 use super::names::NodeNames;
 use super::renamed::rename_keys;
@@ -94,8 +94,8 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
 /// The entries of a timeline with their tables.
 #[derive(Default)]
 struct TimelineParts<'d, 'i> {
-    faults: Vec<(TimelineEntry, &'d Node<'i>)>,
-    random: Vec<(RandomFault, &'d Node<'i>)>,
+    faults: Vec<(TimelineEntry, &'d SpannedValue<'i>)>,
+    random: Vec<(RandomFault, &'d SpannedValue<'i>)>,
     story: Vec<Moment>,
 }
 
@@ -103,7 +103,7 @@ struct TimelineParts<'d, 'i> {
 pub(super) struct Reader<'d, 'i> {
     pub report: &'d Report,
     schema: Variant<'static>,
-    entries: Vec<Entry<'d, 'i>>,
+    entries: Vec<KeyValue<'d, 'i>>,
     pub names: NodeNames,
     pub engine: EngineKind,
     /// Length of the run, if it is given and valid.
@@ -205,7 +205,7 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     /// Separates the faults, the random ones, and the scenes of the story.
-    fn split_timeline(&self, items: Vec<(TimelineItem, &'d Node<'i>)>) -> TimelineParts<'d, 'i> {
+    fn split_timeline(&self, items: Vec<(TimelineItem, &'d SpannedValue<'i>)>) -> TimelineParts<'d, 'i> {
         let mut parts = TimelineParts::default();
         for (item, table) in items {
             let (at, fault, scene) = match item {
@@ -238,7 +238,7 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     /// Where a value at the top of the document is written.
-    pub fn node(&self, key: &str) -> Option<&'d Node<'i>> {
+    pub fn node(&self, key: &str) -> Option<&'d SpannedValue<'i>> {
         self.entries.iter().find(|entry| entry.key == key).map(|entry| entry.value)
     }
 
@@ -249,20 +249,24 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     /// Reads the tables of a list that have no mistakes.
-    fn read_list<T: DeserializeOwned>(&self, key: &'static str) -> Vec<(T, &'d Node<'i>)> {
+    fn read_list<T: DeserializeOwned>(&self, key: &'static str) -> Vec<(T, &'d SpannedValue<'i>)> {
         let Some(node) = self.node(key) else { return Vec::new() };
         let Some(tables) = node.get_ref().as_array() else {
             self.read::<Value>(key);
             return Vec::new();
         };
-        let read = |node: &'d Node<'i>| {
+        let read = |node: &'d SpannedValue<'i>| {
             let items = &self.schema.property(key)?["items"];
             Some((self.convert(node, |checker| checker.item(items, key, key, node))?, node))
         };
         tables.iter().filter_map(read).collect()
     }
 
-    fn convert<T: DeserializeOwned>(&self, node: &Node<'_>, check: impl FnOnce(&Checker<'_>) -> Option<Value>) -> Option<T> {
+    fn convert<T: DeserializeOwned>(
+        &self,
+        node: &SpannedValue<'_>,
+        check: impl FnOnce(&Checker<'_>) -> Option<Value>,
+    ) -> Option<T> {
         let mistakes = self.report.len();
         let checker = Checker::new(self.report, &self.names);
         let value = check(&checker)?;
@@ -349,17 +353,17 @@ impl<'d, 'i> Reader<'d, 'i> {
 }
 
 /// The items of a list in a table.
-pub(super) fn items<'d, 'i>(table: Option<&'d Node<'i>>, key: &str) -> impl Iterator<Item = &'d Node<'i>> {
+pub(super) fn items<'d, 'i>(table: Option<&'d SpannedValue<'i>>, key: &str) -> impl Iterator<Item = &'d SpannedValue<'i>> {
     table.and_then(|table| table.get_ref().get(key)?.get_ref().as_array()).into_iter().flat_map(|list| list.iter())
 }
 
 /// Where the value of a key is written; the whole table if it is not.
-pub(super) fn value_span(table: &Node<'_>, key: &str) -> Span {
+pub(super) fn value_span(table: &SpannedValue<'_>, key: &str) -> Span {
     table.get_ref().get(key).map_or_else(|| table.span(), |value| value.span())
 }
 
 /// Where a key is written; the whole table if it is not.
-pub(super) fn key_span(table: &Node<'_>, key: &str) -> Span {
+pub(super) fn key_span(table: &SpannedValue<'_>, key: &str) -> Span {
     let entry = table.get_ref().as_table().and_then(|table| table.get_key_value(key));
     entry.map_or_else(|| table.span(), |(key, _)| key.span())
 }

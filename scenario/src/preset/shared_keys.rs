@@ -1,7 +1,7 @@
 //! The keys that presets, `node.toml`, variables and arguments have in common. All of them follow from the tables in
 //! [`tuning`](super::tuning).
 
-use super::document::{Checker, Node};
+use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
 use super::schema::{Variant, names, schema};
 use super::tuning::Tuning;
@@ -73,7 +73,7 @@ impl SharedKey {
     }
 
     /// Checks and converts a value of a file; `None` after a report.
-    pub fn read(&self, report: &Report, value: &Node<'_>) -> Option<Value> {
+    pub fn read(&self, report: &Report, value: &SpannedValue<'_>) -> Option<Value> {
         Checker::new(report, &NodeNames::default()).value(self.schema, self.key, self.table, value)
     }
 

@@ -75,13 +75,13 @@ mod tests {
     use std::collections::BTreeMap;
 
     /// Lengths of the private and the public branch.
-    type State = (u64, u64, Fork);
+    type Race = (u64, u64, Fork);
 
-    const START: State = (0, 0, Fork::Irrelevant);
+    const START: Race = (0, 0, Fork::Irrelevant);
 
     /// The possible states after an action and the next block: their probabilities, and how many blocks of the pool and of others become
     /// final. A pool with a share `a` of the hash power has a share `g` of the others as followers.
-    fn next((private, public, fork): State, action: Action, a: f64, g: f64) -> [(f64, State, f64, f64); 3] {
+    fn next((private, public, fork): Race, action: Action, a: f64, g: f64) -> [(f64, Race, f64, f64); 3] {
         let (none, length) = ((0.0, START, 0.0, 0.0), public as f64);
         match action {
             Action::Adopt => [(1.0, START, 0.0, length), none, none],
@@ -104,7 +104,7 @@ mod tests {
     }
 
     /// The share of the main chain that a strategy gives, and how often it is in each state.
-    fn revenue(table: &[String], a: f64, g: f64) -> (f64, BTreeMap<State, f64>) {
+    fn revenue(table: &[String], a: f64, g: f64) -> (f64, BTreeMap<Race, f64>) {
         let (mut own, mut others, mut visits) = (0.0, 0.0, BTreeMap::new());
         let mut current = BTreeMap::from([(START, 1.0)]);
         while !current.is_empty() {
@@ -155,11 +155,11 @@ mod tests {
         let table = optimal_table();
         let (share, visits) = revenue(&table, A, 0.0);
         // What the pool still gets in a state beyond its share, until the branches are given up.
-        let mut values: BTreeMap<State, f64> = visits.keys().map(|state| (*state, 0.0)).collect();
-        let value = |values: &BTreeMap<State, f64>, state: State, action| -> f64 {
+        let mut values: BTreeMap<Race, f64> = visits.keys().map(|state| (*state, 0.0)).collect();
+        let value = |values: &BTreeMap<Race, f64>, state: Race, action| -> f64 {
             let outcomes = next(state, action, A, 0.0).into_iter().filter(|(part, ..)| *part > 0.0);
             // In a state that the strategy never reaches, the pool can at least adopt.
-            let worth = |state: State| values.get(&state).copied().unwrap_or(-share * state.1 as f64);
+            let worth = |state: Race| values.get(&state).copied().unwrap_or(-share * state.1 as f64);
             outcomes.map(|(part, state, own, others)| part * ((1.0 - share) * own - share * others + worth(state))).sum()
         };
         let mut change = f64::MAX;

@@ -96,7 +96,8 @@ mod tests {
 
     /// A ring of five nodes, of which n4 does not run from the start.
     fn started() -> (Preset, FaultScheduler) {
-        let text = "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes = { count = 5, starts = 'n0..n3' }\ntopology.kind = 'ring'";
+        let text =
+            "title = ''\nabout = ''\nseed = 1\nduration = '1m'\nnodes = { count = 5, starts = 'n0..n3' }\ntopology.kind = 'ring'";
         let preset = Preset::parse("ring", text).unwrap();
         let mut scheduler = FaultScheduler::new(&Plan::new(&preset));
         scheduler.start();

@@ -145,44 +145,9 @@ impl History {
 }
 
 #[cfg(test)]
-mod history_tests {
-    use super::*;
-    use rumormill_scenario::state::model::Clock;
-
-    fn snapshot(seconds: u64) -> Arc<Snapshot> {
-        let clock = Clock { elapsed: Duration::from_secs(seconds), ..Clock::default() };
-        Arc::new(Snapshot { generation: seconds, clock, ..Snapshot::default() })
-    }
-
-    #[test]
-    fn last_moments_are_shown_again_while_the_run_goes_on() {
-        let mut history = History::default();
-        for now in 0..=100 {
-            assert_eq!(history.add(snapshot(now)).generation, now);
-        }
-        assert_eq!(history.age(), None);
-        assert_eq!(history.step(true).unwrap().generation, 80);
-        assert_eq!(history.add(snapshot(101)).generation, 81);
-        assert_eq!(history.age(), Some(Duration::from_secs(20)));
-        assert_eq!(history.step(false).unwrap().generation, 101);
-        assert!(history.step(false).is_none());
-        assert_eq!(history.age(), None);
-    }
-
-    #[test]
-    fn old_moments_are_forgotten() {
-        let mut history = History::default();
-        (0..1_000).for_each(|now| drop(history.add(snapshot(now))));
-        let oldest = std::iter::from_fn(|| history.step(true)).last().unwrap();
-        assert_eq!(oldest.generation, 760);
-        // It is kept as long as it is shown.
-        assert_eq!(history.add(snapshot(1_000)).generation, 761);
-    }
-}
-
-#[cfg(test)]
 mod tests {
     use super::*;
+    use rumormill_scenario::state::model::Clock;
     use rumormill_scenario::testing::snapshots;
 
     fn seek(seconds: u64) -> Option<UserCommand> {
@@ -234,5 +199,35 @@ mod tests {
         // Half a second after a mark, the previous one is the one before it.
         snapshot.clock.elapsed = Duration::from_millis(209_500);
         assert_eq!(PlaybackControl::default().seek_mark(&snapshot, false), seek(202));
+    }
+
+    fn snapshot_at(seconds: u64) -> Arc<Snapshot> {
+        let clock = Clock { elapsed: Duration::from_secs(seconds), ..Clock::default() };
+        Arc::new(Snapshot { generation: seconds, clock, ..Snapshot::default() })
+    }
+
+    #[test]
+    fn last_moments_are_shown_again_while_the_run_goes_on() {
+        let mut history = History::default();
+        for now in 0..=100 {
+            assert_eq!(history.add(snapshot_at(now)).generation, now);
+        }
+        assert_eq!(history.age(), None);
+        assert_eq!(history.step(true).unwrap().generation, 80);
+        assert_eq!(history.add(snapshot_at(101)).generation, 81);
+        assert_eq!(history.age(), Some(Duration::from_secs(20)));
+        assert_eq!(history.step(false).unwrap().generation, 101);
+        assert!(history.step(false).is_none());
+        assert_eq!(history.age(), None);
+    }
+
+    #[test]
+    fn old_moments_are_forgotten() {
+        let mut history = History::default();
+        (0..1_000).for_each(|now| drop(history.add(snapshot_at(now))));
+        let oldest = std::iter::from_fn(|| history.step(true)).last().unwrap();
+        assert_eq!(oldest.generation, 760);
+        // It is kept as long as it is shown.
+        assert_eq!(history.add(snapshot_at(1_000)).generation, 761);
     }
 }

@@ -68,13 +68,17 @@ const COMMANDS: &[Command] = &[
         arguments.link(|_| Ok(LinkChange::cut()))
     }),
     command("latency", "[NODE] [NODE] DELAY [TIME]", Requires::Faults, "delays links, as in latency n0 200ms", |arguments| {
-        arguments.link(|rest| rest.take(parse_duration).map(LinkChange::latency).ok_or("latency needs a delay, as in latency n0 200ms"))
+        arguments.link(|rest| {
+            rest.take(parse_duration).map(LinkChange::latency).ok_or("latency needs a delay, as in latency n0 200ms")
+        })
     }),
     command("loss", "[NODE] [NODE] PERCENT [TIME]", Requires::Faults, "drops packets, as in loss n0 n1 20%", |arguments| {
         arguments.link(|rest| rest.take(parse_percent).map(LinkChange::loss).ok_or("loss needs a share, as in loss n0 20%"))
     }),
     command("bandwidth", "[NODE] [NODE] RATE [TIME]", Requires::Faults, "limits links, as in bandwidth n0 50KB", |arguments| {
-        arguments.link(|rest| rest.take(parse_rate).map(LinkChange::bandwidth).ok_or("bandwidth needs a rate, as in bandwidth n0 50KB"))
+        arguments.link(|rest| {
+            rest.take(parse_rate).map(LinkChange::bandwidth).ok_or("bandwidth needs a rate, as in bandwidth n0 50KB")
+        })
     }),
     command(
         "fault",

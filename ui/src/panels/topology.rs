@@ -65,7 +65,7 @@ enum Kind {
     Selected = 4,
 }
 
-struct Line {
+struct DrawnLink {
     /// Positions of two points.
     ends: (usize, usize),
     kind: Kind,
@@ -144,7 +144,7 @@ fn draw_ellipse(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric) {
             || link.to == LinkEnd::Node(ctx.ui.node)
             || carries_block(link)
     };
-    let lines: Vec<Line> = snapshot
+    let lines: Vec<DrawnLink> = snapshot
         .links
         .iter()
         .filter(is_drawn)
@@ -154,7 +154,7 @@ fn draw_ellipse(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric) {
                 Metric::Rtt if has_labels && !link.cut => link.rtt.map(format::millis),
                 _ => None,
             };
-            Some(Line { ends: ends(ctx, link)?, kind: kind(ctx, link, max_rate), label })
+            Some(DrawnLink { ends: ends(ctx, link)?, kind: kind(ctx, link, max_rate), label })
         })
         .collect();
     let is_single = snapshot.nodes.len() == 1;
@@ -268,7 +268,7 @@ fn draw_network(
     ctx: &mut RenderContext<'_>,
     area: Rect,
     points: &[Point<'_>],
-    lines: &[Line],
+    lines: &[DrawnLink],
     copies: &[(usize, usize, f64)],
 ) -> Vec<Rect> {
     let area = area.intersection(ctx.buf.area);

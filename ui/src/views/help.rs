@@ -13,8 +13,10 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::NodeState;
 
-/// The columns before a line, and its parts.
-type Line = (usize, Vec<(String, Style)>);
+struct HelpLine {
+    indent: usize,
+    parts: Vec<(String, Style)>,
+}
 
 const HEADING: usize = 1;
 const TEXT: usize = 3;
@@ -43,20 +45,23 @@ impl Help {
             return ctx.placeholder(inside, "no word or key with this description; Esc clears the search");
         }
         if self.search.is_empty() {
-            lines.push((HEADING, vec![("Symbols".to_owned(), theme.title)]));
+            lines.push(HelpLine { indent: HEADING, parts: vec![("Symbols".to_owned(), theme.title)] });
             let states = [NodeState::Ok, NodeState::Syncing, NodeState::Lagging, NodeState::Down, NodeState::Starting];
             let symbol = |state: NodeState| {
                 let (symbol, word, style) = ctx.state(state);
                 [(symbol.to_owned(), style), (format!(" {word}   "), theme.text)]
             };
-            lines.push((TEXT, states.into_iter().flat_map(symbol).collect()));
-            lines.push((TEXT, vec![("rep: mean reputation of a node with its peers, -100 to 100".to_owned(), theme.label)]));
+            lines.push(HelpLine { indent: TEXT, parts: states.into_iter().flat_map(symbol).collect() });
+            lines.push(HelpLine {
+                indent: TEXT,
+                parts: vec![("rep: mean reputation of a node with its peers, -100 to 100".to_owned(), theme.label)],
+            });
         }
 
         let height = usize::from(inside.height);
         let visible = self.scroll.visible(height * usize::from(columns), lines.len());
         let (first, second) = layout::left(inside, width);
-        for (row, (indent, parts)) in lines[visible].iter().enumerate() {
+        for (row, HelpLine { indent, parts }) in lines[visible].iter().enumerate() {
             let column = if row < height { first } else { second };
             let mut writer = ctx.line(layout::row(column, row % height.max(1)));
             writer.skip(*indent);
@@ -68,25 +73,28 @@ impl Help {
 }
 
 /// The words that are found, with their meanings.
-fn word_lines(ctx: &RenderContext<'_>, columns: usize, search: &str) -> Vec<Line> {
+fn word_lines(ctx: &RenderContext<'_>, columns: usize, search: &str) -> Vec<HelpLine> {
     let theme = ctx.theme;
     let found = || WORDS.iter().filter(|(word, meaning)| contains(word, search) || contains(meaning, search));
     let longest = found().map(|(word, _)| width(word)).max().unwrap_or(0) + 3;
     let mut lines = Vec::new();
     for (word, meaning) in found() {
         if lines.is_empty() {
-            lines.push((HEADING, vec![("Words".to_owned(), theme.title)]));
+            lines.push(HelpLine { indent: HEADING, parts: vec![("Words".to_owned(), theme.title)] });
         }
         for (row, text) in wrap(meaning, columns.saturating_sub(longest + 4).max(12)).into_iter().enumerate() {
             let word = if row == 0 { *word } else { "" };
-            lines.push((TEXT, vec![(format!("{word:longest$}"), theme.accent), (text.to_owned(), theme.text)]));
+            lines.push(HelpLine {
+                indent: TEXT,
+                parts: vec![(format!("{word:longest$}"), theme.accent), (text.to_owned(), theme.text)],
+            });
         }
     }
     lines
 }
 
 /// The enabled key bindings, grouped by scope.
-fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str) -> Vec<Line> {
+fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str) -> Vec<HelpLine> {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_met = |requires: Requires| requires.is_met(ctx.snapshot);
     let is_enabled =
@@ -115,12 +123,15 @@ fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str
     let labels = bindings.iter().map(|binding| width(&binding.key_labels(set))).max().unwrap_or(0) + 3;
     let mut lines = Vec::new();
     for (heading, group) in groups.into_iter().filter(|(_, group)| !group.is_empty()) {
-        lines.push((HEADING, vec![(heading, theme.title)]));
+        lines.push(HelpLine { indent: HEADING, parts: vec![(heading, theme.title)] });
         for binding in group {
             let mut label = binding.key_labels(set);
             for text in wrap(binding.help, columns.saturating_sub(labels + 4).max(12)) {
                 let padding = " ".repeat(labels - width(&label));
-                lines.push((TEXT, vec![(label + &padding, theme.accent), (text.to_owned(), theme.text)]));
+                lines.push(HelpLine {
+                    indent: TEXT,
+                    parts: vec![(label + &padding, theme.accent), (text.to_owned(), theme.text)],
+                });
                 label = String::new();
             }
         }

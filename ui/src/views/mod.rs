@@ -1,4 +1,5 @@
-//! The pages of the dashboard.
+//! The pages of the dashboard. Each [`View`] arranges panels for the size of the screen, keeps their scroll positions and sort orders,
+//! and performs the actions of the keys that work in it.
 
 pub(crate) mod chain;
 pub(crate) mod cluster;
@@ -131,7 +132,7 @@ impl ViewId {
     pub fn create(self) -> Box<dyn View> {
         match self {
             Self::Cluster => Box::<cluster::Cluster>::default(),
-            Self::Node => Box::<node::Node>::default(),
+            Self::Node => Box::<node::NodePage>::default(),
             Self::Peers => Box::<peers::Peers>::default(),
             Self::Messages => Box::<messages::Messages>::default(),
             Self::Sync => Box::<sync::Sync>::default(),

@@ -30,7 +30,7 @@ const LABEL: usize = 12;
 const DETAIL_ROWS: u16 = 9;
 
 #[derive(Default)]
-pub(crate) struct Node {
+pub(crate) struct NodePage {
     peers: Peers,
     relays: Relays,
     blocks: Blocks,
@@ -51,7 +51,7 @@ pub(crate) const fn phase_label(phase: SyncPhase) -> &'static str {
     }
 }
 
-impl View for Node {
+impl View for NodePage {
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus {
             RELAYS => self.relays.step(by, ui),

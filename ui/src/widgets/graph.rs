@@ -7,7 +7,7 @@ const MAX_LANES: usize = 8;
 
 /// Connects a cell with its neighbors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Line {
+pub(crate) enum Connector {
     None,
     Vertical,
     Horizontal,
@@ -18,7 +18,7 @@ pub(crate) enum Line {
     Crossing,
 }
 
-impl Line {
+impl Connector {
     pub fn symbol(self, set: GlyphSet) -> &'static str {
         match self {
             Self::None => " ",
@@ -37,7 +37,7 @@ pub(crate) struct GraphRow {
     /// The column of the item.
     pub column: usize,
     /// For each column, a line and the item at its start.
-    pub cells: Vec<(Line, usize)>,
+    pub cells: Vec<(Connector, usize)>,
 }
 
 /// Arranges items with the position of their parents, which come before them. The first row is that of the last item. `lane`
@@ -63,12 +63,12 @@ pub(crate) fn graph(parents: &[Option<usize>], lane: impl Fn(usize) -> usize) ->
         for (lane, line) in lanes.iter().enumerate().take(MAX_LANES) {
             let is_between = own < lane && lane < last;
             cells.push(match line {
-                _ if lane == own => (Line::None, item),
-                Some((end, child)) if *end == item => (if lane == last { Line::Corner } else { Line::Joint }, *child),
-                Some((_, child)) => (if is_between { Line::Crossing } else { Line::Vertical }, *child),
-                None => (if is_between { Line::Horizontal } else { Line::None }, last_child),
+                _ if lane == own => (Connector::None, item),
+                Some((end, child)) if *end == item => (if lane == last { Connector::Corner } else { Connector::Joint }, *child),
+                Some((_, child)) => (if is_between { Connector::Crossing } else { Connector::Vertical }, *child),
+                None => (if is_between { Connector::Horizontal } else { Connector::None }, last_child),
             });
-            cells.push((if own <= lane && lane < last { Line::Horizontal } else { Line::None }, last_child));
+            cells.push((if own <= lane && lane < last { Connector::Horizontal } else { Connector::None }, last_child));
         }
         lanes.iter_mut().filter(|line| is_joined(line)).for_each(|line| *line = None);
         lanes[own] = parents[item].filter(|parent| *parent < item).map(|parent| (parent, item));

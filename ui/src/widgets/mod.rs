@@ -1,4 +1,6 @@
-//! Elements of panels. They know numbers and areas, but no nodes.
+//! Elements of panels: frames, tables that drop columns on narrow screens, scrolling lists, bars, sparklines, lines of braille dots,
+//! and the lanes of a tree. They know numbers and areas, but no nodes. All text is drawn by [`line_writer`], which leaves out
+//! unprintable characters.
 
 pub(crate) mod dots;
 pub(crate) mod frame;

@@ -188,7 +188,8 @@ impl Builder {
             return Err(wrong("negative"));
         }
         if factor.is_none() && quantity == Quantity::Time {
-            let highest = self.without_unit[usize::from(field == Field::Jitter)].get_or_insert(Highest { value: 0.0, first_at: at });
+            let highest =
+                self.without_unit[usize::from(field == Field::Jitter)].get_or_insert(Highest { value: 0.0, first_at: at });
             highest.value = highest.value.max(number.to_f64());
         }
         if factor.is_none() && quantity == Quantity::Share && number.to_f64() >= 1.0 {

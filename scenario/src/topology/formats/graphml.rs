@@ -25,7 +25,7 @@ struct Element {
 }
 
 #[derive(Default)]
-struct State {
+struct GraphReader {
     builder: Builder,
     of_nodes: Keys,
     of_links: Keys,
@@ -41,7 +41,7 @@ struct State {
 
 pub fn read(text: &str) -> Result<Network, Mistake> {
     let mut reader = Reader::from_str(text);
-    let mut state = State::default();
+    let mut state = GraphReader::default();
     let mut depth = 0;
     loop {
         let at = reader.buffer_position() as usize;
@@ -108,7 +108,7 @@ impl Attributes {
     }
 }
 
-impl State {
+impl GraphReader {
     fn start(&mut self, tag: &BytesStart<'_>, depth: usize, at: usize) -> Result<(), Mistake> {
         let name = tag.local_name();
         let name = name.as_ref();

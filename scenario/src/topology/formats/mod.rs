@@ -4,7 +4,6 @@
 //! - `csv`, `graphml`, `gml`: the formats, each read as nodes and links with named values
 //! - `columns`, `values`: which values have a meaning here, and their units
 //! - `builder`: joins nodes and links to a network, and checks it
-//! - `text`: the encodings of files
 //! - `write`: writes a network
 
 mod builder;
