@@ -5,6 +5,7 @@
 use crate::websocket_proxy;
 use rumormill_node::Node;
 use rumormill_node::net::Transport;
+use rumormill_node::net::limits::REFERRALS;
 use rumormill_node::net::secure::{Credentials, SecureError, secure};
 use rumormill_node::proto::{Admission, Config, DialError, Direction, DisconnectReason, Event, Timing};
 use rumormill_node::testing::nodes::{
@@ -119,34 +120,33 @@ async fn read_to_end(stream: &mut TcpStream) -> Vec<u8> {
     received
 }
 
-/// Opens connections that send nothing until the node answers one. They come in batches, so that they exceed the node's rate of
-/// referrals on a busy machine too.
+/// Opens connections that send nothing until the node answers one. The clock stands still meanwhile: on a busy machine, the connections
+/// might never exceed the rate at which a full node accepts them.
 async fn first_answer(node: SocketAddr) -> Vec<u8> {
-    loop {
-        let mut batch = Vec::new();
-        for _ in 0..50 {
-            let mut stream = TcpStream::connect(node).await.unwrap();
-            // This fails if the node has closed the connection. Its answer can still be read.
-            let _ = stream.shutdown().await;
-            batch.push(stream);
-        }
-        for mut stream in batch {
-            let answer = read_to_end(&mut stream).await;
-            if !answer.is_empty() {
-                return answer;
-            }
+    // A paused clock skips to the next timer unless a blocking task runs.
+    let (_running, ended) = std::sync::mpsc::channel::<()>();
+    tokio::task::spawn_blocking(move || ended.recv_timeout(TIMEOUT));
+    tokio::time::pause();
+    for _ in 0..2 * REFERRALS.burst {
+        let mut stream = TcpStream::connect(node).await.unwrap();
+        // This fails if the node has closed the connection. Its answer can still be read.
+        let _ = stream.shutdown().await;
+        let answer = read_to_end(&mut stream).await;
+        if !answer.is_empty() {
+            tokio::time::resume();
+            return answer;
         }
     }
+    panic!("no connection is refused");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn full_node_refuses_connections_before_any_cryptography() {
     for transport in Transport::ALL {
         let lab = Lab::new();
         let full = start_with_admission(&lab, transport, Admission { full: true, ..Admission::default() }).await;
         // It accepts some, to name other nodes to them.
-        let refusal = timeout(TIMEOUT, first_answer(address(&full))).await.expect("no connection is refused");
-        assert_eq!(refusal, b"refused:f\n");
+        assert_eq!(first_answer(address(&full)).await, b"refused:f\n");
         full.stop().await.unwrap();
 
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
