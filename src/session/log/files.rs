@@ -1,129 +1,147 @@
-//! The files of the log, and the thread that writes them.
+//! The files of the log, and the thread that writes them. `tracing-appender` does both; this adds what it does not report or repair.
 
-use super::{day, today};
-use rumormill_scenario::state::Queue;
-use std::fs::{self, File};
+use rumormill_node::store::directory::create_private;
+use rumormill_node::util::catch_panic;
+use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::mpsc::{Receiver, channel};
-use std::thread;
-use std::time::{Duration, SystemTime};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::SystemTime;
+use tracing_appender::non_blocking::{ErrorCounter, NonBlocking, NonBlockingBuilder, WorkerGuard};
+use tracing_appender::rolling::{RollingFileAppender, Rotation};
 
+const PREFIX: &str = "rumormill";
+const SUFFIX: &str = "log";
 /// Daily log files that are kept.
 const LOG_FILES: usize = 7;
 /// Records that wait for the disk. Later ones are dropped and counted.
 const WAITING_RECORDS: usize = 16_384;
-/// How long the end of the program waits for a slow disk.
-const LAST_WRITES: Duration = Duration::from_secs(1);
-const HOUR: Duration = Duration::from_secs(3_600);
 
-/// `rumormill.<day>.log` of the current day.
+/// Writes to `rumormill.<day>.log`, and creates that file and its directory again if somebody removes them.
 #[derive(Debug)]
-pub struct DailyFile {
+pub struct DailyFiles {
     directory: PathBuf,
-    day: u64,
-    file: File,
+    appender: RollingFileAppender,
+    /// The file that got the last record.
+    current: PathBuf,
 }
 
-impl DailyFile {
+impl DailyFiles {
     pub fn open(directory: &Path) -> io::Result<Self> {
-        let (now, directory) = (SystemTime::now(), directory.to_owned());
-        let name = format!("rumormill.{}.log", date(now));
-        let file = File::options().append(true).create(true).open(directory.join(name))?;
-        // They are removed the next day if that fails.
-        let _ = remove_old(&directory);
-        Ok(Self { directory, day: day(now), file })
+        create_private(directory)?;
+        let builder = RollingFileAppender::builder().rotation(Rotation::DAILY).filename_prefix(PREFIX).filename_suffix(SUFFIX);
+        let appender = builder.build(directory).map_err(io::Error::other)?;
+        remove_old(directory);
+        Ok(Self { directory: directory.to_owned(), appender, current: todays_file(directory) })
     }
 }
 
-impl Write for DailyFile {
+impl Write for DailyFiles {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
-        if self.day != today() {
+        let written = self.appender.write(record);
+        let file = todays_file(&self.directory);
+        // The appender succeeds although its file was removed, or although it could not create that of a new day.
+        if !file.is_file() {
             *self = Self::open(&self.directory)?;
+            return self.appender.write(record);
         }
-        self.file.write(record)
+        if file != self.current {
+            self.current = file;
+            remove_old(&self.directory);
+        }
+        written
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.file.flush()
+        self.appender.flush()
     }
 }
 
-/// `2026-12-24` (UTC).
-fn date(time: SystemTime) -> String {
-    let mut text = humantime::format_rfc3339_seconds(time).to_string();
-    text.truncate(10);
-    text
+/// The file of the current day in UTC, as the appender names it.
+fn todays_file(directory: &Path) -> PathBuf {
+    let now = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
+    let (date, _time) = now.split_once('T').unwrap_or_default();
+    directory.join(format!("{PREFIX}.{date}.{SUFFIX}"))
 }
 
-fn remove_old(directory: &Path) -> io::Result<()> {
-    let mut names: Vec<_> = fs::read_dir(directory)?.flatten().filter_map(|entry| entry.file_name().into_string().ok()).collect();
-    names.retain(|name| {
-        let date = name.strip_prefix("rumormill.").and_then(|name| name.strip_suffix(".log"));
-        date.is_some_and(|date| humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok())
-    });
+/// Keeps the last [`LOG_FILES`] files. The appender's own limit would also remove a user's copy such as `rumormill.crash.log`.
+fn remove_old(directory: &Path) {
+    let is_log = |name: &String| {
+        let parts: Vec<_> = name.split('.').collect();
+        matches!(parts[..], [PREFIX, date, SUFFIX] if humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok())
+    };
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    let mut names: Vec<_> = entries.filter_map(|entry| entry.file_name().into_string().ok()).filter(is_log).collect();
     names.sort_unstable();
-    let old = names.len().saturating_sub(LOG_FILES);
-    names.iter().take(old).try_for_each(|name| fs::remove_file(directory.join(name)))
+    for name in names.iter().rev().skip(LOG_FILES) {
+        // If this fails, it is tried again the next day.
+        let _ = fs::remove_file(directory.join(name));
+    }
 }
 
-/// Takes records without waiting for the disk.
-#[derive(Clone)]
-pub struct QueueWriter(Arc<Queue<Vec<u8>>>);
+/// The records that were dropped because too many waited for the disk.
+#[derive(Default)]
+struct Dropped {
+    /// It exists only after the thread has started.
+    counter: OnceLock<ErrorCounter>,
+    /// How many of them the log mentions.
+    reported: AtomicUsize,
+}
 
-impl Write for QueueWriter {
+impl Dropped {
+    fn unreported(&self) -> usize {
+        let all = self.counter.get().map_or(0, ErrorCounter::dropped_lines);
+        all.saturating_sub(self.reported.load(Ordering::Relaxed))
+    }
+}
+
+/// Says in the log how many records were dropped.
+struct ReportDropped<W> {
+    out: W,
+    dropped: Arc<Dropped>,
+}
+
+impl<W: Write> Write for ReportDropped<W> {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
-        self.0.try_push(record.to_vec(), false);
-        Ok(record.len())
+        let count = self.dropped.unreported();
+        if count > 0 {
+            self.out
+                .write_all(format!("{count} records are missing: they came faster than they could be written\n").as_bytes())?;
+            self.dropped.reported.fetch_add(count, Ordering::Relaxed);
+        }
+        self.out.write(record)
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        Ok(())
+        self.out.flush()
     }
 }
 
-/// The thread that writes the records. Dropping this writes the remaining ones.
+/// The thread that writes the records. Dropping this writes the remaining ones, for at most a second.
 pub struct WriterThread {
-    queue: Arc<Queue<Vec<u8>>>,
-    ended: Receiver<()>,
+    guard: Option<WorkerGuard>,
+    dropped: Arc<Dropped>,
 }
 
 impl WriterThread {
-    pub fn start(out: impl Write + Send + 'static) -> io::Result<(QueueWriter, Self)> {
-        let (queue, (guard, ended)) = (Queue::with_capacity(WAITING_RECORDS), channel());
-        let records = QueueWriter(Arc::clone(&queue));
-        let own = Arc::clone(&queue);
-        thread::Builder::new().name("log".to_owned()).spawn(move || {
-            write_all(&own, out);
-            drop(guard);
-        })?;
-        Ok((records, Self { queue, ended }))
+    /// Also returns the writer that takes records without waiting for the disk.
+    pub fn start(out: impl Write + Send + 'static) -> io::Result<(NonBlocking, Self)> {
+        let dropped = Arc::new(Dropped::default());
+        let out = ReportDropped { out, dropped: Arc::clone(&dropped) };
+        let builder = NonBlockingBuilder::default().buffered_lines_limit(WAITING_RECORDS).thread_name("log");
+        // The builder panics if the system refuses a thread.
+        let (writer, guard) = catch_panic(|| builder.finish(out)).ok_or(io::ErrorKind::QuotaExceeded)?;
+        dropped.counter.get_or_init(|| writer.error_counter());
+        Ok((writer, Self { guard: Some(guard), dropped }))
     }
 }
 
 impl Drop for WriterThread {
     fn drop(&mut self) {
-        self.queue.close();
-        // Nothing is sent: it returns when the thread has ended.
-        let _ = self.ended.recv_timeout(LAST_WRITES);
-    }
-}
-
-/// Writes records until the queue is closed. `out` reports its errors itself.
-fn write_all(queue: &Queue<Vec<u8>>, mut out: impl Write) {
-    let mut records = Vec::new();
-    loop {
-        let is_open = queue.wait(HOUR) || !queue.is_closed();
-        let lost = queue.drain(&mut records);
-        for record in &records {
-            let _ = out.write_all(record);
-        }
-        if lost > 0 {
-            let _ = writeln!(out, "{lost} records are missing here: they came faster than they could be written");
-        }
-        if !is_open {
-            break;
+        // With a disk that hangs, the guard would give up and say so on standard output, which may carry JSON.
+        if self.dropped.unreported() > 0 {
+            std::mem::forget(self.guard.take());
         }
     }
 }
@@ -131,39 +149,52 @@ fn write_all(queue: &Queue<Vec<u8>>, mut out: impl Write) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::Mutex;
+    use std::sync::mpsc::{SyncSender, sync_channel};
 
-    fn names(directory: &Path) -> Vec<String> {
-        let mut names: Vec<_> =
-            fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
-        names.sort_unstable();
-        names
+    fn files(directory: &Path) -> Vec<PathBuf> {
+        let mut files: Vec<_> = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
+        files.sort_unstable();
+        files
     }
 
     #[test]
     fn each_day_has_a_file_and_the_oldest_are_removed() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        for name in (10..20).map(|day| format!("rumormill.2020-01-{day}.log")).chain(["rumormill.old.log".to_owned()]) {
-            fs::write(path.join(name), "x").unwrap();
-        }
-        let mut file = DailyFile { directory: path.to_owned(), day: 7, file: tempfile::tempfile().unwrap() };
-        file.write_all(b"a record\n").unwrap();
-        let today = format!("rumormill.{}.log", date(SystemTime::now()));
-        let kept = (14..20).map(|day| format!("rumormill.2020-01-{day}.log"));
-        assert_eq!(names(path), kept.chain([today.clone(), "rumormill.old.log".to_owned()]).collect::<Vec<_>>());
-        drop(file);
-        DailyFile::open(path).unwrap().write_all(b"another\n").unwrap();
-        assert_eq!(fs::read(path.join(today)).unwrap(), b"a record\nanother\n");
+        let (of_day, copy) = (|day| path.join(format!("rumormill.2020-01-{day}.log")), path.join("rumormill.old.log"));
+        let mut log = DailyFiles::open(path).unwrap();
+        (10..20).map(of_day).chain([copy.clone()]).for_each(|file| fs::write(file, "x").unwrap());
+        log.current = of_day(19);
+        log.write_all(b"a record\n").unwrap();
+        let kept: Vec<_> = (14..20).map(of_day).chain([todays_file(path), copy]).collect();
+        assert_eq!(files(path), kept);
+        DailyFiles::open(path).unwrap().write_all(b"another\n").unwrap();
+        assert_eq!(files(path), kept);
+        assert_eq!(fs::read(todays_file(path)).unwrap(), b"a record\nanother\n");
     }
 
-    /// A disk that is busy while the test holds the lock.
-    #[derive(Clone, Default)]
-    struct Disk(Arc<Mutex<Vec<u8>>>);
+    #[test]
+    #[cfg(unix)]
+    fn removed_directory_comes_back_unless_a_file_has_its_name() {
+        let parent = tempfile::tempdir().unwrap();
+        let path = parent.path().join("logs");
+        let mut log = DailyFiles::open(&path).unwrap();
+        fs::remove_dir_all(&path).unwrap();
+        fs::write(&path, "").unwrap();
+        assert!(log.write_all(b"lost\n").is_err());
+        fs::remove_file(&path).unwrap();
+        log.write_all(b"a record\n").unwrap();
+        assert_eq!(fs::read(todays_file(&path)).unwrap(), b"a record\n");
+        assert_eq!(std::os::unix::fs::MetadataExt::mode(&fs::metadata(&path).unwrap()) & 0o777, 0o700);
+    }
+
+    /// A disk that is busy until the test takes what it is given.
+    struct Disk(SyncSender<String>);
 
     impl Write for Disk {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-            self.0.lock().unwrap().write(bytes)
+            self.0.send(String::from_utf8_lossy(bytes).into_owned()).map_err(io::Error::other)?;
+            Ok(bytes.len())
         }
 
         fn flush(&mut self) -> io::Result<()> {
@@ -173,19 +204,19 @@ mod tests {
 
     #[test]
     fn busy_disk_delays_nobody_and_missing_records_are_counted() {
-        let disk = Disk::default();
-        let (mut records, writer) = WriterThread::start(disk.clone()).unwrap();
+        let (disk, written) = sync_channel(0);
+        let (mut records, thread) = WriterThread::start(Disk(disk)).unwrap();
         let count = 3 * WAITING_RECORDS;
-        let busy = disk.0.lock().unwrap();
         (0..count).for_each(|_| records.write_all(b"x\n").unwrap());
-        drop(busy);
-        // Unlike the end of a program, this waits for as long as it takes.
-        writer.queue.close();
-        assert!(writer.ended.recv().is_err());
-        let written = String::from_utf8(disk.0.lock().unwrap().clone()).unwrap();
-        let (notes, whole): (Vec<_>, Vec<_>) = written.lines().partition(|line| line.contains("missing"));
-        let missing: usize = notes.iter().map(|note| note.split(' ').next().unwrap().parse::<usize>().unwrap()).sum();
+        let (mut whole, mut missing) = (0, 0);
+        while whole + missing < count {
+            match written.recv().unwrap().split_once(" records are missing") {
+                Some((number, _)) => missing += number.parse::<usize>().unwrap(),
+                None => whole += 1,
+            }
+        }
         assert!(missing >= WAITING_RECORDS, "{missing}");
-        assert_eq!(whole.len() + missing, count);
+        drop(thread);
+        assert_eq!((whole + missing, written.iter().count()), (count, 0));
     }
 }

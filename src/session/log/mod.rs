@@ -1,8 +1,9 @@
-//! The log file: one a day with a limited size, written by a background thread. Nothing is logged to the screen.
+//! The log file: one for each day, with a limited size. `tracing-appender` writes it on a background thread and rotates it at midnight
+//! (UTC). Nothing is logged to the screen.
 
 mod files;
 
-use files::{DailyFile, WriterThread};
+use files::{DailyFiles, WriterThread};
 use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
 use rumormill_scenario::preset::renamed::rename_modules;
 use rumormill_scenario::state::model::LogLevel;
@@ -72,7 +73,7 @@ pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError>
     let failure = limited.failure.subscribe();
     let (queue, writer) = WriterThread::start(limited).map_err(LogError::Thread)?;
     let (layer, filter) = reload::Layer::new(filter);
-    let lines = fmt::layer().with_writer(move || queue.clone()).with_ansi(false);
+    let lines = fmt::layer().with_writer(queue).with_ansi(false);
     registry().with(layer).with(lines).try_init().map_err(|_| LogError::AlreadySetUp)?;
     Ok(LogGuard { directory: directory.to_owned(), failure, filter, _writer: writer })
 }
@@ -109,10 +110,9 @@ fn environment_filter(text: &str) -> Targets {
     parse_filter(format!("{default}{}", valid.join(",")).trim_end_matches(',')).unwrap_or_default()
 }
 
-fn open(directory: &Path) -> Result<DailyFile, LogError> {
-    let failed = |reason: String| LogError::Directory { directory: directory.to_owned(), reason };
-    rumormill_node::store::directory::create_private(directory).map_err(|error| failed(error.to_string()))?;
-    DailyFile::open(directory).map_err(|error| failed(error.to_string()))
+fn open(directory: &Path) -> Result<DailyFiles, LogError> {
+    DailyFiles::open(directory)
+        .map_err(|error| LogError::Directory { directory: directory.to_owned(), reason: error.to_string() })
 }
 
 /// The size of all logs changed since midnight (UTC).
