@@ -4,7 +4,7 @@ use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
 use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot};
-use rumormill_scenario::state::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo, RunState};
+use rumormill_scenario::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -80,12 +80,8 @@ pub struct EventLine {
 /// The latest snapshot, for the thread that draws it.
 pub type SnapshotSlot = Arc<Mutex<Arc<Snapshot>>>;
 
-struct State {
-    observer: RunState,
-    /// For subscribers that come later; `None` if there are none.
-    current: Option<CurrentEvents>,
-    /// Keeps its allocation.
-    buffer: Vec<Record>,
+struct Folded {
+    fold: EventFold,
     /// The last snapshot and when it was made, until something happens.
     snapshot: Option<(Instant, Arc<Snapshot>)>,
 }
@@ -95,7 +91,7 @@ pub struct LiveRun {
     run: RunInfo,
     clock: RunClock,
     lines: Arc<EventQueue>,
-    state: Mutex<State>,
+    state: Mutex<Folded>,
     subscribers: broadcast::Sender<EventLine>,
     /// Set if there is a dashboard.
     drawn: OnceLock<SnapshotSlot>,
@@ -105,21 +101,22 @@ pub struct LiveRun {
 impl LiveRun {
     /// Starts the thread that follows the run until [`LiveRun::close`].
     pub fn start(run: RunInfo, clock: RunClock, has_subscribers: bool) -> std::io::Result<Arc<Self>> {
-        let current = has_subscribers.then(CurrentEvents::default);
-        let state = State { observer: RunState::new(&run), current, buffer: Vec::new(), snapshot: None };
-        let run_state = Arc::new(Self {
+        let lines = clock.queue();
+        let fold = EventFold::new(&run, Arc::clone(&lines));
+        let state = Folded { fold: if has_subscribers { fold.keeping_current() } else { fold }, snapshot: None };
+        let live = Arc::new(Self {
             run,
-            lines: clock.queue(),
+            lines,
             clock,
             state: Mutex::new(state),
             subscribers: broadcast::Sender::new(SUBSCRIBER_EVENTS),
             drawn: OnceLock::new(),
             thread: Mutex::default(),
         });
-        let follower = Arc::clone(&run_state);
+        let follower = Arc::clone(&live);
         let thread = thread::Builder::new().name("run state".into()).spawn(move || follower.follow())?;
-        *lock(&run_state.thread) = Some(thread);
-        Ok(run_state)
+        *lock(&live.thread) = Some(thread);
+        Ok(live)
     }
 
     /// A sink for the nodes' events.
@@ -145,13 +142,12 @@ impl LiveRun {
 
     /// Begins to make snapshots for a dashboard, with the title of `run`. The first one already shows the start.
     pub fn draw(&self, run: &RunInfo, controls: Abilities, log_level: LogLevel) -> SnapshotSlot {
-        let mut state = self.process();
-        let State { observer, .. } = &mut *state;
-        observer.log_level = log_level;
-        observer.base.controls = controls;
-        observer.base.title.clone_from(&run.title);
-        observer.base.about.clone_from(&run.about);
-        let first = observer.snapshot(self.clock.now());
+        let state = &mut self.process().fold.state;
+        state.log_level = log_level;
+        state.base.controls = controls;
+        state.base.title.clone_from(&run.title);
+        state.base.about.clone_from(&run.about);
+        let first = state.snapshot(self.clock.now());
         Arc::clone(self.drawn.get_or_init(|| Arc::new(Mutex::new(first))))
     }
 
@@ -175,10 +171,10 @@ impl LiveRun {
             let interval = drawn.elapsed();
             if let Some(slot) = slot.filter(|_| last || interval + VIRTUAL_BATCH >= SNAPSHOT_INTERVAL) {
                 let now = self.clock.now();
-                let observer = &mut state.observer;
-                observer.base.clock.measured_percent = speed.add(interval, now.since(drawn_time));
-                observer.base.load = load.read(std::mem::take(&mut lag));
-                *lock(slot) = observer.snapshot(now);
+                let state = &mut state.fold.state;
+                state.base.clock.measured_percent = speed.add(interval, now.since(drawn_time));
+                state.base.load = load.read(std::mem::take(&mut lag));
+                *lock(slot) = state.snapshot(now);
                 (drawn, drawn_time) = (Instant::now(), now);
             }
             drop(state);
@@ -189,26 +185,17 @@ impl LiveRun {
     }
 
     /// Processes what has arrived.
-    fn process(&self) -> MutexGuard<'_, State> {
+    fn process(&self) -> MutexGuard<'_, Folded> {
         let mut state = lock(&self.state);
-        let mut lines = std::mem::take(&mut state.buffer);
-        let lost = self.lines.drain(&mut lines);
-        lines.drain(..).for_each(|line| self.publish(&mut state, &line));
-        state.buffer = lines;
-        if lost > 0 {
-            self.publish(&mut state, &Record::Control { at: self.clock.now(), control: RunEvent::Lost { count: lost } });
-        }
+        let Folded { fold, snapshot } = &mut *state;
+        fold.catch_up(self.clock.now(), |line| {
+            *snapshot = None;
+            if self.subscribers.receiver_count() > 0 {
+                // Fails if the last subscriber has just left.
+                let _ = self.subscribers.send(self.event_line(line));
+            }
+        });
         state
-    }
-
-    fn publish(&self, state: &mut State, line: &Record) {
-        state.observer.update(line);
-        state.current.iter_mut().for_each(|current| current.add(line));
-        state.snapshot = None;
-        if self.subscribers.receiver_count() > 0 {
-            // Fails if the last subscriber has just left.
-            let _ = self.subscribers.send(self.event_line(line));
-        }
     }
 
     fn event_line(&self, line: &Record) -> EventLine {
@@ -223,7 +210,7 @@ impl LiveRun {
     pub fn subscribe(&self) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
         let state = self.process();
         let header = EventLine { node: None, name: "", json: self.run.to_json().into() };
-        let current = state.current.iter().flat_map(CurrentEvents::lines).map(|line| self.event_line(line));
+        let current = state.fold.current().map(|line| self.event_line(line));
         (std::iter::once(header).chain(current).collect(), self.subscribers.subscribe())
     }
 
@@ -233,7 +220,7 @@ impl LiveRun {
         if let Some((_, snapshot)) = state.snapshot.as_ref().filter(|(at, _)| at.elapsed() < SNAPSHOT_INTERVAL) {
             return Arc::clone(snapshot);
         }
-        let snapshot = state.observer.snapshot(self.clock.now());
+        let snapshot = state.fold.state.snapshot(self.clock.now());
         state.snapshot = Some((Instant::now(), Arc::clone(&snapshot)));
         snapshot
     }

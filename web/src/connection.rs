@@ -46,14 +46,14 @@ impl AsyncWrite for Pipe {
 
 type Handshake = Pin<Box<dyn Future<Output = Result<Secured, SecureError>>>>;
 
-enum State {
+enum Phase {
     Handshake(Handshake),
     Open(Channel),
 }
 
 pub struct Connection {
     pipe: Pipe,
-    state: State,
+    state: Phase,
     /// The content of the last record.
     plain: BytesMut,
     frames: FrameReader,
@@ -69,7 +69,7 @@ impl Connection {
         let mut stream = pipe.clone();
         // The page ends a connection that takes too long.
         let handshake = async move { secure_until(&mut stream, &credentials, Direction::Outbound, pending()).await };
-        let state = State::Handshake(Box::pin(handshake));
+        let state = Phase::Handshake(Box::pin(handshake));
         let mut connection = Self { pipe, state, plain: BytesMut::new(), frames: reader(), chunked: Default::default() };
         connection.continue_handshake()?;
         Ok(connection)
@@ -77,10 +77,10 @@ impl Connection {
 
     /// Returns the peer when the handshake is complete.
     fn continue_handshake(&mut self) -> Result<Option<NodeId>, SecureError> {
-        let State::Handshake(handshake) = &mut self.state else { return Ok(None) };
+        let Phase::Handshake(handshake) = &mut self.state else { return Ok(None) };
         let Poll::Ready(secured) = handshake.as_mut().poll(&mut Context::from_waker(Waker::noop())) else { return Ok(None) };
         let Secured { peer, channel } = secured?;
-        self.state = State::Open(channel);
+        self.state = Phase::Open(channel);
         Ok(Some(peer))
     }
 
@@ -96,7 +96,7 @@ impl Connection {
 
     /// Returns false if the next record is incomplete.
     fn open_record(&mut self) -> Result<bool, SecureError> {
-        let State::Open(channel) = &mut self.state else { return Ok(false) };
+        let Phase::Open(channel) = &mut self.state else { return Ok(false) };
         let (arrived, _) = &mut *lock(&self.pipe.0);
         let Some(length) = channel.next(arrived)? else { return Ok(false) };
         channel.open(&arrived[..length], &mut self.plain)?;
@@ -128,7 +128,7 @@ impl Connection {
 
     /// Encrypts a message after the handshake.
     pub fn send(&mut self, message: &Message) -> Result<(), String> {
-        let State::Open(channel) = &mut self.state else { return Ok(()) };
+        let Phase::Open(channel) = &mut self.state else { return Ok(()) };
         let (_, written) = &mut *lock(&self.pipe.0);
         encode(message)
             .chunks(MAX_RECORD_PLAIN)

@@ -13,7 +13,7 @@ use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
 use rumormill_scenario::state::model::{Abilities, Snapshot, UserCommand};
-use rumormill_scenario::state::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo, RunState};
+use rumormill_scenario::state::{CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo};
 use rumormill_scenario::{NodeCommand, node_command, system_time};
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
@@ -73,7 +73,7 @@ impl NodeBehavior for Gateway {
 }
 
 /// The lines for the dashboard of the class.
-struct Lines {
+struct ClassFeed {
     header: Arc<RawValue>,
     start: Time,
     current: Mutex<CurrentEvents>,
@@ -81,7 +81,7 @@ struct Lines {
     waiting: Arc<Mutex<Option<VecDeque<Arc<RawValue>>>>>,
 }
 
-impl Lines {
+impl ClassFeed {
     fn add(&self, line: &Record) {
         lock(&self.current).add(line);
         let mut waiting = lock(&self.waiting);
@@ -94,7 +94,7 @@ impl Lines {
     }
 }
 
-impl Feed for Lines {
+impl Feed for ClassFeed {
     fn subscribe(&self) -> (Vec<Arc<RawValue>>, NextLine) {
         *lock(&self.waiting) = Some(VecDeque::new());
         let current = lock(&self.current).lines().iter().map(|line| line.to_json(self.start).into()).collect::<Vec<_>>();
@@ -115,10 +115,8 @@ pub struct Member {
     /// Stands for the node outside, with its id.
     gateway: Option<(usize, NodeId)>,
     events: Arc<EventQueue>,
-    lines: Arc<Lines>,
-    state: RunState,
-    /// Keeps its allocation.
-    buffer: Vec<Record>,
+    lines: Arc<ClassFeed>,
+    fold: EventFold,
     counted: Time,
 }
 
@@ -132,9 +130,10 @@ impl Member {
         let name = if name.is_empty() { keys.node_id().short() } else { name.to_owned() };
         let info = RunInfo { title: name.clone(), start, speed_percent: 100, nodes: vec![name.clone()], ..RunInfo::default() };
         let events = EventQueue::new();
-        let lines = Arc::new(Lines { header: info.to_json().into(), start, current: Mutex::default(), waiting: Arc::default() });
-        let mut state = RunState::new(&info);
-        state.base.controls = Abilities { peers: true, ..Abilities::default() };
+        let lines =
+            Arc::new(ClassFeed { header: info.to_json().into(), start, current: Mutex::default(), waiting: Arc::default() });
+        let mut fold = EventFold::new(&info, Arc::clone(&events));
+        fold.state.base.controls = Abilities { peers: true, ..Abilities::default() };
         let mut config = Config { mining: Some(Mining { tries_per_second: Mining::DEFAULT_TRIES }), ..Config::default() };
         // They are read for those who need them.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
@@ -171,8 +170,7 @@ impl Member {
             gateway: None,
             events,
             lines,
-            state,
-            buffer: Vec::new(),
+            fold,
             counted: start,
         })
     }
@@ -260,12 +258,9 @@ impl Member {
     }
 
     pub fn snapshot(&mut self) -> Arc<Snapshot> {
-        self.events.drain(&mut self.buffer);
-        for line in &self.buffer {
-            self.state.update(line);
-            self.lines.add(line);
-        }
-        self.state.snapshot(system_time())
+        let now = system_time();
+        self.fold.catch_up(now, |line| self.lines.add(line));
+        self.fold.state.snapshot(now)
     }
 
     pub fn command(&mut self, command: &UserCommand) {

@@ -5,7 +5,7 @@ use rumormill_node::util::lock;
 use rumormill_scenario::measure::SpeedMeter;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::state::model::{ClockMode, Snapshot, UserCommand};
-use rumormill_scenario::state::{CurrentEvents, EventQueue, Record, RunEvent, RunInfo, RunState};
+use rumormill_scenario::state::{EventFold, EventQueue, RunEvent, RunInfo};
 use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{
     Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, Speed,
@@ -66,10 +66,7 @@ pub struct Run {
     runner: ScenarioRunner<'static>,
     collector: Arc<Collector>,
     info: RunInfo,
-    state: RunState,
-    current: CurrentEvents,
-    /// Keeps its allocation.
-    buffer: Vec<Record>,
+    fold: EventFold,
     /// The lines of the recording, if there is one.
     recording: Option<Vec<u8>>,
     saved: Arc<Mutex<Option<String>>>,
@@ -100,8 +97,8 @@ impl Run {
         };
         let saved: Arc<Mutex<Option<String>>> = Arc::default();
         let slot = Arc::clone(&saved);
-        let mut state = RunState::new(&info);
-        state.base.controls = supported_controls(EngineKind::Simulation, false);
+        let mut fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
+        fold.state.base.controls = supported_controls(EngineKind::Simulation, false);
         let save = Box::new(move |faults: &[TimelineEntry]| {
             let (text, remark) = preset_with_faults(&preset, faults);
             *lock(&slot) = Some(text);
@@ -114,9 +111,7 @@ impl Run {
             runner,
             collector,
             info,
-            state,
-            current: CurrentEvents::default(),
-            buffer: Vec::new(),
+            fold,
             recording: None,
             saved,
             speed,
@@ -131,7 +126,7 @@ impl Run {
         let wait = self.runner.turn().unwrap_or(Duration::MAX);
         self.collect();
         let Some(until) = self.until else { return wait };
-        let is_paused = self.state.base.clock.mode == ClockMode::Paused;
+        let is_paused = self.fold.state.base.clock.mode == ClockMode::Paused;
         if lock(&self.collector.now).since(self.info.start) >= until {
             self.until = None;
             self.command(UserCommand::Speed(self.speed.percent()));
@@ -147,17 +142,12 @@ impl Run {
 
     /// Folds what has happened into the state.
     fn collect(&mut self) {
-        let lost = self.collector.lines.drain(&mut self.buffer);
-        if lost > 0 {
-            self.buffer.push(Record::Control { at: *lock(&self.collector.now), control: RunEvent::Lost { count: lost } });
-        }
-        for line in &self.buffer {
-            self.state.update(line);
-            self.current.add(line);
+        let now = *lock(&self.collector.now);
+        self.fold.catch_up(now, |line| {
             if let Some(recording) = self.recording.as_mut().filter(|recording| recording.len() < MAX_RECORDING) {
                 push_line(recording, line.to_json(self.info.start).get());
             }
-        }
+        });
     }
 
     /// The state now. `interval` is the real time since the last one.
@@ -165,8 +155,8 @@ impl Run {
         self.collect();
         let now = *lock(&self.collector.now);
         let passed = now.since(std::mem::replace(&mut self.shown, now));
-        self.state.base.clock.measured_percent = self.meter.add(interval, passed);
-        self.state.snapshot(now)
+        self.fold.state.base.clock.measured_percent = self.meter.add(interval, passed);
+        self.fold.state.snapshot(now)
     }
 
     pub fn command(&mut self, command: UserCommand) {
@@ -181,7 +171,7 @@ impl Run {
     pub fn record(&mut self) {
         let mut recording = Vec::new();
         push_line(&mut recording, self.info.to_json().get());
-        self.current.lines().iter().for_each(|line| push_line(&mut recording, line.to_json(self.info.start).get()));
+        self.fold.current().for_each(|line| push_line(&mut recording, line.to_json(self.info.start).get()));
         self.recording = Some(recording);
     }
 

@@ -52,7 +52,7 @@ impl ScenarioRunner<'_> {
     pub fn handle_command(&mut self, request: CommandRequest) {
         let Some(result) = self.run_command(&request.command) else { return };
         let (Ok(text) | Err(text)) = &result;
-        self.observer.control(self.now(), RunEvent::Notice { text: text.clone() });
+        self.listener.control(self.now(), RunEvent::Notice { text: text.clone() });
         if let Some(reply) = request.reply {
             // The caller may have given up.
             let _ = reply.send(result);

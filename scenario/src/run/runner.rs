@@ -1,4 +1,4 @@
-//! The scenario runner: connects a backend with the fault scheduler, the expectation checker and observers.
+//! The scenario runner: connects a backend with the fault scheduler, the expectation checker and those who follow the run.
 //!
 //! The real clock only decides how long to wait. In a simulation, the same plan and seed therefore give the same history at any
 //! speed, paused or not, observed or not, unless faults are injected manually.
@@ -52,7 +52,7 @@ pub trait RunListener: Send + Sync {
     }
     /// The run has reached `_now`, and is behind its own clock by `_lag` of real time.
     fn set_time(&self, _now: Time, _lag: Duration) {}
-    /// Blocks until observers have processed the events so far, so that virtual time does not get ahead of them.
+    /// Blocks until those who follow the run have processed the events so far, so that virtual time does not get ahead of them.
     fn wait_until_caught_up(&self) {}
     /// Reports the state of the run so far, and when its expectations are evaluated.
     fn progress(&self, _so_far: &Outcome, _end: Option<Duration>) {}
@@ -103,7 +103,7 @@ pub struct ScenarioRunner<'a> {
     pub(super) settings: RunSettings,
     pub(super) pace: Pace,
     events: Receiver<NodeEvent>,
-    pub(super) observer: Arc<dyn RunListener>,
+    pub(super) listener: Arc<dyn RunListener>,
     pub(super) save: SavePreset,
     /// Whether the user sent commands about peers, which a preset cannot contain.
     pub(super) has_node_commands: bool,
@@ -133,7 +133,7 @@ impl<'a> ScenarioRunner<'a> {
         plan: &Plan,
         settings: RunSettings,
         mut sinks: Vec<EventSink>,
-        observer: Arc<dyn RunListener>,
+        listener: Arc<dyn RunListener>,
         save: SavePreset,
     ) -> Self {
         let checker = ExpectationChecker::new(plan, backend.start_time());
@@ -167,7 +167,7 @@ impl<'a> ScenarioRunner<'a> {
             backend,
             settings,
             events,
-            observer,
+            listener,
             save,
             has_node_commands: false,
             snapshots: Vec::new(),
@@ -271,7 +271,7 @@ impl<'a> ScenarioRunner<'a> {
         });
         self.process_events();
         if is_simulation {
-            self.observer.wait_until_caught_up();
+            self.listener.wait_until_caught_up();
         }
         if !is_reached {
             return if is_simulation { Duration::ZERO } else { (until - start).min(IDLE_WAIT) };
@@ -338,12 +338,12 @@ impl<'a> ScenarioRunner<'a> {
             self.log_fault(message);
         }
         if let Some(latest) = messages.last() {
-            self.observer.control(self.now(), RunEvent::Notice { text: latest.clone() });
+            self.listener.control(self.now(), RunEvent::Notice { text: latest.clone() });
             self.publish_faults();
         }
         while let Some(Moment { scene, .. }) = self.story.pop_front_if(|moment| moment.at <= elapsed) {
             let pauses = scene.pause && self.settings.pauses && self.backend.kind() == EngineKind::Simulation;
-            self.observer.control(self.now(), RunEvent::Scene(scene));
+            self.listener.control(self.now(), RunEvent::Scene(scene));
             if pauses {
                 self.set_pace(self.pace.speed, true);
             }
@@ -374,7 +374,7 @@ impl<'a> ScenarioRunner<'a> {
                     // Otherwise days of virtual time would pass before the user reacts.
                     self.pace.set(Speed::FULL, true, Instant::now(), elapsed);
                 }
-                self.observer.on_failed_run_kept(&outcome);
+                self.listener.on_failed_run_kept(&outcome);
             }
         }
         self.publish_all();
@@ -441,20 +441,20 @@ impl<'a> ScenarioRunner<'a> {
                 Action::Control(node, NodeAction::Start) => {
                     self.checker.expect_node(node);
                     if let Err(reason) = result {
-                        self.observer.control(now, RunEvent::Down { node, reason });
+                        self.listener.control(now, RunEvent::Down { node, reason });
                     }
                 }
                 Action::Control(node, NodeAction::Kill) => {
                     self.process_events();
                     self.checker.on_node_down(self.backend.elapsed(), node);
-                    self.observer.control(now, RunEvent::Down { node, reason: self.faults.kill_reason(node) });
+                    self.listener.control(now, RunEvent::Down { node, reason: self.faults.kill_reason(node) });
                 }
                 Action::Transfer(payment) => self.checker.on_transfer_due(self.faults.is_running(payment.from)),
                 Action::Control(node, NodeAction::Command(Command::Publish { .. })) => {
                     self.checker.on_message_due(self.faults.is_running(node));
                 }
                 Action::Control(node, NodeAction::Pause(paused)) => {
-                    self.observer.control(now, RunEvent::Paused { node, paused });
+                    self.listener.control(now, RunEvent::Paused { node, paused });
                 }
                 _ => {}
             }
@@ -489,9 +489,9 @@ impl<'a> ScenarioRunner<'a> {
             // The other nodes' agreement does not make up for the missing one.
             self.checker.expect_node(node);
             self.log_fault(&format!("n{node} is down: {reason}"));
-            self.observer.control(self.now(), RunEvent::Down { node, reason });
+            self.listener.control(self.now(), RunEvent::Down { node, reason });
         }
-        self.observer.set_time(self.now(), self.pace.lag);
+        self.listener.set_time(self.now(), self.pace.lag);
         let now = Instant::now();
         if now.duration_since(self.last_memory) >= MEMORY_INTERVAL {
             self.last_memory = now;
@@ -499,7 +499,7 @@ impl<'a> ScenarioRunner<'a> {
         }
         if now.duration_since(self.last_progress) >= PROGRESS_INTERVAL {
             self.last_progress = now;
-            self.observer.progress(&self.create_outcome(false), self.settings.duration);
+            self.listener.progress(&self.create_outcome(false), self.settings.duration);
         }
     }
 
@@ -526,26 +526,26 @@ impl<'a> ScenarioRunner<'a> {
             EngineKind::Simulation => self.pace.speed.percent(),
             EngineKind::Sockets => Speed::REAL.percent(),
         };
-        self.observer.control(self.now(), RunEvent::Clock { mode, speed_percent });
+        self.listener.control(self.now(), RunEvent::Clock { mode, speed_percent });
     }
 
     fn publish_faults(&self) {
         let now = self.now();
-        self.observer.control(now, RunEvent::Faults { faults: self.faults.faults() });
-        self.observer.control(now, RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() });
-        self.observer.control(now, RunEvent::Timeline { lines: self.faults.timeline_lines(self.backend.elapsed()) });
-        self.observer.control(now, RunEvent::Links { links: self.faults.link_lines() });
+        self.listener.control(now, RunEvent::Faults { faults: self.faults.faults() });
+        self.listener.control(now, RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() });
+        self.listener.control(now, RunEvent::Timeline { lines: self.faults.timeline_lines(self.backend.elapsed()) });
+        self.listener.control(now, RunEvent::Links { links: self.faults.link_lines() });
     }
 
     fn publish_expectations(&self) {
-        if self.observer.follows_expectations() {
-            self.observer.control(self.now(), RunEvent::Expectations { lines: self.checker.lines() });
+        if self.listener.follows_expectations() {
+            self.listener.control(self.now(), RunEvent::Expectations { lines: self.checker.lines() });
         }
     }
 
     fn log_fault(&self, message: &str) {
         let (target, text) = ("faults".to_owned(), message.to_owned());
-        self.observer.control(self.now(), RunEvent::Log { level: LogLevel::Warn, node: None, target, text });
+        self.listener.control(self.now(), RunEvent::Log { level: LogLevel::Warn, node: None, target, text });
     }
 }
 

@@ -1,6 +1,6 @@
-//! How each event changes the state of the observer.
+//! How each event changes the state of a run.
 
-use super::connections::{Connection, push_bounded};
+use super::connections::{PeerConnection, push_bounded};
 use super::labels::{duration, hundredths, is_history};
 use super::limits::{COUNTERS, RTT_SAMPLES};
 use super::model::{Ban, BlockLine, Direction, Mining, Outbox, Peer, RelayKind, Stall};
@@ -195,10 +195,10 @@ impl RunState {
                     connected_at: at,
                     ..Peer::default()
                 };
-                view.connections.insert(Connection { peer, id, ..Connection::default() });
+                view.connections.insert(PeerConnection { peer, id, ..PeerConnection::default() });
             }
             Event::NewPeer { connection, address, agent, version, height, .. } => {
-                let Some(Connection { peer, .. }) = view.connections.get_mut(*connection) else { return };
+                let Some(PeerConnection { peer, .. }) = view.connections.get_mut(*connection) else { return };
                 peer.is_ready = true;
                 peer.address = address.to_string();
                 peer.agent.clone_from(agent);
@@ -215,7 +215,7 @@ impl RunState {
             Event::Disconnected { connection, reason, traffic, .. } => {
                 let last = view.connections.update_traffic(&[PeerTraffic { connection: connection.0, ..*traffic }]);
                 self.base.totals.add(&last);
-                let Some(Connection { peer, .. }) = view.connections.remove(*connection) else { return };
+                let Some(PeerConnection { peer, .. }) = view.connections.remove(*connection) else { return };
                 if peer.is_ready && view.connections.list.iter().all(|other| !other.peer.is_ready) {
                     view.node.alone_since = at;
                 }
@@ -243,7 +243,7 @@ impl RunState {
                 push_bounded(&mut connection.peer.rtt_history, micros, RTT_SAMPLES);
             }
             Event::Outbox { connection, stats: OutboxStats { messages, bytes, age, dropped } } => {
-                let Some(Connection { peer, .. }) = view.connections.get_mut(*connection) else { return };
+                let Some(PeerConnection { peer, .. }) = view.connections.get_mut(*connection) else { return };
                 let new = dropped.saturating_sub(peer.outbox.dropped);
                 peer.outbox = Outbox { messages: *messages as u64, bytes: *bytes as u64, age: *age, dropped: *dropped };
                 self.base.totals.drops = self.base.totals.drops.saturating_add(new);
@@ -264,7 +264,7 @@ impl RunState {
                 connection.change_reputation(at, *delta, *value, reason.to_string());
             }
             Event::AddressesReceived { connection, count, known } => {
-                let Some(Connection { peer, .. }) = view.connections.get_mut(*connection) else { return };
+                let Some(PeerConnection { peer, .. }) = view.connections.get_mut(*connection) else { return };
                 let addresses = plural(*count as u64, "address", "addresses");
                 peer.last_received = Some(addresses.clone());
                 self.relays.add_note(at, RelayKind::Peers, vec![peer.name.clone(), name.clone()], addresses);

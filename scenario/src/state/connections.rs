@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 #[derive(Clone, Default)]
-pub(super) struct Connection {
+pub(super) struct PeerConnection {
     pub peer: Peer,
     /// The peer's node id.
     pub id: NodeId,
@@ -25,7 +25,7 @@ pub(super) struct Connection {
 /// Connections by number. A late event of an old connection cannot affect a newer one to the same peer.
 #[derive(Clone, Default)]
 pub(super) struct Connections {
-    pub list: Vec<Connection>,
+    pub list: Vec<PeerConnection>,
     /// Reputations of disconnected peers, the latest last. The node remembers them too.
     pub remembered: Vec<(NodeId, Vec<ReputationChange>)>,
 }
@@ -35,16 +35,16 @@ impl Connections {
         self.list.binary_search_by_key(&id.0, |connection| connection.peer.connection)
     }
 
-    pub fn get(&self, id: ConnectionId) -> Option<&Connection> {
+    pub fn get(&self, id: ConnectionId) -> Option<&PeerConnection> {
         self.position(id).ok().map(|position| &self.list[position])
     }
 
-    pub fn get_mut(&mut self, id: ConnectionId) -> Option<&mut Connection> {
+    pub fn get_mut(&mut self, id: ConnectionId) -> Option<&mut PeerConnection> {
         self.position(id).ok().map(|position| &mut self.list[position])
     }
 
     /// Adds a connection. A known peer keeps its reputation.
-    pub fn insert(&mut self, mut connection: Connection) {
+    pub fn insert(&mut self, mut connection: PeerConnection) {
         let peer = &mut connection.peer;
         if let Some(position) = self.remembered.iter().position(|(id, _)| *id == connection.id) {
             (_, peer.reputation_history) = self.remembered.remove(position);
@@ -57,7 +57,7 @@ impl Connections {
         }
     }
 
-    pub fn remove(&mut self, id: ConnectionId) -> Option<Connection> {
+    pub fn remove(&mut self, id: ConnectionId) -> Option<PeerConnection> {
         let removed = self.list.remove(self.position(id).ok()?);
         let history = &removed.peer.reputation_history;
         if !history.is_empty() && self.list.iter().all(|other| other.id != removed.id) {
@@ -106,7 +106,7 @@ impl Connections {
     }
 }
 
-impl Connection {
+impl PeerConnection {
     pub fn count_block(&mut self, at: Duration, is_downloading: bool) {
         let received = &mut self.peer.received_blocks;
         *received += 1;

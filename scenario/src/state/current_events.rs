@@ -1,4 +1,4 @@
-//! The events that describe the current state of nodes, for an observer that starts later than the nodes.
+//! The events that describe the current state of nodes, for a subscriber that starts later than the nodes.
 
 use super::{Record, RunEvent};
 use rumormill_node::chain::{BlockId, NodeId};

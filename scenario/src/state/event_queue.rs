@@ -11,24 +11,24 @@ use std::time::Duration;
 /// Producers push under a short lock, and the consumer swaps its buffer with the content of the queue. When the queue is full,
 /// items are dropped and counted, those of low priority first.
 pub struct Queue<T> {
-    state: Mutex<State<T>>,
+    state: Mutex<Content<T>>,
     filled: Condvar,
     drained: Condvar,
     capacity: usize,
 }
 
-struct State<T> {
+struct Content<T> {
     items: Vec<T>,
     dropped: u64,
     closed: bool,
 }
 
-/// What happens in a run, in order: the events of its nodes, and controls.
+/// What happens in a run, in order: the events of its nodes, and those of the run itself.
 pub type EventQueue = Queue<Record>;
 
 impl<T> Queue<T> {
     pub fn with_capacity(capacity: usize) -> Arc<Self> {
-        let state = State { items: Vec::new(), dropped: 0, closed: false };
+        let state = Content { items: Vec::new(), dropped: 0, closed: false };
         Arc::new(Self { state: Mutex::new(state), filled: Condvar::new(), drained: Condvar::new(), capacity: capacity.max(1) })
     }
 
@@ -84,7 +84,7 @@ impl<T> Queue<T> {
     }
 
     fn wait_for(&self, count: usize, timeout: Duration) -> bool {
-        let is_waiting = |state: &mut State<T>| state.items.len() < count && !state.closed;
+        let is_waiting = |state: &mut Content<T>| state.items.len() < count && !state.closed;
         let (state, _) =
             self.filled.wait_timeout_while(lock(&self.state), timeout, is_waiting).unwrap_or_else(PoisonError::into_inner);
         !state.items.is_empty()

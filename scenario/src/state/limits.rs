@@ -1,4 +1,4 @@
-//! Limits of the telemetry.
+//! Limits of the state of a run, each with its unit and reason.
 
 use std::time::Duration;
 
@@ -68,7 +68,7 @@ pub const LAG_BLOCKS: u64 = 2;
 pub const LAG_GRACE: Duration = Duration::from_secs(3);
 /// Interval at which states that depend on the time are updated.
 pub const TICK: Duration = Duration::from_millis(250);
-/// Updates made up for after a gap: ten minutes. An event far in the future must not block the observer.
+/// Updates made up for after a gap: ten minutes. An event far in the future must not block the state of the run.
 pub const MAX_TICKS: u64 = 2_400;
 /// Time constant for smoothing the rate of a synchronization.
 pub const SYNC_SMOOTHING: Duration = Duration::from_secs(5);

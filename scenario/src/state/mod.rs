@@ -1,8 +1,8 @@
 //! The state of a run, as the dashboard, RPC and metrics show it.
 //!
-//! Nodes and the runner put [`Record`]s into a bounded [`EventQueue`]. [`RunState`] folds them, one at a time and without a clock, and
-//! gives immutable snapshots of the [`model`], in which [`diagnosis`] finds the problems. So a live run and its recording look the
-//! same. [`Lines`] prints the same records as text or JSON.
+//! Nodes and the runner put [`Record`]s into a bounded [`EventQueue`], from which an [`EventFold`] folds them into the [`RunState`].
+//! The state reads no clock, so a live run and its recording look the same. It gives immutable snapshots of the [`model`], in which
+//! [`diagnosis`] finds the problems. [`Lines`] prints the same records as text or JSON.
 
 mod apply_event;
 mod block_tree;
@@ -11,6 +11,7 @@ mod current_events;
 pub mod diagnosis;
 mod event_lines;
 mod event_queue;
+mod fold;
 pub(crate) mod labels;
 pub mod limits;
 pub mod model;
@@ -24,6 +25,7 @@ pub(crate) use connections::push_bounded;
 pub use current_events::CurrentEvents;
 pub use event_lines::{Format, Lines, affects_lines};
 pub use event_queue::{EventQueue, Queue, tee};
+pub use fold::EventFold;
 pub use labels::{Names, describe, level};
 pub use records::{LinkLine, Record, RunEvent, RunInfo};
 pub use run_state::RunState;

@@ -67,7 +67,8 @@ pub struct LinkLine {
     pub back: LinkConditions,
 }
 
-/// A change that no event reports. Controls that describe a state replace the previous one of their kind.
+/// An event of the run itself, which no node reports. One that describes a state replaces the previous one of its kind. Recordings and
+/// RPC call it a control.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, strum::VariantNames)]
 #[serde(tag = "control", rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]

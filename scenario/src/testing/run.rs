@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// All times are milliseconds since its start.
 pub struct Run {
-    pub observer: RunState,
+    pub run_state: RunState,
     pub start: u64,
 }
 
@@ -45,7 +45,7 @@ impl Run {
             nodes: (0..count).map(|index| format!("n{index}")).collect(),
             ..RunInfo::default()
         };
-        let mut run = Self { observer: RunState::new(&info), start };
+        let mut run = Self { run_state: RunState::new(&info), start };
         for index in 0..count {
             run.started(0, index, 0);
         }
@@ -58,16 +58,16 @@ impl Run {
 
     pub fn event(&mut self, millis: u64, node: u32, event: Event) {
         let at = self.now(millis);
-        self.observer.observe(&NodeEvent { at, node, event });
+        self.run_state.observe(&NodeEvent { at, node, event });
     }
 
     pub fn apply(&mut self, millis: u64, control: RunEvent) {
-        self.observer.apply(self.now(millis), &control);
+        self.run_state.apply(self.now(millis), &control);
     }
 
     pub fn snapshot(&mut self, millis: u64) -> Arc<Snapshot> {
         let now = self.now(millis);
-        self.observer.snapshot(now)
+        self.run_state.snapshot(now)
     }
 
     pub fn started(&mut self, millis: u64, node: u32, height: u64) {

@@ -92,7 +92,7 @@ impl Player {
     pub fn measure(&mut self, real: Duration, load: Load) {
         let played = std::mem::take(&mut self.unmeasured);
         let percent = if self.is_seeking() { None } else { self.speed_meter.add(real, played) };
-        let base = &mut self.playhead.observer.base;
+        let base = &mut self.playhead.run_state.base;
         (base.clock.measured_percent, base.load) = (percent, load);
     }
 
@@ -182,14 +182,14 @@ impl Player {
             None if self.has_ended() => ClockMode::Ended,
             _ => ClockMode::Live,
         };
-        let base = &mut self.playhead.observer.base;
+        let base = &mut self.playhead.run_state.base;
         base.controls = Abilities { pause: true, step: true, speed: true, ..Abilities::default() };
         base.recording = Some(recording);
         (base.clock.mode, base.clock.speed_percent) = (mode, self.speed.percent());
         let recorded_notice = base.notice.clone();
         base.notice = self.notice.clone().or(base.notice.take());
-        let snapshot = self.playhead.observer.snapshot(self.playhead.reader.run.start + self.at);
-        self.playhead.observer.base.notice = recorded_notice;
+        let snapshot = self.playhead.run_state.snapshot(self.playhead.reader.run.start + self.at);
+        self.playhead.run_state.base.notice = recorded_notice;
         snapshot
     }
 
@@ -237,7 +237,7 @@ impl Player {
 /// The state after some line.
 struct Playhead {
     reader: Reader,
-    observer: RunState,
+    run_state: RunState,
     /// The end of the last valid line.
     end: Position,
     /// The highest run time of the played lines.
@@ -252,14 +252,14 @@ struct Checkpoint {
     played: Duration,
     /// Seeks to earlier moments cannot use the checkpoint.
     updated_until: Duration,
-    observer: RunState,
+    run_state: RunState,
 }
 
 impl Playhead {
     fn new(reader: Reader, end: Position, log_level: LogLevel) -> Self {
-        let mut observer = RunState::new(&reader.run);
-        observer.log_level = log_level;
-        Self { reader, observer, end, played: Duration::ZERO, next: None }
+        let mut run_state = RunState::new(&reader.run);
+        run_state.log_level = log_level;
+        Self { reader, run_state, end, played: Duration::ZERO, next: None }
     }
 
     /// The run time of the next line; `None` at the end.
@@ -283,7 +283,7 @@ impl Playhead {
         }
         let Some((_, at, line)) = self.next.take() else { return };
         self.played = at;
-        self.observer.update(&line);
+        self.run_state.update(&line);
     }
 
     fn position(&self) -> Position {
@@ -291,16 +291,16 @@ impl Playhead {
     }
 
     fn checkpoint(&self) -> Checkpoint {
-        let updated_until = self.played.max(self.observer.updated_until());
-        Checkpoint { position: self.position(), played: self.played, updated_until, observer: self.observer.clone() }
+        let updated_until = self.played.max(self.run_state.updated_until());
+        Checkpoint { position: self.position(), played: self.played, updated_until, run_state: self.run_state.clone() }
     }
 
     fn restore(&mut self, checkpoint: &Checkpoint) -> Result<(), RecordingError> {
         self.reader.seek(checkpoint.position)?;
-        let generation = self.observer.base.generation;
-        self.observer.clone_from(&checkpoint.observer);
+        let generation = self.run_state.base.generation;
+        self.run_state.clone_from(&checkpoint.run_state);
         // Must rise even after a seek back.
-        self.observer.base.generation = generation;
+        self.run_state.base.generation = generation;
         self.played = checkpoint.played;
         self.next = None;
         Ok(())

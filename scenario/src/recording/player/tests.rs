@@ -61,7 +61,7 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
         ..RunInfo::default()
     };
     let recorder = Recorder::create(&path, &info, |reason| panic!("{reason}")).unwrap();
-    let mut observer = RunState::new(&info);
+    let mut run_state = RunState::new(&info);
     let events = Arc::new(Mutex::new(Vec::new()));
     let (received, sink) = (events.clone(), recorder.sink());
     sim.set_events(Arc::new(move |event: NodeEvent| {
@@ -80,11 +80,11 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
     }
     let mut live = Vec::new();
     for round in 0..seconds * snapshots {
-        let apply = |observer: &mut RunState, sim: &Simulation, control: RunEvent| {
+        let apply = |run_state: &mut RunState, sim: &Simulation, control: RunEvent| {
             for event in events.lock().unwrap().drain(..) {
-                observer.observe(&event);
+                run_state.observe(&event);
             }
-            observer.apply(sim.now(), &control);
+            run_state.apply(sim.now(), &control);
             recorder.control(sim.now(), control);
         };
         if round % snapshots == 0 {
@@ -96,32 +96,32 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
                 2 => {
                     let text = "n0 cut off".to_owned();
                     let line = TimelineLine { at, text: text.clone(), done: true };
-                    apply(&mut observer, &sim, RunEvent::Timeline { lines: vec![line] });
+                    apply(&mut run_state, &sim, RunEvent::Timeline { lines: vec![line] });
                     for pair in [(0, 1), (0, 5)] {
                         sim.set_cut(pair.0, pair.1, true);
                     }
-                    apply(&mut observer, &sim, RunEvent::Cuts { pairs: vec![(0, 1), (0, 5)] });
+                    apply(&mut run_state, &sim, RunEvent::Cuts { pairs: vec![(0, 1), (0, 5)] });
                     let until = Some(at + 10 * SECOND);
                     let fault = FaultLine { number: 1, text, since: at, until, ..FaultLine::default() };
-                    apply(&mut observer, &sim, RunEvent::Faults { faults: vec![fault] });
+                    apply(&mut run_state, &sim, RunEvent::Faults { faults: vec![fault] });
                     let there = LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() };
                     let link = LinkLine { from: 2, to: 1, there, ..LinkLine::default() };
-                    apply(&mut observer, &sim, RunEvent::Links { links: vec![link] });
+                    apply(&mut run_state, &sim, RunEvent::Links { links: vec![link] });
                 }
                 12 => {
                     for pair in [(0, 1), (0, 5)] {
                         sim.set_cut(pair.0, pair.1, false);
                     }
-                    apply(&mut observer, &sim, RunEvent::Cuts { pairs: Vec::new() });
-                    apply(&mut observer, &sim, RunEvent::Faults { faults: Vec::new() });
+                    apply(&mut run_state, &sim, RunEvent::Cuts { pairs: Vec::new() });
+                    apply(&mut run_state, &sim, RunEvent::Faults { faults: Vec::new() });
                 }
                 15 => {
                     sim.kill(3);
-                    apply(&mut observer, &sim, RunEvent::Down { node: 3, reason: "killed manually".to_owned() });
+                    apply(&mut run_state, &sim, RunEvent::Down { node: 3, reason: "killed manually".to_owned() });
                 }
                 22 => sim.restart(3).unwrap(),
-                25 => apply(&mut observer, &sim, RunEvent::Paused { node: 2, paused: true }),
-                26 => apply(&mut observer, &sim, RunEvent::Notice { text: "saved".to_owned() }),
+                25 => apply(&mut run_state, &sim, RunEvent::Paused { node: 2, paused: true }),
+                26 => apply(&mut run_state, &sim, RunEvent::Notice { text: "saved".to_owned() }),
                 _ => {}
             }
         }
@@ -129,9 +129,9 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
         sim.run_for(SECOND / snapshots - MARGIN);
         recorder.wait_for_room(&AtomicBool::new(false));
         for event in events.lock().unwrap().drain(..) {
-            observer.observe(&event);
+            run_state.observe(&event);
         }
-        let snapshot = observer.snapshot(sim.now());
+        let snapshot = run_state.snapshot(sim.now());
         if (round + 1) % snapshots == 0 {
             live.push((sim.elapsed(), normalized(&snapshot)));
         }

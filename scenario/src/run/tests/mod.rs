@@ -64,12 +64,12 @@ at_most = 0
 "#;
 
 #[derive(Default)]
-struct RecordingObserver {
+struct RecordingListener {
     controls: Mutex<Vec<RunEvent>>,
     max_lag: Mutex<Duration>,
 }
 
-impl RunListener for RecordingObserver {
+impl RunListener for RecordingListener {
     fn control(&self, _: Time, control: RunEvent) {
         self.controls.lock().unwrap().push(control);
     }
@@ -85,7 +85,7 @@ fn counts(outcome: &Outcome) -> (usize, usize, usize) {
     (outcome.count(Verdict::Met), outcome.count(Verdict::Missed), outcome.count(Verdict::Pending))
 }
 
-impl RecordingObserver {
+impl RecordingListener {
     fn notices(&self) -> Vec<String> {
         let controls = self.controls.lock().unwrap();
         let notice = |control: &RunEvent| if let RunEvent::Notice { text } = control { Some(text.clone()) } else { None };
@@ -98,11 +98,11 @@ pub(crate) struct Run {
     pub checker: ExpectationChecker,
     faults: FaultScheduler,
     events: Vec<NodeEvent>,
-    observer: Arc<RecordingObserver>,
+    observer: Arc<RecordingListener>,
 }
 
 fn run(backend: &mut dyn Backend, plan: &Plan, speed: Speed, commands: Vec<UserCommand>) -> Run {
-    let (observer, events) = (Arc::new(RecordingObserver::default()), Arc::new(Mutex::new(Vec::new())));
+    let (observer, events) = (Arc::new(RecordingListener::default()), Arc::new(Mutex::new(Vec::new())));
     let sink: EventSink = {
         let events = events.clone();
         Arc::new(move |event| events.lock().unwrap().push(event))
@@ -223,7 +223,7 @@ fn traffic_continues_after_the_verdict() {
     // On the dashboard, a run continues after its verdict.
     let settings = RunSettings { duration: plan.duration, end_after_verdict: false, ..RunSettings::default() };
     let (_sender, commands) = channel::<UserCommand>();
-    let observer = Arc::<RecordingObserver>::default();
+    let observer = Arc::<RecordingListener>::default();
     let save: SavePreset = Box::new(|_| String::new());
     let runner = ScenarioRunner::new(&mut backend, &plan, settings, vec![sink], observer, save);
     let (outcome, ..) = runner.run(&commands, &shutdown);

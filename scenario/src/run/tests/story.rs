@@ -4,7 +4,7 @@ use crate::state::model::ClockMode;
 
 /// Continues a run that pauses.
 struct Continuing {
-    recording: RecordingObserver,
+    recording: RecordingListener,
     sender: Mutex<std::sync::mpsc::Sender<UserCommand>>,
 }
 
@@ -29,7 +29,7 @@ fn story_is_told_and_pauses_only_where_somebody_can_continue() {
         let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
         let settings = RunSettings { duration: plan.duration, pauses, ..RunSettings::default() };
         let (sender, commands) = channel();
-        let observer = Arc::new(Continuing { recording: RecordingObserver::default(), sender: Mutex::new(sender) });
+        let observer = Arc::new(Continuing { recording: RecordingListener::default(), sender: Mutex::new(sender) });
         let save: SavePreset = Box::new(|_| String::new());
         let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), observer.clone(), save);
         let (outcome, ..) = runner.run(&commands, &AtomicBool::new(false));

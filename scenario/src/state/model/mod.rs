@@ -1,6 +1,6 @@
 //! The data that the dashboard draws.
 //!
-//! An observer of nodes (a cluster, a single node or a replay) publishes immutable [`Snapshot`]s, and the dashboard only reads
+//! The state of a run (a cluster, a single node or a replay) gives immutable [`Snapshot`]s, and the dashboard only reads
 //! them. All times are run times: durations since the start of the run, virtual in a simulation.
 
 use crate::preset::Moment;

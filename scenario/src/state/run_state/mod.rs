@@ -312,16 +312,27 @@ impl RunState {
         }
         let positions: BTreeMap<NodeId, u32> = external_peers.keys().copied().zip(0..).collect();
 
-        /// A link, the end whose traffic counters are used, and packets sent and lost.
-        type Entry = (Link, u32, (u64, u64));
-        let mut links: BTreeMap<(u32, LinkEnd), Entry> = BTreeMap::new();
-        let new_link = |from: u32, to: LinkEnd, counted_by: u32| (Link { from, to, ..Link::default() }, counted_by, (0, 0));
+        struct CountedLink {
+            link: Link,
+            /// The end whose traffic counters are used.
+            counted_by: u32,
+            packets_sent: u64,
+            packets_lost: u64,
+        }
+        let mut links: BTreeMap<(u32, LinkEnd), CountedLink> = BTreeMap::new();
+        let new_link = |from: u32, to: LinkEnd, counted_by: u32| CountedLink {
+            link: Link { from, to, ..Link::default() },
+            counted_by,
+            packets_sent: 0,
+            packets_lost: 0,
+        };
         for (index, connection) in connections() {
             let (from, to) = match connection.peer.node {
                 Some(other) => (index.min(other), LinkEnd::Node(index.max(other))),
                 None => (index, LinkEnd::ExternalPeer(positions[&connection.id])),
             };
-            let (link, counted_by, packets) = links.entry((from, to)).or_insert_with(|| new_link(from, to, index));
+            let CountedLink { link, counted_by, packets_sent, packets_lost } =
+                links.entry((from, to)).or_insert_with(|| new_link(from, to, index));
             if *counted_by == index {
                 let TrafficSample { bytes_in, bytes_out, .. } = connection.rate;
                 link.rate = link.rate.saturating_add(bytes_in).saturating_add(bytes_out);
@@ -329,20 +340,21 @@ impl RunState {
             link.rtt = link.rtt.or(connection.peer.rtt);
             // Losses are counted by the sender, so both ends are added.
             if let Some((sent, lost)) = connection.losses.recent() {
-                *packets = (packets.0.saturating_add(sent), packets.1.saturating_add(lost));
-                link.lost = Some(parts_per_million(packets.1, packets.0));
+                *packets_sent = packets_sent.saturating_add(sent);
+                *packets_lost = packets_lost.saturating_add(lost);
+                link.lost = Some(parts_per_million(*packets_lost, *packets_sent));
             }
         }
         for &(from, to) in &self.cuts {
             let to = LinkEnd::Node(to);
-            links.entry((from, to)).or_insert_with(|| new_link(from, to, from)).0.cut = true;
+            links.entry((from, to)).or_insert_with(|| new_link(from, to, from)).link.cut = true;
         }
         for LinkLine { from, to, there, back } in &self.link_conditions {
-            if let Some((link, ..)) = links.get_mut(&(*from.min(to), LinkEnd::Node(*from.max(to)))) {
+            if let Some(CountedLink { link, .. }) = links.get_mut(&(*from.min(to), LinkEnd::Node(*from.max(to)))) {
                 link.configured = Some(if from <= to { (*there, *back) } else { (*back, *there) });
             }
         }
-        (links.into_values().map(|(link, ..)| link).collect(), external_peers.into_values().collect())
+        (links.into_values().map(|counted| counted.link).collect(), external_peers.into_values().collect())
     }
 }
 

@@ -68,12 +68,12 @@ fn controls_are_logged() {
 #[test]
 fn node_is_starting_until_its_first_event() {
     let run = RunInfo { nodes: vec!["a".to_owned()], ..RunInfo::default() };
-    let mut observer = RunState::new(&run);
-    let snapshot = observer.snapshot(Time(5_000_000));
+    let mut run_state = RunState::new(&run);
+    let snapshot = run_state.snapshot(Time(5_000_000));
     assert_eq!(snapshot.nodes[0].state, NodeState::Starting);
     assert_eq!(snapshot.problems, diagnose(&snapshot));
     assert_eq!(snapshot.clock.elapsed, Duration::from_secs(5));
-    assert_eq!(observer.snapshot(Time(5_000_000)).generation, snapshot.generation + 1);
+    assert_eq!(run_state.snapshot(Time(5_000_000)).generation, snapshot.generation + 1);
 }
 
 #[test]
@@ -329,7 +329,7 @@ fn debug_lines_do_not_displace_warnings() {
     }
     let snapshot = run.snapshot(8_000);
     assert_eq!(snapshot.logs.len(), limits::LOG_LINES + limits::DEBUG_LOG_LINES);
-    run.observer.log_level = LogLevel::Warn;
+    run.run_state.log_level = LogLevel::Warn;
     run.event(9_000, 0, Event::Mining { height: 77, difficulty: 7_777 });
     assert!(!run.snapshot(9_000).logs.iter().any(|line| line.text.contains("7777")));
 }
@@ -358,7 +358,7 @@ fn dropped_events_are_logged() {
 #[test]
 fn events_of_unknown_nodes_and_before_the_start_are_accepted() {
     let mut run = Run::new(1);
-    run.observer.observe(&NodeEvent { at: Time(0), node: 3, event: Event::Stopped });
+    run.run_state.observe(&NodeEvent { at: Time(0), node: 3, event: Event::Stopped });
     run.disconnect(0, 0, 5, 77);
     run.traffic(0, 0, &[]);
     let snapshot = run.snapshot(0);
