@@ -39,7 +39,7 @@ pub enum Source {
 }
 
 #[derive(Debug)]
-pub struct Entry {
+pub struct Setting {
     pub key: Key,
     /// Null if there is neither a value nor a default.
     pub value: Value,
@@ -48,7 +48,7 @@ pub struct Entry {
     span: Option<Span>,
 }
 
-impl Entry {
+impl Setting {
     /// Sets the value, unless a source that overrides this one has set it.
     fn set(&mut self, value: Value, source: Source, span: Option<Span>) {
         if self.source <= source {
@@ -67,7 +67,7 @@ struct File {
 /// The merged layers and the errors in them.
 #[derive(Debug)]
 pub struct Layers {
-    pub entries: Vec<Entry>,
+    pub entries: Vec<Setting>,
     file: Option<File>,
     file_errors: Report,
     errors: Vec<String>,
@@ -100,7 +100,7 @@ impl Layers {
         layers
     }
 
-    pub fn entry(&self, name: &str) -> Option<&Entry> {
+    pub fn entry(&self, name: &str) -> Option<&Setting> {
         self.entries.iter().find(|entry| entry.key.name() == name)
     }
 
@@ -153,7 +153,7 @@ impl Layers {
     }
 
     /// Where the value of a key comes from, in words.
-    pub fn describe_source(&self, Entry { key, value, source, span }: &Entry) -> String {
+    pub fn describe_source(&self, Setting { key, value, source, span }: &Setting) -> String {
         match (source, &self.file) {
             (Source::Argument, _) => key.argument(value),
             (Source::Environment, _) => key.variable(),
@@ -228,7 +228,7 @@ impl Layers {
             return Ok(());
         }
         match self.entry("data_dir") {
-            Some(Entry { value, source: Source::File, .. }) => {
+            Some(Setting { value, source: Source::File, .. }) => {
                 let same = value.as_str().is_some_and(|other| absolute(other).ok() == absolute(&data_dir).ok());
                 if !same {
                     let problem = format!("`data_dir` is not {}, where this file is", data_dir.display());
@@ -237,7 +237,7 @@ impl Layers {
             }
             // The file belongs to the data next to it, whatever port it sets. Only nodes on any free port share a file, but not a
             // directory.
-            Some(Entry { value: Value::Null, .. }) if port != 0 && !self.is_ephemeral() => {
+            Some(Setting { value: Value::Null, .. }) if port != 0 && !self.is_ephemeral() => {
                 self.set("data_dir", data_dir.to_string_lossy().into(), Source::File);
             }
             _ => {}
@@ -314,7 +314,7 @@ impl Layers {
 }
 
 /// The arguments, and the defaults of those that are not given.
-fn read_arguments(mut values: Value, matches: &ArgMatches) -> Vec<Entry> {
+fn read_arguments(mut values: Value, matches: &ArgMatches) -> Vec<Setting> {
     let is_given = |argument: &str| matches.value_source(argument) == Some(ValueSource::CommandLine);
     let entry = |key: Key| {
         let value = match key.shared {
@@ -323,7 +323,7 @@ fn read_arguments(mut values: Value, matches: &ArgMatches) -> Vec<Entry> {
         };
         let is_off = value.is_boolean() && is_given(&format!("no_{}", key.name()));
         let source = if is_off || is_given(key.name()) { Source::Argument } else { Source::Default };
-        Entry { key, value: if is_off { false.into() } else { value }, source, span: None }
+        Setting { key, value: if is_off { false.into() } else { value }, source, span: None }
     };
     Key::all().into_iter().map(entry).collect()
 }

@@ -1,6 +1,7 @@
-//! The configuration of `rumormill node`: arguments override variables, which override `node.toml`.
+//! The user's configuration. For a node it has layers: arguments override variables, which override `node.toml`.
 //!
-//! [`settings`] defines all keys in one struct, and [`layers`] reads and merges them.
+//! [`settings`] defines all keys of a node in one struct, and [`layers`] reads and merges them, keeping the source of each value for
+//! errors. [`preferences`] are the settings of the dashboard in `config.toml`, and [`values`] parses the values of arguments.
 
 mod layers;
 pub mod preferences;
@@ -41,6 +42,7 @@ const COMMENT_COLUMN: usize = 36;
 
 /// The arguments of `rumormill node` that configure it.
 #[derive(Debug, Args)]
+#[command(mut_args = settings::mention_default)]
 pub struct ConfigArguments {
     #[command(flatten)]
     settings: Settings,

@@ -70,12 +70,11 @@ pub struct Settings {
     #[arg(long, value_name = "NAME", default_value = "lab")]
     pub chain: ChainName,
 
-    /// Plot for the chain `space`, made by `rumormill plot` [default: the one in the data directory, or a small one in memory]
+    /// Plot for the chain `space`, made by `rumormill plot`
     #[arg(long, value_name = "FILE")]
     pub plot: Option<String>,
 
-    /// Directory of the chain, the node's key and its node.toml. In a file, relative to the directory of that file [default: one
-    /// for each port, in the platform's data directory]
+    /// Directory of the chain, the node's key and its node.toml. In a file, relative to the directory of that file
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<String>,
 
@@ -87,7 +86,7 @@ pub struct Settings {
     #[serde(skip)]
     no_ephemeral: bool,
 
-    /// Name on the dashboard: up to 16 letters, digits, '-', '_' and '.' [default: the node's short id]
+    /// Name on the dashboard: up to 16 letters, digits, '-', '_' and '.'
     #[arg(long, value_name = "NAME")]
     pub name: Option<NodeName>,
 
@@ -135,8 +134,7 @@ pub struct Settings {
     #[serde(skip)]
     no_rpc: bool,
 
-    /// Port of the JSON-RPC server; 0 is any free one [default: PORT + 1000, or a free one if that is in use or another node needs
-    /// it]
+    /// Port of the JSON-RPC server; 0 is any free one
     #[arg(long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
     pub rpc_port: Option<u16>,
 
@@ -157,10 +155,33 @@ pub struct Settings {
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "3")]
     pub min_peers: Peers,
 
-    /// Maximum number of inbound connections from one IP address (IPv6: one /64), 1 to 1000 or unlimited [default: unlimited, or
-    /// 4 with the profile public]
+    /// Maximum number of inbound connections from one IP address (IPv6: one /64), 1 to 1000 or unlimited
     #[arg(long, value_name = "N", allow_negative_numbers = true)]
     pub max_per_ip: Option<MaxPerIp>,
+}
+
+/// The defaults that are no plain values, in words.
+const DEFAULTS_IN_WORDS: [(&str, &str); 5] = [
+    ("plot", "the one in the data directory, or a small one in memory"),
+    ("data_dir", "one for each port, in the platform's data directory"),
+    ("name", "the node's short id"),
+    ("rpc_port", "PORT + 1000, or a free one if that is in use or another node needs it"),
+    ("max_per_ip", "unlimited, or 4 with the profile public"),
+];
+
+fn default_in_words(key: &str) -> Option<&'static str> {
+    DEFAULTS_IN_WORDS.into_iter().find(|(name, _)| *name == key).map(|(_, words)| words)
+}
+
+fn meaning(argument: &Arg) -> String {
+    argument.get_help().map(ToString::to_string).unwrap_or_default()
+}
+
+/// Ends the help of an argument with its default, as clap does it for those with a plain value.
+pub fn mention_default(argument: Arg) -> Arg {
+    let Some(default) = default_in_words(argument.get_id().as_str()) else { return argument };
+    let help = format!("{} [default: {default}]", meaning(&argument));
+    argument.help(help)
 }
 
 impl Default for Settings {
@@ -343,13 +364,14 @@ impl Key {
 
     /// What the key means, and its default in words.
     pub fn help(&self) -> (String, String) {
-        let help = self.argument.get_help().map(ToString::to_string).unwrap_or_default();
-        let (description, default) = help.split_once(" [default: ").unwrap_or((&help, "none"));
+        if let Some(shared) = self.shared {
+            return shared.help();
+        }
         let default = match self.argument.get_default_values() {
             [value, ..] => value.to_string_lossy().into_owned(),
-            [] => default.trim_end_matches(']').to_owned(),
+            [] => default_in_words(self.name()).unwrap_or("none").to_owned(),
         };
-        (description.to_owned(), default)
+        (meaning(&self.argument), default)
     }
 }
 

@@ -10,6 +10,30 @@ use std::sync::LazyLock;
 /// The JSON schema of preset files.
 pub fn schema() -> &'static Value {
     static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
+        let mut schema = derived_schema().clone();
+        mention_defaults(&mut schema);
+        schema
+    });
+    &SCHEMA
+}
+
+/// The keyword for a default that is no plain value, in words.
+pub(super) const DEFAULT_IN_WORDS: &str = "x-default";
+
+/// Moves the defaults in words to the end of the descriptions, because editors show only those.
+fn mention_defaults(schema: &mut Value) {
+    let Some(object) = schema.as_object_mut() else { return };
+    if let Some(Value::String(default)) = object.shift_remove(DEFAULT_IN_WORDS)
+        && let Some(Value::String(description)) = object.get_mut("description")
+    {
+        description.push_str(&format!(" Default: {default}."));
+    }
+    object.values_mut().for_each(mention_defaults);
+}
+
+/// The schema in which the meaning of each key and its default are still apart.
+pub(super) fn derived_schema() -> &'static Value {
+    static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
         let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
         let mut schema = settings.into_generator().into_root_schema_for::<Preset>().to_value();
         schema["title"] = json!("Rumormill preset");

@@ -3,7 +3,7 @@
 
 use super::document::{Checker, SpannedValue};
 use super::names::NodeNames;
-use super::schema::{Variant, names, schema};
+use super::schema::{DEFAULT_IN_WORDS, Variant, derived_schema, names};
 use super::tuning::Tuning;
 use crate::values::toml_errors::Report;
 use crate::values::units::Unit;
@@ -26,7 +26,7 @@ pub struct SharedKey {
 impl SharedKey {
     pub fn all() -> impl Iterator<Item = Self> {
         SHARED_TABLES.into_iter().flat_map(|table| {
-            let properties = schema()["properties"].get(table).map(Variant).into_iter().flat_map(Variant::properties);
+            let properties = derived_schema()["properties"].get(table).map(Variant).into_iter().flat_map(Variant::properties);
             properties.map(move |(key, schema)| Self { table, key, schema })
         })
     }
@@ -44,12 +44,8 @@ impl SharedKey {
     /// What the key means, and its default in words.
     pub fn help(&self) -> (String, String) {
         let text = self.schema["description"].as_str().unwrap_or_default().replace('\n', " ");
-        let text = text.trim_end_matches('.');
-        let (meaning, default) = match (text.split_once(" Default: "), self.written_default()) {
-            (Some((meaning, default)), _) => (meaning.trim_end_matches('.'), default.to_owned()),
-            (None, default) => (text, default.unwrap_or_else(|| "none".to_owned())),
-        };
-        (meaning.to_owned(), default)
+        let default = self.schema[DEFAULT_IN_WORDS].as_str().map(str::to_owned).or_else(|| self.written_default());
+        (text.trim_end_matches('.').to_owned(), default.unwrap_or_else(|| "none".to_owned()))
     }
 
     fn written_default(&self) -> Option<String> {

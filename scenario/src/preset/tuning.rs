@@ -1,5 +1,5 @@
 //! Parameters of nodes. Presets and `node.toml` have the same tables, and [`shared_keys`](super::shared_keys) makes them variables
-//! and arguments of a single node.
+//! and arguments of a single node. A default that depends on the profile or is no value of the key stands in words in `x-default`.
 
 use crate::limits::{MAX_CONNECTIONS, MAX_LATENCY, MIN_SEND_BANDWIDTH};
 use crate::values::units::{UNLIMITED, bandwidth_limit, duration};
@@ -29,17 +29,19 @@ pub struct Relay {
     /// always in full ("push").
     pub transactions: TransactionRelay,
     /// How long new transactions are collected before they are sent. With "mixed", the first ones after a pause are sent at once.
-    /// Default: 5ms, or 2s with the public profile.
+    #[schemars(extend("x-default" = "5ms, or 2s with the public profile"))]
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LATENCY.as_secs()))]
     pub delay: Option<Duration>,
     /// Number of peers that get published messages in full from the start. The others get their ids and request those that they
     /// miss.
     #[schemars(range(max = MAX_CONNECTIONS))]
     pub mesh: u32,
-    /// The most that a node sends to all peers together. Default: unlimited, or 10 MiB/s for a single node with the public profile.
+    /// The most that a node sends to all peers together.
+    #[schemars(extend("x-default" = "unlimited, or 10 MiB/s for a single node with the public profile"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// The most that a node sends to one peer. Default: unlimited, or 1 MiB/s for a single node with the public profile.
+    /// The most that a node sends to one peer.
+    #[schemars(extend("x-default" = "unlimited, or 1 MiB/s for a single node with the public profile"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub peer_bandwidth: Option<u64>,
 }
@@ -83,21 +85,27 @@ pub enum SyncMode {
 #[serde(default)]
 pub struct Sync {
     /// How new nodes join a long chain: they validate all blocks ("full"), or start from the state after a recent block and
-    /// download older blocks later ("snapshot"). Default: full.
+    /// download older blocks later ("snapshot").
+    #[schemars(extend("x-default" = "full"))]
     pub mode: Option<SyncMode>,
-    /// Maximum number of blocks requested from one peer at a time. Default: 16.
+    /// Maximum number of blocks requested from one peer at a time.
+    #[schemars(extend("x-default" = "16"))]
     #[schemars(range(min = 1, max = 1_000))]
     pub parallel_downloads: Option<u32>,
-    /// Time before a block is requested again from a peer that did not send it. Default: 5s.
+    /// Time before a block is requested again from a peer that did not send it.
+    #[schemars(extend("x-default" = "5s"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub retry: Option<Duration>,
-    /// A node that is more blocks behind than this is in its initial block download and ignores transactions. Default: 1000.
+    /// A node that is more blocks behind than this is in its initial block download and ignores transactions.
+    #[schemars(extend("x-default" = "1000"))]
     #[schemars(range(min = 1))]
     pub initial_download: Option<u64>,
-    /// Bandwidth for downloading blocks while a node synchronizes. Default: unlimited.
+    /// Bandwidth for downloading blocks while a node synchronizes.
+    #[schemars(extend("x-default" = "unlimited"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// Number of recent blocks that a node keeps; others cannot download older ones from it. Default: all.
+    /// Number of recent blocks that a node keeps; others cannot download older ones from it.
+    #[schemars(extend("x-default" = "all"))]
     #[schemars(range(min = 100))]
     pub keep_blocks: Option<u64>,
 }
@@ -105,19 +113,24 @@ pub struct Sync {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Reputation {
-    /// Points that a peer has to lose to be disconnected. Default: 20, which is a reputation of -20.
+    /// Points that a peer has to lose to be disconnected.
+    #[schemars(extend("x-default" = "20, which is a reputation of -20"))]
     #[schemars(range(min = 1, max = 100))]
     pub disconnect_after: Option<u32>,
-    /// Points that a peer has to lose to be banned. Default: 50.
+    /// Points that a peer has to lose to be banned.
+    #[schemars(extend("x-default" = "50"))]
     #[schemars(range(min = 1, max = 100))]
     pub ban_after: Option<u32>,
-    /// Length of a peer's first ban. Default: 10s, or 10m with the public profile.
+    /// Length of a peer's first ban.
+    #[schemars(extend("x-default" = "10s, or 10m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub first_ban: Option<Duration>,
-    /// Length of its second ban. Default: 1m, or 1 day with the public profile.
+    /// Length of its second ban.
+    #[schemars(extend("x-default" = "1m, or 1 day with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub second_ban: Option<Duration>,
-    /// Length of its other bans. Default: 10m, or 7 days with the public profile.
+    /// Length of its other bans.
+    #[schemars(extend("x-default" = "10m, or 7 days with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub later_bans: Option<Duration>,
 }
@@ -125,22 +138,28 @@ pub struct Reputation {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Discovery {
-    /// Interval between requests for addresses. Default: 5s, or 5m with the public profile.
+    /// Interval between requests for addresses.
+    #[schemars(extend("x-default" = "5s, or 5m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub exchange_interval: Option<Duration>,
-    /// Interval between announcements of addresses. Default: 5s, or 10m with the public profile.
+    /// Interval between announcements of addresses.
+    #[schemars(extend("x-default" = "5s, or 10m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub gossip_interval: Option<Duration>,
-    /// Interval between Kademlia lookups. Default: 5s, or 10m with the public profile.
+    /// Interval between Kademlia lookups.
+    #[schemars(extend("x-default" = "5s, or 10m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub lookup_interval: Option<Duration>,
-    /// Interval between test connections to untried addresses. Default: no tests, or 2m with the public profile.
+    /// Interval between test connections to untried addresses.
+    #[schemars(extend("x-default" = "no tests, or 2m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub feeler_interval: Option<Duration>,
-    /// First pause before an address is dialed again; it doubles with each failure. Default: 200ms, or 1s with the public profile.
+    /// First pause before an address is dialed again; it doubles with each failure.
+    #[schemars(extend("x-default" = "200ms, or 1s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub first_retry: Option<Duration>,
-    /// Longest pause before an address is dialed again. Default: 5s, or 5m with the public profile.
+    /// Longest pause before an address is dialed again.
+    #[schemars(extend("x-default" = "5s, or 5m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub longest_retry: Option<Duration>,
 }
@@ -148,25 +167,32 @@ pub struct Discovery {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Timing {
-    /// Timeout of a connection attempt. Default: 1s, or 3s with the public profile.
+    /// Timeout of a connection attempt.
+    #[schemars(extend("x-default" = "1s, or 3s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub connect: Option<Duration>,
-    /// Timeout of a handshake. Default: 3s, or longer if the links are slow.
+    /// Timeout of a handshake.
+    #[schemars(extend("x-default" = "3s, or longer if the links are slow"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub handshake: Option<Duration>,
-    /// Interval between pings. Default: 2s, or 211s with the public profile.
+    /// Interval between pings.
+    #[schemars(extend("x-default" = "2s, or 211s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub ping: Option<Duration>,
-    /// Time for the answer to a ping. Default: 6s, or 90s with the public profile.
+    /// Time for the answer to a ping.
+    #[schemars(extend("x-default" = "6s, or 90s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub pong: Option<Duration>,
-    /// Lowest timeout of a request. Default: 200ms, or 2s with the public profile.
+    /// Lowest timeout of a request.
+    #[schemars(extend("x-default" = "200ms, or 2s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub shortest_timeout: Option<Duration>,
-    /// Highest timeout of a request. Default: 20s.
+    /// Highest timeout of a request.
+    #[schemars(extend("x-default" = "20s"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.01))]
     pub longest_timeout: Option<Duration>,
-    /// How long a connection may be idle when inbound slots are scarce. Default: 1m, or 20m with the public profile.
+    /// How long a connection may be idle when inbound slots are scarce.
+    #[schemars(extend("x-default" = "1m, or 20m with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub idle: Option<Duration>,
 }
