@@ -12,9 +12,13 @@ mod error;
 #[cfg(feature = "export")]
 pub mod export;
 mod output;
+#[cfg(feature = "rpc")]
+mod page;
 pub mod rpc;
 pub mod session;
 mod study;
+#[cfg(feature = "wallet")]
+mod wallet;
 pub mod watch;
 
 pub use compat::*;

@@ -7,8 +7,9 @@ use crate::error::CliError;
 use crate::output::progress::replace_line;
 use crate::output::report::{self, ReportArguments};
 use crate::output::{write_stderr, write_stdout};
-use crate::rpc::{self, ListenAddress, RpcDirectory, RpcServer};
+use crate::rpc;
 use crate::session::display::DisplayArguments;
+use crate::session::rpc::start_for_cluster;
 use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
 use crate::study::runs::{self, FinishedRun};
@@ -27,7 +28,6 @@ use rumormill_scenario::{
 };
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
-use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -164,7 +164,7 @@ pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: 
             let commands = Box::new(move |request| drop(sender.send(request)));
             let (nodes, is_readonly) = (backend.clients(), arguments.readonly);
             let context = rpc::Context { run, nodes, commands: Some(commands), set_log_level: None, is_readonly };
-            Some(start_rpc(port, context, start)?)
+            Some(start_for_cluster(port, context, start)?)
         }
         None => None,
     };
@@ -204,19 +204,6 @@ pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: 
     let is_missing = arguments.duration.is_some() && !outcome.has_verdict;
     let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
     Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp)))
-}
-
-/// Starts the RPC server, and says where it is.
-fn start_rpc(port: u16, context: rpc::Context, start: Time) -> Result<RpcServer, CliError> {
-    let run = context.run.clone();
-    let listen = ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), any_port: false };
-    let failed = |error| CliError::Runtime(format!("--rpc: cannot listen on port {port}: {error}"));
-    let server = RpcServer::start(listen.bind().map_err(failed)?, None, RpcDirectory::temporary(), context);
-    let server = server.map_err(CliError::rpc_files)?;
-    let text = server.describe();
-    write_stderr(format_args!("{text}"));
-    run.control(start, RunEvent::Log { level: LogLevel::Info, node: None, target: "rpc".to_owned(), text });
-    Ok(server)
 }
 
 /// The exit code of a run. `is_missing`: the user requested a verdict, but ended the run before.

@@ -1,4 +1,4 @@
-//! The command line: a file for each subcommand, and what they share.
+//! The command line. Each subcommand has a file with its arguments and its help, which calls the folder that does the work.
 
 mod cluster;
 #[doc(hidden)]

@@ -2,37 +2,14 @@
 
 use crate::config::values;
 use crate::error::CliError;
-use crate::output::report::{self, write_error};
-use crate::output::{is_lost, write_stderr};
-use crate::session::display::{DisplayArguments, start_dashboard, wait_for_threads};
+use crate::session::display::DisplayArguments;
+use crate::session::replay::Replay;
 use crate::session::shutdown::{Reason, Shutdown};
-use crate::session::{SNAPSHOT_INTERVAL, SnapshotSlot, signals, start_runtime, thread_count};
-use flate2::bufread::MultiGzDecoder;
-use rumormill_node::store::text_file::TextReader;
-use rumormill_node::util::lock;
+use crate::session::{signals, start_runtime, thread_count};
 use rumormill_scenario::Speed;
-use rumormill_scenario::measure::LoadMeter;
-use rumormill_scenario::recording::{Player, Reader, RecordingError, shiviz};
-use rumormill_scenario::state::model::UserCommand;
-use rumormill_scenario::state::{Format, Record, RunEvent};
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
-use std::sync::{Arc, Mutex};
-use std::thread;
-use std::time::{Duration, Instant};
-use tempfile::NamedTempFile;
-
-/// Time between snapshots while seeking: the dashboard shows the progress, and most of the time goes into seeking.
-const SEEK_INTERVAL: Duration = Duration::from_millis(100);
-/// Time per snapshot for reading ahead: a quarter of a core, for a few seconds.
-const READ_AHEAD: Duration = Duration::from_millis(60);
-/// First bytes of a file that is compressed with gzip.
-const GZIP: [u8; 2] = [0x1f, 0x8b];
-/// How often a wait for the next line checks for a shutdown.
-const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -64,189 +41,18 @@ Examples:
   ssh host cat run.jsonl | rumormill replay -";
 
 pub fn run(arguments: &ReplayArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
-    let from_stdin = arguments.file == Path::new("-");
-    // Removed at the end.
-    let unpacked = unpack(&arguments.file)?;
-    let recording = unpacked.as_ref().map_or(&*arguments.file, |unpacked| unpacked.path());
-    if let Some(path) = &arguments.shiviz {
-        return export(arguments, recording, path);
+    let ReplayArguments { file, shiviz, speed, at, display } = arguments;
+    let replay = Replay::open(file, *speed, at.unwrap_or_default())?;
+    if let Some(path) = shiviz {
+        return replay.export(path).map(|()| ExitCode::SUCCESS);
     }
     // The runtime's threads handle signals, and this one plays.
     let runtime = start_runtime(thread_count())?;
     let _context = runtime.enter();
     signals::listen(shutdown.clone())?;
-    let reason = match arguments.display.format_with(from_stdin) {
-        Some(format) => print(arguments, recording, format, &shutdown),
-        None => show(arguments, recording, &shutdown),
+    let reason = match display.format_with(file == Path::new("-")) {
+        Some(format) => replay.print(display, format, &shutdown),
+        None => replay.show(display, &shutdown),
     };
     reason.map(Reason::exit_code)
-}
-
-/// Copies standard input and recordings that are compressed or converted to a temporary file, because a player has to jump back and
-/// forth.
-fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
-    let failed = |error: io::Error| recording_error(path, &error.into());
-    let mut input: Box<dyn BufRead> = match path {
-        path if path == Path::new("-") => Box::new(io::stdin().lock()),
-        _ => Box::new(BufReader::new(File::open(path).map_err(failed)?)),
-    };
-    let is_compressed = input.fill_buf().map_err(failed)?.starts_with(&GZIP);
-    let unpacked: Box<dyn Read> = if is_compressed { Box::new(MultiGzDecoder::new(input)) } else { Box::new(input) };
-    let mut text = match TextReader::new(unpacked) {
-        // It was cut off at its start.
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return NamedTempFile::new().map(Some).map_err(failed),
-        text => text.map_err(failed)?,
-    };
-    if !is_compressed && !text.is_converted && path != Path::new("-") {
-        return Ok(None);
-    }
-    let mut file = NamedTempFile::new().map_err(failed)?;
-    match io::copy(&mut text, &mut file) {
-        // The recording was cut off. It is played up to there.
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {}
-        copied => drop(copied.map_err(failed)?),
-    }
-    Ok(Some(file))
-}
-
-fn export(arguments: &ReplayArguments, recording: &Path, path: &Path) -> Result<ExitCode, CliError> {
-    let failed = |error: RecordingError| recording_error(&arguments.file, &error);
-    let mut reader = Reader::open(recording).map_err(failed)?;
-    let file: Box<dyn Write> = match path {
-        path if path == Path::new("-") => Box::new(io::stdout()),
-        _ => Box::new(File::create_new(path).map_err(|error| CliError::Usage(format!("--shiviz {}: {error}", path.display())))?),
-    };
-    let mut out = BufWriter::new(file);
-    let exported = shiviz::export(&mut reader, &mut out);
-    let count = match exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write)) {
-        Err(RecordingError::Write(error)) if is_lost(&error) => return Err(write_error("--shiviz", path, &error)),
-        // The reader of the pipe needs no more.
-        Err(RecordingError::Write(_)) => return Ok(ExitCode::SUCCESS),
-        exported => exported.map_err(failed)?,
-    };
-    write_stderr(format_args!("wrote {count} events; ShiViz reads them with the expression {}", shiviz::EXPRESSION));
-    Ok(ExitCode::SUCCESS)
-}
-
-fn recording_error(path: &Path, error: &RecordingError) -> CliError {
-    let message = format!("FILE {}: {error}", path.display());
-    if error.is_argument() { CliError::Usage(message) } else { CliError::Runtime(message) }
-}
-
-/// Prints the same lines as the recorded run.
-fn print(arguments: &ReplayArguments, recording: &Path, format: Format, shutdown: &Shutdown) -> Result<Reason, CliError> {
-    let failed = |error: RecordingError| recording_error(&arguments.file, &error);
-    let mut reader = Reader::open(recording).map_err(failed)?;
-    let mut lines = arguments.display.lines(format, &reader.run.nodes);
-    let start = reader.run.start;
-    lines.introduce(&reader.run).map_err(output_error)?;
-    let (started, at) = (Instant::now(), arguments.at.unwrap_or_default());
-    let (mut lost, mut complete) = (0, false);
-    while !lines.is_closed
-        && let Some(line) = reader.next().map_err(failed)?
-    {
-        if let Some(speed) = arguments.speed {
-            let due = started + speed.real_time(line.at().since(start).saturating_sub(at));
-            if due > Instant::now() {
-                lines.flush().map_err(output_error)?;
-            }
-            while !lines.is_closed && !shutdown.is_triggered() && Instant::now() < due {
-                thread::sleep(due.saturating_duration_since(Instant::now()).min(CHECK_INTERVAL));
-            }
-        }
-        if shutdown.is_triggered() {
-            break;
-        }
-        match &line {
-            Record::Control { control: RunEvent::Lost { count }, .. } => lost += count,
-            Record::Control { control: RunEvent::End, .. } => complete = true,
-            line if line.at().since(start) < at => lines.skip(line),
-            line => lines.line(line).map_err(output_error)?,
-        }
-    }
-    if lines.is_closed {
-        return Ok(Reason::OutputClosed);
-    }
-    lines.flush().map_err(output_error)?;
-    if lost > 0 {
-        write_stderr(format_args!("warning: {lost} events are missing because they arrived too fast to be recorded"));
-    }
-    if let Some(line) = reader.invalid_line {
-        write_stderr(format_args!("warning: line {line} of the recording is invalid, so the rest is not played"));
-    } else if reader.is_truncated {
-        write_stderr(format_args!(
-            "warning: the recording ends in the middle of a line: its run was killed, or the disk was full"
-        ));
-    } else if !complete && !shutdown.is_triggered() {
-        write_stderr(format_args!("warning: the recording has no end: its run was killed, still runs, or could not write more"));
-    }
-    Ok(Reason::TimeUp)
-}
-
-fn output_error(error: io::Error) -> CliError {
-    CliError::Runtime(format!("cannot write to standard output: {error}"))
-}
-
-/// Plays on the dashboard.
-fn show(arguments: &ReplayArguments, recording: &Path, shutdown: &Shutdown) -> Result<Reason, CliError> {
-    let failed = |error: RecordingError| recording_error(&arguments.file, &error);
-    let mut player = Player::open(recording, arguments.display.log_level()).map_err(failed)?;
-    player.speed = arguments.speed.unwrap_or(Speed::REAL);
-    // The first frame already shows the events of the start.
-    player.seek(arguments.at.unwrap_or_default()).map_err(failed)?;
-    let slot: SnapshotSlot = Arc::new(Mutex::new(player.snapshot()));
-    let (sender, commands) = mpsc::channel();
-    // The player may have ended already.
-    let on_command = move |command| drop(sender.send(command));
-    let (guard, ended) = mpsc::channel();
-    start_dashboard(arguments.display.dashboard_options()?, slot.clone(), shutdown.clone(), guard, on_command)
-        .map_err(CliError::thread)?;
-    let played = play(&mut player, &slot, &commands, shutdown);
-    if played.is_err() {
-        shutdown.trigger(Reason::DashboardFailed);
-    }
-    wait_for_threads(&ended);
-    report::print_summary(&lock(&slot), None, Some(&arguments.file));
-    played.map_err(failed)?;
-    Ok(shutdown.reason().unwrap_or(Reason::Quit))
-}
-
-/// Plays and handles commands until the shutdown.
-fn play(
-    player: &mut Player,
-    slot: &SnapshotSlot,
-    commands: &Receiver<UserCommand>,
-    shutdown: &Shutdown,
-) -> Result<(), RecordingError> {
-    let mut meter = LoadMeter::default();
-    let (mut last, mut last_snapshot) = (Instant::now(), Instant::now());
-    while !shutdown.is_triggered() {
-        let started = Instant::now();
-        let pause = if player.is_seeking() {
-            while player.is_seeking() && started.elapsed() < SEEK_INTERVAL {
-                player.advance(Duration::ZERO)?;
-            }
-            Duration::ZERO
-        } else {
-            while started.elapsed() < READ_AHEAD && player.read_ahead()? {}
-            SNAPSHOT_INTERVAL.saturating_sub(started.elapsed())
-        };
-        match commands.recv_timeout(pause) {
-            Ok(command) => {
-                player.advance(last.elapsed())?;
-                last = Instant::now();
-                for command in std::iter::once(command).chain(commands.try_iter()) {
-                    player.handle(&command)?;
-                }
-            }
-            // A dashboard that ends triggers the shutdown.
-            Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
-        }
-        player.advance(last.elapsed())?;
-        last = Instant::now();
-        player.measure(last_snapshot.elapsed(), meter.read(Duration::ZERO));
-        last_snapshot = Instant::now();
-        *lock(slot) = player.snapshot();
-    }
-    Ok(())
 }

@@ -1,11 +1,11 @@
 //! `rumormill watch`: nodes that run elsewhere, on one dashboard.
 
 use super::remote::TokenArguments;
-use super::web;
 use crate::config::values::{self, NodeName};
 use crate::error::CliError;
 use crate::output::report::{self, ReportArguments};
 use crate::output::write_stderr;
+use crate::page;
 use crate::rpc::client;
 use crate::session::display::DisplayArguments;
 use crate::session::shutdown::Shutdown;
@@ -138,12 +138,12 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
             session.info.title = format!("node --join {joined}");
             let hint = if address.is_some() { "" } else { ", with the address of this machine as HOST" };
             let mut text = format!("To join, run: rumormill {}{hint}", session.info.title);
-            match web::serve_class(port, arguments.page.clone()).await {
+            match page::serve_class(port, arguments.page.clone()).await {
                 Ok(page) => {
                     let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
                     let link = format!("http://{host}:{page}/#join={port}");
                     text.push_str(&format!("\nOr open {link} in a browser"));
-                    let code = session.format.is_none().then(|| web::qr_code(&link));
+                    let code = session.format.is_none().then(|| page::qr_code(&link));
                     session.info.about = [text.clone(), code.unwrap_or_default()].join("\n");
                 }
                 Err(error) if arguments.page.is_some() => return Err(error),

@@ -17,6 +17,8 @@ mod server;
 #[cfg(not(feature = "rpc"))]
 mod without_server;
 
+#[cfg(feature = "rpc")]
+pub use client::is_server;
 pub use files::{Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable};
 pub use limits::PORT_OFFSET;
 #[cfg(feature = "rpc")]
@@ -27,7 +29,7 @@ pub use methods::{
     node::NodeStatus,
 };
 #[cfg(feature = "rpc")]
-pub use server::{Access, Caller, RpcServer, answer, is_server, request_move};
+pub use server::{Access, Caller, RpcServer, answer, request_move};
 #[cfg(not(feature = "rpc"))]
 pub use without_server::{RpcServer, is_server, request_move};
 

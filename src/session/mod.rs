@@ -1,8 +1,14 @@
-//! Connects a run with all who follow it: the dashboard or log lines, the RPC server, and a recording.
+//! Connects a run with all who follow it: the dashboard or printed lines, the [`log`], the RPC server, and a recording.
+//!
+//! A single node, a cluster, `watch` and a replay share this. Each follower has its own bounded queue and thread, so none of them
+//! delays a node; a simulation waits for them instead. A signal, a key, a closed pipe or a panic triggers the one shutdown.
 
 pub(crate) mod display;
 mod live_run;
 pub mod log;
+pub(crate) mod node;
+pub(crate) mod replay;
+pub(crate) mod rpc;
 mod runtime;
 pub(crate) mod shutdown;
 pub(crate) mod signals;

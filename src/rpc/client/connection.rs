@@ -34,6 +34,8 @@ pub enum CallError {
     Timeout,
     #[error("the node has stopped, or the connection was lost")]
     Lost,
+    #[error("the node sends events faster than this program shows them")]
+    FellBehind,
 }
 
 type Answer = Result<Box<RawValue>, CallError>;
@@ -151,7 +153,10 @@ impl Waiting {
         if let Some(Event { subscription, result, error }) = params {
             let is_over = error.is_some();
             let events = self.subscriptions.get(&subscription)?;
-            let is_read = events.try_send(to_answer(result, error)).is_ok();
+            // The last free place is for the reason why the subscription ends.
+            let is_full = events.capacity() <= 1 && !is_over;
+            let event = if is_full { Err(CallError::FellBehind) } else { to_answer(result, error) };
+            let is_read = events.try_send(event).is_ok() && !is_full;
             if is_over || !is_read {
                 self.subscriptions.remove(&subscription);
             }
@@ -198,6 +203,26 @@ async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver
         };
         if sent.is_err() {
             return;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn subscriber_that_falls_behind_learns_that_and_unsubscribes() {
+        let (events, received) = mpsc::channel(3);
+        let mut waiting = Waiting { subscriptions: BTreeMap::from([(7, events)]), ..Waiting::default() };
+        let event = json!({ "params": { "subscription": 7, "result": 1 } }).to_string();
+        let ended: Vec<_> = (0..5).filter_map(|_| waiting.on_message(event.as_bytes())).collect();
+        assert_eq!(ended, [7]);
+        let mut subscription = Subscription(received);
+        while let Ok(event) =
+            subscription.next().await.inspect_err(|error| assert!(matches!(error, CallError::FellBehind), "{error}"))
+        {
+            assert_eq!(event.get(), "1");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Calls the server of a running node.
+//! Calls the server of a running node: finds it by a port, an address or a data directory, and speaks JSON-RPC over a WebSocket.
 
 mod connection;
 
@@ -172,6 +172,12 @@ impl From<io::Error> for ConnectError {
     fn from(error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::ConnectionRefused { Self::Refused } else { Self::Other(error.to_string()) }
     }
+}
+
+/// Whether an RPC server of a node listens at an address, also one of another user.
+pub async fn is_server(address: SocketAddr) -> bool {
+    let probe = async { connect(&address.to_string(), None).await.ok()?.call("node_list", json!({})).await.ok() };
+    matches!(timeout(CONNECT_TIMEOUT, probe).await, Ok(Some(_)))
 }
 
 /// Checks whether a node can have this name.

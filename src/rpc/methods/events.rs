@@ -1,6 +1,6 @@
 //! `events_subscribe`: the events of the nodes, as in recordings and on the dashboard.
 
-use super::{Access, Entry, Methods, Registry, RpcError, find_node, named_error, parse};
+use super::{Access, Methods, RegisteredMethod, Registry, RpcError, find_node, named_error, parse};
 use crate::rpc::Context;
 use crate::rpc::limits::SUBSCRIBER_TIMEOUT;
 use crate::rpc::server::websocket::Session;
@@ -43,7 +43,7 @@ struct Subscription {
 
 pub(super) fn add(methods: &mut Registry) {
     let names = methods.describe::<Filter, u64>(SUBSCRIBE, Access::Read, DESCRIPTION);
-    methods.entries.insert(SUBSCRIBE, Entry { access: Access::Read, names, method: None });
+    methods.entries.insert(SUBSCRIBE, RegisteredMethod { access: Access::Read, names, method: None });
     methods.describe::<Subscription, bool>(UNSUBSCRIBE, Access::Read, "Ends a subscription. The parameter has no name: `[5]`.");
     if let Some(description) = methods.methods.last_mut() {
         description["paramStructure"] = "by-position".into();

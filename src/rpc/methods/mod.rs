@@ -130,13 +130,13 @@ fn find_node<'a>(snapshot: &'a Snapshot, name: &str) -> Result<&'a Node, RpcErro
 
 /// Collects methods and their descriptions.
 struct Registry {
-    entries: BTreeMap<&'static str, Entry>,
+    entries: BTreeMap<&'static str, RegisteredMethod>,
     schemas: SchemaGenerator,
     methods: Vec<Value>,
 }
 
 /// A method, and what a call of it is checked against.
-struct Entry {
+struct RegisteredMethod {
     access: Access,
     /// The names of its parameters in order.
     names: Vec<String>,
@@ -163,7 +163,7 @@ impl Registry {
                 to_raw_value(&result).map_err(|error| RpcError::Rejected(error.to_string()))
             })
         };
-        self.entries.insert(name, Entry { access, names, method: Some(Arc::new(method)) });
+        self.entries.insert(name, RegisteredMethod { access, names, method: Some(Arc::new(method)) });
     }
 
     /// The same for a method that calls [`Call::client`], which needs nodes on sockets in this process.
@@ -279,7 +279,7 @@ fn named_error<P>(parameters: &Value, convert: fn(&Value) -> Result<P, serde_jso
 /// The methods of a server.
 pub struct Methods {
     server: Arc<Context>,
-    entries: BTreeMap<&'static str, Entry>,
+    entries: BTreeMap<&'static str, RegisteredMethod>,
 }
 
 impl Methods {
@@ -289,12 +289,12 @@ impl Methods {
             let document = to_raw_value(&document).map_err(|error| RpcError::Rejected(error.to_string()));
             Box::pin(std::future::ready(document))
         };
-        let discover = Entry { access: Access::Read, names: Vec::new(), method: Some(Arc::new(discover)) };
+        let discover = RegisteredMethod { access: Access::Read, names: Vec::new(), method: Some(Arc::new(discover)) };
         entries.insert("rpc.discover", discover);
         Self { server, entries }
     }
 
-    fn entry(&self, name: &str) -> Result<&Entry, RpcError> {
+    fn entry(&self, name: &str) -> Result<&RegisteredMethod, RpcError> {
         self.entries.get(name).ok_or_else(|| {
             let similar = nearest(name, self.entries.keys().copied());
             let hint = similar.map_or_else(|| "rpc.discover lists them".to_owned(), |name| format!("did you mean `{name}`?"));
@@ -318,7 +318,7 @@ impl Methods {
 }
 
 /// All methods, and the document that describes them.
-fn methods() -> (BTreeMap<&'static str, Entry>, Value) {
+fn methods() -> (BTreeMap<&'static str, RegisteredMethod>, Value) {
     let settings = SchemaSettings::draft07().with(|settings| settings.definitions_path = "/components/schemas".into());
     let mut registry = Registry { entries: BTreeMap::new(), schemas: settings.into_generator(), methods: Vec::new() };
     node::add(&mut registry);

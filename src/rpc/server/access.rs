@@ -9,6 +9,7 @@ use http::header::{AUTHORIZATION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, O
 use http::{Request, StatusCode};
 use http_body_util::Full;
 use hyper::body::Bytes;
+use percent_encoding::percent_decode_str;
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{NodeState, SyncPhase};
 use rumormill_scenario::values::format;
@@ -54,7 +55,11 @@ impl Rules {
         let bearer = credentials.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("Bearer")).map(|(_, token)| token);
         let token = bearer.or_else(parameter);
         match token {
-            Some(token) if [token.trim(), &decoded(token)].iter().any(|token| hash(token) == self.token) => {
+            Some(token)
+                if [token.trim(), &percent_decode_str(token).decode_utf8_lossy()]
+                    .iter()
+                    .any(|token| hash(token) == self.token) =>
+            {
                 return Ok(Access::Write);
             }
             Some(_) => {
@@ -123,19 +128,6 @@ fn is_loopback(host: &str) -> bool {
     };
     let address = name.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
     name.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.is_loopback())
-}
-
-/// Decodes `%2B` and the like in a parameter of a URL.
-fn decoded(text: &str) -> String {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text.as_bytes();
-    while let [first, after @ ..] = rest {
-        let digits = after.get(..2).filter(|_| *first == b'%').and_then(|digits| std::str::from_utf8(digits).ok());
-        let byte = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
-        bytes.push(byte.unwrap_or(*first));
-        rest = if byte.is_some() { &after[2..] } else { after };
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 pub fn response(status: StatusCode, text: String) -> Response {

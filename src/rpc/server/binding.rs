@@ -8,17 +8,12 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 
 /// The path at which another node of this user asks for the port.
 pub const MOVE: &str = "/move";
-/// Bytes of an answer that are read.
-const ANSWER: u64 = 1_024;
-/// How long a server may take to answer.
-const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Where other programs find the server.
 pub struct Binding {
@@ -76,32 +71,26 @@ impl Binding {
     }
 }
 
-/// Sends an HTTP request without a body, and returns the beginning of the answer.
-async fn request(address: &str, request: &str, token: Option<&str>) -> io::Result<Vec<u8>> {
+/// Posts to [`MOVE`]. Returns whether the server agreed.
+async fn post_move(Endpoint { address, token, .. }: &Endpoint) -> io::Result<bool> {
+    const AGREED: &[u8] = b"HTTP/1.1 200";
     let mut stream = TcpStream::connect(address).await?;
-    let token = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
+    let token = token.as_ref().map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
     let headers = format!("Host: {address}\r\n{token}Content-Length: 0\r\nConnection: close");
-    stream.write_all(format!("{request} HTTP/1.1\r\n{headers}\r\n\r\n").as_bytes()).await?;
-    let mut answer = Vec::new();
-    stream.take(ANSWER).read_to_end(&mut answer).await?;
-    Ok(answer)
+    stream.write_all(format!("POST {MOVE} HTTP/1.1\r\n{headers}\r\n\r\n").as_bytes()).await?;
+    let mut status = [0; AGREED.len()];
+    stream.read_exact(&mut status).await?;
+    Ok(status == AGREED)
 }
 
 /// Has the server at an address leave its port, if it may. Returns whether it did.
 pub async fn request_move(endpoint: &Endpoint) -> bool {
     let moving = async {
-        let answer = request(&endpoint.address, &format!("POST {MOVE}"), endpoint.token.as_deref()).await?;
-        let moves = answer.starts_with(b"HTTP/1.1 200");
+        let moves = post_move(endpoint).await?;
         while moves && TcpStream::connect(&endpoint.address).await.is_ok() {
             tokio::time::sleep(ACCEPT_RETRY / 10).await;
         }
         io::Result::Ok(moves)
     };
     matches!(tokio::time::timeout(CLOSE_TIMEOUT * 10, moving).await, Ok(Ok(true)))
-}
-
-/// Whether an RPC server of a node listens at an address, also one of another user.
-pub async fn is_server(address: SocketAddr) -> bool {
-    let answer = tokio::time::timeout(TIMEOUT, request(&address.to_string(), "GET /metrics", None)).await;
-    matches!(answer, Ok(Ok(answer)) if String::from_utf8_lossy(&answer).contains("rumormill_build_info"))
 }

@@ -12,16 +12,16 @@ use tokio::time::Instant;
 
 pub struct Connections {
     most: usize,
-    state: Mutex<State>,
+    state: Mutex<Slots>,
 }
 
 #[derive(Default)]
-struct State {
+struct Slots {
     last: u64,
-    open: BTreeMap<u64, Connection>,
+    open: BTreeMap<u64, OpenConnection>,
 }
 
-struct Connection {
+struct OpenConnection {
     /// Requests and subscriptions at this moment.
     busy: usize,
     /// When it was last busy.
@@ -55,7 +55,7 @@ impl Connections {
         }
         state.last += 1;
         let (number, close) = (state.last, Arc::<Notify>::default());
-        state.open.insert(number, Connection { busy: 0, used: Instant::now(), close: Arc::clone(&close) });
+        state.open.insert(number, OpenConnection { busy: 0, used: Instant::now(), close: Arc::clone(&close) });
         Some(ConnectionSlot { connections: Arc::clone(self), number, close })
     }
 }

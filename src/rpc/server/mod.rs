@@ -1,4 +1,7 @@
-//! Accepts connections to the RPC server, and answers their HTTP requests.
+//! The RPC server: accepts connections up to a limit, and answers JSON-RPC 2.0 over HTTP and WebSocket.
+//!
+//! `access` checks the host, the origin and the token of each request, and serves `/health`, `/ready` and the Prometheus `metrics`.
+//! `binding` lets the server leave its port to a node that needs it.
 
 pub(super) mod access;
 mod binding;
@@ -8,7 +11,7 @@ pub(super) mod metrics;
 pub(super) mod websocket;
 
 pub use access::Access;
-pub use binding::{is_server, request_move};
+pub use binding::request_move;
 pub use json_rpc::{Caller, answer};
 
 use super::limits::{ACCEPT_RETRY, BODY, HEADERS, REQUEST_BYTES};

@@ -1,0 +1,350 @@
+//! Runs a single node in a session: starts it with its data directory, log and RPC server, and follows it until the shutdown.
+
+use super::display::DisplayArguments;
+use super::log::{self, LogGuard};
+use super::rpc::{free_address, start_for_node};
+use super::shutdown::{Reason, Shutdown};
+use super::{RunClock, Session, signals, start_runtime, thread_count};
+use crate::config::values::ChainName;
+use crate::config::{CHAIN, Configuration, Settings};
+use crate::error::CliError;
+use crate::output::{report, write_stderr};
+use crate::rpc::{self, RpcServer};
+use crate::watch::Follower;
+use rumormill_node::Node;
+use rumormill_node::chain::{KeyPair, PlotSource};
+use rumormill_node::net::{NodeClient, StartError, StopError, Upnp, Workers};
+use rumormill_node::proto::{Command, Counters, Failure, ProtocolFactories};
+use rumormill_node::store::plot_file::{self, PlotFile};
+use rumormill_node::store::{DataDirectory, StoreError, directory, identity};
+use rumormill_scenario::class::{Instruction, Reporter};
+use rumormill_scenario::state::model::{Abilities, UserCommand};
+use rumormill_scenario::state::{Names, RunEvent, RunInfo, diagnosis, tee};
+use rumormill_scenario::{NodeClients, NodeCommand, node_command, system_time};
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::pin::pin;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Instant, interval, interval_at};
+
+/// Intervals at which the node's counters are read, if somebody needs them.
+const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
+const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The part of the node that fails if records of the log are lost.
+const LOG: &str = "log";
+
+/// Where a node's events go.
+#[derive(Debug, clap::Args)]
+pub struct OutputArguments {
+    /// Record the run to a new file, for `rumormill replay`
+    #[arg(long, value_name = "FILE")]
+    record: Option<PathBuf>,
+    #[command(flatten)]
+    display: DisplayArguments,
+}
+
+pub fn run(
+    configuration: Configuration,
+    arguments: &OutputArguments,
+    protocols: &ProtocolFactories,
+    shutdown: Shutdown,
+) -> Result<ExitCode, CliError> {
+    let settings = &configuration.settings;
+    let mut failures = Failures::default();
+    failures.extend(diagnosis::CONFIGURATION, settings.warning());
+    let without_upnp = "--upnp: this program was built without UPnP, so others can dial the node only if the port is forwarded. Build it \
+                        with `cargo build --release --features upnp`";
+    failures.extend(Failure::PORT_MAPPING, (settings.upnp && !cfg!(feature = "upnp")).then(|| without_upnp.to_owned()));
+    arguments.display.check()?;
+    #[cfg(unix)]
+    failures.extend(diagnosis::OPEN_FILES, raise_file_limit(settings.max_inbound.0 + settings.max_outbound.0));
+    let runtime = start_runtime(thread_count())?;
+    let result = runtime.block_on(run_node(configuration, arguments, failures, protocols, shutdown));
+    // Does not wait for a database that is still being opened or repaired: it survives that like a kill.
+    runtime.shutdown_background();
+    result
+}
+
+/// Parts of the node that do not work as the user wants, and why.
+#[derive(Default)]
+struct Failures(Vec<(&'static str, String)>);
+
+impl Failures {
+    /// Prints a failure, if there is one. It is also a problem of the node once that runs.
+    fn extend(&mut self, part: &'static str, error: Option<String>) {
+        error.iter().for_each(|error| write_stderr(format_args!("warning: {error}")));
+        self.0.extend(error.map(|error| (part, error)));
+    }
+}
+
+/// Raises the limit on open files for this many connections. Returns a warning if the system does not allow it.
+#[cfg(unix)]
+fn raise_file_limit(connections: u64) -> Option<String> {
+    use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    /// Database, lock, log, terminal, DNS lookups, query connections and the runtime.
+    const OTHER_FILES: u64 = 64;
+    let needed = connections + (PENDING_INBOUND + PENDING_DIALS) as u64 + OTHER_FILES;
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let current = current.filter(|current| *current < needed)?;
+    let raised = maximum.map_or(needed, |maximum| maximum.min(needed));
+    let result = setrlimit(Resource::Nofile, Rlimit { current: Some(raised), maximum });
+    let allowed = if result.is_ok() { raised } else { current };
+    (allowed < needed).then(|| {
+        format!(
+            "{connections} connections (--max-inbound plus --max-outbound) need up to {needed} open files, but this system allows \
+             {allowed}. Raise the limit (ulimit -n {needed}, or LimitNOFILE= in a systemd unit), or allow fewer connections"
+        )
+    })
+}
+
+async fn run_node(
+    configuration: Configuration,
+    arguments: &OutputArguments,
+    failures: Failures,
+    protocols: &ProtocolFactories,
+    shutdown: Shutdown,
+) -> Result<ExitCode, CliError> {
+    signals::listen(shutdown.clone())?;
+    let Some(started) = unless_shut_down(&shutdown, start(configuration, arguments, failures, protocols)).await else {
+        return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code));
+    };
+    let RunningNode { node, mut session, log, rpc, mut instructions, mut follower } = started?;
+    let (sender, mut commands) = mpsc::unbounded_channel();
+    // The node may have stopped already.
+    let on_command = move |command| drop(sender.send(command));
+    session.show(&arguments.display, Abilities { peers: true, ..Abilities::default() }, on_command, shutdown.clone())?;
+    let (name, reads_traffic) = (session.info.title.clone(), session.reads_traffic());
+
+    let mut shut_down = pin!(shutdown.wait());
+    let mut traffic = interval(TRAFFIC_INTERVAL);
+    let mut statistics = interval_at(Instant::now() + STATISTICS_INTERVAL, STATISTICS_INTERVAL);
+    let reason = loop {
+        tokio::select! {
+            biased;
+            reason = &mut shut_down => break reason,
+            Some(command) = commands.recv() => {
+                if let Some(text) = handle_command(&node, &name, &command) {
+                    session.outputs.control(RunEvent::Notice { text });
+                }
+            }
+            Some(instruction) = instructions.recv() => match instruction {
+                Instruction::Show(control) => session.outputs.control(control),
+                Instruction::Follow { dashboard, orders } => follower.follow(&node, dashboard, *orders),
+            },
+            _ = traffic.tick(), if reads_traffic => node.command(Command::Read(Counters::Traffic)),
+            _ = statistics.tick() => node.command(Command::Read(Counters::Statistics)),
+        }
+    };
+    if let Some(rpc) = rpc {
+        rpc.stop();
+    }
+    let last_commit = node.stop().await;
+    if let Some(last) = session.close(system_time()) {
+        report::print_summary(&last, log.as_ref().map(|log| log.directory.as_path()), arguments.record.as_deref());
+    }
+    exit_code(reason, last_commit)
+}
+
+struct RunningNode {
+    node: Node,
+    session: Session,
+    log: Option<LogGuard>,
+    rpc: Option<RpcServer>,
+    /// From the dashboard that it joined.
+    instructions: mpsc::UnboundedReceiver<Instruction>,
+    follower: Follower,
+}
+
+/// Returns `None` if the shutdown comes first.
+async fn unless_shut_down<T>(shutdown: &Shutdown, work: impl Future<Output = T>) -> Option<T> {
+    tokio::select! {
+        biased;
+        _ = shutdown.wait() => None,
+        result = work => Some(result),
+    }
+}
+
+/// Opens the store and starts the node.
+async fn start(
+    configuration: Configuration,
+    arguments: &OutputArguments,
+    mut failures: Failures,
+    protocols: &ProtocolFactories,
+) -> Result<RunningNode, CliError> {
+    let settings = &configuration.settings;
+    let directory = if settings.ephemeral { None } else { Some(open_directory(settings)?) };
+    let keys = match &directory {
+        Some(directory) => identity::load_or_create(&directory.key_file())?,
+        None => identity::generate()?,
+    };
+    let log = arguments.display.open_log(directory.as_ref().map(DataDirectory::path));
+    failures.extend(LOG, log.as_ref().err().map(|error| format!("the node runs without a log file: {error}")));
+    let log = log.ok().flatten();
+
+    let name = settings.name.as_ref().map_or_else(|| keys.node_id().short(), |name| name.0.clone());
+    let (title, nodes) = (name.clone(), vec![name]);
+    let info = RunInfo { title, start: system_time(), speed_percent: 100, nodes, ..RunInfo::default() };
+    let (failed, recording_failed) = oneshot::channel();
+    // The node may have stopped already.
+    let on_failure = move |error: &str| drop(failed.send(error.to_owned()));
+    let rpc = settings.rpc_address();
+    let has_subscribers = rpc.is_some() || settings.join.is_some();
+    let (record, clock) = (arguments.record.as_deref(), RunClock::default());
+    let mut session = Session::new(info, clock, &arguments.display, record, has_subscribers, on_failure)?;
+    session.survives_lost_lines = true;
+    let mut sinks = session.outputs.sinks();
+    if log.is_some() {
+        let (names, sync_target) = (Names::new(&session.info.nodes), AtomicU64::default());
+        sinks.push(Arc::new(move |event| log::event(&event, &names, &sync_target)));
+    }
+    let miner_threads = NonZeroUsize::new(settings.miner_threads.0 as usize).unwrap_or(NonZeroUsize::MIN);
+    let mut config = configuration.protocol();
+    // They are read for those who need them.
+    config.timing.report = (Duration::ZERO, Duration::ZERO);
+    config.reports_transfers = true;
+    let plot = if settings.chain == ChainName::Space { open_plot(settings, directory.as_ref(), &keys)? } else { None };
+    if let Some((mining, plot)) = config.mining.as_mut().zip(plot.as_ref()) {
+        // An entry finds as many blocks as a try per second.
+        mining.tries_per_second = plot.entries();
+    }
+    let follower = Follower::new(config.mining);
+    let (listen, occupied) = free_address(settings.listen_address()).await;
+    failures.extend("port", occupied);
+    let mut builder = Node::builder(settings.chain.spec())
+        .config(config)
+        .miner_threads(miner_threads)
+        .keys(keys.clone())
+        .transport(settings.transport)
+        .listen(listen)
+        .event_sink(0, tee(sinks))
+        .workers(Workers::new(thread_count()));
+    if let Some(plot) = plot {
+        builder = builder.plot(Arc::new(plot));
+    }
+    if let Some(behavior) = protocols.behavior(None) {
+        builder = builder.behavior(behavior);
+    }
+    let (instruct, instructions) = mpsc::unbounded_channel();
+    if let Some(run) = session.outputs.state.clone().filter(|_| settings.join.is_some()) {
+        // The node may have stopped already.
+        builder =
+            builder.protocol(Reporter::new(run, settings.join.clone(), move |instruction| drop(instruct.send(instruction))));
+    }
+    let data_directory = directory.as_ref().map(|directory| directory.path().to_owned());
+    if let Some(directory) = directory {
+        builder = builder.data_directory(directory);
+    }
+    if settings.upnp && cfg!(feature = "upnp") {
+        builder = builder.upnp(Upnp::default());
+    }
+    let node = builder.spawn().await.map_err(|error| start_error(&error))?;
+    let rpc = match rpc.zip(session.outputs.state.clone()) {
+        Some((listen, run)) => {
+            let nodes = NodeClients::default();
+            nodes.insert(0, NodeClient::clone(&node));
+            let set_log_level = log.as_ref().map(LogGuard::level_setter);
+            let context = rpc::Context { run, nodes, commands: None, set_log_level, is_readonly: false };
+            start_for_node(listen, context, settings, &node, data_directory.as_deref())?
+        }
+        None => None,
+    };
+
+    let client = NodeClient::clone(&node);
+    tokio::spawn(async move {
+        if let Ok(error) = recording_failed.await {
+            client.command(Command::Report { part: "recording".into(), error: Some(error) });
+        }
+    });
+    if let Some(log) = &log {
+        let (client, mut failure) = (NodeClient::clone(&node), log.failure.clone());
+        tokio::spawn(async move {
+            while failure.changed().await.is_ok() {
+                let error = failure.borrow_and_update().clone();
+                client.command(Command::Report { part: LOG.into(), error });
+            }
+        });
+    }
+    for (part, error) in failures.0 {
+        node.command(Command::Report { part: part.into(), error: Some(error) });
+    }
+    Ok(RunningNode { node, session, log, rpc, instructions, follower })
+}
+
+/// Opens the plot that is given or in the data directory, if there is one.
+fn open_plot(settings: &Settings, directory: Option<&DataDirectory>, keys: &KeyPair) -> Result<Option<PlotFile>, CliError> {
+    let given = settings.plot.as_ref().map(PathBuf::from);
+    let found = directory.map(|directory| plot_file::default_path(directory.path())).filter(|path| path.exists());
+    let Some(path) = given.or(found) else { return Ok(None) };
+    let plot = PlotFile::open(&path).map_err(|error| CliError::Usage(format!("--plot {error}")))?;
+    if plot.runs() == 0 {
+        let error = format!("--plot {}: it is not finished. Run `rumormill plot` again to continue", path.display());
+        return Err(CliError::Usage(error));
+    }
+    if plot.miner() != keys.account_id() {
+        let owner = plot.miner().short();
+        return Err(CliError::Usage(format!(
+            "--plot {}: it belongs to another node, {owner}. Make one with `rumormill plot`",
+            path.display()
+        )));
+    }
+    Ok(Some(plot))
+}
+
+/// Names the argument to change.
+fn start_error(error: &StartError) -> CliError {
+    CliError::Runtime(match error {
+        StartError::Listen { .. } => format!("PORT or --listen: {error}"),
+        StartError::Upnp(_) => format!("--upnp: {error}"),
+        StartError::Store(_) | StartError::Secure(_) | StartError::System(_) => error.to_string(),
+        StartError::Restore(_) => format!("{error}. Choose another --data-dir, or use --ephemeral to keep everything in memory"),
+    })
+}
+
+fn exit_code(reason: Reason, stopped: Result<(), StopError>) -> Result<ExitCode, CliError> {
+    stopped.map(|()| reason.exit_code()).map_err(|error| CliError::Runtime(error.to_string()))
+}
+
+/// Runs a command from the dashboard. Returns a message about the result.
+fn handle_command(node: &Node, name: &str, command: &UserCommand) -> Option<String> {
+    Some(match node_command(command, |_| None)? {
+        Ok(NodeCommand { command, description, .. }) => {
+            node.command(command);
+            format!("{name} {description}")
+        }
+        Err(error) => error,
+    })
+}
+
+fn open_directory(settings: &Settings) -> Result<DataDirectory, StoreError> {
+    match &settings.data_dir {
+        Some(data_dir) => DataDirectory::open(Path::new(data_dir)),
+        None => DataDirectory::open_first(&directory::default_paths(CHAIN, settings.port)?),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn shutdown_interrupts_a_slow_start() {
+        let shutdown = Shutdown::new();
+        shutdown.trigger(Reason::Signal);
+        assert_eq!(unless_shut_down(&shutdown, std::future::pending::<()>()).await, None);
+        assert_eq!(unless_shut_down(&Shutdown::new(), async { 7 }).await, Some(7));
+    }
+
+    #[test]
+    fn failed_last_commit_is_an_error() {
+        assert!(exit_code(Reason::Signal, Ok(())).is_ok());
+        let error = exit_code(Reason::Signal, Err(StopError::new("no space left"))).unwrap_err();
+        assert_eq!(error.exit_code(), ExitCode::from(1));
+        assert!(error.to_string().contains("no space left"), "{error}");
+    }
+}

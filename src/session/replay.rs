@@ -1,0 +1,228 @@
+//! Plays a recording: on the dashboard, as lines, or into a log for ShiViz.
+
+use super::display::{DisplayArguments, start_dashboard, wait_for_threads};
+use super::shutdown::{Reason, Shutdown};
+use super::{SNAPSHOT_INTERVAL, SnapshotSlot};
+use crate::error::CliError;
+use crate::output::report::{self, write_error};
+use crate::output::{is_lost, write_stderr};
+use flate2::bufread::MultiGzDecoder;
+use rumormill_node::store::text_file::TextReader;
+use rumormill_node::util::lock;
+use rumormill_scenario::Speed;
+use rumormill_scenario::measure::LoadMeter;
+use rumormill_scenario::recording::{Player, Reader, RecordingError, shiviz};
+use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::{Format, Record, RunEvent};
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
+use std::path::Path;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::{Duration, Instant};
+use tempfile::NamedTempFile;
+
+/// Time between snapshots while seeking: the dashboard shows the progress, and most of the time goes into seeking.
+const SEEK_INTERVAL: Duration = Duration::from_millis(100);
+/// Time per snapshot for reading ahead: a quarter of a core, for a few seconds.
+const READ_AHEAD: Duration = Duration::from_millis(60);
+/// First bytes of a file that is compressed with gzip.
+const GZIP: [u8; 2] = [0x1f, 0x8b];
+/// How often a wait for the next line checks for a shutdown.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+
+/// A recording, and how it is played.
+pub struct Replay<'a> {
+    /// The file as the user has named it; `-` is standard input.
+    file: &'a Path,
+    /// A plain copy of the file, if one is needed. It is removed at the end.
+    unpacked: Option<NamedTempFile>,
+    speed: Option<Speed>,
+    /// The moment of the run at which the replay starts.
+    at: Duration,
+}
+
+impl<'a> Replay<'a> {
+    pub fn open(file: &'a Path, speed: Option<Speed>, at: Duration) -> Result<Self, CliError> {
+        Ok(Self { file, unpacked: unpack(file)?, speed, at })
+    }
+
+    fn path(&self) -> &Path {
+        self.unpacked.as_ref().map_or(self.file, NamedTempFile::path)
+    }
+
+    /// Writes a log with vector clocks for ShiViz.
+    pub fn export(&self, path: &Path) -> Result<(), CliError> {
+        let failed = |error: RecordingError| recording_error(self.file, &error);
+        let mut reader = Reader::open(self.path()).map_err(failed)?;
+        let file: Box<dyn Write> = match path {
+            path if path == Path::new("-") => Box::new(io::stdout()),
+            _ => Box::new(
+                File::create_new(path).map_err(|error| CliError::Usage(format!("--shiviz {}: {error}", path.display())))?,
+            ),
+        };
+        let mut out = BufWriter::new(file);
+        let exported = shiviz::export(&mut reader, &mut out);
+        let count = match exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write)) {
+            Err(RecordingError::Write(error)) if is_lost(&error) => return Err(write_error("--shiviz", path, &error)),
+            // The reader of the pipe needs no more.
+            Err(RecordingError::Write(_)) => return Ok(()),
+            exported => exported.map_err(failed)?,
+        };
+        write_stderr(format_args!("wrote {count} events; ShiViz reads them with the expression {}", shiviz::EXPRESSION));
+        Ok(())
+    }
+
+    /// Prints the same lines as the recorded run.
+    pub fn print(&self, display: &DisplayArguments, format: Format, shutdown: &Shutdown) -> Result<Reason, CliError> {
+        let failed = |error: RecordingError| recording_error(self.file, &error);
+        let mut reader = Reader::open(self.path()).map_err(failed)?;
+        let mut lines = display.lines(format, &reader.run.nodes);
+        let start = reader.run.start;
+        lines.introduce(&reader.run).map_err(output_error)?;
+        let (started, at) = (Instant::now(), self.at);
+        let (mut lost, mut complete) = (0, false);
+        while !lines.is_closed
+            && let Some(line) = reader.next().map_err(failed)?
+        {
+            if let Some(speed) = self.speed {
+                let due = started + speed.real_time(line.at().since(start).saturating_sub(at));
+                if due > Instant::now() {
+                    lines.flush().map_err(output_error)?;
+                }
+                while !lines.is_closed && !shutdown.is_triggered() && Instant::now() < due {
+                    thread::sleep(due.saturating_duration_since(Instant::now()).min(CHECK_INTERVAL));
+                }
+            }
+            if shutdown.is_triggered() {
+                break;
+            }
+            match &line {
+                Record::Control { control: RunEvent::Lost { count }, .. } => lost += count,
+                Record::Control { control: RunEvent::End, .. } => complete = true,
+                line if line.at().since(start) < at => lines.skip(line),
+                line => lines.line(line).map_err(output_error)?,
+            }
+        }
+        if lines.is_closed {
+            return Ok(Reason::OutputClosed);
+        }
+        lines.flush().map_err(output_error)?;
+        if lost > 0 {
+            write_stderr(format_args!("warning: {lost} events are missing because they arrived too fast to be recorded"));
+        }
+        if let Some(line) = reader.invalid_line {
+            write_stderr(format_args!("warning: line {line} of the recording is invalid, so the rest is not played"));
+        } else if reader.is_truncated {
+            write_stderr(format_args!(
+                "warning: the recording ends in the middle of a line: its run was killed, or the disk was full"
+            ));
+        } else if !complete && !shutdown.is_triggered() {
+            write_stderr(format_args!(
+                "warning: the recording has no end: its run was killed, still runs, or could not write more"
+            ));
+        }
+        Ok(Reason::TimeUp)
+    }
+
+    /// Plays on the dashboard.
+    pub fn show(&self, display: &DisplayArguments, shutdown: &Shutdown) -> Result<Reason, CliError> {
+        let failed = |error: RecordingError| recording_error(self.file, &error);
+        let mut player = Player::open(self.path(), display.log_level()).map_err(failed)?;
+        player.speed = self.speed.unwrap_or(Speed::REAL);
+        // The first frame already shows the events of the start.
+        player.seek(self.at).map_err(failed)?;
+        let slot: SnapshotSlot = Arc::new(Mutex::new(player.snapshot()));
+        let (sender, commands) = mpsc::channel();
+        // The player may have ended already.
+        let on_command = move |command| drop(sender.send(command));
+        let (guard, ended) = mpsc::channel();
+        start_dashboard(display.dashboard_options()?, slot.clone(), shutdown.clone(), guard, on_command)
+            .map_err(CliError::thread)?;
+        let played = play(&mut player, &slot, &commands, shutdown);
+        if played.is_err() {
+            shutdown.trigger(Reason::DashboardFailed);
+        }
+        wait_for_threads(&ended);
+        report::print_summary(&lock(&slot), None, Some(self.file));
+        played.map_err(failed)?;
+        Ok(shutdown.reason().unwrap_or(Reason::Quit))
+    }
+}
+
+/// Copies standard input and recordings that are compressed or converted to a temporary file, because a player has to jump back and
+/// forth.
+fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
+    let failed = |error: io::Error| recording_error(path, &error.into());
+    let mut input: Box<dyn BufRead> = match path {
+        path if path == Path::new("-") => Box::new(io::stdin().lock()),
+        _ => Box::new(BufReader::new(File::open(path).map_err(failed)?)),
+    };
+    let is_compressed = input.fill_buf().map_err(failed)?.starts_with(&GZIP);
+    let unpacked: Box<dyn Read> = if is_compressed { Box::new(MultiGzDecoder::new(input)) } else { Box::new(input) };
+    let mut text = match TextReader::new(unpacked) {
+        // It was cut off at its start.
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return NamedTempFile::new().map(Some).map_err(failed),
+        text => text.map_err(failed)?,
+    };
+    if !is_compressed && !text.is_converted && path != Path::new("-") {
+        return Ok(None);
+    }
+    let mut file = NamedTempFile::new().map_err(failed)?;
+    match io::copy(&mut text, &mut file) {
+        // The recording was cut off. It is played up to there.
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {}
+        copied => drop(copied.map_err(failed)?),
+    }
+    Ok(Some(file))
+}
+
+fn recording_error(path: &Path, error: &RecordingError) -> CliError {
+    let message = format!("FILE {}: {error}", path.display());
+    if error.is_argument() { CliError::Usage(message) } else { CliError::Runtime(message) }
+}
+
+fn output_error(error: io::Error) -> CliError {
+    CliError::Runtime(format!("cannot write to standard output: {error}"))
+}
+
+/// Plays and handles commands until the shutdown.
+fn play(
+    player: &mut Player,
+    slot: &SnapshotSlot,
+    commands: &Receiver<UserCommand>,
+    shutdown: &Shutdown,
+) -> Result<(), RecordingError> {
+    let mut meter = LoadMeter::default();
+    let (mut last, mut last_snapshot) = (Instant::now(), Instant::now());
+    while !shutdown.is_triggered() {
+        let started = Instant::now();
+        let pause = if player.is_seeking() {
+            while player.is_seeking() && started.elapsed() < SEEK_INTERVAL {
+                player.advance(Duration::ZERO)?;
+            }
+            Duration::ZERO
+        } else {
+            while started.elapsed() < READ_AHEAD && player.read_ahead()? {}
+            SNAPSHOT_INTERVAL.saturating_sub(started.elapsed())
+        };
+        match commands.recv_timeout(pause) {
+            Ok(command) => {
+                player.advance(last.elapsed())?;
+                last = Instant::now();
+                for command in std::iter::once(command).chain(commands.try_iter()) {
+                    player.handle(&command)?;
+                }
+            }
+            // A dashboard that ends triggers the shutdown.
+            Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
+        }
+        player.advance(last.elapsed())?;
+        last = Instant::now();
+        player.measure(last_snapshot.elapsed(), meter.read(Duration::ZERO));
+        last_snapshot = Instant::now();
+        *lock(slot) = player.snapshot();
+    }
+    Ok(())
+}

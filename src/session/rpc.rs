@@ -1,0 +1,77 @@
+//! Starts the RPC server of a session, and keeps servers off the ports that nodes need.
+
+use crate::config::Settings;
+use crate::error::CliError;
+use crate::output::write_stderr;
+use crate::rpc::{self, Endpoint, ListenAddress, RpcDirectory, RpcServer};
+use rumormill_node::Node;
+use rumormill_node::proto::{Command, Time};
+use rumormill_scenario::state::RunEvent;
+use rumormill_scenario::state::model::LogLevel;
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::path::Path;
+
+/// Starts the server of a single node. If its files cannot be written, as on a full disk, the node reports that and runs without it.
+pub fn start_for_node(
+    listen: ListenAddress,
+    context: rpc::Context,
+    settings: &Settings,
+    node: &Node,
+    data_directory: Option<&Path>,
+) -> Result<Option<RpcServer>, CliError> {
+    let failed = |error| CliError::Runtime(format!("--rpc-port: cannot listen on {}: {error}", listen.address));
+    let directory = data_directory.map_or_else(RpcDirectory::temporary, RpcDirectory::of_node);
+    // Commands name the node by the port that the user chose.
+    let chosen = Some(settings.listen_address()).filter(|address| address.port() != 0).or(node.address());
+    let listener = listen.bind_for(settings.port).map_err(failed)?;
+    match RpcServer::start(listener, chosen, directory, context) {
+        Ok(server) => {
+            server.set_wanted_port(listen.address.port(), listen.any_port);
+            Ok(Some(server))
+        }
+        // The token that the user has set is not valid.
+        Err(error) if error.kind() == ErrorKind::InvalidInput => Err(CliError::rpc_files(error)),
+        Err(error) => {
+            node.command(Command::Report { part: "rpc".into(), error: Some(CliError::rpc_files(error).to_string()) });
+            Ok(None)
+        }
+    }
+}
+
+/// Starts the server of a cluster, and says where it is.
+pub fn start_for_cluster(port: u16, context: rpc::Context, start: Time) -> Result<RpcServer, CliError> {
+    let run = context.run.clone();
+    let listen = ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), any_port: false };
+    let failed = |error| CliError::Runtime(format!("--rpc: cannot listen on port {port}: {error}"));
+    let server = RpcServer::start(listen.bind().map_err(failed)?, None, RpcDirectory::temporary(), context);
+    let server = server.map_err(CliError::rpc_files)?;
+    let text = server.describe();
+    write_stderr(format_args!("{text}"));
+    run.control(start, RunEvent::Log { level: LogLevel::Info, node: None, target: "rpc".to_owned(), text });
+    Ok(server)
+}
+
+/// Where the node can listen for peers. The RPC server of another node does not prevent its start: one of this user leaves the port if
+/// it is there only by default. Otherwise the node listens on any free port, for the returned reason.
+pub async fn free_address(wanted: SocketAddr) -> (SocketAddr, Option<String>) {
+    let port = wanted.port();
+    let is_in_use = || TcpListener::bind(wanted).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
+    if port == 0 || !is_in_use() {
+        return (wanted, None);
+    }
+    let is_there = |endpoint: &Endpoint| endpoint.address.rsplit_once(':').is_some_and(|(_, used)| used.parse() == Ok(port));
+    if let Some(server) = Endpoint::all().into_iter().find(is_there)
+        && rpc::request_move(&server).await
+    {
+        return (wanted, None);
+    }
+    if !rpc::is_server(rpc::reachable(wanted)).await {
+        return (wanted, None);
+    }
+    let error = format!(
+        "peers cannot reach this node on port {port}, which the RPC server of another node uses. It listens on another port. Start that \
+         node with another --rpc-port, or this one with another PORT"
+    );
+    (SocketAddr::new(wanted.ip(), 0), Some(error))
+}

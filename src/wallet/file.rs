@@ -1,0 +1,145 @@
+//! The file of a wallet, with a plain or an encrypted key.
+
+use super::encryption::{ENCRYPTED, Encrypted, encrypt};
+use super::passphrase::{line_of, new_passphrase, passphrase};
+use crate::config::CHAIN;
+use crate::error::CliError;
+use rumormill_node::chain::{AccountId, KeyPair};
+use rumormill_node::store::directory::{create_private, default_paths, replace_file};
+use rumormill_node::store::limits::KEY_FILE_BYTES;
+use rumormill_node::store::text_file::read_text;
+use rumormill_node::store::{StoreError, identity};
+use std::path::{Path, PathBuf};
+
+#[derive(Clone, Debug, clap::Args)]
+pub struct WalletFile {
+    /// File with the key of the account [default: `wallet` in the platform's data directory]
+    #[arg(long, value_name = "FILE")]
+    wallet: Option<PathBuf>,
+}
+
+impl WalletFile {
+    /// Creates the wallet with a new key, unless it exists. Returns the path of a new one.
+    pub fn create(&self, is_plain: bool) -> Result<Option<PathBuf>, CliError> {
+        let path = self.path()?;
+        if path.exists() {
+            return Ok(None);
+        }
+        if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
+            create_private(parent).map_err(|error| not_writable(parent, &error))?;
+        }
+        if is_plain {
+            identity::load_or_create(&path).map_err(|error| match error {
+                StoreError::NotWritable { path, reason } => not_writable(&path, &reason),
+                error => error.into(),
+            })?;
+        } else {
+            let passphrase = new_passphrase()?;
+            let text = encrypt(&identity::generate()?, &passphrase)?;
+            replace_file(&path, text.as_bytes()).map_err(|error| not_writable(&path, &error))?;
+        }
+        Ok(Some(path))
+    }
+
+    fn path(&self) -> Result<PathBuf, CliError> {
+        if let Some(path) = &self.wallet {
+            return Ok(path.clone());
+        }
+        let unknown = |_| CliError::Usage("this system has no directory for wallets: name a file with --wallet".to_owned());
+        let node = default_paths(CHAIN, 0).map_err(unknown)?.into_iter().next();
+        Ok(node.and_then(|path| Some(path.parent()?.join("wallet"))).unwrap_or_default())
+    }
+
+    /// The text of an encrypted wallet; `None` if the key is not encrypted.
+    fn read_encrypted(&self, path: &Path) -> Result<Option<String>, CliError> {
+        if !path.exists() {
+            let advice = "create a wallet with `rumormill wallet`, or name one with --wallet FILE";
+            return Err(CliError::Usage(format!("{} does not exist: {advice}", path.display())));
+        }
+        let text = read_text(path, KEY_FILE_BYTES).map_err(|error| CliError::Runtime(format!("{}: {error}", path.display())))?;
+        Ok(text.lines().map(str::trim).find(|line| line.starts_with(ENCRYPTED)).map(str::to_owned))
+    }
+
+    pub fn account(&self) -> Result<AccountId, CliError> {
+        let path = self.path()?;
+        match self.read_encrypted(&path)? {
+            Some(line) => Ok(Encrypted::parse(&line).ok_or_else(|| damaged(&path))?.account),
+            None => Ok(load_plain(&path)?.account_id()),
+        }
+    }
+
+    pub fn keys(&self) -> Result<KeyPair, CliError> {
+        let path = self.path()?;
+        let Some(line) = self.read_encrypted(&path)? else { return load_plain(&path) };
+        let encrypted = Encrypted::parse(&line).ok_or_else(|| damaged(&path))?;
+        let passphrase = passphrase()?;
+        let keys = match encrypted.clone().decrypt(line_of(&passphrase))? {
+            // Earlier versions created wallets with the characters around the line.
+            None if line_of(&passphrase) != *passphrase => encrypted.decrypt(&passphrase)?,
+            keys => keys,
+        };
+        keys.ok_or_else(|| CliError::Runtime("the passphrase is wrong".to_owned()))
+    }
+}
+
+fn load_plain(path: &Path) -> Result<KeyPair, CliError> {
+    identity::load(path)?.ok_or_else(|| damaged(path))
+}
+
+fn damaged(path: &Path) -> CliError {
+    CliError::Runtime(format!("{} is not a wallet, or it is damaged: restore it from a backup", path.display()))
+}
+
+fn not_writable(path: &Path, error: &dyn std::fmt::Display) -> CliError {
+    let path = path.display();
+    CliError::Runtime(format!("cannot write to {path}: {error}. Make it writable, or name another file with --wallet"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn file(path: &Path) -> WalletFile {
+        WalletFile { wallet: Some(path.to_owned()) }
+    }
+
+    #[test]
+    fn wallets_are_read_as_windows_saves_them() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("wallet");
+        let keys = KeyPair::from_seed([7; 32]);
+        for text in [encrypt(&keys, "correct horse").unwrap(), format!("# mine\n{}\n", "07".repeat(32))] {
+            let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+            let utf16 = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            for bytes in [text.into_bytes(), utf16] {
+                replace_file(&path, &bytes).unwrap();
+                assert_eq!(file(&path).account().unwrap(), keys.account_id());
+            }
+        }
+        assert_eq!(line_of("\u{feff}correct horse \r\n"), "correct horse ");
+    }
+
+    #[test]
+    fn plain_wallet_is_created_once_for_its_owner_only() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("sub/wallet");
+        assert!(matches!(file(&path).account(), Err(CliError::Usage(error)) if error.contains("rumormill wallet")));
+        assert_eq!(file(&path).create(true).unwrap(), Some(path.clone()));
+        let account = file(&path).account().unwrap();
+        assert_eq!(file(&path).create(true).unwrap(), None);
+        assert_eq!(file(&path).account().unwrap(), account);
+        assert_eq!(file(&path).keys().unwrap().account_id(), account);
+        #[cfg(unix)]
+        assert_eq!(std::os::unix::fs::MetadataExt::mode(&std::fs::metadata(&path).unwrap()) & 0o777, 0o600);
+    }
+
+    proptest! {
+        #[test]
+        fn any_file_is_a_wallet_or_an_error(text in "(argon2id-chacha20poly1305|[0-9a-f]{24,96}|#| |\n|\\PC){0,9}") {
+            let wallet = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(wallet.path(), text).unwrap();
+            let _ = file(wallet.path()).account();
+        }
+    }
+}
