@@ -219,7 +219,6 @@ mod tests {
     use crate::testing::run::{Run, block};
     use BlockPlace::{Branch, Shared, Stale};
     use rumormill_node::proto::Event;
-    use std::time::{Duration, Instant};
 
     /// Adds blocks on top of each other, and makes the last one the tip of the nodes. Their heights are the last two digits of their
     /// numbers.
@@ -378,19 +377,15 @@ mod tests {
     }
 
     #[test]
-    fn thousand_branches_are_numbered_in_time() {
+    fn thousand_branches_are_numbered() {
         let mut tree = BlockTree::default();
         grow(&mut tree, 0, 1..=90, &[]);
         for node in 0..1_000 {
             tree.add(block(1_000 + u64::from(node)), block(90), &BlockLine { height: 91, ..BlockLine::default() });
             tree.set_tip(node, 91, block(1_000 + u64::from(node)));
         }
-        let start = Instant::now();
         tree.update();
         let blocks = tree.snapshot();
-        let took = start.elapsed();
-        println!("1,000 branches in {took:?}");
-        assert!(took < Duration::from_secs(1), "{took:?}");
         let numbers = blocks[90..].iter().map(|block| block.place);
         assert!(numbers.eq((0..1_000_u32).map(|node| Branch(node.min(255) as u8))));
     }

@@ -2,6 +2,5 @@
 //! within the limits of the schema.
 
 pub mod random_settings;
-#[cfg(test)]
-pub(crate) mod run;
+pub mod run;
 pub mod snapshots;
