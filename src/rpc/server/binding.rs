@@ -1,6 +1,6 @@
 //! Where a server listens and is found, and how it leaves its port to a node that needs it.
 
-use crate::rpc::limits::{ACCEPT_RETRY, CLOSE_TIMEOUT};
+use crate::rpc::limits::ACCEPT_RETRY;
 use crate::rpc::{Context, Endpoint, ListenAddress, RpcDirectory};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::diagnosis::RPC_PORT;
@@ -8,12 +8,15 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 
 /// The path at which another node of this user asks for the port.
 pub const MOVE: &str = "/move";
+/// How long a node waits for a server to leave its port. It takes milliseconds, unless the machine is very busy.
+const MOVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Where other programs find the server.
 pub struct Binding {
@@ -92,5 +95,5 @@ pub async fn request_move(endpoint: &Endpoint) -> bool {
         }
         io::Result::Ok(moves)
     };
-    matches!(tokio::time::timeout(CLOSE_TIMEOUT * 10, moving).await, Ok(Ok(true)))
+    matches!(tokio::time::timeout(MOVE_TIMEOUT, moving).await, Ok(Ok(true)))
 }

@@ -46,7 +46,7 @@ const FAILURE: &str = "rpc";
 pub struct RpcServer {
     address: SocketAddr,
     stop: watch::Sender<bool>,
-    place: Arc<Binding>,
+    binding: Arc<Binding>,
     token: String,
 }
 
@@ -63,23 +63,23 @@ impl RpcServer {
         let address = listener.local_addr()?;
         let token = directory.publish(address, node)?;
         let context = Arc::new(context);
-        let place = Arc::new(Binding::new(node, directory, Arc::clone(&context)));
+        let binding = Arc::new(Binding::new(node, directory, Arc::clone(&context)));
         let (stop, stopped) = watch::channel(false);
         let service = Service {
             context: Arc::clone(&context),
             rules: Rules::new(address, &token, Arc::clone(&context)),
             methods: Arc::new(Methods::new(context)),
             stop: stopped,
-            place: Arc::clone(&place),
+            binding: Arc::clone(&binding),
         };
         tokio::spawn(serve(listener, Arc::new(service)));
-        Ok(Self { address, stop, place, token })
+        Ok(Self { address, stop, binding, token })
     }
 
     /// Sets the port that the server should have, and reports if it has another one. If it `can_move`, it leaves its port to a node of
     /// this user that needs it.
     pub fn set_wanted_port(&self, port: u16, can_move: bool) {
-        self.place.set_wanted(self.address, port, can_move);
+        self.binding.set_wanted(self.address, port, can_move);
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -88,7 +88,7 @@ impl RpcServer {
 
     /// Where the server and its token are, in words.
     pub fn describe(&self) -> String {
-        match lock(&self.place.directory).token_file() {
+        match lock(&self.binding.directory).token_file() {
             Some(file) => format!("JSON-RPC on http://{}, with the token in {}", self.address, file.display()),
             None if token_variable().is_some() => {
                 format!("JSON-RPC on http://{}, with the token in {TOKEN_VARIABLE}", self.address)
@@ -101,7 +101,7 @@ impl RpcServer {
     /// Closes all connections.
     pub fn stop(self) {
         self.stop.send_replace(true);
-        lock(&self.place.directory).remove();
+        lock(&self.binding.directory).remove();
     }
 }
 
@@ -116,8 +116,8 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
             () = stopped(&mut stop) => return,
-            () = service.place.moves.notified() => {
-                match service.place.move_from(&listener).await {
+            () = service.binding.moves.notified() => {
+                match service.binding.move_from(&listener).await {
                     Ok(moved) => listener = moved,
                     Err(error) => failure.begin(format!("the RPC server cannot leave its port to another node: {error}")),
                 }
@@ -201,7 +201,7 @@ struct Service {
     rules: Rules,
     methods: Arc<Methods>,
     stop: watch::Receiver<bool>,
-    place: Arc<Binding>,
+    binding: Arc<Binding>,
 }
 
 impl Service {
@@ -222,7 +222,7 @@ impl Service {
             Err((status, reason)) => return response(status, reason),
         };
         if request.uri().path() == MOVE {
-            let moves = access == Access::Write && self.place.request_move();
+            let moves = access == Access::Write && self.binding.request_move();
             return response(if moves { StatusCode::OK } else { StatusCode::FORBIDDEN }, String::new());
         }
         let caller = Caller { methods: Arc::clone(&self.methods), access, session: None };
