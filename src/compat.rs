@@ -28,3 +28,76 @@ pub mod telemetry {
     pub use crate::session::log;
     pub use rumormill_scenario::telemetry::*;
 }
+
+/// What [`cli::compare`](crate::cli::compare) re-exports: its items from the time when reports were untyped.
+pub(crate) mod moved_from_compare {
+    use crate::error::CliError;
+    use crate::study::compare::{Format, Runs, figures_side_by_side, side_by_side, style};
+    use rumormill_scenario::preset::Figure;
+    use rumormill_scenario::report::RunReport;
+    use serde::Deserialize;
+    use serde_json::{Value, json};
+    use std::path::Path;
+
+    const POINTERS: [(Figure, &str); 19] = [
+        (Figure::Blocks, "/blocks/count"),
+        (Figure::ChainGrowth, "/chain_growth"),
+        (Figure::AdversaryShare, "/adversary_share"),
+        (Figure::StaleBlocks, "/stale"),
+        (Figure::StaleRate, "/stale_rate"),
+        (Figure::BlockTimeToHalf, "/blocks/p50_us"),
+        (Figure::BlockTimeToMost, "/blocks/p95_us"),
+        (Figure::BlockTimeToAll, "/blocks/all_us"),
+        (Figure::Reorgs, "/events/reorg"),
+        (Figure::ReorgDepth, "/reorg_depth"),
+        (Figure::LowestHeight, "/lowest_height"),
+        (Figure::Transactions, "/transactions/count"),
+        (Figure::TransactionTimeToHalf, "/transactions/p50_us"),
+        (Figure::TransactionTimeToMost, "/transactions/p95_us"),
+        (Figure::TransactionTimeToAll, "/transactions/all_us"),
+        (Figure::MessagesSent, "/messages_sent"),
+        (Figure::BytesSent, "/bytes_sent"),
+        (Figure::Deliveries, "/deliveries"),
+        (Figure::Duplicates, "/duplicates"),
+    ];
+
+    #[deprecated(since = "0.1.1", note = "use `rumormill_scenario::preset::Figure`")]
+    pub const ROWS: [(&str, &str, Format); 19] = {
+        let mut rows = [("", "", style(Figure::Blocks).1); 19];
+        let mut index = 0;
+        while index < rows.len() {
+            let (figure, pointer) = POINTERS[index];
+            let (title, format) = style(figure);
+            rows[index] = (title, pointer, format);
+            index += 1;
+        }
+        rows
+    };
+
+    #[deprecated(since = "0.1.1", note = "use `Runs`")]
+    pub struct Column {
+        pub name: String,
+        pub runs: Vec<Value>,
+    }
+
+    fn typed(columns: &[Column]) -> Vec<Runs> {
+        let reports = |runs: &[Value]| runs.iter().map(|run| RunReport::deserialize(run).unwrap_or_default()).collect();
+        columns.iter().map(|column| Runs { name: column.name.clone(), reports: reports(&column.runs) }).collect()
+    }
+
+    #[deprecated(since = "0.1.1", note = "use `Runs::read`")]
+    pub fn read(path: &Path) -> Result<Column, CliError> {
+        Runs::read(path).map(|Runs { name, reports }| Column { name, runs: reports.iter().map(|run| json!(run)).collect() })
+    }
+
+    #[deprecated(since = "0.1.1", note = "use `side_by_side`")]
+    pub fn table(columns: &[Column]) -> String {
+        side_by_side(&typed(columns))
+    }
+
+    #[deprecated(since = "0.1.1", note = "use `figures_side_by_side`")]
+    pub fn selected_figures(columns: &[Column], pointers: &[&str]) -> String {
+        let shown = POINTERS.into_iter().filter(|(_, pointer)| pointers.contains(pointer)).map(|(figure, _)| figure);
+        figures_side_by_side(&typed(columns), &shown.collect::<Vec<_>>())
+    }
+}

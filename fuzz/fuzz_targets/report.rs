@@ -1,8 +1,8 @@
 //! A report that `rumormill compare` reads, and the table, page and graph from it.
 #![no_main]
 
-use rumormill::cli::compare::{read, table};
-use rumormill_scenario::report::{dot, html};
+use rumormill::cli::compare::{Runs, side_by_side};
+use rumormill_scenario::report::{to_dot, to_html};
 use libfuzzer_sys::fuzz_target;
 use std::io::Write;
 
@@ -13,9 +13,9 @@ fuzz_target!(|data: &[u8]| {
         file.write_all(b"{\"title\":\"x\",\"seed\":1,\"set\":[],\"figures\":{},").unwrap();
     }
     file.write_all(data).unwrap();
-    if let Ok(column) = read(file.path()) {
-        html(&column.runs.iter().map(|run| ("x".to_owned(), run)).collect::<Vec<_>>());
-        dot(&column.runs);
-        table(&[column]);
+    if let Ok(column) = Runs::read(file.path()) {
+        to_html(&column.reports.iter().map(|run| ("x".to_owned(), run)).collect::<Vec<_>>());
+        to_dot(&column.reports);
+        side_by_side(&[column]);
     }
 });

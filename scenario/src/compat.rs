@@ -95,4 +95,50 @@ pub mod toml_errors {
 pub(crate) mod moved_from_report {
     #[deprecated(since = "0.1.1", note = "use `measure`")]
     pub use crate::measure::{Sample, may_be_chance};
+    use crate::report::{RunReport, html_page, to_dot};
+    use serde::Deserialize;
+    use serde_json::Value;
+
+    #[deprecated(since = "0.1.1", note = "use `to_html`")]
+    pub fn html(runs: &[(String, &Value)]) -> String {
+        html_page(runs)
+    }
+
+    #[deprecated(since = "0.1.1", note = "use `to_dot`")]
+    pub fn dot(runs: &[Value]) -> String {
+        to_dot(&runs.iter().map(|run| RunReport::deserialize(run).unwrap_or_default()).collect::<Vec<_>>())
+    }
+}
+
+/// The methods from the time when reports were untyped.
+mod untyped_reports {
+    use crate::measure::{BlockHistory, RunFacts, TipStatus};
+    use crate::report::Report;
+    use serde_json::{Value, json};
+
+    impl Report<'_> {
+        #[deprecated(since = "0.1.1", note = "use `data`")]
+        pub fn json(&self) -> Value {
+            json!(self.data())
+        }
+    }
+
+    impl RunFacts {
+        #[deprecated(since = "0.1.1", note = "use `charts`")]
+        pub fn series_json(&self) -> Value {
+            json!(self.charts())
+        }
+
+        #[deprecated(since = "0.1.1", note = "use `median_spread`")]
+        pub fn typical_spread(&self) -> Option<Value> {
+            self.median_spread().map(|spread| json!(spread))
+        }
+    }
+
+    impl BlockHistory {
+        #[deprecated(since = "0.1.1", note = "use `tree`")]
+        pub fn json(&self, tips: &TipStatus) -> Vec<Value> {
+            self.tree(tips).iter().map(|row| json!(row)).collect()
+        }
+    }
 }

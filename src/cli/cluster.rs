@@ -1,6 +1,5 @@
 //! `rumormill cluster`: runs the nodes of a preset, in this process or one process each.
 
-use super::compare::{self, Column};
 use super::preset::check_story;
 use crate::config::values;
 use crate::error::CliError;
@@ -12,6 +11,7 @@ use crate::session::display::DisplayArguments;
 use crate::session::rpc::start_for_cluster;
 use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
+use crate::study::compare::{self, Runs};
 use crate::study::runs::{self, FinishedRun};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{ProtocolFactories, Time};
@@ -243,7 +243,7 @@ fn run_seeds(
     let (mut reports, mut has_failed, mut error) = (Vec::new(), false, None);
     let mut show = |run: FinishedRun| {
         replace_line("");
-        write_stdout(&if is_json { format!("{}\n", run.report) } else { format!("{}\n", run.line) });
+        write_stdout(&if is_json { format!("{}\n", serde_json::json!(run.report)) } else { format!("{}\n", run.line) });
         has_failed |= run.has_failed;
         let written = arguments.reports.write_arrivals(reports.is_empty(), |out| out.write_all(&run.arrivals));
         reports.push(run.report);
@@ -275,11 +275,11 @@ fn run_seeds(
     }
     if completed > 0 {
         let name = if is_missing { format!("{completed} of {count} runs") } else { format!("{count} runs") };
-        let column = Column { name, runs: reports };
+        let runs = Runs { name, reports };
         if !is_json {
-            write_stdout(&format!("\n{}", compare::table(std::slice::from_ref(&column))));
+            write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
         }
-        arguments.reports.write_json(&column.runs.into())?;
+        arguments.reports.write_runs(&runs.reports)?;
     }
     error.map_or_else(|| Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp))), Err)
 }

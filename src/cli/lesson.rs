@@ -1,8 +1,8 @@
 //! `rumormill lesson`: plays the lessons of the documentation. Their pages are the only source of the texts and commands.
 
-use super::compare;
 use crate::error::CliError;
 use crate::output::write_stdout;
+use crate::study::compare::{Runs, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{Lesson, PAGES, plain};
 use rumormill_ui::ThemeName;
 use std::io::{self, IsTerminal};
@@ -59,8 +59,8 @@ pub fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
         write_stdout(&format!("$ rumormill {command}\n"));
         match command.strip_prefix("compare ") {
             Some(reports) => {
-                let reports = reports.split(' ').map(|report| compare::read(&directory.path().join(report)));
-                let table = compare::selected_figures(&reports.collect::<Result<Vec<_>, _>>()?, lesson.figures);
+                let reports = reports.split(' ').map(|report| Runs::read(&directory.path().join(report)));
+                let table = figures_side_by_side(&reports.collect::<Result<Vec<_>, _>>()?, lesson.figures);
                 write_stdout(&format!("\n{table}"));
             }
             None => execute(command, directory.path())?,
@@ -105,12 +105,12 @@ fn text(markdown: &str, indent: &str) -> String {
 
 fn wrapped(markdown: &str, indent: &str, columns: usize) -> String {
     let mut lines = Vec::new();
-    for paragraph in markdown.trim().split("\n\n") {
+    for paragraph in plain(markdown).trim().split("\n\n") {
         if !lines.is_empty() {
             lines.push(String::new());
         }
         let mut line = String::new();
-        for word in plain(paragraph).split_whitespace() {
+        for word in paragraph.split_whitespace() {
             if !line.is_empty() && indent.len() + line.chars().count() + 1 + word.chars().count() > columns {
                 lines.push(format!("{indent}{}", std::mem::take(&mut line)));
             }
@@ -132,7 +132,6 @@ mod tests {
     fn every_page_has_all_parts() {
         for page in &PAGES {
             let lesson = Lesson::parse(page).expect("the page has all parts");
-            assert!(lesson.figures.iter().all(|figure| compare::ROWS.iter().any(|(_, known, _)| known == figure)), "{lesson:?}");
             assert!(lesson.commands.len() >= 2 && lesson.watched()[0] == "cluster", "{lesson:?}");
             assert!(!lesson.watched().iter().any(|word| word == "--seeds"), "{lesson:?}");
             let watched = lesson.watched();
@@ -158,5 +157,6 @@ mod tests {
     #[test]
     fn links_become_text() {
         assert_eq!(text("See [one](a.md) and\n[two](b.md).\n\nEnd", "  "), "  See one and two.\n\n  End");
+        assert_eq!(text("One\r\nparagraph.\r\n\r\nEnd", ""), "One paragraph.\n\nEnd");
     }
 }

@@ -212,7 +212,8 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
         report::print_summary(&last, None, record);
     }
     if let Some(report) = class_report {
-        reports.write_json(&report.map_err(CliError::Runtime)?)?;
+        let report = serde_json::from_value(report.map_err(CliError::Runtime)?);
+        reports.write_run(&report.map_err(|error| CliError::Runtime(error.to_string()))?)?;
     }
     Ok(reason.exit_code())
 }

@@ -1,13 +1,14 @@
-//! The result of a run, on standard output and in files, also as CSV for spreadsheets and data analysis.
+//! The result of a run, on standard output and in the files that the options name.
 
-use super::{file, write_stdout};
+use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
-use rumormill_scenario::report::{ARRIVAL_COLUMNS, Report, dot, html};
+use rumormill_scenario::report::{ARRIVAL_COLUMNS, Report, RunReport, to_csv, to_dot, to_html, to_json};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::{Snapshot, Verdict};
 use rumormill_scenario::values::format::short_id;
 use rumormill_scenario::{Outcome, Plan};
-use serde_json::Value;
+use serde::Serialize;
+use serde_json::json;
 use std::cmp::Reverse;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -30,20 +31,22 @@ pub struct ReportArguments {
 
 impl ReportArguments {
     /// A class has no expectations.
+    #[cfg(feature = "rpc")]
     pub fn of_class(report: Option<PathBuf>) -> Self {
         Self { report, junit: None, arrivals: None }
     }
 
-    /// Checks before the run that the files can be written, and that the format of the report is known.
+    /// Checks before the run that the files can be written, and warns if the report will not have the format that its name suggests.
     pub fn check(&self) -> Result<(), CliError> {
-        self.report.as_deref().map(ReportFormat::of).transpose()?;
         for (name, path) in [("--report", &self.report), ("--junit", &self.junit), (ARRIVALS, &self.arrivals)] {
-            let Some(path) = path else { continue };
-            let is_new = path.symlink_metadata().is_err();
-            let opened = std::fs::File::options().create(true).append(true).open(path);
-            // A run that is killed leaves no empty report.
-            let checked = opened.and_then(|_| if is_new { std::fs::remove_file(path) } else { Ok(()) });
-            checked.map_err(|error| write_error(name, path, &error))?;
+            path.iter().try_for_each(|path| check_writable(name, path))?;
+        }
+        if let Some(path) = self.report.as_deref().filter(|path| ReportFormat::named_by(path).is_none()) {
+            write_stderr(format_args!(
+                "--report {}: this extension names no format, so the report is JSON. The formats are .json, .html (a page with charts), \
+                 .csv and .dot (the block tree)",
+                path.display()
+            ));
         }
         Ok(())
     }
@@ -55,7 +58,7 @@ impl ReportArguments {
 
     /// Has a run keep what its files need.
     pub fn prepare(&self, plan: &mut Plan) {
-        let format = self.report.as_deref().and_then(|path| ReportFormat::of(path).ok());
+        let format = self.report.as_deref().and_then(ReportFormat::named_by);
         plan.keeps_tree = matches!(format, Some(ReportFormat::Dot));
         plan.keeps_arrivals = self.arrivals.is_some();
     }
@@ -66,8 +69,8 @@ impl ReportArguments {
             .junit
             .as_ref()
             .map_or(Ok(()), |path| file::write(path, report.junit()).map_err(|error| write_error("--junit", path, &error)));
-        let json = if self.report.is_some() { self.write_json(&report.json()) } else { Ok(()) };
-        json.and(junit).and(self.write_arrivals(true, |mut out| report.write_arrivals(&mut out)))
+        let data = if self.report.is_some() { self.write_run(&report.data()) } else { Ok(()) };
+        data.and(junit).and(self.write_arrivals(true, |mut out| report.write_arrivals(&mut out)))
     }
 
     /// Writes the arrivals of a run, or adds them to those of earlier ones.
@@ -92,16 +95,24 @@ impl ReportArguments {
         written.map_err(|error| write_error(ARRIVALS, path, &error))
     }
 
-    /// Writes a report, or a list of reports.
-    pub fn write_json(&self, report: &Value) -> Result<(), CliError> {
+    /// Writes the report of one run, or of a class.
+    pub fn write_run(&self, run: &RunReport) -> Result<(), CliError> {
+        self.write_report(std::slice::from_ref(run), || to_json(run))
+    }
+
+    /// Writes the reports of runs with different seeds. As JSON they are a list, even if there is only one.
+    pub fn write_runs(&self, runs: &[RunReport]) -> Result<(), CliError> {
+        self.write_report(runs, || to_json(runs))
+    }
+
+    fn write_report(&self, runs: &[RunReport], json: impl FnOnce() -> String) -> Result<(), CliError> {
         let Some(path) = &self.report else { return Ok(()) };
-        let runs = report.as_array().map_or_else(|| std::slice::from_ref(report), Vec::as_slice);
-        let text = match ReportFormat::of(path)? {
-            ReportFormat::Json => format!("{report:#}\n"),
-            ReportFormat::Html => page(runs),
-            ReportFormat::Dot => dot(runs),
-            // That of a class has a line for each member.
-            ReportFormat::Csv => csv(report["ranking"].as_array().map_or(runs, Vec::as_slice)),
+        let text = match (ReportFormat::named_by(path), runs) {
+            (Some(ReportFormat::Json) | None, _) => json(),
+            (Some(ReportFormat::Html), _) => to_html(&runs.iter().map(|run| (seed_name(run), run)).collect::<Vec<_>>()),
+            (Some(ReportFormat::Dot), _) => to_dot(runs),
+            (Some(ReportFormat::Csv), [RunReport { ranking: Some(members), .. }]) => to_csv(members),
+            (Some(ReportFormat::Csv), _) => to_csv(runs),
         };
         file::write(path, text).map_err(|error| write_error("--report", path, &error))
     }
@@ -117,27 +128,31 @@ enum ReportFormat {
 const ARRIVALS: &str = "--arrivals";
 
 impl ReportFormat {
-    /// The format that the extension of a file names. Without one it is JSON, also for names such as `latency-0.5`.
-    fn of(path: &Path) -> Result<Self, CliError> {
-        let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
-        match &*extension {
-            "json" => Ok(Self::Json),
-            "html" | "htm" => Ok(Self::Html),
-            "csv" => Ok(Self::Csv),
-            "dot" | "gv" => Ok(Self::Dot),
-            other if !other.starts_with(char::is_alphabetic) => Ok(Self::Json),
-            _ => Err(CliError::Usage(format!(
-                "--report {}: there is no format .{extension}. Choose .json, .html (a page with charts), .csv or .dot (the block tree)",
-                path.display()
-            ))),
+    /// The format that the extension of a file names; `None` for an unknown one. Without an extension it is JSON, also for names such
+    /// as `latency-0.5`.
+    fn named_by(path: &Path) -> Option<Self> {
+        match &*path.extension().unwrap_or_default().to_string_lossy().to_lowercase() {
+            "json" => Some(Self::Json),
+            "html" | "htm" => Some(Self::Html),
+            "csv" => Some(Self::Csv),
+            "dot" | "gv" => Some(Self::Dot),
+            other => (!other.starts_with(char::is_alphabetic)).then_some(Self::Json),
         }
     }
 }
 
-/// The page of reports with different seeds.
-fn page(runs: &[Value]) -> String {
-    let named: Vec<_> = runs.iter().map(|run| (format!("seed {}", run["seed"]), run)).collect();
-    html(&named)
+/// What a page calls a run among those with the same settings.
+pub fn seed_name(run: &RunReport) -> String {
+    run.seed.map_or_else(|| run.title.clone(), |seed| format!("seed {seed}"))
+}
+
+/// Checks before a run that the file of the option `name` can be written.
+pub fn check_writable(name: &str, path: &Path) -> Result<(), CliError> {
+    let is_new = path.symlink_metadata().is_err();
+    let opened = File::options().create(true).append(true).open(path);
+    // A run that is killed leaves no empty report.
+    let checked = opened.and_then(|_| if is_new { std::fs::remove_file(path) } else { Ok(()) });
+    checked.map_err(|error| write_error(name, path, &error))
 }
 
 pub fn write_error(name: &str, path: &Path, error: &std::io::Error) -> CliError {
@@ -148,7 +163,7 @@ pub fn write_error(name: &str, path: &Path, error: &std::io::Error) -> CliError 
 pub fn print(format: Option<Format>, report: &Report<'_>) {
     write_stdout(&match format {
         None if report.outcome.nodes_agree() => format!("{}\n", report.text()),
-        Some(Format::Json) => format!("{}\n", json(report)),
+        Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
         _ => format!("{}\n{}{}\n", report.text(), report.outcome.tips, disagreement_note(report.outcome)),
     });
 }
@@ -186,92 +201,34 @@ fn disagreement_note(outcome: &Outcome) -> &'static str {
     if succeeded && !outcome.nodes_agree() { " at the end of the run; no expectation depends on it" } else { "" }
 }
 
-fn json(report: &Report<'_>) -> Value {
-    let tips = &report.outcome.tips;
-    let mut verdict = report.json();
-    verdict["event"] = "verdict".into();
-    verdict["agreed"] = report.outcome.nodes_agree().into();
-    verdict["text"] = tips.to_string().into();
-    if let Some((tip, height, _)) = tips.agreed() {
-        verdict["height"] = (*height).into();
-        verdict["tip"] = tip.to_string().into();
-    }
-    verdict
+/// The last line of a run with `--json`.
+#[derive(Serialize)]
+struct VerdictEvent {
+    #[serde(flatten)]
+    report: RunReport,
+    event: &'static str,
+    agreed: bool,
+    text: String,
+    /// The block on which all nodes agree.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    height: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tip: Option<String>,
 }
 
-/// The reports of runs, with a column for each value that is not a list.
-pub fn csv(runs: &[Value]) -> String {
-    let rows: Vec<Vec<(String, String)>> = runs.iter().map(cells).collect();
-    let mut columns: Vec<&str> = Vec::new();
-    for (name, _) in rows.iter().flatten() {
-        if !columns.contains(&name.as_str()) {
-            columns.push(name);
+impl VerdictEvent {
+    fn new(report: &Report<'_>) -> Self {
+        let tips = &report.outcome.tips;
+        let (height, tip) = tips.agreed().map(|(tip, height, _)| (*height, tip.to_string())).unzip();
+        Self {
+            report: report.data(),
+            event: "verdict",
+            agreed: report.outcome.nodes_agree(),
+            text: tips.to_string(),
+            height,
+            tip,
         }
     }
-    let cell = |row: &[(String, String)], column: &str| match row.iter().find(|(name, _)| name == column) {
-        Some((_, cell)) => cell.clone(),
-        None => MISSING.to_owned(),
-    };
-    let head = columns.join(",");
-    let lines = rows.iter().map(|row| columns.iter().map(|column| cell(row, column)).collect::<Vec<_>>().join(","));
-    std::iter::once(head).chain(lines).map(|line| line + "\n").collect()
-}
-
-/// The cell of a value that a report does not have: it lists only the events that occurred.
-pub const MISSING: &str = "0";
-
-/// The names and cells of a report. A nested value has the names of both: `blocks_p95_us`.
-pub fn cells(run: &Value) -> Vec<(String, String)> {
-    let mut cells = Vec::new();
-    let mut open: Vec<(String, &Value)> = vec![(String::new(), run)];
-    while let Some((name, value)) = open.pop() {
-        match value {
-            Value::Object(fields) => open.extend(fields.iter().rev().map(|(field, value)| {
-                let prefix = if name.is_empty() || name == "figures" { String::new() } else { format!("{name}_") };
-                (prefix + &field.replace('-', "_"), value)
-            })),
-            Value::Array(changes) if name == "set" => {
-                cells.push((name, text_cell(&changes.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("; "))));
-            }
-            Value::Array(_) => {}
-            Value::Null => cells.push((name, String::new())),
-            Value::String(text) => cells.push((name, text_cell(text))),
-            value => cells.push((name, value.to_string())),
-        }
-    }
-    cells
-}
-
-/// A text as a cell, quoted if necessary, as RFC 4180 describes.
-pub fn text_cell(text: &str) -> String {
-    // A row is one line, so that programs that read lines can join files.
-    let mut text = text.replace(['\r', '\n'], " ");
-    // A spreadsheet would take such a text for a formula.
-    if text.starts_with(['=', '+', '-', '@', '\t']) && !text.parse().is_ok_and(f64::is_finite) {
-        text.insert(0, '\'');
-    }
-    if text.contains([',', '"']) { format!("\"{}\"", text.replace('"', "\"\"")) } else { text }
-}
-
-/// The contents of the cells of a line.
-pub fn split(line: &str) -> Vec<String> {
-    split_at(line, ',')
-}
-
-/// The same with another separator.
-pub fn split_at(line: &str, separator: char) -> Vec<String> {
-    let (mut cells, mut cell, mut is_quoted) = (Vec::new(), String::new(), false);
-    let mut chars = line.chars().peekable();
-    while let Some(c) = chars.next() {
-        match c {
-            '"' if is_quoted && chars.next_if_eq(&'"').is_some() => cell.push('"'),
-            '"' => is_quoted = !is_quoted,
-            c if c == separator && !is_quoted => cells.push(std::mem::take(&mut cell)),
-            c => cell.push(c),
-        }
-    }
-    cells.push(cell);
-    cells
 }
 
 #[cfg(test)]
@@ -280,7 +237,6 @@ mod tests {
     use rumormill_node::chain::BlockId;
     use rumormill_scenario::measure::TipStatus;
     use rumormill_scenario::state::model::ExpectationLine;
-    use serde_json::json;
     use std::time::Duration;
 
     #[test]
@@ -302,52 +258,5 @@ mod tests {
         }
         let agreed = TipStatus { groups: vec![(BlockId([1; 32]), 24, vec![0, 1, 2])], missing: Vec::new() };
         assert_eq!(disagreement_note(&Outcome { tips: agreed, ..outcome((3, 0, 0), true) }), "");
-    }
-
-    #[test]
-    fn each_run_is_a_line() {
-        let run = |seed: u64, events: Value| {
-            json!({
-                "title": "A \"ring\", small", "seed": seed, "set": ["a = 1", "b = 2"], "trace_hash": null,
-                "figures": { "blocks": { "p95_us": 12 }, "stale_rate": 0.5, "events": events },
-                "heights": [1, 2],
-            })
-        };
-        let text = csv(&[run(1, json!({ "block-mined": 3 })), run(2, json!({ "block-mined": 4, "reorg": 1 }))]);
-        assert_eq!(
-            text,
-            "title,seed,set,trace_hash,blocks_p95_us,stale_rate,events_block_mined,events_reorg\n\
-             \"A \"\"ring\"\", small\",1,a = 1; b = 2,,12,0.5,3,0\n\
-             \"A \"\"ring\"\", small\",2,a = 1; b = 2,,12,0.5,4,1\n"
-        );
-    }
-
-    #[test]
-    fn text_stays_text_and_numbers_stay_numbers() {
-        for (text, cell) in [
-            ("=1+1", "'=1+1"),
-            ("+a", "'+a"),
-            ("-5m", "'-5m"),
-            ("@SUM(A1)", "'@SUM(A1)"),
-            ("\t=1", "'\t=1"),
-            ("=A1,\"b\"", "\"'=A1,\"\"b\"\"\""),
-            ("-0.5", "-0.5"),
-            ("+5", "+5"),
-            ("-inf", "'-inf"),
-            ("a=b", "a=b"),
-            ("two\r\nlines", "two  lines"),
-        ] {
-            assert_eq!(text_cell(text), cell, "{text:?}");
-        }
-        let text = csv(&[json!({ "title": "=cmd", "change": -0.5, "count": -3 })]);
-        assert_eq!(text, "title,change,count\n'=cmd,-0.5,-3\n");
-    }
-
-    #[test]
-    fn line_has_the_cells_that_were_written() {
-        let texts = ["", "a", "b,c", "say \"d\"", "\"", "e;f", ""];
-        let line = texts.map(text_cell).join(",");
-        assert_eq!(split(&line), texts);
-        assert_eq!(split(""), [""]);
     }
 }

@@ -1,18 +1,16 @@
 //! The runs of a study: each setting with each seed. A run has a number, which does not depend on what is done already.
 
-use super::runs::simulate;
 use super::vary::Vary;
 use crate::error::CliError;
-use crate::output::report::{MISSING, cells, text_cell};
-use rumormill_node::proto::{Event, ProtocolFactories};
+use rumormill_node::proto::Event;
 use rumormill_scenario::preset::EngineKind;
-use rumormill_scenario::report::preset_hash;
-use rumormill_scenario::{DEFAULT, Preset, PresetError, preset_change};
+use rumormill_scenario::report::{ABSENT_EVENTS, RunReport, csv_cells, preset_hash, text_cell};
+use rumormill_scenario::{Preset, PresetError, preset_change};
+use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
-use std::sync::atomic::AtomicBool;
 
 /// A preset for each setting is in memory.
 const MAX_SETTINGS: usize = 10_000;
@@ -22,6 +20,13 @@ const MAX_RUNS: usize = 10_000_000;
 /// Columns that identify a study, between those of its keys and those of the report.
 const VERSION: &str = "version";
 const HASH: &str = "preset_hash";
+
+/// Values of a report that a row does not have. The hash there is that of one setting. Several runs share the memory of the process.
+/// Without the commit, a study can be continued by another build of the same version.
+const LEFT_OUT: [&str; 4] = [VERSION, "commit", HASH, "memory_bytes"];
+
+/// The version in new rows.
+pub const THIS_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The verdict of a run that ended because of a mistake in the program.
 pub const CRASHED: &str = "crashed";
@@ -82,12 +87,10 @@ impl Study {
         let hash = preset_hash(&base);
         check_size(vary, &seeds)?;
 
-        let report = ended_report()?;
-        let figures = cells(&json!({ "figures": report["figures"] })).into_iter().map(|(name, _)| name).collect();
-        // The hash in a report is that of one setting.
-        let report_columns =
-            cells(&report).into_iter().map(|(name, _)| name).filter(|name| ![VERSION, HASH].contains(&name.as_str()));
-        let others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns).collect();
+        // Lists are no columns, but a missing one would be.
+        let report = RunReport { preset_file: Some(Vec::new()), ..RunReport::default() };
+        let figures = report_columns(&report.figures).collect();
+        let others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
         for (index, Vary { key, .. }) in vary.iter().enumerate() {
             let problem = match &**key {
                 "seed" => "use --seeds",
@@ -168,21 +171,21 @@ impl Study {
         Preset { seed, ..self.settings[self.setting(run)].preset.clone() }
     }
 
-    /// The row of a run. Without a report, it crashed.
-    pub fn row(&self, run: usize, report: Option<&Value>) -> String {
+    /// The cells of a run. Without a report, it crashed.
+    pub fn row(&self, run: usize, report: Option<&RunReport>) -> Vec<String> {
         let known = match report {
-            Some(report) => cells(report),
+            Some(report) => csv_cells(report),
             None => {
                 let Preset { name, seed, changes, .. } = self.preset(run);
-                cells(&json!({ "preset": name, "seed": seed, "set": changes, "verdict": CRASHED }))
+                csv_cells(&json!({ "preset": name, "seed": seed, "set": changes, "verdict": CRASHED }))
             }
         };
         let known: HashMap<_, _> = known.into_iter().collect();
-        let missing = if report.is_some() { MISSING } else { "" };
+        let missing = if report.is_some() { ABSENT_EVENTS } else { "" };
         let mut row = self.key_cells(self.setting(run));
-        row.extend([env!("CARGO_PKG_VERSION").to_owned(), self.hash.clone()]);
+        row.extend([THIS_VERSION.to_owned(), self.hash.clone()]);
         row.extend(self.columns[row.len()..].iter().map(|name| known.get(name).map_or(missing, String::as_str).to_owned()));
-        row.join(",")
+        row
     }
 
     /// The content of a column in a row.
@@ -190,13 +193,14 @@ impl Study {
         self.columns.iter().position(|column| column == name).map_or("", |index| &row[index])
     }
 
+    /// The version of the program that wrote a row.
+    pub fn version<'r>(&self, row: &'r [String]) -> &'r str {
+        self.cell(row, VERSION)
+    }
+
     /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not from this study.
     pub fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
-        const THIS: &str = env!("CARGO_PKG_VERSION");
-        let (version, preset, name) = (self.cell(row, VERSION), self.cell(row, "preset"), &self.base.name);
-        if version != THIS {
-            return Err(format!("it has results of version {version} of the program, and this is version {THIS}"));
-        }
+        let (preset, name) = (self.cell(row, "preset"), &self.base.name);
         if self.cell(row, HASH) != self.hash {
             return Err(match preset == name {
                 true => format!("it has results of the preset {name} with other values: the file or --set has changed since"),
@@ -272,15 +276,10 @@ fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>
     Ok(Setting { values, preset })
 }
 
-/// A report with all values, from a run that ended at once.
-fn ended_report() -> Result<Value, PresetError> {
-    let preset = Preset { engine: EngineKind::Simulation, ..Preset::find(DEFAULT)? };
-    let mut report = simulate(&preset, &ProtocolFactories::default(), &AtomicBool::new(true)).report;
+/// The columns of an empty report or of its figures, and one for each kind of events that a run can count.
+fn report_columns(report: &impl Serialize) -> impl Iterator<Item = String> {
     let events = Event::NAMES.iter().filter(|name| !Event::READINGS.contains(name));
-    report["figures"]["events"] = events.map(|name| (*name, 0)).collect();
-    // Several runs share the memory of the process.
-    if let Some(figures) = report["figures"].as_object_mut() {
-        figures.remove("memory_bytes");
-    }
-    Ok(report)
+    let events = json!({ "events": events.map(|name| (*name, 0)).collect::<Value>() });
+    let names = csv_cells(report).into_iter().chain(csv_cells(&events)).map(|(name, _)| name);
+    names.filter(|name| !LEFT_OUT.contains(&name.as_str()))
 }

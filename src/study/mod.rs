@@ -3,9 +3,11 @@
 //! A sweep has a full factorial design. Its runs are simulated in parallel and appended to a CSV file, so that an interrupted sweep
 //! continues where it stopped. Means have Student's confidence interval, and Welch's t-test says whether they differ by chance.
 
+pub mod compare;
 pub mod design;
-pub mod page;
-pub mod results;
+mod page;
+mod results;
 pub mod runs;
-pub mod summary;
+mod summary;
+pub mod sweep;
 pub mod vary;

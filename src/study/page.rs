@@ -2,6 +2,7 @@
 
 use super::design::Study;
 use super::summary::{Group, mean, short};
+use quick_xml::escape::escape;
 use rumormill_scenario::measure::Sample;
 use std::fmt::Write;
 
@@ -58,7 +59,8 @@ impl Axis {
     }
 }
 
-pub fn html(study: &Study, groups: &[Group]) -> String {
+/// `version` is that of the program that made the runs.
+pub fn html(study: &Study, groups: &[Group], version: &str) -> String {
     let axis = Axis::new(study);
     // The first key changes last.
     let lines = study.settings.len() / axis.labels.len();
@@ -77,16 +79,16 @@ pub fn html(study: &Study, groups: &[Group]) -> String {
     };
     let charts = |figures: Vec<usize>| figures.into_iter().map(section).collect::<String>();
 
-    let title = escape(&study.base.title);
+    let title = escape(&study.base.title).into_owned();
     let parts = [
         ("{title}", title.clone()),
         ("{title}", title),
-        ("{about}", about(study, groups)),
+        ("{about}", about(study, groups, version)),
         ("{legend}", legend(study, lines)),
         ("{charts}", charts(figures)),
         ("{events}", charts(events)),
         ("{table}", table(study, groups)),
-        ("{preset}", escape(&study.base.to_toml())),
+        ("{preset}", escape(study.base.to_toml()).into_owned()),
     ];
     // A value could contain the name of a later part, so each is searched behind the last one.
     let (mut page, mut rest) = (String::new(), TEMPLATE);
@@ -98,7 +100,7 @@ pub fn html(study: &Study, groups: &[Group]) -> String {
     page + rest
 }
 
-fn about(study: &Study, groups: &[Group]) -> String {
+fn about(study: &Study, groups: &[Group], version: &str) -> String {
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
     format!(
         "{runs} of {} runs of the preset {} ({}), with seeds from {} to {}. Curves show the mean, and bars its 95% confidence interval. \
@@ -108,7 +110,7 @@ fn about(study: &Study, groups: &[Group]) -> String {
         study.hash,
         study.seeds.start(),
         study.seeds.end(),
-        env!("CARGO_PKG_VERSION")
+        escape(version)
     )
 }
 
@@ -119,7 +121,7 @@ fn legend(study: &Study, lines: usize) -> String {
     }
     let entry = |(line, setting): (usize, &super::design::Setting)| {
         let values = study.vary.iter().zip(&setting.values).skip(1).map(|(vary, value)| format!("{} = {value}", vary.key));
-        let name = escape(&values.collect::<Vec<_>>().join(", "));
+        let name = escape(values.collect::<Vec<_>>().join(", "));
         format!("<span><svg viewBox=\"0 0 28 8\">{}<polyline points=\"0,4 28,4\"/></g></svg>{name}</span> ", group(line))
     };
     let entries: String = study.settings.iter().take(lines.min(MAX_LINES)).enumerate().map(entry).collect();
@@ -169,7 +171,7 @@ fn chart(axis: &Axis, lines: &[Vec<Sample>]) -> String {
         let _ = write!(svg, "{}<polyline points=\"{}\"/>", group(number), way.join(" "));
         for (index, sample) in points {
             let (x, [from, to]) = (axis.x(index), ends(sample).map(y));
-            let name = escape(&format!("{}: {}", axis.labels[index], mean(sample)));
+            let name = escape(format!("{}: {}", axis.labels[index], mean(sample)));
             let _ = write!(svg, "<path d=\"M{x:.1} {from:.1}V{to:.1}M{0:.1} {from:.1}h8M{0:.1} {to:.1}h8\"/>", x - 4.0);
             let (y, color) = (y(sample.mean), number % 6);
             let _ = write!(
@@ -203,10 +205,6 @@ fn table(study: &Study, groups: &[Group]) -> String {
     format!("<table>{head}{}</table>", rows.collect::<String>())
 }
 
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -232,12 +230,12 @@ mod tests {
             group.runs = 3;
             [1.0, 2.0, 3.0].into_iter().for_each(|value| group.figures[figure].add(value + index as f64));
         }
-        let page = html(&study, &groups);
+        let page = html(&study, &groups, "0.1.0");
         // A line for each block time, with two points.
         assert_eq!((page.matches("<section>").count(), page.matches("<circle").count()), (1, 6), "{page}");
         assert_eq!(page.matches("<polyline").count(), 3 + 3, "chart and legend");
         assert!(page.contains("links.latency (logarithmic)") && page.contains("nodes.mining.block_time = 8s"), "{page}");
         assert!(page.contains("<title>10ms: 2.0 ±2.5</title>"), "{page}");
-        assert!(!page.contains("<script") && page.contains("<h1>{table}&lt;/title>&lt;script></h1>"), "{page}");
+        assert!(!page.contains("<script") && page.contains("<h1>{table}&lt;/title&gt;&lt;script&gt;</h1>"), "{page}");
     }
 }

@@ -1,19 +1,20 @@
 //! The file with the results of a study: a header and a row for each run, to which every start of the study adds.
 
 use crate::error::CliError;
-use crate::output::report::{split, split_at, text_cell, write_error};
+use crate::output::report::write_error;
 use crate::output::{self, write_stderr};
 use rumormill_node::store::text_file::TextReader;
+use rumormill_scenario::report::{csv_line, text_cell};
 use std::borrow::Cow;
 use std::fs::{File, TryLockError};
-use std::io::{self, BufRead, BufReader, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::io::{self, BufRead, BufReader, BufWriter, Cursor, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 /// Longest first line, in bytes.
 const LONGEST_HEADER: u64 = 1 << 20;
 /// What spreadsheets write between cells.
-const SEPARATORS: [char; 3] = [',', ';', '\t'];
+const SEPARATORS: [u8; 3] = *b",;\t";
 
 pub struct Results {
     path: PathBuf,
@@ -21,6 +22,8 @@ pub struct Results {
     header: String,
     /// The position behind the last row.
     end: u64,
+    /// The parts before it that the last reading did not keep.
+    unwanted: Vec<Range<u64>>,
 }
 
 impl Results {
@@ -32,7 +35,7 @@ impl Results {
             return Err(CliError::Usage(format!("--out {}: this is not a file, and later runs are added to it", path.display())));
         }
         lock(&file, path)?;
-        let header = columns.join(",") + "\n";
+        let header = csv_line(columns);
         let (mut reader, mut found) = (BufReader::new(&file), Vec::new());
         reader.by_ref().take(LONGEST_HEADER).read_until(b'\n', &mut found).map_err(failed)?;
         let has_decimal_commas = has_decimal_commas(reader);
@@ -48,10 +51,9 @@ impl Results {
                 ErrorKind::InvalidData => Ok(String::new()),
                 _ => Err(failed(error)),
             })?;
-            let separator = SEPARATORS.into_iter().find(|separator| cells_of(&line, *separator, columns.len()) == columns);
-            let Some(separator) = separator else {
-                let difference = compare(&split(line.trim_end()));
-                return Err(CliError::Usage(format!("--out {}: {difference}. Choose another file", path.display())));
+            let fits = |separator: &u8| Splitter::new(*separator).split_saved(&line, columns.len()) == columns;
+            let Some(separator) = SEPARATORS.into_iter().find(fits) else {
+                return Err(foreign_file(path, &compare(&Splitter::new(b',').split(line.trim_end()))));
             };
             let mut old = &file;
             old.rewind().map_err(failed)?;
@@ -61,50 +63,66 @@ impl Results {
                 _ => failed(error),
             })?;
         }
-        Ok(Self { path: path.to_owned(), file, header, end: 0 })
+        Ok(Self { path: path.to_owned(), file, header, end: 0, unwanted: Vec::new() })
     }
 
-    /// Reads all rows. Removes those for which `keep` returns false, and everything else that is not a row: blank lines, a header
-    /// between the rows of files that were joined, and the half of a row that was being written when the program was killed.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Reads all rows without changing the file. `keep` says whether a row is to stay when the file is [repaired](Self::repair).
     pub fn read(&mut self, mut keep: impl FnMut(&[String]) -> Result<bool, CliError>) -> Result<(), CliError> {
         let failed = |error: io::Error| write_error("--out", &self.path, &error);
-        let columns = split(self.header.trim_end()).len();
+        let mut splitter = Splitter::new(b',');
+        let columns = splitter.split(self.header.trim_end()).len();
         self.file.rewind().map_err(failed)?;
         let (mut reader, mut line, mut position) = (BufReader::new(&self.file), Vec::new(), 0);
-        let mut removed: Vec<Range<u64>> = Vec::new();
+        let mut unwanted: Vec<Range<u64>> = Vec::new();
         for number in 1.. {
             line.clear();
             let length = reader.read_until(b'\n', &mut line).map_err(failed)? as u64;
             let (start, text) = (position, String::from_utf8_lossy(&line));
             position += length;
             let text = text.trim_end_matches(['\r', '\n']);
-            if length == 0 {
-                break;
-            } else if line.last() != Some(&b'\n') {
-                write_stderr(format_args!(
-                    "{}: the last row has no line end, so a part of it may be missing: its run is repeated",
-                    self.path.display()
-                ));
-                position = start;
-                self.file.set_len(start).map_err(failed)?;
+            if line.last() != Some(&b'\n') {
+                self.end = start;
                 break;
             } else if text.ends_with(self.header.trim_end()) {
                 // The half of a row may stand before it.
-                removed.extend((number > 1).then_some(start..position));
+                unwanted.extend((number > 1).then_some(start..position));
                 continue;
             } else if text.trim_matches([' ', '\t', ',']).is_empty() {
-                removed.push(start..position);
+                unwanted.push(start..position);
                 continue;
             }
-            let cells = split(text);
+            let cells = splitter.split(text);
             let checked = check_length(number, cells.len(), columns);
             checked.map_err(|error| CliError::Usage(format!("--out {}: {error}", self.path.display())))?;
             if !keep(&cells)? {
-                removed.push(start..position);
+                unwanted.push(start..position);
             }
         }
-        self.end = position;
-        if removed.is_empty() { Ok(()) } else { self.remove(&removed).map_err(|error| write_error("--out", &self.path, &error)) }
+        self.unwanted = unwanted;
+        Ok(())
+    }
+
+    /// Removes the rows that the last reading did not keep, and everything that is not a row: blank lines, a header between the rows
+    /// of files that were joined, and the half of a row that was being written when the program was killed.
+    pub fn repair(&mut self) -> Result<(), CliError> {
+        let failed = |error: io::Error| write_error("--out", &self.path, &error);
+        if self.file.metadata().map_err(failed)?.len() > self.end {
+            write_stderr(format_args!(
+                "{}: the last row has no line end, so a part of it may be missing: its run is repeated",
+                self.path.display()
+            ));
+            self.file.set_len(self.end).map_err(failed)?;
+        }
+        let unwanted = std::mem::take(&mut self.unwanted);
+        if unwanted.is_empty() {
+            Ok(())
+        } else {
+            self.remove(&unwanted).map_err(|error| write_error("--out", &self.path, &error))
+        }
     }
 
     /// Removes these parts of the file. If that fails, it stays as it is.
@@ -123,9 +141,9 @@ impl Results {
         Ok(())
     }
 
-    /// Adds a row. If that fails, the file keeps the complete ones.
-    pub fn append(&mut self, row: &str) -> Result<(), CliError> {
-        let row = format!("{row}\n");
+    /// Adds a row to the repaired file. If that fails, the file keeps the complete ones.
+    pub fn append(&mut self, cells: &[impl AsRef<[u8]>]) -> Result<(), CliError> {
+        let row = csv_line(cells);
         let written = self.file.seek(SeekFrom::Start(self.end)).and_then(|_| self.file.write_all(row.as_bytes()));
         if let Err(error) = written {
             // What cannot be removed now is removed at the next start.
@@ -153,6 +171,11 @@ impl Results {
     }
 }
 
+/// The error for a file with other results, which stays as it is.
+pub fn foreign_file(path: &Path, difference: &str) -> CliError {
+    CliError::Usage(format!("--out {}: {difference}. Choose another file", path.display()))
+}
+
 /// The names of the columns.
 fn read_header(file: &File) -> io::Result<String> {
     let mut lines = BufReader::new(TextReader::new(file)?.take(LONGEST_HEADER)).lines();
@@ -165,34 +188,54 @@ fn names_separator(line: &str) -> bool {
 }
 
 /// Copies rows as this program writes them.
-fn convert(old: &File, separator: char, columns: usize, new: &mut File) -> io::Result<()> {
-    let mut new = BufWriter::new(new);
+fn convert(old: &File, separator: u8, columns: usize, new: &mut File) -> io::Result<()> {
+    let (mut new, mut splitter) = (BufWriter::new(new), Splitter::new(separator));
     for (number, line) in (1..).zip(BufReader::new(TextReader::new(old)?).lines()) {
         let line = line?;
-        let cells = cells_of(&line, separator, columns);
+        let cells = splitter.split_saved(&line, columns);
         if cells.iter().all(|cell| cell.trim().is_empty()) || names_separator(&line) {
             continue;
         }
         check_length(number, cells.len(), columns).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))?;
-        let cells: Vec<_> = cells.iter().map(|cell| text_cell(&with_point(cell))).collect();
-        writeln!(new, "{}", cells.join(","))?;
+        new.write_all(csv_line(cells.iter().map(|cell| text_cell(&with_point(cell)))).as_bytes())?;
     }
     new.flush()
 }
 
-/// The cells of a line. Spreadsheets may add empty ones at the end.
-fn cells_of(line: &str, separator: char, columns: usize) -> Vec<String> {
-    let mut cells = split_at(line.trim_end_matches(['\r', '\n']), separator);
-    let length = cells.iter().rposition(|cell| !cell.trim().is_empty()).map_or(0, |last| last + 1);
-    cells.truncate(length.max(columns));
-    cells
+/// Splits single lines into cells. A reader of the whole file would take the lines after the half of a quoted cell for its rest.
+struct Splitter(csv::Reader<Cursor<Vec<u8>>>);
+
+impl Splitter {
+    fn new(separator: u8) -> Self {
+        let mut builder = csv::ReaderBuilder::new();
+        builder.delimiter(separator).terminator(csv::Terminator::Any(b'\n')).has_headers(false).flexible(true);
+        Self(builder.from_reader(Cursor::default()))
+    }
+
+    /// The cells of a line without its ending.
+    fn split(&mut self, line: &str) -> Vec<String> {
+        let mut cells = csv::StringRecord::new();
+        // Building a reader takes much longer than reading a line, so this one starts again. Reading text from memory cannot fail.
+        *self.0.get_mut() = Cursor::new(line.into());
+        let _ = self.0.seek_raw(SeekFrom::Start(0), csv::Position::new()).and_then(|()| self.0.read_record(&mut cells));
+        cells.iter().map(str::to_owned).collect()
+    }
+
+    /// The same for a line that a spreadsheet saved, which may have added empty cells behind the columns.
+    fn split_saved(&mut self, line: &str, columns: usize) -> Vec<String> {
+        let mut cells = self.split(line.trim_end_matches(['\r', '\n']));
+        let length = cells.iter().rposition(|cell| !cell.trim().is_empty()).map_or(0, |last| last + 1);
+        cells.truncate(length.max(columns));
+        cells
+    }
 }
 
 /// Whether the first rows have numbers with a decimal comma, in quotation marks because commas separate the cells.
 fn has_decimal_commas(rows: impl BufRead) -> bool {
     const SEARCHED: usize = 100;
-    let cells = rows.lines().map_while(Result::ok).take(SEARCHED).flat_map(|row| split(&row));
-    cells.into_iter().any(|cell| with_point(&cell) != cell)
+    let mut splitter = Splitter::new(b',');
+    let mut cells = rows.lines().map_while(Result::ok).take(SEARCHED).flat_map(|row| splitter.split(&row));
+    cells.any(|cell| with_point(&cell) != cell)
 }
 
 /// A number with a decimal comma gets a point. Other texts remain.
@@ -254,6 +297,7 @@ mod tests {
                 Ok(true)
             })
             .unwrap();
+        results.repair().unwrap();
         rows
     }
 
@@ -264,7 +308,7 @@ mod tests {
         for count in 0..3 {
             let mut results = open(&path).unwrap();
             assert_eq!(rows(&mut results).len(), count);
-            results.append("1,2").unwrap();
+            results.append(&["1", "2"]).unwrap();
             results.sync().unwrap();
         }
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n1,2\n1,2\n");
@@ -280,7 +324,7 @@ mod tests {
             let mut results = open(&path).unwrap();
             let expected = &["1", "3"][..complete[..length].matches('\n').count().saturating_sub(1)];
             assert_eq!(rows(&mut results), expected, "{length} bytes");
-            results.append("5,6").unwrap();
+            results.append(&["5", "6"]).unwrap();
             let repaired = std::fs::read_to_string(&path).unwrap();
             assert!(repaired.starts_with(HEADER) && repaired.ends_with("\n5,6\n"), "{repaired}");
             assert_eq!(repaired.lines().count(), expected.len() + 2, "{repaired}");
@@ -297,7 +341,7 @@ mod tests {
             std::fs::write(&path, bytes).unwrap();
             let mut results = open(&path).unwrap();
             assert_eq!(rows(&mut results), ["1", "3"]);
-            results.append("5,6").unwrap();
+            results.append(&["5", "6"]).unwrap();
             assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n5,6\n");
         }
         let forms = [
@@ -313,6 +357,15 @@ mod tests {
             assert_eq!(rows(&mut open(&path).unwrap()), ["1", "3"], "{}", bytes.escape_ascii());
             assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n");
         }
+    }
+
+    #[test]
+    fn line_has_the_cells_that_were_written() {
+        let (texts, mut splitter) = (["", "a", "b,c", "say \"d\"", "\"", "e;f", ""], Splitter::new(b','));
+        assert_eq!(splitter.split("1,\"half of a"), ["1", "half of a"]);
+        assert_eq!(splitter.split(csv_line(texts).trim_end()), texts, "the open quotation mark ends with its line");
+        assert_eq!(splitter.split(""), [""; 0]);
+        assert_eq!(splitter.split("a\rb,c"), ["a\rb", "c"]);
     }
 
     #[test]
@@ -340,7 +393,8 @@ mod tests {
             Ok(is_new)
         };
         results.read(is_new).unwrap();
-        results.append("9,0").unwrap();
+        results.repair().unwrap();
+        results.append(&["9", "0"]).unwrap();
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "a,b\n1,2\n3,4\n5,6\n7,8\n9,0\n");
         assert_eq!(rows(&mut results), ["1", "3", "5", "7", "9"]);
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "there are no temporary files");
@@ -387,7 +441,8 @@ mod tests {
             std::fs::write(file.path(), &text).unwrap();
             let read = open(file.path()).and_then(|mut results| results.read(|_| Ok(true)).map(|()| results));
             if let Ok(mut results) = read {
-                results.append("5,6").unwrap();
+                results.repair().unwrap();
+                results.append(&["5", "6"]).unwrap();
                 prop_assert!(rows(&mut results).ends_with(&["5".to_owned()]));
             } else {
                 prop_assert_eq!(std::fs::read_to_string(file.path()).unwrap(), text);

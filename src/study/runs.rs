@@ -4,10 +4,9 @@ use crate::error::CliError;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
-use rumormill_scenario::report::Report;
+use rumormill_scenario::report::{Report, RunReport};
 use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, RunListener, RunSettings, ScenarioRunner, SimulationBackend, What};
-use serde_json::Value;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -22,7 +21,7 @@ pub struct FinishedRun {
     /// Whether it lasted until its verdict.
     pub is_complete: bool,
     pub has_failed: bool,
-    pub report: Value,
+    pub report: RunReport,
     /// The verdict in one line.
     pub line: String,
     /// The lines of [`Report::write_arrivals`], if the plan keeps them.
@@ -67,7 +66,7 @@ pub fn finish(
         let _ = report.write_arrivals(&mut arrivals);
     }
     let (is_complete, has_failed) = (outcome.has_verdict, outcome.has_failed());
-    FinishedRun { is_complete, has_failed, report: report.json(), line: report.line(), arrivals }
+    FinishedRun { is_complete, has_failed, report: report.data(), line: report.line(), arrivals }
 }
 
 /// How many runs of a preset can take place at the same time without an effect on their results. Nodes on sockets run in real time,

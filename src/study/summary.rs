@@ -1,7 +1,7 @@
 //! The results of a study for each setting: as a table, and for the page with curves.
 
-use super::design::{CRASHED, Study};
-use super::results::Results;
+use super::design::{CRASHED, Study, THIS_VERSION};
+use super::results::{Results, foreign_file};
 use crate::error::CliError;
 use crate::output::align;
 use rumormill_scenario::measure::Sample;
@@ -25,14 +25,39 @@ pub struct Group {
     pub figures: Vec<Sample>,
 }
 
-/// Reads the results of all runs that are part of the study.
-pub fn read(study: &Study, results: &mut Results) -> Result<Vec<Group>, CliError> {
+/// What the results have of a study.
+pub struct Summary {
+    /// One for each setting.
+    pub groups: Vec<Group>,
+    /// The version of the program that wrote all rows.
+    pub version: String,
+    /// Whether each run has a row.
+    pub is_done: Vec<bool>,
+    /// The number of rows with other values or seeds.
+    pub others: usize,
+}
+
+/// Reads the results. Fails if they are not those of this study, or come from several versions of the program.
+pub fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
     let empty = Group { figures: vec![Sample::default(); study.figures.len()], ..Group::default() };
     let mut groups = vec![empty; study.settings.len()];
+    let (mut version, mut is_done, mut others) = (None, vec![false; study.len()], 0);
     let position = |name: &String| study.columns.iter().position(|column| column == name);
     let positions: Vec<_> = study.figures.iter().map(position).collect();
+    let path = results.path().to_owned();
     results.read(|row| {
-        let Ok(Some(run)) = study.find(row) else { return Ok(true) };
+        let (first, this) = (version.get_or_insert_with(|| study.version(row).to_owned()), study.version(row));
+        if first != this {
+            return Err(foreign_file(&path, &format!("it has results of the versions {first} and {this} of the program")));
+        }
+        let Some(run) = study.find(row).map_err(|difference| foreign_file(&path, &difference))? else {
+            others += 1;
+            return Ok(true);
+        };
+        // Joined files may have a run twice.
+        if std::mem::replace(&mut is_done[run], true) {
+            return Ok(false);
+        }
         let group = &mut groups[study.setting(run)];
         group.runs += 1;
         let verdict = study.cell(row, "verdict");
@@ -52,7 +77,7 @@ pub fn read(study: &Study, results: &mut Results) -> Result<Vec<Group>, CliError
         }
         Ok(true)
     })?;
-    Ok(groups)
+    Ok(Summary { groups, version: version.unwrap_or_else(|| THIS_VERSION.to_owned()), is_done, others })
 }
 
 /// A row for each setting with its means. `±` is half of the 95 % confidence interval.

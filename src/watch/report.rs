@@ -70,7 +70,8 @@ impl ClassReport {
             min_height: 1,
             trace_hash: None,
         };
-        let mut report = Report { preset: &preset, plan: &plan, outcome: &outcome, facts: checker.facts() }.json();
+        let report = Report { preset: &preset, plan: &plan, outcome: &outcome, facts: checker.facts() }.data();
+        let mut report = json!(report);
         let mined: u64 = places.iter().map(|standing| standing.blocks).sum();
         let place = |standing: &Standing| {
             json!({

@@ -19,6 +19,7 @@ mod problems;
 mod process_cluster;
 mod processes;
 mod released;
+mod released_reports;
 mod remote;
 mod replay;
 mod results;

@@ -134,15 +134,15 @@ fn report_has_the_format_of_its_extension() {
         ("r.dot", "digraph \"Pair, seed 5\" {"),
     ] {
         let (code, _, errors) = run(cluster(directory.path(), &["--report", name]));
-        assert_eq!(code, Some(0), "{errors}");
+        assert_eq!((code, &*errors), (Some(0), ""));
         let text = read(&path(name));
         assert!(text.starts_with(start), "{name}: {text}");
     }
     assert_eq!(read(&path("r.csv")).lines().count(), 2);
-    let (code, out, errors) = run(cluster(directory.path(), &["--report", "r.pdf"]));
-    assert_eq!((code, &*out), (Some(2), ""), "{errors}");
-    assert!([".pdf", ".json", ".html", ".csv"].iter().all(|name| errors.contains(name)), "{errors}");
-    assert!(!path("r.pdf").exists());
+    let (code, _, errors) = run(cluster(directory.path(), &["--report", "r.txt"]));
+    assert_eq!((code, errors.lines().count()), (Some(0), 1), "{errors}");
+    assert!(["r.txt", "is JSON", ".json", ".html", ".csv"].iter().all(|name| errors.contains(name)), "{errors}");
+    assert_eq!(serde_json::from_str::<Value>(&read(&path("r.txt"))).unwrap()["title"], "Pair");
 }
 
 #[test]

@@ -2,11 +2,12 @@
 
 use super::TipStatus;
 use rumormill_node::chain::BlockId;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::time::Duration;
+use strum::IntoStaticStr;
 
 /// Blocks that are kept. If there are more, those far from a fork are dropped first.
 const BLOCKS: usize = 8_192;
@@ -31,14 +32,52 @@ pub struct Block {
     pub arrivals: Vec<Arrival>,
 }
 
-/// A block reached a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// A block or transaction reached a node. Reports have many, and write each as `[node, delay, from]`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "ShortArrival", into = "ShortArrival")]
 pub struct Arrival {
     pub node: u32,
     /// The node that sent it.
     pub from: Option<u32>,
-    /// Microseconds since it was mined.
+    /// Microseconds since it was created.
     pub delay: u64,
+}
+
+type ShortArrival = (u32, u64, Option<u32>);
+
+impl From<ShortArrival> for Arrival {
+    fn from((node, delay, from): ShortArrival) -> Self {
+        Self { node, from, delay }
+    }
+}
+
+impl From<Arrival> for ShortArrival {
+    fn from(Arrival { node, from, delay }: Arrival) -> Self {
+        (node, delay, from)
+    }
+}
+
+/// The kind of branch that a block is on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+pub enum Branch {
+    /// The chain of most nodes.
+    Main,
+    /// Another branch that ends in the tip of a node.
+    Open,
+    /// A branch that all nodes have left.
+    Lost,
+}
+
+/// A row of the block tree in a report.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum TreeRow {
+    /// A block with its short id and that of its parent.
+    Block { height: u64, id: String, parent: String, miner: u32, at_ms: u64, place: Branch },
+    /// Heights that are left out, and the number of blocks beside the main chain there, if it is still known.
+    Gap { first: u64, last: u64, lost: Option<usize> },
 }
 
 #[derive(Default)]
@@ -78,7 +117,7 @@ impl BlockHistory {
     /// All blocks with their heights, ids, and places in the tree: `main`, `open` for another branch with a tip, or `lost`.
     pub fn blocks(&self, tips: &TipStatus) -> impl Iterator<Item = (u64, BlockId, &'static str, &Block)> {
         let places = self.places(tips);
-        self.blocks.iter().map(move |(key, block)| (key.0, key.1, places.get(key).copied().unwrap_or("lost"), block))
+        self.blocks.iter().map(move |(key, block)| (key.0, key.1, places.get(key).unwrap_or(&Branch::Lost).into_str(), block))
     }
 
     fn shrink(&mut self) {
@@ -110,7 +149,7 @@ impl BlockHistory {
     }
 
     /// Blocks on the main chain, and on other branches that end in a tip. The main chain is that of most nodes.
-    fn places(&self, tips: &TipStatus) -> BTreeMap<Key, &'static str> {
+    fn places(&self, tips: &TipStatus) -> BTreeMap<Key, Branch> {
         let tips: Vec<Key> = tips.groups.iter().map(|(id, height, _)| (*height, *id)).collect();
         let highest = || self.blocks.last_key_value().map(|(key, _)| *key);
         let Some(most) = tips.first().copied().or_else(highest) else { return BTreeMap::new() };
@@ -118,22 +157,22 @@ impl BlockHistory {
         let continues = |tip: &&Key| self.chain(**tip).take_while(|(height, _)| *height >= most.0).any(|key| key == most);
         let main = tips.iter().filter(continues).max().copied().unwrap_or(most);
         let mut places = BTreeMap::new();
-        places.extend(self.chain(main).map(|key| (key, "main")));
+        places.extend(self.chain(main).map(|key| (key, Branch::Main)));
         for tip in tips {
             let branch: Vec<_> = self.chain(tip).take_while(|key| !places.contains_key(key)).collect();
-            places.extend(branch.into_iter().map(|key| (key, "open")));
+            places.extend(branch.into_iter().map(|key| (key, Branch::Open)));
         }
         places
     }
 
     /// The heights of a report.
-    fn heights(&self, places: &BTreeMap<Key, &str>) -> BTreeSet<u64> {
+    fn heights(&self, places: &BTreeMap<Key, Branch>) -> BTreeSet<u64> {
         if self.blocks.len() <= SHORT || self.is_whole {
             return self.blocks.keys().map(|(height, _)| *height).collect();
         }
         // The first block of the branch that each block is on, and for each branch its number of blocks and last height.
         let (mut firsts, mut branches) = (BTreeMap::new(), BTreeMap::new());
-        for (key, block) in self.blocks.iter().filter(|(key, _)| places.get(key) != Some(&"main")) {
+        for (key, block) in self.blocks.iter().filter(|(key, _)| places.get(key) != Some(&Branch::Main)) {
             let first: Key = firsts.get(&(key.0.saturating_sub(1), block.parent)).copied().unwrap_or(*key);
             firsts.insert(*key, first);
             let branch = branches.entry(first).or_insert((0_usize, 0));
@@ -166,35 +205,35 @@ impl BlockHistory {
 
     /// The block tree, from the lowest block to the highest. In a long run, it has only the blocks around the longest branches, and
     /// says in their place which heights are left out, and how many blocks beside the main chain.
-    pub fn json(&self, tips: &TipStatus) -> Vec<Value> {
+    pub fn tree(&self, tips: &TipStatus) -> Vec<TreeRow> {
         let Some(mut next) = self.first else { return Vec::new() };
         let places = self.places(tips);
-        let place = |key: &Key| places.get(key).copied().unwrap_or("lost");
+        let place = |key: &Key| places.get(key).copied().unwrap_or(Branch::Lost);
         let gap = |first: u64, end: u64| {
             let beside = || {
-                self.blocks.range((first, BlockId::default())..(end, BlockId::default())).filter(|(key, _)| place(key) != "main")
+                self.blocks
+                    .range((first, BlockId::default())..(end, BlockId::default()))
+                    .filter(|(key, _)| place(key) != Branch::Main)
             };
             let lost = || (first >= self.known).then(|| beside().count());
-            (first < end).then(|| json!({ "first": first, "last": end - 1, "lost": lost() }))
+            (first < end).then(|| TreeRow::Gap { first, last: end - 1, lost: lost() })
         };
         let mut rows = Vec::new();
         for height in self.heights(&places) {
             let mut blocks: Vec<_> = self.at(height).collect();
-            blocks.sort_by_key(|(key, block)| (place(key) != "main", block.at));
+            blocks.sort_by_key(|(key, block)| (place(key) != Branch::Main, block.at));
             if blocks.is_empty() {
                 continue;
             }
             rows.extend(gap(next, height));
             next = height + 1;
-            rows.extend(blocks.into_iter().map(|(key, block)| {
-                json!({
-                    "height": height,
-                    "id": key.1.short(),
-                    "parent": block.parent.short(),
-                    "miner": block.miner,
-                    "at_ms": block.at.as_millis() as u64,
-                    "place": place(key),
-                })
+            rows.extend(blocks.into_iter().map(|(key, block)| TreeRow::Block {
+                height,
+                id: key.1.short(),
+                parent: block.parent.short(),
+                miner: block.miner,
+                at_ms: block.at.as_millis() as u64,
+                place: place(key),
             }));
         }
         rows.extend(gap(next, self.top() + 1));
@@ -226,11 +265,13 @@ mod tests {
     }
 
     /// `1` for a block of the main chain, `2 lost` for others, and `3-9:1` for heights that are left out with a block beside the main chain.
-    fn show(rows: &[Value]) -> String {
-        let row = |row: &Value| match (&row["first"], row["place"].as_str()) {
-            (Value::Null, Some("main")) => row["height"].to_string(),
-            (Value::Null, place) => format!("{} {}", row["height"], place.unwrap()),
-            (first, _) => format!("{first}-{}:{}", row["last"], row["lost"]),
+    fn show(rows: &[TreeRow]) -> String {
+        let row = |row: &TreeRow| match row {
+            TreeRow::Block { height, place: Branch::Main, .. } => height.to_string(),
+            TreeRow::Block { height, place, .. } => format!("{height} {}", place.into_str()),
+            TreeRow::Gap { first, last, lost } => {
+                format!("{first}-{last}:{}", lost.map_or("?".to_owned(), |lost| lost.to_string()))
+            }
         };
         rows.iter().map(row).collect::<Vec<_>>().join(", ")
     }
@@ -238,29 +279,29 @@ mod tests {
     #[test]
     fn short_run_has_all_blocks() {
         let mut history = BlockHistory::default();
-        assert_eq!(history.json(&tips(&[])), [Value::Null; 0]);
+        assert_eq!(history.tree(&tips(&[])), []);
         mine(&mut history, 1, 0, 5);
         mine(&mut history, 2, 2, 4);
-        let rows = history.json(&tips(&[(1, 4), (1, 4), (1, 5)]));
+        let rows = history.tree(&tips(&[(1, 4), (1, 4), (1, 5)]));
         assert_eq!(show(&rows), "1, 2, 3, 3 lost, 4, 4 lost, 5", "one node already has the last block");
-        let first = json!({
+        let first = serde_json::json!({
             "height": 3, "id": id(2, 3).short(), "parent": id(1, 2).short(), "miner": 2, "at_ms": 3_000, "place": "lost",
         });
-        assert_eq!(rows[3], first);
-        assert_eq!(show(&history.json(&tips(&[(1, 5), (1, 5), (2, 4)]))), "1, 2, 3, 3 open, 4, 4 open, 5");
+        assert_eq!(serde_json::to_value(&rows[3]).unwrap(), first);
+        assert_eq!(show(&history.tree(&tips(&[(1, 5), (1, 5), (2, 4)]))), "1, 2, 3, 3 open, 4, 4 open, 5");
         // The longest chain is not always the one that the nodes follow.
-        assert_eq!(show(&history.json(&tips(&[(2, 4)]))), "1, 2, 3, 3 lost, 4, 4 lost, 5 lost");
+        assert_eq!(show(&history.tree(&tips(&[(2, 4)]))), "1, 2, 3, 3 lost, 4, 4 lost, 5 lost");
     }
 
     #[test]
     fn long_run_has_the_blocks_around_the_longest_branches() {
         let mut history = BlockHistory::default();
         mine(&mut history, 1, 0, 500);
-        assert_eq!(show(&history.json(&tips(&[(1, 500)]))), "1-500:0");
+        assert_eq!(show(&history.tree(&tips(&[(1, 500)]))), "1-500:0");
         mine(&mut history, 2, 100, 102);
-        assert_eq!(show(&history.json(&tips(&[(1, 500)]))), "1-99:0, 100, 101, 101 lost, 102, 102 lost, 103, 104-500:0");
+        assert_eq!(show(&history.tree(&tips(&[(1, 500)]))), "1-99:0, 100, 101, 101 lost, 102, 102 lost, 103, 104-500:0");
         mine(&mut history, 3, 200, 400);
-        let rows = history.json(&tips(&[(1, 500)]));
+        let rows = history.tree(&tips(&[(1, 500)]));
         let text = show(&rows);
         assert!(text.starts_with("1-99:0, 100, ") && text.contains("210, 210 lost, 211-390:180, "), "{text}");
     }
@@ -274,7 +315,7 @@ mod tests {
         assert!(history.blocks.len() <= BLOCKS);
         let last = 4 * BLOCKS as u64;
         let text = "1-9:0, 10, 11, 11 lost, 12, 12 lost, 13, 13 lost, 14";
-        assert_eq!(show(&history.json(&tips(&[(1, last)]))), format!("{text}, 15-{last}:0"));
+        assert_eq!(show(&history.tree(&tips(&[(1, last)]))), format!("{text}, 15-{last}:0"));
     }
 
     #[test]
@@ -285,7 +326,7 @@ mod tests {
             mine(&mut history, 2, height, height + 1);
         }
         assert!(history.blocks.len() <= BLOCKS);
-        let rows = history.json(&tips(&[(1, last)]));
-        assert!(rows.len() > SHOWN / 2 && rows[0]["first"] == 1 && rows[0]["lost"].is_null(), "{}", show(&rows));
+        let rows = history.tree(&tips(&[(1, last)]));
+        assert!(rows.len() > SHOWN / 2 && matches!(rows[0], TreeRow::Gap { first: 1, lost: None, .. }), "{}", show(&rows));
     }
 }

@@ -18,13 +18,14 @@ mod statistics;
 mod tallies;
 mod tip_status;
 
-pub use block_history::{Arrival, Block, BlockHistory};
+pub use block_history::{Arrival, Block, BlockHistory, Branch, TreeRow};
 pub use checker::ExpectationChecker;
 pub use histogram::Histogram;
 pub use outcome::Outcome;
 pub use propagation::Propagation;
 pub use resources::{LoadMeter, SpeedMeter, resident_memory};
 pub use run_facts::{PastFault, PlannedTransfers, RunFacts, Traffic};
+pub use series::{Charts, Diagram, Spread};
 pub(crate) use statistics::student_t;
 pub use statistics::{Sample, may_be_chance};
 pub use tallies::{RoundTrips, Tallies};

@@ -39,4 +39,15 @@ impl Outcome {
         let is_open = self.count(Verdict::Pending) > 0 || self.lines.is_empty();
         self.has_verdict && (self.count(Verdict::Missed) > 0 || (is_open && !self.nodes_agree()))
     }
+
+    /// The verdict of the whole run: that of the expectations that it could decide. If there are none, the nodes' agreement decides.
+    pub fn verdict(&self) -> Verdict {
+        if self.has_failed() || self.count(Verdict::Missed) > 0 {
+            Verdict::Missed
+        } else if !self.has_verdict || self.count(Verdict::Pending) == self.lines.len().max(1) {
+            Verdict::Pending
+        } else {
+            Verdict::Met
+        }
+    }
 }

@@ -4,14 +4,13 @@ use super::TipStatus;
 use super::block_history::BlockHistory;
 use super::miners::Miners;
 use super::propagation::Propagation;
-use super::series::{Sample, Series};
+use super::series::{ChartPoint, Charts, Series, Spread};
 use super::tallies::{RoundTrips, Tallies};
 use crate::preset::Plan;
 use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
 use rumormill_node::chain::{BlockId, NodeId, PoolError};
 use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, SubmitError, SyncPhase, Time};
 use rumormill_node::util::RecentIds;
-use serde_json::Value;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
@@ -22,7 +21,7 @@ const LAST_BLOCKS: usize = 5;
 const LAST_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Debug)]
-struct Connection {
+struct OpenConnection {
     peer: NodeId,
     is_outbound: bool,
     /// The handshake completed.
@@ -42,7 +41,7 @@ pub(super) struct NodeFacts {
     pub(super) phase: SyncPhase,
     /// Transactions on its main chain.
     pub(super) transactions: u64,
-    connections: BTreeMap<ConnectionId, Connection>,
+    connections: BTreeMap<ConnectionId, OpenConnection>,
     duplicates: u64,
     /// The latest counts, in the order of the node's reports.
     messages: Vec<(Cow<'static, str>, KindTotals)>,
@@ -236,8 +235,8 @@ impl RunFacts {
     }
 
     /// What the charts of a report show.
-    pub fn series_json(&self) -> Value {
-        self.series.json(&self.honest_nodes().map(|(node, _)| node).collect())
+    pub fn charts(&self) -> Charts {
+        self.series.charts(&self.honest_nodes().map(|(node, _)| node).collect())
     }
 
     pub(super) fn is_honest(&self, node: u32) -> bool {
@@ -272,7 +271,7 @@ impl RunFacts {
             Event::Stopped => self.set_down(index),
             Event::Connected { connection, peer, direction, .. } => {
                 let is_outbound = *direction == Direction::Outbound;
-                let new = Connection { peer: *peer, is_outbound, is_ready: false, traffic: PeerTraffic::default() };
+                let new = OpenConnection { peer: *peer, is_outbound, is_ready: false, traffic: PeerTraffic::default() };
                 node.connections.insert(*connection, new);
             }
             Event::NewPeer { connection, .. } => {
@@ -350,7 +349,7 @@ impl RunFacts {
     }
 
     /// The spread of the block whose time to all nodes is closest to the median; `None` if no block has reached all of them.
-    pub fn typical_spread(&self) -> Option<Value> {
+    pub fn median_spread(&self) -> Option<Spread> {
         self.series.typical_spread(self.blocks.times[2].median()?, self.start)
     }
 
@@ -360,13 +359,13 @@ impl RunFacts {
         self.series.add(sample);
     }
 
-    fn current(&self, at: Duration) -> Sample {
+    fn current(&self, at: Duration) -> ChartPoint {
         let running = || self.honest_nodes().map(|(_, node)| node).filter(|node| node.is_running);
         let tips: BTreeSet<BlockId> = running().map(|node| node.tip).collect();
         let height = running().map(|node| node.height).max().unwrap_or_default();
         let mut traffic = self.traffic;
         traffic.add(self.earlier_traffic);
-        Sample { at, height, tips: tips.len(), bytes: traffic.bytes, messages: traffic.messages }
+        ChartPoint { at, height, tips: tips.len(), bytes: traffic.bytes, messages: traffic.messages }
     }
 
     /// The number of honest peers to which a node has outbound connections.
@@ -397,7 +396,7 @@ impl NodeFacts {
         self.connections.get(&connection).map(|connection| connection.peer)
     }
 
-    fn ready_peers(&self) -> impl Iterator<Item = &Connection> {
+    fn ready_peers(&self) -> impl Iterator<Item = &OpenConnection> {
         self.connections.values().filter(|connection| connection.is_ready)
     }
 

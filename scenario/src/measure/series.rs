@@ -1,8 +1,9 @@
 //! What happened over time, for the charts of reports.
 
+use super::Arrival;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Time;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
@@ -19,9 +20,56 @@ const SPREAD_NODES: usize = 1_000;
 /// Points of the propagation curve, in percent of the nodes.
 const CURVE_STEP: usize = 5;
 
+/// What the charts of a report show. The first five lists have an item for each moment.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Charts {
+    pub at_ms: Vec<u64>,
+    /// The highest block of the honest nodes.
+    pub height: Vec<u64>,
+    /// The number of their different tips.
+    pub tips: Vec<u64>,
+    /// Traffic since the start.
+    pub bytes: Vec<u64>,
+    pub messages: Vec<u64>,
+    /// Pairs of a percentage of the nodes, and the median time in microseconds in which a block reached it.
+    pub propagation: Vec<(usize, u64)>,
+    /// The paths of the last blocks.
+    pub blocks: Vec<Diagram>,
+    /// The paths of the last transactions.
+    pub transactions: Vec<Diagram>,
+}
+
+/// The path of a block or transaction through the first nodes of a network.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Diagram {
+    pub id: String,
+    /// `None`: it is a transaction.
+    pub height: Option<u64>,
+    /// In the order of the nodes.
+    pub arrivals: Vec<Arrival>,
+}
+
+/// How a block spread to all nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Spread {
+    pub id: String,
+    pub height: Option<u64>,
+    /// When it was mined.
+    pub at_ms: u64,
+    /// Its time to all nodes.
+    pub took_us: u64,
+    /// The median of that time for all blocks.
+    pub median_us: u64,
+    /// The number of nodes that it reached.
+    pub nodes: usize,
+    /// The first ones, in order of time.
+    pub arrivals: Vec<Arrival>,
+}
+
 /// The state of all nodes at a moment. Traffic is counted since the start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Sample {
+pub(super) struct ChartPoint {
     pub(super) at: Duration,
     pub(super) height: u64,
     /// Different tips of the honest nodes.
@@ -44,7 +92,7 @@ struct Trace {
 
 #[derive(Default)]
 pub struct Series {
-    samples: Vec<Sample>,
+    samples: Vec<ChartPoint>,
     /// How many samples to skip after each one, and how many were skipped since the last.
     skip: (usize, usize),
     blocks: VecDeque<Trace>,
@@ -53,7 +101,7 @@ pub struct Series {
 
 impl Series {
     /// Adds a sample. In a long run, most are skipped.
-    pub(super) fn add(&mut self, sample: Sample) {
+    pub(super) fn add(&mut self, sample: ChartPoint) {
         let (skip, skipped) = &mut self.skip;
         if !self.samples.is_empty() && *skipped < *skip {
             *skipped += 1;
@@ -106,7 +154,7 @@ impl Series {
 
     /// The spread of the block whose time to all nodes is closest to `median`, in a run that began at `start`. Nodes that got it later,
     /// when they had started again, are not part of it.
-    pub(super) fn typical_spread(&self, median: Duration, start: Time) -> Option<Value> {
+    pub(super) fn typical_spread(&self, median: Duration, start: Time) -> Option<Spread> {
         let complete = self.blocks.iter().filter_map(|trace| Some((trace.took?, trace)));
         let (took, trace) = complete.min_by_key(|(took, _)| took.abs_diff(median))?;
         let mut arrivals: Vec<_> = trace.arrivals.iter().filter(|(_, (after, _))| *after <= took).collect();
@@ -114,33 +162,33 @@ impl Series {
         arrivals.sort_by_key(|(_, (after, from))| (*after, from.is_some()));
         let count = arrivals.len();
         arrivals.truncate(SPREAD_NODES);
-        Some(json!({
-            "id": Hash256(trace.id).short(),
-            "height": trace.height,
-            "at_ms": trace.created.since(start).as_millis() as u64,
-            "took_us": took.as_micros() as u64,
-            "median_us": median.as_micros() as u64,
-            "nodes": count,
-            "arrivals": arrivals.iter().map(|(node, (after, from))| json!([node, after.as_micros() as u64, from])).collect::<Vec<_>>(),
-        }))
+        Some(Spread {
+            id: Hash256(trace.id).short(),
+            height: trace.height,
+            at_ms: trace.created.since(start).as_millis() as u64,
+            took_us: took.as_micros() as u64,
+            median_us: median.as_micros() as u64,
+            nodes: count,
+            arrivals: arrivals.into_iter().map(arrival).collect(),
+        })
     }
 
     /// Samples, the propagation curve among the honest nodes, and the paths of the last blocks and transactions.
-    pub(super) fn json(&self, honest: &BTreeSet<u32>) -> Value {
-        let column = |value: fn(&Sample) -> u64| self.samples.iter().map(value).collect::<Vec<_>>();
-        let last = |traces: &VecDeque<Trace>| -> Vec<Value> {
-            traces.iter().filter(|trace| trace.arrivals.len() > 1).rev().take(DIAGRAMS).map(Trace::json).collect()
+    pub(super) fn charts(&self, honest: &BTreeSet<u32>) -> Charts {
+        let column = |value: fn(&ChartPoint) -> u64| self.samples.iter().map(value).collect::<Vec<_>>();
+        let last = |traces: &VecDeque<Trace>| -> Vec<Diagram> {
+            traces.iter().filter(|trace| trace.arrivals.len() > 1).rev().take(DIAGRAMS).map(Trace::diagram).collect()
         };
-        json!({
-            "at_ms": column(|sample| sample.at.as_millis() as u64),
-            "height": column(|sample| sample.height),
-            "tips": column(|sample| sample.tips as u64),
-            "bytes": column(|sample| sample.bytes),
-            "messages": column(|sample| sample.messages),
-            "propagation": self.propagation(honest),
-            "blocks": last(&self.blocks),
-            "transactions": last(&self.transactions),
-        })
+        Charts {
+            at_ms: column(|sample| sample.at.as_millis() as u64),
+            height: column(|sample| sample.height),
+            tips: column(|sample| sample.tips as u64),
+            bytes: column(|sample| sample.bytes),
+            messages: column(|sample| sample.messages),
+            propagation: self.propagation(honest),
+            blocks: last(&self.blocks),
+            transactions: last(&self.transactions),
+        }
     }
 
     /// For each share of the nodes in percent, the median time in which a block reached it. Blocks that compete at one height do not
@@ -165,14 +213,14 @@ impl Series {
 }
 
 impl Trace {
-    fn json(&self) -> Value {
-        let arrivals = self.arrivals.iter().filter(|(node, _)| **node < DIAGRAM_NODES);
-        json!({
-            "id": Hash256(self.id).short(),
-            "height": self.height,
-            "arrivals": arrivals.map(|(node, (after, from))| json!([node, after.as_micros() as u64, from])).collect::<Vec<_>>(),
-        })
+    fn diagram(&self) -> Diagram {
+        let arrivals = self.arrivals.range(..DIAGRAM_NODES).map(arrival).collect();
+        Diagram { id: Hash256(self.id).short(), height: self.height, arrivals }
     }
+}
+
+fn arrival((&node, &(after, from)): (&u32, &(Duration, Option<u32>))) -> Arrival {
+    Arrival { node, from, delay: after.as_micros() as u64 }
 }
 
 fn note_arrival(traces: &mut VecDeque<Trace>, id: &[u8; 32], at: Time, node: u32, from: Option<u32>) {
@@ -184,12 +232,13 @@ fn note_arrival(traces: &mut VecDeque<Trace>, id: &[u8; 32], at: Time, node: u32
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn long_runs_have_fewer_samples() {
         let mut series = Series::default();
         for second in 0..100_000 {
-            series.add(Sample { at: Duration::from_secs(second), height: second, ..Sample::default() });
+            series.add(ChartPoint { at: Duration::from_secs(second), height: second, ..ChartPoint::default() });
         }
         assert!((SAMPLES / 2..SAMPLES).contains(&series.samples.len()), "{}", series.samples.len());
         assert!(series.samples.is_sorted_by_key(|sample| sample.at));
@@ -215,10 +264,11 @@ mod tests {
         assert_eq!((curve[0], curve[10], curve[20]), ((0, 0), (50, 20), (100, 60)));
         let without_last = series.propagation(&(0..3).collect());
         assert_eq!(without_last.last(), Some(&(100, 40)), "an adversary's arrivals do not count");
-        let json = series.json(&(0..4).collect());
+        let charts = |series: &Series| serde_json::to_value(series.charts(&(0..4).collect())).unwrap();
+        let json = charts(&series);
         assert_eq!(json["blocks"][0]["arrivals"], json!([[0, 0, null], [1, 90, 0], [2, 180, 1], [3, 270, 2]]));
         assert_eq!(json["transactions"], json!([]), "none has reached another node");
         series.on_transaction(&[3; 32], Time(1_050), 2, None);
-        assert_eq!(series.json(&(0..4).collect())["transactions"][0]["arrivals"], json!([[0, 0, null], [2, 50, null]]));
+        assert_eq!(charts(&series)["transactions"][0]["arrivals"], json!([[0, 0, null], [2, 50, null]]));
     }
 }

@@ -1,33 +1,39 @@
 //! The lessons in `presets/lessons`. Their pages are the only source of the texts and commands, for `rumormill lesson` and for the
 //! browser page.
 
+use super::Figure;
+
 /// A page of the documentation.
 pub struct Page {
     text: &'static str,
     /// The speed on the dashboard, at which one can follow the blocks.
     speed: &'static str,
-    /// What the answer is about, as pointers of `compare::ROWS`.
-    figures: &'static [&'static str],
+    /// What the answer is about.
+    figures: &'static [Figure],
 }
 
 macro_rules! pages {
-    ($($file:literal $speed:literal $figures:expr,)*) => {
-        [$(Page { text: include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/lessons/", $file, ".md")), speed: $speed, figures: &$figures }),*]
+    ($($file:literal $speed:literal [$($figure:ident),*],)*) => {
+        [$(Page {
+            text: include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/lessons/", $file, ".md")),
+            speed: $speed,
+            figures: &[$(Figure::$figure),*],
+        }),*]
     };
 }
 
 /// All lessons in their order.
 pub const PAGES: [Page; 10] = pages! {
-    "1-shortcuts" "4x" ["/blocks/p50_us", "/blocks/p95_us"],
-    "2-latency" "4x" ["/blocks/count", "/chain_growth", "/stale", "/blocks/p95_us"],
-    "3-block-time" "1x" ["/blocks/count", "/stale", "/stale_rate", "/blocks/p95_us"],
-    "4-announce-or-push" "4x" ["/transactions/count", "/transactions/p95_us", "/messages_sent", "/bytes_sent", "/duplicates"],
-    "5-packet-loss" "4x" ["/chain_growth", "/blocks/p95_us", "/lowest_height"],
-    "6-partition" "4x" ["/chain_growth", "/stale", "/events/reorg", "/reorg_depth"],
-    "7-number-of-peers" "4x" ["/blocks/p95_us", "/messages_sent", "/bytes_sent"],
-    "8-random-variation" "4x" ["/blocks/count", "/chain_growth", "/stale"],
-    "9-selfish-mining" "2x" ["/chain_growth", "/adversary_share", "/stale_rate"],
-    "10-eclipse" "20x" ["/chain_growth", "/lowest_height"],
+    "1-shortcuts" "4x" [BlockTimeToHalf, BlockTimeToMost],
+    "2-latency" "4x" [Blocks, ChainGrowth, StaleBlocks, BlockTimeToMost],
+    "3-block-time" "1x" [Blocks, StaleBlocks, StaleRate, BlockTimeToMost],
+    "4-announce-or-push" "4x" [Transactions, TransactionTimeToMost, MessagesSent, BytesSent, Duplicates],
+    "5-packet-loss" "4x" [ChainGrowth, BlockTimeToMost, LowestHeight],
+    "6-partition" "4x" [ChainGrowth, StaleBlocks, Reorgs, ReorgDepth],
+    "7-number-of-peers" "4x" [BlockTimeToMost, MessagesSent, BytesSent],
+    "8-random-variation" "4x" [Blocks, ChainGrowth, StaleBlocks],
+    "9-selfish-mining" "2x" [ChainGrowth, AdversaryShare, StaleRate],
+    "10-eclipse" "20x" [ChainGrowth, LowestHeight],
 };
 
 /// The parts of a page.
@@ -41,7 +47,7 @@ pub struct Lesson {
     pub hint: &'static str,
     /// Without the name of the program.
     pub commands: Vec<&'static str>,
-    pub figures: &'static [&'static str],
+    pub figures: &'static [Figure],
     pub answer: &'static str,
     /// What to try next.
     pub next: &'static str,
@@ -52,11 +58,13 @@ pub struct Lesson {
 
 impl Lesson {
     pub fn parse(&Page { text, speed, figures }: &Page) -> Option<Self> {
-        let (heading, rest) = text.split_once("\n\n")?;
+        // A checkout may have changed the line endings.
+        let blank_line = if text.contains("\r\n") { "\r\n\r\n" } else { "\n\n" };
+        let (heading, rest) = text.split_once(blank_line)?;
         let (introduction, rest) = rest.split_once("**Predict**: ")?;
-        let (question, rest) = rest.split_once("\n\n**Watch**: ")?;
-        let (hint, rest) = rest.split_once("\n\n")?;
-        let blocks = rest.split("```sh\n").skip(1).filter_map(|block| block.split("```").next());
+        let (question, rest) = rest.split_once(&format!("{blank_line}**Watch**: "))?;
+        let (hint, rest) = rest.split_once(blank_line)?;
+        let blocks = rest.split("```sh").skip(1).filter_map(|block| block.split("```").next());
         let commands = blocks.flat_map(str::lines).filter_map(|line| line.strip_prefix("rumormill ")).collect();
         let (details, next) = rest.split_once("</details>")?;
         // The table before it shows what `rumormill lesson` computes.
@@ -87,14 +95,32 @@ impl Lesson {
         }
         let about = format!("about={} {}", self.question, self.hint).replace('\n', " ");
         arguments.extend(["--engine", "simulation", "--speed", self.speed, "--set", &about]);
-        arguments.into_iter().map(str::to_owned).collect()
+        arguments.into_iter().map(|argument| argument.replace('\r', "")).collect()
     }
 }
 
-/// A part of a page without its links and emphasis.
+/// A part of a page without its links and emphasis, and with line feeds only.
 pub fn plain(text: &str) -> String {
     let mut parts = text.split("](");
     let first = parts.next().unwrap_or_default().to_owned();
     let rest = parts.map(|part| part.split_once(')').map_or(part, |(_, after)| after));
-    std::iter::once(first.as_str()).chain(rest).collect::<String>().replace('[', "").replace("**", "")
+    std::iter::once(first.as_str()).chain(rest).collect::<String>().replace(['[', '\r'], "").replace("**", "")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lessons_are_the_same_with_any_line_endings() {
+        for page in PAGES {
+            let [unix, windows] = ["\n", "\r\n"].map(|ending| {
+                let text = page.text.lines().flat_map(|line| [line, ending]).collect::<String>().leak();
+                let lesson = Lesson::parse(&Page { text, ..page }).expect("the page has all parts");
+                let parts = [lesson.title, lesson.introduction, lesson.question, lesson.hint, lesson.answer, lesson.next];
+                (parts.map(plain), lesson.watched(), lesson.commands)
+            });
+            assert_eq!(unix, windows);
+        }
+    }
 }

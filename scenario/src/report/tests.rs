@@ -1,16 +1,18 @@
 use super::*;
-use crate::measure::{ExpectationChecker, PastFault, TipStatus};
+use crate::measure::{ExpectationChecker, TipStatus};
 use crate::preset::{EngineKind, Fault, Plan};
 use crate::run::tests::{SMALL, simulate};
 use crate::run::{NodeFactory, RunSettings, ScenarioRunner, SimulationBackend};
-use crate::state::model::UserCommand;
+use crate::state::model::{ExpectationLine, UserCommand, Verdict};
 use crate::values::Speed;
 use rumormill_node::chain::{BlockId, Hash256};
 use rumormill_node::proto::Time;
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::channel;
+use std::time::Duration;
 
 fn line(text: &str, verdict: Verdict) -> ExpectationLine {
     ExpectationLine { text: text.into(), verdict, measured: "3 < 4 & \"5\"".into() }
@@ -40,7 +42,7 @@ fn with_report<T>(outcome: &Outcome, use_report: impl FnOnce(&Report<'_>) -> T) 
 fn reports_contain_every_expectation() {
     let lines = vec![line("one <tip>", Verdict::Met), line("no 'bans'\u{0}", Verdict::Missed), line("later", Verdict::Pending)];
     let outcome = outcome(lines);
-    let (xml, json, text) = with_report(&outcome, |report| (report.junit(), report.json(), report.text()));
+    let (xml, json, text) = with_report(&outcome, |report| (report.junit(), json!(report.data()), report.text()));
     for expected in [
         "<testsuite name=\"a&amp;b\" tests=\"3\" failures=\"1\" errors=\"0\" skipped=\"1\" time=\"1.500\">",
         "name=\"one &lt;tip&gt;\" time=\"0.250\"><system-out>3 &lt; 4 &amp; &quot;5&quot;</system-out></testcase>",
@@ -61,10 +63,35 @@ fn reports_contain_every_expectation() {
 
 #[test]
 fn page_contains_large_seeds_exactly() {
-    let seed = u64::MAX - 1;
-    let report = json!({ "seed": seed, "figures": [{ "bytes": 7, "share": 0.5 }] });
-    let page = html(&[("run".to_owned(), &report)]);
-    assert!(page.contains(r#""report":{"seed":"18446744073709551614","figures":[{"bytes":7,"share":0.5}]}"#), "{page}");
+    let figures = Figures { bytes_sent: Some(7), stale_rate: Some(0.5), ..Figures::default() };
+    let report = RunReport { seed: Some(u64::MAX - 1), figures, ..RunReport::default() };
+    let page = to_html(&[("run".to_owned(), &report)]);
+    for field in [r#""seed":"18446744073709551614","#, r#""bytes_sent":7,"#, r#""stale_rate":0.5,"#] {
+        assert!(page.contains(field), "{field}: {page}");
+    }
+}
+
+#[test]
+fn reports_name_the_build() {
+    let (data, text) = with_report(&outcome(Vec::new()), |report| (report.data(), report.text()));
+    let version = env!("CARGO_PKG_VERSION");
+    assert_eq!((data.version.as_deref(), data.commit.as_deref()), (Some(version), COMMIT));
+    assert!(text.lines().any(|line| line == format_build(version, COMMIT)), "{text}");
+    let dot = |commit: Option<&str>| to_dot(&[RunReport { commit: commit.map(str::to_owned), ..data.clone() }]);
+    assert!(dot(Some("0123abcd")).contains(&format!("// rumormill {version} (0123abcd), preset_hash ")));
+    assert!(dot(None).contains(&format!("// rumormill {version}, preset_hash ")));
+}
+
+#[test]
+fn texts_without_a_run_are_no_reports() {
+    for text in ["{}", "[]", "[[]]", "{\"figures\":[]}"] {
+        assert!(matches!(from_json(text), Err(ReadError::NoRun)), "{text}");
+    }
+    for text in ["{", "{\"figures\":{\"stale\":\"many\"}}"] {
+        assert!(matches!(from_json(text), Err(ReadError::Invalid(_))), "{text}");
+    }
+    let runs = from_json("[{\"figures\":{}},{\"figures\":{\"stale\":2},\"of_a_later_version\":1}]").unwrap();
+    assert_eq!(runs.iter().map(|run| run.figures.stale).collect::<Vec<_>>(), [None, Some(2)]);
 }
 
 #[test]
@@ -73,7 +100,9 @@ fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
     let run = simulate(SMALL, 8, Speed::FULL, vec![pause]);
     let preset = Preset::parse("small", SMALL).unwrap();
     let plan = Plan::new(&preset);
-    let json = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.json();
+    let data = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.data();
+    assert_eq!(from_json(&to_json(&data)).unwrap()[0].tree, data.tree);
+    let json = json!(data);
     let list = |name: &str| json[name].as_array().unwrap().clone();
     let faults = [
         json!({ "number": 1, "text": "pause n1", "at_ms": 0, "end_ms": 2_000, "manual": true }),
@@ -105,13 +134,19 @@ const HOSTILE: &str = "</script><script>alert(1)</script><!-- <img src=x onerror
 
 #[test]
 fn page_has_one_script_whatever_texts_contain() {
-    let headings = headings_json(&[(Duration::from_secs(3), HOSTILE.to_owned())], Duration::from_secs(3));
-    let fault = PastFault { number: Some(1), text: HOSTILE.to_owned(), at: Duration::ZERO, end: None, is_manual: true };
-    let report =
-        json!({ "title": HOSTILE, HOSTILE: HOSTILE, "headings": headings, "faults": faults_json(&[fault]), "links": [HOSTILE] });
-    let page = html(&[(HOSTILE.to_owned(), &report)]);
+    let text = || HOSTILE.to_owned();
+    let report = RunReport {
+        title: text(),
+        figures: Figures { events: [(text(), 1)].into(), ..Figures::default() },
+        headings: vec![Heading { at_ms: 3_000, text: text() }],
+        faults: Some(vec![FaultPeriod { number: Some(1), text: text(), at_ms: 0, end_ms: None, manual: true }]),
+        names: Some(vec![text()]),
+        ..RunReport::default()
+    };
+    let page = to_html(&[(text(), &report)]);
     assert_eq!((page.matches("<script").count(), page.matches("</script").count(), page.matches("<!-").count()), (1, 1, 0));
-    assert_eq!(page.matches("onerror").count(), 6, "each text once: the links are not on the page");
+    assert_eq!(page.matches("onerror").count(), 6, "each text once");
+    assert!(!page.contains("\"links\":"), "the page does not show them");
     // The browser loads nothing, even if a text became a part of the page.
     assert!(page.contains("Content-Security-Policy\" content=\"default-src 'none';"));
     for reference in ["src=\"", "href=", "url(", "@import", "import(", "fetch("] {
@@ -121,10 +156,12 @@ fn page_has_one_script_whatever_texts_contain() {
 
 #[test]
 fn headings_are_part_of_a_report_once_they_are_reached() {
-    let headings = [(0, "All is well"), (30, "The network splits"), (90, "It heals")];
-    let headings = headings.map(|(seconds, text)| (Duration::from_secs(seconds), text.to_owned()));
-    let json = headings_json(&headings, Duration::from_secs(60));
-    assert_eq!(json, [json!({ "at_ms": 0, "text": "All is well" }), json!({ "at_ms": 30_000, "text": "The network splits" })]);
+    let notes = [(0, "All is well"), (3, "The network splits"), (9, "It heals")];
+    let story: String = notes.iter().map(|(at, note)| format!("[[timeline]]\nat = \"{at}s\"\nnote = \"{note}\"\n")).collect();
+    let preset = Preset::parse("busy", &(BUSY.replace("4s", "10s") + &story)).unwrap();
+    let outcome = Outcome { elapsed: Duration::from_secs(6), ..outcome(Vec::new()) };
+    let headings = with_report(&outcome, |report| Report { preset: &preset, ..*report }.data().headings);
+    assert_eq!(json!(headings), json!([{ "at_ms": 0, "text": "All is well" }, { "at_ms": 3_000, "text": "The network splits" }]));
 }
 
 /// The names of all fields by the name of their object or list.
@@ -149,9 +186,9 @@ fn all_fields_are_documented() {
     let text = SMALL.replace("[[timeline]]\nat = \"5s\"", "[[timeline]]\nat = \"5s\"\nnote = \"Look.\"");
     let run = simulate(&text, 7, Speed::FULL, Vec::new());
     let preset = Preset::parse("small", &text).unwrap();
-    let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() }.json();
+    let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() }.data();
     let mut found = BTreeMap::new();
-    fields(&report, "", &mut found);
+    fields(&json!(report), "", &mut found);
     for section in format!("`\n{page}").split("\n### `") {
         let (name, text) = section.split_once("`\n").unwrap();
         let rows = text.lines().filter(|line| line.starts_with("| `"));
@@ -187,7 +224,7 @@ fn junit_without_expectations_tests_agreement() {
 
 #[test]
 fn verdict_follows_expectations_and_agreement() {
-    let verdict = |outcome: &Outcome| with_report(outcome, |report| report.verdict());
+    let verdict = |outcome: &Outcome| with_report(outcome, |report| report.data().verdict);
     let agreed = TipStatus { groups: vec![(BlockId::default(), 0, vec![0])], missing: Vec::new() };
     let split = outcome(Vec::new());
     assert_eq!((verdict(&split), split.has_failed()), (Verdict::Missed, true));

@@ -514,12 +514,12 @@ fn preset_runs_on_real_sockets() {
     let starts = |node| run.events.iter().filter(is_start).filter(|event| event.node == node).count();
     assert_eq!([starts(0), starts(1), starts(2)], [2, 1, 2]);
     let report = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() };
-    let links = report.json()["links"].as_array().unwrap().clone();
+    let links = report.data().links;
     assert!(!links.is_empty());
     for link in links {
         // The measured time cannot be less than the configured one.
-        assert_eq!(link["rtt_configured_us"], 40_000);
-        assert!(link["rtt_measured_us"]["least"].as_u64().unwrap() >= 40_000, "{link}");
+        assert_eq!(link.rtt_configured_us, 40_000);
+        assert!(link.rtt_measured_us.least >= 40_000, "{link:?}");
     }
 }
 

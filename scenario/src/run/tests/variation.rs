@@ -14,7 +14,7 @@ fn report(text: &str, run: &Run, change: impl Fn(&mut Plan)) -> serde_json::Valu
     let preset = Preset::parse("small", text).unwrap();
     let mut plan = Plan::new(&preset);
     change(&mut plan);
-    Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.json()
+    serde_json::json!(Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.data())
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn run_that_ends_before_its_measures_begin_measured_nothing() {
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
     let run = run(&mut backend, &plan, Speed::FULL, Vec::new());
     let report = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() };
-    assert_eq!(report.json()["figures"]["blocks"]["count"], 0);
+    assert_eq!(report.data().figures.blocks.count, Some(0));
     assert!(report.text().contains("measured from 39s on, which this run did not reach"), "{}", report.text());
 }
 
@@ -111,10 +111,10 @@ fn all_blocks_are_listed_with_their_arrivals() {
         // The first blocks follow one from before.
         assert!(parents.difference(&ids).count() <= 2 && parents.intersection(&ids).count() > 2, "{csv}");
 
-        let json = report.json();
+        let data = report.data();
         let all = run.events.iter().filter(|event| matches!(event.event, BlockMined { .. })).count();
-        assert_eq!(json["tree"].as_array().unwrap().len(), all, "the whole tree");
-        let dot = crate::report::dot(std::slice::from_ref(&json));
+        assert_eq!(data.tree.as_ref().unwrap().len(), all, "the whole tree");
+        let dot = crate::report::to_dot(&[data]);
         assert!(dot.starts_with("digraph \"Small, seed 7\" {\n") && dot.ends_with("}\n"), "{dot}");
         assert_eq!((dot.matches(" -> ").count(), dot.matches("[label=").count()), (all, all));
         assert!(dot.contains("style=dashed"), "the partition left a branch: {dot}");

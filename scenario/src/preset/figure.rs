@@ -1,0 +1,44 @@
+//! The figures by which lessons and `rumormill compare` compare runs.
+
+/// A figure of a run, in the order of a table. [`Figures::get`](crate::report::Figures::get) returns its value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
+pub enum Figure {
+    /// Blocks that were mined.
+    Blocks,
+    /// Blocks added to the main chain.
+    ChainGrowth,
+    /// The share of the main chain that adversaries mined.
+    AdversaryShare,
+    /// Blocks that are not on the main chain.
+    StaleBlocks,
+    /// Their share of all blocks.
+    StaleRate,
+    /// The median time in which a block reached 50 % of the nodes.
+    BlockTimeToHalf,
+    /// The same for 95 % of the nodes.
+    BlockTimeToMost,
+    /// The same for all nodes.
+    BlockTimeToAll,
+    /// Reorgs of all nodes.
+    Reorgs,
+    /// Blocks that the deepest reorg replaced.
+    ReorgDepth,
+    /// The height of the honest node with the fewest blocks.
+    LowestHeight,
+    /// Transactions that were submitted.
+    Transactions,
+    /// The median time in which a transaction reached 50 % of the nodes.
+    TransactionTimeToHalf,
+    /// The same for 95 % of the nodes.
+    TransactionTimeToMost,
+    /// The same for all nodes.
+    TransactionTimeToAll,
+    /// Messages of all nodes.
+    MessagesSent,
+    /// The size of these messages.
+    BytesSent,
+    /// Blocks and transactions that were new to their receiver.
+    Deliveries,
+    /// Messages whose content the receiver knew already.
+    Duplicates,
+}

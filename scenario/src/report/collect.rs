@@ -1,0 +1,215 @@
+//! Collects the [`RunReport`] from the facts of a run.
+
+use super::{
+    ArrivalTimes, COMMIT, ExpectationResult, FaultPeriod, Figures, Heading, LinkTimes, MessageTotals, MinerTotals,
+    PropagationTimes, Report, RoundTripTimes, RunReport, VerdictCounts, load_limits,
+};
+use crate::measure::{Histogram, Outcome, PastFault, Propagation, RunFacts};
+use crate::preset::{Plan, Preset};
+use crate::state::model::{ExpectationLine, Verdict};
+use crate::topology::Topology;
+use rumormill_node::chain::Hash256;
+use rumormill_node::proto::Event;
+use sha2::{Digest, Sha256};
+use std::time::Duration;
+
+impl Report<'_> {
+    /// The results as plain data.
+    pub fn data(&self) -> RunReport {
+        let &Self { preset, plan, outcome, facts } = self;
+        RunReport {
+            preset: preset.name.clone(),
+            title: preset.title.clone(),
+            seed: Some(preset.seed),
+            set: preset.changes.clone(),
+            engine: preset.engine,
+            preset_hash: Some(preset_hash(preset)),
+            measure_from_us: micros(preset.measure_from.unwrap_or_default()),
+            load_limits: load_limits(preset, facts),
+            headings: headings(preset, outcome.elapsed),
+            preset_file: Some(portable_text(preset).lines().map(str::to_owned).collect()),
+            ..RunReport::measured(plan, outcome, facts)
+        }
+    }
+}
+
+impl RunReport {
+    /// The results that do not depend on a preset.
+    pub(crate) fn measured(plan: &Plan, outcome: &Outcome, facts: &RunFacts) -> Self {
+        let [met, missed, pending] = [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| outcome.count(verdict));
+        let expectation = |ExpectationLine { text, verdict, measured }| ExpectationResult { text, verdict, measured };
+        Self {
+            version: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            commit: COMMIT.map(str::to_owned),
+            trace_hash: outcome.trace_hash.map(|hash| hash.to_string()),
+            nodes: plan.count,
+            elapsed_us: micros(outcome.elapsed),
+            judged: outcome.has_verdict,
+            verdict: outcome.verdict(),
+            counts: VerdictCounts { met, missed, pending },
+            standing: outcome.tips.to_string(),
+            expectations: outcome.lines.iter().cloned().map(expectation).collect(),
+            figures: figures(facts),
+            miners: miners(facts),
+            arrivals: arrival_times(plan, facts).map(|(name, times)| arrivals(name, times)).collect(),
+            messages: messages(facts),
+            heights: facts.heights().collect(),
+            links: links(plan, facts),
+            series: facts.charts(),
+            faults: Some(facts.faults.iter().map(fault).collect()),
+            spread: Some(facts.median_spread().into_iter().collect()),
+            tree: Some(facts.block_history.tree(&facts.tips())),
+            ..Self::default()
+        }
+    }
+}
+
+fn figures(facts: &RunFacts) -> Figures {
+    let (submitted, mined) = facts.measured_transfers();
+    // Readings are not counted, because their number depends on who reads them. Programs that read reports still expect their keys.
+    let events = Event::READINGS.iter().map(|kind| (*kind, 0)).chain(facts.event_counts());
+    Figures {
+        blocks: propagation(&facts.blocks),
+        transactions: propagation(&facts.transactions),
+        published: propagation(&facts.published),
+        chain_growth: Some(facts.chain_growth()),
+        stale: Some(facts.blocks.created.saturating_sub(facts.chain_growth())),
+        stale_rate: facts.miners.stale_rate(),
+        reorg_depth: Some(facts.reorg_depth),
+        lowest_height: facts.lowest_height(),
+        adversary_share: facts.adversary_share(),
+        transfers_planned: Some(facts.planned_transfers.count),
+        transfers_submitted: Some(submitted),
+        transfers_on_chain: Some(mined),
+        messages_sent: Some(facts.traffic.messages),
+        bytes_sent: Some(facts.traffic.bytes),
+        duplicates: Some(facts.traffic.duplicates),
+        deliveries: Some(facts.traffic.deliveries),
+        memory_bytes: Some(facts.memory),
+        events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
+    }
+}
+
+fn propagation(items: &Propagation) -> PropagationTimes {
+    let [half, most, all] = &items.times;
+    PropagationTimes {
+        count: Some(items.created),
+        arrived: Some(items.reached_95_percent),
+        timed: Some(most.count),
+        p50_us: half.median().map(micros),
+        p95_us: most.median().map(micros),
+        all_us: all.median().map(micros),
+        worst_us: most.max().map(micros),
+        hops: items.median_hops(),
+    }
+}
+
+fn miners(facts: &RunFacts) -> Vec<MinerTotals> {
+    let chain_length = facts.miners.chain_length();
+    let miners = facts.miners.counts.iter().map(|(node, blocks)| MinerTotals {
+        node: *node,
+        blocks: blocks.all,
+        on_main_chain: blocks.on_main_chain,
+        share: (chain_length > 0).then(|| blocks.on_main_chain as f64 / chain_length as f64),
+        revenue: blocks.revenue,
+    });
+    miners.collect()
+}
+
+/// The times of blocks to all nodes, and to those of each region.
+pub(super) fn arrival_times<'a>(plan: &'a Plan, facts: &'a RunFacts) -> impl Iterator<Item = (&'a str, &'a Histogram)> {
+    std::iter::once("all nodes").chain(plan.regions.iter().map(String::as_str)).zip(&facts.blocks.arrivals)
+}
+
+fn arrivals(name: &str, times: &Histogram) -> ArrivalTimes {
+    let percentile = |percent| times.percentile(percent).map(micros);
+    ArrivalTimes {
+        nodes: name.to_owned(),
+        count: times.count,
+        mean_us: times.mean().map(micros),
+        p10_us: percentile(10),
+        p50_us: percentile(50),
+        p90_us: percentile(90),
+        p99_us: percentile(99),
+        max_us: times.max().map(micros),
+    }
+}
+
+fn messages(facts: &RunFacts) -> Vec<MessageTotals> {
+    let kinds = facts.messages.iter().map(|(kind, totals)| MessageTotals {
+        kind: kind.to_string(),
+        sent: totals.sent,
+        received: totals.received,
+        bytes: totals.bytes,
+    });
+    kinds.collect()
+}
+
+/// The delays of both directions of a link together.
+pub(super) struct RoundTrip {
+    pub(super) latency: Duration,
+    jitter: Duration,
+}
+
+/// The round trip between two nodes without faults.
+pub(super) fn configured_round_trip(plan: &Plan, from: u32, to: u32) -> RoundTrip {
+    let (there, back) = (plan.link(from, to), plan.link(to, from));
+    RoundTrip { latency: there.latency.saturating_add(back.latency), jitter: there.jitter.saturating_add(back.jitter) }
+}
+
+fn links(plan: &Plan, facts: &RunFacts) -> Vec<LinkTimes> {
+    let links = facts.round_trips().into_iter().map(|((from, to), measured)| {
+        let configured = configured_round_trip(plan, from, to);
+        let [mean, least, most] = [measured.mean(), measured.min, measured.max].map(micros);
+        LinkTimes {
+            from,
+            to,
+            rtt_configured_us: micros(configured.latency),
+            jitter_configured_us: micros(configured.jitter),
+            rtt_measured_us: RoundTripTimes { mean, least, most },
+            samples: measured.count,
+        }
+    });
+    links.collect()
+}
+
+/// The notes of the story that a run has reached.
+fn headings(preset: &Preset, elapsed: Duration) -> Vec<Heading> {
+    let reached = preset.story.iter().filter(|moment| moment.at <= elapsed);
+    reached.filter_map(|moment| Some(Heading { at_ms: millis(moment.at), text: moment.scene.note.clone()? })).collect()
+}
+
+fn fault(fault: &PastFault) -> FaultPeriod {
+    FaultPeriod {
+        number: fault.number,
+        text: fault.text.clone(),
+        at_ms: millis(fault.at),
+        end_ms: fault.end.map(millis),
+        manual: fault.is_manual,
+    }
+}
+
+/// The text of a preset, which is the same on all machines. A file with the network has to be beside it.
+fn portable_text(preset: &Preset) -> String {
+    let mut preset = preset.clone();
+    if let Topology::File { file, .. } = &mut preset.topology {
+        *file = file.without_directory();
+    }
+    preset.to_toml()
+}
+
+/// The hash of a preset without its seed, so that runs with the same settings have the same one.
+pub fn preset_hash(preset: &Preset) -> String {
+    let text = portable_text(preset);
+    let settings = text.lines().filter(|line| !line.starts_with("seed = "));
+    let hash = settings.fold(Sha256::new(), |hash, line| hash.chain_update(line).chain_update("\n")).finalize();
+    Hash256(hash.into()).to_string()
+}
+
+fn micros(duration: Duration) -> u64 {
+    u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}

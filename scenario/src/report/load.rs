@@ -1,0 +1,51 @@
+//! Explains why a run did not reach the load that its preset asks for.
+
+use crate::measure::RunFacts;
+use crate::preset::Preset;
+
+/// Why a run had fewer transfers and messages than its preset requires; empty if it had all.
+pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
+    let planned = &facts.planned_transfers;
+    let missing = planned.missing.iter();
+    let mut limits: Vec<_> =
+        missing.map(|(reason, count)| format!("{count} of {} transfers were not submitted: {reason}", planned.count)).collect();
+    let (messages, unpublished) = facts.planned_messages;
+    if unpublished > 0 {
+        limits.push(format!("{unpublished} of {messages} messages were not published: their node was down"));
+    }
+    let (rate, capacity) = (preset.traffic.transactions_per_second, capacity(preset));
+    let (submitted, mined) = facts.transfers();
+    if planned.count > 0 && capacity < rate && mined < submitted {
+        limits.push(format!(
+            "{mined} of {submitted} submitted transfers are on the main chain: with its max_transactions and block_time, it has room for \
+             {capacity:.1} per second, not for {rate}"
+        ));
+    } else if planned.count > 0 {
+        limits.extend(delayed_transfers(preset, facts));
+    }
+    limits
+}
+
+/// Says how many transfers are not on the main chain if these are more than the latest ones, and blocks had room for them.
+fn delayed_transfers(preset: &Preset, facts: &RunFacts) -> Option<String> {
+    let ((submitted, mined), due) = (facts.measured_transfers(), facts.due_transfers());
+    let streams = preset.chain.streams.iter().map(|stream| stream.max_transactions);
+    let room = streams.fold(preset.chain.max_transactions, u32::min);
+    let had_room = facts.chain_growth().saturating_mul(room.into()) >= due;
+    (had_room && mined < due - due / 10).then(|| {
+        format!(
+            "{} of {submitted} submitted transfers are not on the main chain, although blocks had room for them: the likely cause is \
+             links that are slow, lossy or cut",
+            submitted - mined
+        )
+    })
+}
+
+/// The number of transactions per second for which the blocks have room.
+fn capacity(preset: &Preset) -> f64 {
+    let chain = &preset.chain;
+    let Some(mining) = &preset.nodes.mining else { return 0.0 };
+    let more = chain.streams.iter().map(|stream| (stream.max_transactions, stream.block_time));
+    let streams = std::iter::once((chain.max_transactions, mining.block_time)).chain(more);
+    streams.map(|(transactions, time)| f64::from(transactions) / time.as_secs_f64()).sum()
+}

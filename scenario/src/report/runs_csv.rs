@@ -1,0 +1,108 @@
+//! Reports as CSV for spreadsheets and data analysis: a line for each run, and a column for each value that is not a list.
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+/// The cell of a kind of events that a report does not have: it lists only those that occurred.
+pub const ABSENT_EVENTS: &str = "0";
+
+/// A header, and a line for each report, or for each member in the ranking of a class.
+pub fn to_csv(rows: &[impl Serialize]) -> String {
+    let rows: Vec<_> = rows.iter().map(csv_cells).collect();
+    let mut columns: Vec<&str> = Vec::new();
+    for (name, _) in rows.iter().flatten() {
+        if !columns.contains(&name.as_str()) {
+            columns.push(name);
+        }
+    }
+    let line = |row: &Vec<(String, String)>| {
+        csv_line(columns.iter().map(|column| row.iter().find(|(name, _)| name == column).map_or(ABSENT_EVENTS, |(_, cell)| cell)))
+    };
+    std::iter::once(csv_line(&columns)).chain(rows.iter().map(line)).collect()
+}
+
+/// The names and cells of a report, or of a part of one. A nested value has the names of both: `blocks_p95_us`.
+pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
+    let report = json!(report);
+    let mut cells = Vec::new();
+    let mut open: Vec<(String, &Value)> = vec![(String::new(), &report)];
+    while let Some((name, value)) = open.pop() {
+        match value {
+            Value::Object(fields) => open.extend(fields.iter().rev().map(|(field, value)| {
+                let prefix = if name.is_empty() || name == "figures" { String::new() } else { format!("{name}_") };
+                (prefix + &field.replace('-', "_"), value)
+            })),
+            Value::Array(changes) if name == "set" => {
+                cells.push((name, text_cell(&changes.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("; "))));
+            }
+            Value::Array(_) => {}
+            Value::Null => cells.push((name, String::new())),
+            Value::String(text) => cells.push((name, text_cell(text))),
+            value => cells.push((name, value.to_string())),
+        }
+    }
+    cells
+}
+
+/// A text as the content of a cell.
+pub fn text_cell(text: &str) -> String {
+    // A row is one line, so that programs that read lines can join files.
+    let mut text = text.replace(['\r', '\n'], " ");
+    // A spreadsheet would take such a text for a formula.
+    if text.starts_with(['=', '+', '-', '@', '\t']) && !text.parse().is_ok_and(f64::is_finite) {
+        text.insert(0, '\'');
+    }
+    text
+}
+
+/// A line with its line feed. Cells are quoted where RFC 4180 requires it.
+pub fn csv_line(cells: impl IntoIterator<Item: AsRef<[u8]>>) -> String {
+    let mut writer = csv::Writer::from_writer(Vec::new());
+    // Writing to memory cannot fail.
+    let _ = writer.write_record(cells);
+    String::from_utf8_lossy(&writer.into_inner().unwrap_or_default()).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_run_is_a_line() {
+        let run = |seed: u64, events: Value| {
+            json!({
+                "title": "A \"ring\", small", "seed": seed, "set": ["a = 1", "b = 2"], "trace_hash": null,
+                "figures": { "blocks": { "p95_us": 12 }, "stale_rate": 0.5, "events": events },
+                "heights": [1, 2],
+            })
+        };
+        let text = to_csv(&[run(1, json!({ "block-mined": 3 })), run(2, json!({ "block-mined": 4, "reorg": 1 }))]);
+        assert_eq!(
+            text,
+            "title,seed,set,trace_hash,blocks_p95_us,stale_rate,events_block_mined,events_reorg\n\
+             \"A \"\"ring\"\", small\",1,a = 1; b = 2,,12,0.5,3,0\n\
+             \"A \"\"ring\"\", small\",2,a = 1; b = 2,,12,0.5,4,1\n"
+        );
+    }
+
+    #[test]
+    fn text_stays_text_and_numbers_stay_numbers() {
+        for (text, cell) in [
+            ("=1+1", "'=1+1"),
+            ("+a", "'+a"),
+            ("-5m", "'-5m"),
+            ("@SUM(A1)", "'@SUM(A1)"),
+            ("\t=1", "'\t=1"),
+            ("=A1,\"b\"", "\"'=A1,\"\"b\"\"\""),
+            ("-0.5", "-0.5"),
+            ("+5", "+5"),
+            ("-inf", "'-inf"),
+            ("a=b", "a=b"),
+            ("two\r\nlines", "two  lines"),
+        ] {
+            assert_eq!(csv_line([text_cell(text)]), format!("{cell}\n"), "{text:?}");
+        }
+        let text = to_csv(&[json!({ "title": "=cmd", "change": -0.5, "count": -3 })]);
+        assert_eq!(text, "title,change,count\n'=cmd,-0.5,-3\n");
+    }
+}

@@ -1,0 +1,117 @@
+//! The report as text for a terminal.
+
+use super::collect::{arrival_times, configured_round_trip};
+use super::{COMMIT, Report, load_limits};
+use crate::measure::{Histogram, Propagation, Traffic};
+use crate::state::model::{ExpectationLine, Verdict};
+use crate::values::format_duration;
+use std::fmt::Write;
+
+/// Links listed in a text report. A JSON report has all.
+const MAX_TEXT_LINKS: usize = 12;
+
+/// One expectation as a line of text.
+pub fn format_expectation(line: &ExpectationLine) -> String {
+    let verdict = match line.verdict {
+        Verdict::Met => "met",
+        Verdict::Missed => "MISSED",
+        Verdict::Pending => "not decided",
+    };
+    format!("{verdict}: {} ({})", line.text, line.measured)
+}
+
+/// The program that wrote a report: `rumormill 0.1.1 (4b1b7f4a)`.
+pub fn format_build(version: &str, commit: Option<&str>) -> String {
+    commit.map_or_else(|| format!("rumormill {version}"), |commit| format!("rumormill {version} ({commit})"))
+}
+
+impl Report<'_> {
+    /// The expectations and the main figures, in several lines.
+    pub fn text(&self) -> String {
+        let mut text = String::new();
+        // Writing to a string cannot fail.
+        for line in &self.outcome.lines {
+            let _ = writeln!(text, "{}", format_expectation(line));
+        }
+        let Traffic { messages, bytes, duplicates, deliveries } = self.facts.traffic;
+        let nodes = match self.plan.count {
+            1 => "one node".to_owned(),
+            count => format!("{count} nodes"),
+        };
+        let end = if self.outcome.has_verdict { "" } else { ", until it was stopped" };
+        let _ = writeln!(text, "{} with {nodes} ran for {}{end}", self.preset.title, format_duration(self.outcome.elapsed));
+        if let Some(from) = self.preset.measure_from {
+            let reached = if from < self.outcome.elapsed { "" } else { ", which this run did not reach" };
+            let _ = writeln!(text, "measured from {} on{reached}", format_duration(from));
+        }
+        let _ = writeln!(text, "blocks: {}", format_propagation(&self.facts.blocks));
+        if let Some(rate) = self.facts.miners.stale_rate() {
+            let _ = writeln!(text, "stale blocks, which are not on the main chain: {:.1}%", rate * 100.0);
+        }
+        for (name, arrivals) in arrival_times(self.plan, self.facts).filter(|(_, arrivals)| arrivals.count > 0) {
+            let _ = writeln!(text, "{}", format_arrivals(name, arrivals));
+        }
+        let _ = writeln!(text, "transactions: {}", format_propagation(&self.facts.transactions));
+        if self.facts.published.created > 0 {
+            let _ = writeln!(text, "published messages: {}", format_propagation(&self.facts.published));
+        }
+        for limit in load_limits(self.preset, self.facts) {
+            let _ = writeln!(text, "load not reached: {limit}");
+        }
+        let _ = writeln!(text, "sent: {messages} messages, {bytes} bytes; {duplicates} duplicates, {deliveries} deliveries");
+        let mut links = self.facts.round_trips();
+        links.retain(|(from, to), _| from < to);
+        for ((from, to), measured) in links.iter().take(MAX_TEXT_LINKS) {
+            let measured = format_duration(measured.mean());
+            let configured = format_duration(configured_round_trip(self.plan, *from, *to).latency);
+            let _ = writeln!(text, "n{from} - n{to}: round trip {measured} measured, {configured} configured");
+        }
+        if let more @ 1.. = links.len().saturating_sub(MAX_TEXT_LINKS) {
+            let _ = writeln!(text, "and {more} more links, which a report lists");
+        }
+        let _ = writeln!(text, "{}", format_build(env!("CARGO_PKG_VERSION"), COMMIT));
+        let _ = write!(text, "seed {}, {}", self.preset.seed, self.preset.engine.into_str());
+        if let Some(hash) = self.outcome.trace_hash {
+            let _ = write!(text, ", trace {hash}");
+        }
+        text
+    }
+
+    /// The verdict in one line: `seed 3: met, 4 of 5 expectations met, 1 not decided; all 16 nodes agree on block 42 (2385cc5e)`.
+    pub fn line(&self) -> String {
+        let (met, all) = (self.outcome.count(Verdict::Met), self.outcome.lines.len());
+        let pending = match self.outcome.count(Verdict::Pending) {
+            0 => String::new(),
+            count => format!(", {count} not decided"),
+        };
+        let verdict = self.outcome.verdict().into_str();
+        format!("seed {}: {verdict}, {met} of {all} expectations met{pending}; {}", self.preset.seed, self.outcome.tips)
+    }
+}
+
+fn format_propagation(items: &Propagation) -> String {
+    let [half, most, all] = &items.times;
+    let mut text = format!("{} created, {} reached 95% of the nodes", items.created, items.reached_95_percent);
+    for (name, time) in [("median p50", half.median()), ("p95", most.median()), ("all", all.median()), ("worst p95", most.max())]
+    {
+        if let Some(time) = time {
+            let _ = write!(text, ", {name} {}", format_duration(time));
+        }
+    }
+    if let Some(hops) = items.median_hops() {
+        let _ = write!(text, ", {hops} {}", if hops == 1 { "hop" } else { "hops" });
+    }
+    // Blocks that compete are not timed.
+    if (1..items.created).contains(&most.count) {
+        let _ = write!(text, " (times of {})", most.count);
+    }
+    text
+}
+
+/// `to all nodes: mean 40 ms, p10 12 ms, p50 38 ms, p90 71 ms, p99 95 ms`
+fn format_arrivals(name: &str, times: &Histogram) -> String {
+    let named = [10, 50, 90, 99].map(|percent| (format!("p{percent}"), times.percentile(percent)));
+    let figures = std::iter::once(("mean".to_owned(), times.mean())).chain(named);
+    let figures = figures.filter_map(|(name, time)| Some(format!("{name} {}", format_duration(time?))));
+    format!("blocks to {name}: {}", figures.collect::<Vec<_>>().join(", "))
+}

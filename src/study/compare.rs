@@ -1,0 +1,297 @@
+//! Reports side by side: the mean of each figure, its change relative to the first column, and whether chance explains that.
+
+use crate::error::CliError;
+use crate::output::report::{seed_name, write_error};
+use crate::output::{self, align, write_stdout};
+use rumormill_node::store::text_file::read_text;
+use rumormill_node::util::sanitize;
+use rumormill_scenario::measure::{Sample, may_be_chance};
+use rumormill_scenario::preset::Figure;
+use rumormill_scenario::report::{RunReport, from_json, to_html};
+use rumormill_scenario::state::model::Verdict;
+use rumormill_scenario::values::format;
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use strum::VariantArray;
+
+const ONE_RUN: &str = "
+One run cannot show whether a difference is more than chance. For several runs in each column, use --seeds 1..5.
+";
+
+/// Largest report that is read, in bytes: those of ten thousand runs.
+const MAX_REPORT: u64 = 1 << 30;
+
+/// Runs with the same settings, which are a column of the table.
+pub struct Runs {
+    pub name: String,
+    pub reports: Vec<RunReport>,
+}
+
+impl Runs {
+    /// Reads a JSON report, and names it after its file.
+    pub fn read(path: &Path) -> Result<Self, CliError> {
+        let invalid = |error: String| CliError::Usage(format!("REPORT: {}: {error}", path.display()));
+        let text = read_text(path, MAX_REPORT).map_err(|error| invalid(format!("cannot be read: {error}")))?;
+        let reports = from_json(&text).map_err(|error| invalid(error.to_string()))?;
+        Ok(Self { name: sanitize(&path.file_stem().unwrap_or_default().to_string_lossy()), reports })
+    }
+
+    /// A figure of each run that has it.
+    fn values(&self, figure: Figure) -> Vec<f64> {
+        self.reports.iter().filter_map(|run| run.figures.get(figure)).collect()
+    }
+}
+
+/// Prints the table of the reports in these files, and writes a page with their charts.
+pub fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError> {
+    let mut columns = paths.iter().map(|path| Runs::read(path)).collect::<Result<Vec<_>, _>>()?;
+    let names: Vec<_> = columns.iter().map(|column| column.name.clone()).collect();
+    for (column, path) in columns.iter_mut().zip(paths) {
+        if names.iter().filter(|name| **name == column.name).count() > 1 {
+            column.name = sanitize(&path.display().to_string());
+        }
+    }
+    write_stdout(&side_by_side(&columns));
+    if columns.len() > 1 && columns.iter().any(|column| column.reports.len() == 1) {
+        write_stdout(ONE_RUN);
+    }
+    let Some(path) = page else { return Ok(()) };
+    let name = |column: &Runs, run: &RunReport| match &*changes(run) {
+        "" => format!("{}, {}", column.name, seed_name(run)),
+        changes => format!("{}: {changes}, {}", column.name, seed_name(run)),
+    };
+    let runs: Vec<_> = columns.iter().flat_map(|column| column.reports.iter().map(|run| (name(column, run), run))).collect();
+    output::file::write(path, to_html(&runs)).map_err(|error| write_error("--html", path, &error))
+}
+
+/// The settings that differ from the preset.
+fn changes(run: &RunReport) -> String {
+    run.set.join(", ")
+}
+
+/// Formats a figure for people.
+pub type Format = fn(f64) -> String;
+
+fn count(value: f64) -> String {
+    // The mean of a rare event.
+    if value < 1.0 && value.fract() != 0.0 { format!("{value:.1}") } else { format::exact(value.round() as u64) }
+}
+
+fn percent(share: f64) -> String {
+    format!("{:.1}%", share * 100.0)
+}
+
+fn time(micros: f64) -> String {
+    format::millis(Duration::from_micros(micros as u64))
+}
+
+fn bytes(value: f64) -> String {
+    format::bytes(value as u64)
+}
+
+/// The title of a figure's row, and the format of its values.
+pub const fn style(figure: Figure) -> (&'static str, Format) {
+    match figure {
+        Figure::Blocks => ("blocks", count),
+        Figure::ChainGrowth => ("  on the main chain", count),
+        Figure::AdversaryShare => ("    mined by adversaries", percent),
+        Figure::StaleBlocks => ("  stale", count),
+        Figure::StaleRate => ("  stale rate", percent),
+        Figure::BlockTimeToHalf => ("  reached 50% of nodes", time),
+        Figure::BlockTimeToMost => ("  reached 95% of nodes", time),
+        Figure::BlockTimeToAll => ("  reached all nodes", time),
+        Figure::Reorgs => ("reorgs (all nodes)", count),
+        Figure::ReorgDepth => ("  deepest, in blocks", count),
+        Figure::LowestHeight => ("lowest height of a node", count),
+        Figure::Transactions => ("transactions", count),
+        Figure::TransactionTimeToHalf => ("  reached 50% of nodes", time),
+        Figure::TransactionTimeToMost => ("  reached 95% of nodes", time),
+        Figure::TransactionTimeToAll => ("  reached all nodes", time),
+        Figure::MessagesSent => ("messages sent", count),
+        Figure::BytesSent => ("bytes sent", bytes),
+        Figure::Deliveries => ("deliveries", count),
+        Figure::Duplicates => ("duplicates", count),
+    }
+}
+
+/// What the runs are, and all their figures with the change relative to the first column.
+pub fn side_by_side(columns: &[Runs]) -> String {
+    format_rows(columns, [properties(columns), figures(columns, Figure::VARIANTS)].concat())
+}
+
+/// Only some figures of the runs.
+pub fn figures_side_by_side(columns: &[Runs], shown: &[Figure]) -> String {
+    format_rows(columns, figures(columns, shown))
+}
+
+/// A title, and for each column a text and a remark.
+type Row = (&'static str, Vec<(String, &'static str)>);
+
+fn row(title: &'static str, texts: impl IntoIterator<Item = String>) -> Row {
+    (title, texts.into_iter().map(|text| (text, "")).collect())
+}
+
+/// What the runs are, where they differ, and whether they met their expectations.
+fn properties(columns: &[Runs]) -> Vec<Row> {
+    let preset = |run: &RunReport| run.preset.clone();
+    let first = |text: &dyn Fn(&RunReport) -> String| -> Vec<String> {
+        let texts = columns.iter().map(|column| column.reports.first().map(text).unwrap_or_default());
+        texts.map(|text| if text.is_empty() { "--".to_owned() } else { sanitize(&text) }).collect()
+    };
+    let seeds = |column: &Runs| match &column.reports[..] {
+        [run] => run.seed.map_or_else(|| "--".to_owned(), |seed| seed.to_string()),
+        runs => format!("{} seeds", runs.len()),
+    };
+    let met = |column: &Runs| match &column.reports[..] {
+        [run] => run.verdict.into_str().to_owned(),
+        runs => format!("met in {} of {}", runs.iter().filter(|run| run.verdict == Verdict::Met).count(), runs.len()),
+    };
+    let has_changes = columns.iter().filter_map(|column| column.reports.first()).any(|run| !changes(run).is_empty());
+    let differ = |texts: &[String]| texts.windows(2).any(|pair| pair[0] != pair[1]);
+    let (presets, seeds): (_, Vec<_>) = (first(&preset), columns.iter().map(seeds).collect());
+    let rows = [
+        differ(&presets).then(|| row("preset", presets)),
+        has_changes.then(|| row("changed", first(&changes))),
+        differ(&seeds).then(|| row("seed", seeds)),
+        Some(row("verdict", columns.iter().map(met))),
+    ];
+    rows.into_iter().flatten().collect()
+}
+
+/// The figures that are shown and that a run has.
+fn figures(columns: &[Runs], shown: &[Figure]) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for &figure in Figure::VARIANTS.iter().filter(|figure| shown.contains(figure)) {
+        let (title, format) = style(figure);
+        let values: Vec<_> = columns.iter().map(|column| column.values(figure)).collect();
+        let Some(first) = values.first().filter(|_| values.iter().any(|values| !values.is_empty())) else { continue };
+        let cell = |(position, values): (usize, &Vec<f64>)| {
+            let [reference, sample] = [first, values].map(|values| values.iter().copied().collect::<Sample>());
+            if sample.count == 0 {
+                return ("--".to_owned(), "");
+            }
+            let mut cell = format(sample.mean);
+            if let Some((confidence, deviation)) = sample.confidence().zip(sample.standard_deviation()) {
+                let _ = write!(cell, " ±{} ({})", format(confidence), format(deviation));
+            }
+            if position == 0 || reference.count == 0 {
+                return (cell, "");
+            }
+            let (value, reference) = (sample.mean, reference.mean);
+            if reference > 0.0 {
+                let _ = write!(cell, " {:>+5.0}%", (value / reference - 1.0) * 100.0);
+            }
+            (cell, if value != reference && may_be_chance(first, values) == Some(true) { "may be chance" } else { "" })
+        };
+        rows.push((title, values.iter().enumerate().map(cell).collect()));
+    }
+    rows
+}
+
+/// Aligns the rows below the names of the columns.
+fn format_rows(columns: &[Runs], rows: Vec<Row>) -> String {
+    let has_means = columns.iter().any(|column| column.reports.len() > 1);
+    let names = row(if has_means { "mean ±95% CI (SD)" } else { "" }, columns.iter().map(|column| column.name.clone()));
+    let rows = [vec![names], rows].concat();
+    let has_remarks = |column: usize| rows.iter().any(|(_, cells)| !cells[column].1.is_empty());
+    let has_remarks: Vec<bool> = (0..columns.len()).map(has_remarks).collect();
+    let line = |(title, cells): &Row| {
+        let texts = cells.iter().zip(&has_remarks).flat_map(|((text, remark), has_remarks)| {
+            std::iter::once(text.clone()).chain(has_remarks.then(|| (*remark).to_owned()))
+        });
+        std::iter::once((*title).to_owned()).chain(texts).collect()
+    };
+    align(&rows.iter().map(line).collect::<Vec<_>>(), |column| column > 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    fn report(fields: Value) -> RunReport {
+        serde_json::from_value(fields).unwrap()
+    }
+
+    fn run(p95: u64, bytes: u64) -> RunReport {
+        report(json!({ "verdict": "met", "figures": { "blocks": { "count": 40, "p95_us": p95 }, "bytes_sent": bytes } }))
+    }
+
+    #[test]
+    fn runs_are_shown_side_by_side() {
+        let one = Runs { name: "a".to_owned(), reports: vec![run(80_000, 1_000_000)] };
+        let several = Runs { name: "b".to_owned(), reports: vec![run(90_000, 500_000), run(110_000, 500_000)] };
+        let table = side_by_side(&[one, several]);
+        let line = |title: &str| {
+            let line = table.lines().find(|line| line.trim_start().starts_with(title)).unwrap();
+            line.split_whitespace().collect::<Vec<_>>().join(" ")
+        };
+        assert_eq!(line("reached 95%"), "reached 95% of nodes 80 ms 100 ms ±127 ms (14 ms) +25%");
+        assert_eq!(line("bytes sent"), "bytes sent 1.0 MB 500 KB ±0 B (0 B) -50%");
+        assert_eq!(line("verdict"), "verdict met met in 2 of 2");
+        assert!(!table.contains("duplicates"), "no run has it: {table}");
+        let widths: Vec<_> = table.lines().map(|line| line.chars().count()).collect();
+        assert!(widths.iter().all(|width| *width == widths[0]), "{table}");
+    }
+
+    #[test]
+    fn selected_figures_have_the_columns_that_they_need() {
+        let columns = [[80_000, 81_000, 82_000], [80_000, 3_100_000, 81_000]]
+            .map(|times| Runs { name: "a long name".to_owned(), reports: times.map(|time| run(time, 1_000_000)).into() });
+        assert!(side_by_side(&columns).contains("verdict") && side_by_side(&columns).contains("may be chance"));
+        let selected = figures_side_by_side(&columns, &[Figure::BytesSent]);
+        let expected = [
+            "mean ±95% CI (SD)        a long name               a long name\n",
+            "bytes sent         1.0 MB ±0 B (0 B)  1.0 MB ±0 B (0 B)    +0%\n",
+        ];
+        assert_eq!(selected, expected.concat());
+    }
+
+    /// The cells of the row `bytes sent`, for columns with these values.
+    fn compared(columns: &[&[Value]]) -> String {
+        let run = |bytes: &Value| report(json!({ "figures": { "bytes_sent": bytes } }));
+        let column = |values: &&[Value]| Runs { name: "a".to_owned(), reports: values.iter().map(run).collect() };
+        let table = side_by_side(&columns.iter().map(column).collect::<Vec<_>>());
+        let row = table.lines().find(|line| line.starts_with("bytes sent")).unwrap();
+        row.split_whitespace().skip(2).collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn differences_within_the_variation_are_marked() {
+        let [low, high, wide] = [[10, 12, 11], [20, 22, 21], [2, 40, 21]].map(|values| values.map(Value::from));
+        assert_eq!(compared(&[&low, &high]), "11 B ±2 B (1 B) 21 B ±2 B (1 B) +91%");
+        assert_eq!(compared(&[&low, &wide]), "11 B ±2 B (1 B) 21 B ±47 B (19 B) +91% may be chance");
+        assert_eq!(compared(&[&low, &wide, &high]), "11 B ±2 B (1 B) 21 B ±47 B (19 B) +91% may be chance 21 B ±2 B (1 B) +91%");
+        assert_eq!(compared(&[&low, &low]), "11 B ±2 B (1 B) 11 B ±2 B (1 B) +0%", "there is no difference");
+        // One run has no variation.
+        assert_eq!(compared(&[&low[..1], &high[..1]]), "10 B 20 B +100%");
+        assert_eq!(compared(&[&low, &high[..1]]), "11 B ±2 B (1 B) 20 B +82%");
+        let missing = [Value::Null, 20.into(), 22.into(), 21.into()];
+        assert_eq!(compared(&[&low, &missing]), "11 B ±2 B (1 B) 21 B ±2 B (1 B) +91%");
+        assert_eq!(compared(&[&low, &missing[..2]]), "11 B ±2 B (1 B) 20 B +82%");
+        assert_eq!(compared(&[&low, &missing[..1]]), "11 B ±2 B (1 B) --");
+        let huge = [u64::MAX, u64::MAX / 2].map(Value::from);
+        assert!(compared(&[&huge, &huge[..1]]).ends_with("+33%"));
+        assert!(compared(&[&low, &huge]).ends_with("% may be chance"));
+    }
+
+    #[test]
+    fn texts_of_a_report_cannot_control_the_terminal() {
+        let reports = vec![report(json!({ "set": ["\u{1b}[2J"] }))];
+        let table = side_by_side(&[Runs { name: "a".to_owned(), reports }]);
+        assert!(table.contains("[2J") && !table.contains('\u{1b}'), "{table}");
+    }
+
+    #[test]
+    fn files_without_a_run_are_rejected() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("x.json");
+        for (text, error) in [("{}", "not a report of a run"), ("[]", "not a report of a run"), ("{", "not a report")] {
+            std::fs::write(&path, text).unwrap();
+            let Err(found) = Runs::read(&path) else { panic!("{text} is accepted") };
+            assert!(found.to_string().contains(error), "{found}");
+        }
+        assert!(Runs::read(&directory.path().join("missing.json")).is_err());
+    }
+}

@@ -1,0 +1,224 @@
+//! Carries out a study: runs what its results do not have yet, and shows them.
+
+use super::design::{Shard, Study, THIS_VERSION};
+use super::results::{Results, foreign_file};
+use super::summary::{self, Group, Summary};
+use super::{page, runs};
+use crate::error::CliError;
+use crate::output::progress::{Progress, replace_line};
+use crate::output::report::{check_writable, write_error};
+use crate::output::{self, write_stderr, write_stdout};
+use rumormill_node::proto::ProtocolFactories;
+use rumormill_node::util::catch_panic;
+use rumormill_scenario::Preset;
+use std::num::NonZeroUsize;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+/// Interval between two lines of progress without a terminal.
+const LINE_INTERVAL: Duration = Duration::from_secs(30);
+
+/// A study, the part of it that runs here, and its files.
+pub struct Sweep<'a> {
+    pub study: &'a Study,
+    /// The name or path of its preset, as the user wrote it.
+    pub preset: &'a str,
+    /// The file with a row for each run.
+    pub out: &'a Path,
+    /// The file for a page with curves.
+    pub page: Option<&'a Path>,
+    pub shard: Shard,
+    /// The highest number of runs at the same time.
+    pub jobs: Option<NonZeroUsize>,
+}
+
+/// How a sweep ended.
+pub struct SweepEnd {
+    /// Whether all runs of the shard have a row.
+    pub is_complete: bool,
+    /// Whether a run missed an expectation or crashed.
+    pub has_failed: bool,
+}
+
+impl Sweep<'_> {
+    /// Completes the results until `cancelled` is set, prints their table, and writes the page.
+    pub fn run(&self, protocols: &ProtocolFactories, cancelled: &AtomicBool) -> Result<SweepEnd, CliError> {
+        let study = self.study;
+        self.page.map(check_page).transpose()?;
+        let mut results = Results::open(self.out, &study.columns, |found| study.difference(found))?;
+        let mut summary = summary::read(study, &mut results)?;
+        if summary.others > 0 {
+            let (path, others) = (self.out.display(), summary.others);
+            write_stderr(format_args!("{path} also has {others} runs with other values or seeds, which stay in it"));
+        }
+        if summary.version == THIS_VERSION {
+            results.repair()?;
+            self.run_missing(&summary, &mut results, protocols, cancelled)?;
+            summary = summary::read(study, &mut results)?;
+        } else {
+            self.check_other_version(&summary)?;
+        }
+
+        let Summary { groups, version, .. } = &summary;
+        write_stdout(&summary::table(study, groups));
+        if let Some(path) = self.page {
+            let text = page::html(study, groups, version);
+            output::file::write(path, text).map_err(|error| write_error("--report", path, &error))?;
+        }
+        let sum = |count: fn(&Group) -> u64| groups.iter().map(count).sum::<u64>();
+        let (all, missed, crashed) = (sum(|group| group.runs), sum(|group| group.missed), sum(|group| group.crashed));
+        for (count, what) in [(missed, "missed an expectation, or ended without agreement"), (crashed, "crashed")] {
+            if count > 0 {
+                write_stderr(format_args!("{count} of {all} runs {what}"));
+            }
+        }
+        Ok(SweepEnd { is_complete: self.missing(&summary).next().is_none(), has_failed: missed + crashed > 0 })
+    }
+
+    /// The runs of the shard that have no row.
+    fn missing(&self, summary: &Summary) -> impl Iterator<Item = usize> + Send {
+        self.study.runs(self.shard).filter(|run| !summary.is_done[*run])
+    }
+
+    /// The results of another version can be shown, but not continued: there, the same seed may have given another run.
+    fn check_other_version(&self, summary: &Summary) -> Result<(), CliError> {
+        let origin = format!("results of version {} of the program", summary.version);
+        if let missing @ 1.. = self.missing(summary).count() {
+            let all = self.study.runs(self.shard).count();
+            let reason = format!(
+                "it has {origin}, and this is version {THIS_VERSION}, which cannot add the missing {missing} of {all} runs"
+            );
+            return Err(foreign_file(self.out, &reason));
+        }
+        write_stderr(format_args!("all runs are in {} already, as {origin}", self.out.display()));
+        Ok(())
+    }
+
+    /// Adds the missing runs to the results.
+    fn run_missing(
+        &self,
+        summary: &Summary,
+        results: &mut Results,
+        protocols: &ProtocolFactories,
+        cancelled: &AtomicBool,
+    ) -> Result<(), CliError> {
+        let (study, path) = (self.study, self.out.display());
+        let all = study.runs(self.shard).count();
+        let before = all - self.missing(summary).count();
+        let most = study.settings.iter().map(|setting| runs::parallel_runs(&setting.preset)).min().unwrap_or(1);
+        let threads = self.jobs.map_or(most, |jobs| jobs.get().min(most));
+        let plural = |count: usize, one: &str| format!("{count} {one}{}", if count == 1 { "" } else { "s" });
+        let (settings, seeds) =
+            (plural(study.settings.len(), "setting"), plural(study.len() / study.settings.len().max(1), "seed"));
+        let continued = if before > 0 { format!("; {before} are in {path} already") } else { String::new() };
+        let part = if all < study.len() { format!("{all} of {} runs", study.len()) } else { format!("{all} runs") };
+        write_stderr(format_args!("{part}: {settings} with {seeds}, {threads} at a time{continued}"));
+
+        let (mut done, mut error, mut progress) =
+            (before, None, Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress));
+        let work = |run: usize| (run, catch_panic(|| runs::simulate(&study.preset(run), protocols, cancelled)));
+        runs::for_each(threads, self.missing(summary), cancelled, work, |result| {
+            if let Some((run, finished)) = result
+                && error.is_none()
+                && finished.as_ref().is_none_or(|finished| finished.is_complete)
+            {
+                if finished.is_none() {
+                    replace_line("");
+                    write_stderr(format_args!("a run crashed. To see why: {}", self.command(run)));
+                }
+                match results.append(&study.row(run, finished.as_ref().map(|finished| &finished.report))) {
+                    Ok(()) => done += 1,
+                    Err(failed) => {
+                        error = Some(failed);
+                        cancelled.store(true, Ordering::Release);
+                    }
+                }
+            }
+            progress.show(done as u64);
+        })?;
+        replace_line("");
+        error.map_or_else(|| results.sync(), Err)?;
+        if done < all {
+            write_stderr(format_args!("ended after {done} of {all} runs. To continue, run the same command again"));
+        }
+        Ok(())
+    }
+
+    /// The command that repeats a run.
+    fn command(&self, run: usize) -> String {
+        let Preset { changes, seed, .. } = self.study.preset(run);
+        let changes: String = changes.iter().map(|change| format!(" --set '{change}'")).collect();
+        format!("rumormill cluster {} --headless --seed {seed}{changes}", self.preset)
+    }
+}
+
+/// `60 of 180 runs, 2.5 per second`
+fn describe_progress(done: u64, all: u64, rate: Option<f64>) -> String {
+    let text = format!("{done} of {all} runs");
+    let Some(rate) = rate else { return text };
+    let units = [(1.0, "second"), (60.0, "minute"), (3_600.0, "hour")];
+    let (seconds, unit) = units.into_iter().find(|(seconds, _)| rate * seconds >= 1.0).unwrap_or(units[2]);
+    format!("{text}, {:.1} per {unit}", rate * seconds)
+}
+
+/// Checks before the runs that the page can be written.
+fn check_page(path: &Path) -> Result<(), CliError> {
+    if !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html")) {
+        let path = path.display();
+        return Err(CliError::Usage(format!(
+            "--report {path}: this is a page, so end its name with .html. --out has the results as CSV"
+        )));
+    }
+    check_writable("--report", path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_node::proto::{Protocol, ProtocolContext};
+
+    struct Broken;
+
+    impl Protocol for Broken {
+        fn name(&self) -> &'static str {
+            "broken"
+        }
+
+        fn on_start(&mut self, _: &mut ProtocolContext<'_>) {
+            panic!("for a test");
+        }
+    }
+
+    #[test]
+    fn study_has_the_hash_of_its_reports() {
+        let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(3..=3)).unwrap();
+        let run = runs::simulate(&study.preset(0), &ProtocolFactories::default(), &true.into());
+        assert_eq!(run.report.preset_hash, Some(study.hash));
+    }
+
+    #[test]
+    fn crashed_run_is_a_row() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("runs.csv");
+        let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(1..=2)).unwrap();
+        let sweep = Sweep { study: &study, preset: "hello", out: &path, page: None, shard: "1/1".parse().unwrap(), jobs: None };
+        let broken = ProtocolFactories::default().with(|| Broken);
+        for protocols in [broken, ProtocolFactories::default()] {
+            let end = sweep.run(&protocols, &false.into()).unwrap();
+            assert!(end.is_complete && end.has_failed);
+            let mut results = Results::open(&path, &study.columns, |found| study.difference(found)).unwrap();
+            let groups = summary::read(&study, &mut results).unwrap().groups;
+            assert_eq!((groups[0].runs, groups[0].crashed), (2, 2), "a crash is a result, and does not run again");
+        }
+    }
+
+    #[test]
+    fn estimate_ignores_earlier_runs() {
+        let progress = Progress::new(50, 180, Duration::ZERO, describe_progress);
+        assert_eq!(progress.text(50, Duration::from_secs(9)), "50 of 180 runs");
+        assert_eq!(progress.text(60, Duration::from_secs(4)), "60 of 180 runs, 2.5 per second, 48s left");
+        assert_eq!(progress.text(60, Duration::from_secs(600)), "60 of 180 runs, 1.0 per minute, 2h left");
+        assert_eq!(progress.text(180, Duration::from_secs(10)), "180 of 180 runs, 13.0 per second, 0s left");
+    }
+}
