@@ -55,7 +55,7 @@ impl fmt::Display for TipStatus {
         let names = |nodes: &[u32]| nodes.iter().map(|node| format!("n{node}")).collect::<Vec<_>>().join(" ");
         if let Some((tip, height, nodes)) = self.agreed() {
             if let [node] = &nodes[..] {
-                return write!(f, "only n{node} runs, on block {height} ({})", tip.short());
+                return write!(f, "n{node} is the only honest node that runs, on block {height} ({})", tip.short());
             }
             return write!(f, "all {} nodes agree on block {height} ({})", nodes.len(), tip.short());
         }
@@ -95,6 +95,12 @@ mod tests {
         let agreed = status([tip(1, 5), tip(1, 5)]);
         assert!(agreed.is_agreed_at(5) && !agreed.is_agreed_at(6));
         assert_eq!(agreed.to_string(), "all 2 nodes agree on block 5 (10101010)");
+    }
+
+    /// The status does not know the adversaries, which may run too.
+    #[test]
+    fn single_node_is_not_called_the_only_one_that_runs() {
+        assert_eq!(status([tip(1, 5)]).to_string(), "n0 is the only honest node that runs, on block 5 (10101010)");
     }
 
     #[test]
