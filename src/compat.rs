@@ -29,6 +29,14 @@ pub mod telemetry {
     pub use rumormill_scenario::telemetry::*;
 }
 
+/// What [`watch`](crate::watch) re-exports, because it was defined there.
+pub(crate) mod moved_from_watch {
+    #[deprecated(since = "0.1.1", note = "use `rumormill_scenario::class`")]
+    pub use rumormill_scenario::class::{
+        Aggregator, Class, ClassReport, Collector, Follower, MAX_NAME, Members, SourceName, is_in_name,
+    };
+}
+
 /// What [`cli::compare`](crate::cli::compare) re-exports: its items from the time when reports were untyped.
 pub(crate) mod moved_from_compare {
     use crate::error::CliError;

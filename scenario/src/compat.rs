@@ -123,6 +123,14 @@ mod untyped_reports {
         }
     }
 
+    #[cfg(feature = "tcp")]
+    impl crate::class::ClassReport {
+        #[deprecated(since = "0.1.1", note = "use `data`")]
+        pub fn json(&self, last: &crate::state::model::Snapshot, now: rumormill_node::proto::Time) -> Result<Value, String> {
+            Ok(json!(self.data(last, now)))
+        }
+    }
+
     impl RunFacts {
         #[deprecated(since = "0.1.1", note = "use `charts`")]
         pub fn series_json(&self) -> Value {

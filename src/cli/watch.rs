@@ -10,11 +10,12 @@ use crate::rpc::client;
 use crate::session::display::DisplayArguments;
 use crate::session::shutdown::Shutdown;
 use crate::session::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
-use crate::watch::{Aggregator, Class, ClassReport, Collector, Members, NodeCommands, follow};
+use crate::watch::{NodeCommands, follow};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
+use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
 use rumormill_scenario::state::model::{Abilities, ClassTopology, LogLevel, UserCommand};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::{node_command, system_time};
@@ -204,7 +205,7 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
     };
     // Before the members are disconnected.
     let last = session.outputs.state.as_ref().map(|run| run.snapshot());
-    let class_report = class_report.zip(last).map(|(report, last)| report.json(&last, system_time()));
+    let class_report = class_report.zip(last).map(|(report, last)| report.data(&last, system_time()));
     if let Some((node, _)) = class {
         node.stop().await.map_err(|error| CliError::Runtime(error.to_string()))?;
     }
@@ -212,8 +213,7 @@ async fn watch(arguments: &WatchArguments, token: Option<String>, shutdown: Shut
         report::print_summary(&last, None, record);
     }
     if let Some(report) = class_report {
-        let report = serde_json::from_value(report.map_err(CliError::Runtime)?);
-        reports.write_run(&report.map_err(|error| CliError::Runtime(error.to_string()))?)?;
+        reports.write_run(&report)?;
     }
     Ok(reason.exit_code())
 }

@@ -1,9 +1,9 @@
 //! Types and parsers of the values of arguments. clap adds the argument and the value to each error.
 
-use crate::watch::{MAX_NAME, is_in_name};
 use rumormill_node::chain::limits::{COIN, DEFAULT_TRIES_PER_SECOND};
 use rumormill_node::chain::{ChainId, ChainSpec, SealKind, Stream};
 pub use rumormill_scenario::PeerAddress;
+use rumormill_scenario::class::{MAX_NAME, is_in_name};
 use rumormill_scenario::limits::{MAX_CONNECTIONS, MAX_TRIES};
 use rumormill_scenario::state::limits::SPEEDS;
 use rumormill_scenario::values::{parse_duration, parse_moment, parse_size};

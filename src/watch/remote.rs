@@ -1,7 +1,7 @@
 //! Follows nodes through their RPC servers.
 
-use super::{Aggregator, SourceName};
 use crate::rpc::client::{Client, ClientError};
+use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::node_command;
 use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use serde_json::{Value, json};

@@ -1,35 +1,35 @@
-//! A class: nodes send their events to a common dashboard as messages of a custom protocol, over connections that they dial
-//! themselves. The dashboard sends them the names of the others and its orders.
+//! A class: nodes on other machines that join a common dashboard.
 //!
-//! This is the side of a member, in the program and in a web page.
+//! Members send their events as messages of a custom protocol, over connections that they dial themselves, so they need no open port.
+//! The teacher's dashboard limits each member with a token bucket, and corrects its clock by the least delay of its recent events. It
+//! answers with the names of the others and with [`Orders`]. These describe a state, not a change, and are a lease: a member returns
+//! to its own settings when they are not repeated. The ranking counts blocks on the dashboard's own chain, not what members claim.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `protocol`, `orders` | the messages between a member and the dashboard |
+//! | `member` | sends the events of a node, and carries out the orders |
+//! | `teacher` | collects the events, names the members, and turns a topology and faults into orders |
+//! | `ranking`, `report` | the results of a class |
+//!
+//! Without the feature `tcp`, as in a web page, there is only a member that sends its events.
 
+mod member;
 mod orders;
-mod reporter;
+mod protocol;
+#[cfg(feature = "tcp")]
+mod ranking;
+#[cfg(feature = "tcp")]
+mod report;
+#[cfg(feature = "tcp")]
+mod teacher;
 
+#[cfg(feature = "tcp")]
+pub use member::Follower;
+pub use member::{Feed, Instruction, Missed, NextLine, Reporter};
 pub use orders::{LEASE, Orders, RENEWAL, added};
-pub use reporter::{Feed, Instruction, Missed, NextLine, Reporter};
-
-use std::time::Duration;
-
-/// The name of the protocol.
-pub const PROTOCOL: &str = "classroom";
-/// The dashboard asks for events.
-pub const REQUEST: &str = "request";
-/// Lines of a recording, separated by line feeds.
-pub const EVENTS: &str = "events";
-/// The member carries out orders. Older versions do not send it.
-pub const FOLLOWS: &str = "follows";
-/// The member shows the names of others, and carries out no orders: a page has no other connections.
-pub const READS: &str = "reads";
-/// Names of members: a JSON list of pairs of id and name. Names that were sent before remain valid.
-pub const NAMES: &str = "names";
-/// [`Orders`] as JSON, in place of the ones before.
-pub const ORDERS: &str = "orders";
-/// The dashboard has no place for the member.
-pub const FULL: &str = "full";
-/// How often events are sent: as often as a dashboard changes.
-pub const INTERVAL: Duration = Duration::from_millis(250);
-/// Lines that wait for the dashboard. With more, the current state is sent instead: a few megabytes.
-pub const WAITING: usize = 10_000;
-/// Members at a time, with the dashboard. A node with a new key is a new member. Faults consider each pair of them.
-pub const MAX_MEMBERS: usize = 300;
+pub use protocol::{EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING};
+#[cfg(feature = "tcp")]
+pub use report::ClassReport;
+#[cfg(feature = "tcp")]
+pub use teacher::{Aggregator, Class, Collector, MAX_NAME, Members, SourceName, is_in_name};

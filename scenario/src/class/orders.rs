@@ -25,12 +25,24 @@ pub struct Orders {
     /// Members that it bans, and for how many seconds. The node remembers a ban when it restarts, so it needs an end of
     /// its own.
     pub banned: BTreeMap<NodeId, u64>,
+    /// The number of each of these bans. It tells a ban that was given again, with the same duration, from the repetition of the orders.
+    /// Version 0.1.0 neither sends nor reads it.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub ban_numbers: BTreeMap<NodeId, u64>,
     pub mining_paused: bool,
     /// It takes blocks from members only. Otherwise the dashboard would be a shortcut between all of them.
     pub ignores_dashboard: bool,
 }
 
 impl Orders {
+    /// The bans that begin with these orders, or begin again, and their durations.
+    pub fn new_bans(&self, before: &Self) -> impl Iterator<Item = (NodeId, Duration)> {
+        let is_new = |(peer, seconds): &(&NodeId, &u64)| {
+            before.banned.get(peer) != Some(seconds) || before.ban_numbers.get(peer) != self.ban_numbers.get(peer)
+        };
+        self.banned.iter().filter(is_new).map(|(peer, seconds)| (*peer, Duration::from_secs(*seconds)))
+    }
+
     /// What changes for the user of the member, as log lines.
     pub fn changes(&self, before: &Self, name: impl Fn(&NodeId) -> String) -> Vec<String> {
         let mut changes = Vec::new();
@@ -52,7 +64,7 @@ impl Orders {
                 count => format!("the dashboard disturbs links of this node: {count}"),
             });
         }
-        changes.extend(added(&before.banned, &self.banned).map(|(peer, _)| format!("the dashboard bans {}", name(peer))));
+        changes.extend(self.new_bans(before).map(|(peer, _)| format!("the dashboard bans {}", name(&peer))));
         match (before.mining_paused, self.mining_paused) {
             (false, true) => changes.push("the dashboard paused mining".to_owned()),
             (true, false) => changes.push("mining continues".to_owned()),
@@ -68,4 +80,16 @@ pub fn added<'a>(
     now: &'a BTreeMap<NodeId, u64>,
 ) -> impl Iterator<Item = (&'a NodeId, &'a u64)> {
     now.iter().filter(|(peer, _)| !before.contains_key(peer))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn longer_ban_is_a_change() {
+        let ban = |seconds| Orders { banned: [(NodeId([1; 32]), seconds)].into(), ..Orders::default() };
+        assert_eq!(ban(300).changes(&ban(30), |_| "ben".to_owned()), ["the dashboard bans ben"]);
+        assert_eq!(ban(30).changes(&ban(30), |_| "ben".to_owned()), [""; 0]);
+    }
 }

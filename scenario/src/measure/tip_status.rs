@@ -1,5 +1,6 @@
 //! Whether the honest nodes that run have the same tip.
 
+use crate::values::NameTable;
 use rumormill_node::chain::BlockId;
 use std::fmt;
 
@@ -48,29 +49,34 @@ impl TipStatus {
     pub fn is_agreed_at(&self, min_height: u64) -> bool {
         self.agreed().is_some_and(|(_, height, _)| *height >= min_height)
     }
+
+    /// Who is on which block, as a sentence.
+    pub(crate) fn named(&self, names: &NameTable) -> String {
+        let list = |nodes: &[u32]| nodes.iter().map(|node| names.of(*node)).collect::<Vec<_>>().join(" ");
+        if let Some((tip, height, nodes)) = self.agreed() {
+            return match nodes.len() {
+                1 => format!("{} is the only honest node that runs, on block {height} ({})", list(nodes), tip.short()),
+                count => format!("all {count} nodes agree on block {height} ({})", tip.short()),
+            };
+        }
+        if self.groups.is_empty() && self.missing.is_empty() {
+            return "no honest node runs".to_owned();
+        }
+        let mut text = "the nodes disagree".to_owned();
+        for (index, (tip, height, nodes)) in self.groups.iter().enumerate() {
+            let separator = if index == 0 { ':' } else { ';' };
+            text += &format!("{separator} {} on block {height} ({})", list(nodes), tip.short());
+        }
+        if !self.missing.is_empty() {
+            text += &format!("; no tip reported by {}", list(&self.missing));
+        }
+        text
+    }
 }
 
 impl fmt::Display for TipStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names = |nodes: &[u32]| nodes.iter().map(|node| format!("n{node}")).collect::<Vec<_>>().join(" ");
-        if let Some((tip, height, nodes)) = self.agreed() {
-            if let [node] = &nodes[..] {
-                return write!(f, "n{node} is the only honest node that runs, on block {height} ({})", tip.short());
-            }
-            return write!(f, "all {} nodes agree on block {height} ({})", nodes.len(), tip.short());
-        }
-        if self.groups.is_empty() && self.missing.is_empty() {
-            return f.write_str("no honest node runs");
-        }
-        f.write_str("the nodes disagree")?;
-        for (index, (tip, height, nodes)) in self.groups.iter().enumerate() {
-            let separator = if index == 0 { ':' } else { ';' };
-            write!(f, "{separator} {} on block {height} ({})", names(nodes), tip.short())?;
-        }
-        if !self.missing.is_empty() {
-            write!(f, "; no tip reported by {}", names(&self.missing))?;
-        }
-        Ok(())
+        f.write_str(&self.named(&NameTable::default()))
     }
 }
 
@@ -107,6 +113,8 @@ mod tests {
     fn groups_are_listed_by_size() {
         let split = status([tip(1, 5), tip(2, 6), tip(2, 6)]);
         assert_eq!(split.to_string(), "the nodes disagree: n1 n2 on block 6 (20202020); n0 on block 5 (10101010)");
+        let names = [(0, "anna".to_owned()), (2, "cara".to_owned())].into_iter().collect();
+        assert_eq!(split.named(&names), "the nodes disagree: n1 cara on block 6 (20202020); anna on block 5 (10101010)");
         assert_eq!(split.summary(), "2 tips, up to block 6");
     }
 }

@@ -1,7 +1,7 @@
 //! The faults that can be injected into a run.
 
 use crate::values::units::clock_skew;
-use crate::values::{LinkChange, Selection, format_duration};
+use crate::values::{LinkChange, NameTable, Selection, format_duration};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -88,31 +88,37 @@ impl Fault {
     }
 }
 
-/// `loss 20% n5 -> n6`, `partition n0..n5 | n6..n11`, `kill n2`.
-impl fmt::Display for Fault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Fault {
+    /// `loss 20% n5 -> n6`, `partition n0..n5 | n6..n11`, `kill n2`.
+    pub(crate) fn named(&self, names: &NameTable) -> String {
         match self {
             Self::Link { from, to, one_way, change } => {
-                write!(f, "{change} {from} {} {to}", if *one_way { "->" } else { "<->" })
+                format!("{change} {} {} {}", from.named(names), if *one_way { "->" } else { "<->" }, to.named(names))
             }
             Self::Partition { groups } => {
-                let mut sides: Vec<String> = groups.iter().map(Selection::to_string).collect();
+                let mut sides: Vec<String> = groups.iter().map(|group| group.named(names)).collect();
                 if groups.len() == 1 {
                     sides.push("rest".to_owned());
                 }
-                write!(f, "partition {}", sides.join(" | "))
+                format!("partition {}", sides.join(" | "))
             }
-            Self::Pause(nodes) => write!(f, "pause {nodes}"),
-            Self::Kill(nodes) => write!(f, "kill {nodes}"),
-            Self::Restart(nodes) => write!(f, "restart {nodes}"),
-            Self::Join(nodes) => write!(f, "join {nodes}"),
-            Self::Leave(nodes) => write!(f, "leave {nodes}"),
+            Self::Pause(nodes) => format!("pause {}", nodes.named(names)),
+            Self::Kill(nodes) => format!("kill {}", nodes.named(names)),
+            Self::Restart(nodes) => format!("restart {}", nodes.named(names)),
+            Self::Join(nodes) => format!("join {}", nodes.named(names)),
+            Self::Leave(nodes) => format!("leave {}", nodes.named(names)),
             Self::ClockSkew { nodes, millis } => {
                 let skew = format_duration(Duration::from_millis(millis.unsigned_abs()));
-                write!(f, "clock of {nodes} {skew} {}", if *millis < 0 { "behind" } else { "ahead" })
+                format!("clock of {} {skew} {}", nodes.named(names), if *millis < 0 { "behind" } else { "ahead" })
             }
-            Self::DiskFull(nodes) => write!(f, "disk full on {nodes}"),
+            Self::DiskFull(nodes) => format!("disk full on {}", nodes.named(names)),
         }
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.named(&NameTable::default()))
     }
 }
 

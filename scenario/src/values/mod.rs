@@ -20,6 +20,7 @@ pub use link_change::LinkChange;
 pub use parse::{parse_bandwidth, parse_coins, parse_duration, parse_moment, parse_share, parse_size};
 pub use peer_address::{PEER_FORMAT, PeerAddress};
 pub use rumormill_node::util::is_unprintable;
+pub(crate) use selection::NameTable;
 pub use selection::Selection;
 pub(crate) use selection::connects;
 pub use speed::Speed;

@@ -3,6 +3,7 @@
 use super::units::Unit;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::{Range, RangeInclusive};
 use std::str::FromStr;
@@ -147,20 +148,40 @@ impl From<Selection> for String {
     }
 }
 
+/// What sentences call nodes: by the name that they have here, or else by their number, such as `n3`.
+#[derive(Default)]
+pub(crate) struct NameTable(BTreeMap<u32, String>);
+
+impl NameTable {
+    pub(crate) fn of(&self, node: u32) -> String {
+        self.0.get(&node).cloned().unwrap_or_else(|| format!("n{node}"))
+    }
+}
+
+impl FromIterator<(u32, String)> for NameTable {
+    fn from_iter<I: IntoIterator<Item = (u32, String)>>(names: I) -> Self {
+        Self(names.into_iter().collect())
+    }
+}
+
+impl Selection {
+    /// The selection in a sentence.
+    pub(crate) fn named(&self, names: &NameTable) -> String {
+        let range = |range: &RangeInclusive<u32>| match (*range.start(), *range.end()) {
+            (first, last) if first == last => names.of(first),
+            (first, last) => format!("{}..{}", names.of(first), names.of(last)),
+        };
+        match self {
+            Self::All => "all".to_owned(),
+            Self::Some(ranges) if ranges.is_empty() => "none".to_owned(),
+            Self::Some(ranges) => ranges.iter().map(range).collect::<Vec<_>>().join(", "),
+        }
+    }
+}
+
 impl fmt::Display for Selection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::All => f.write_str("all"),
-            Self::Some(ranges) if ranges.is_empty() => f.write_str("none"),
-            Self::Some(ranges) => ranges.iter().enumerate().try_for_each(|(position, range)| {
-                let comma = if position == 0 { "" } else { ", " };
-                if range.start() == range.end() {
-                    write!(f, "{comma}n{}", range.start())
-                } else {
-                    write!(f, "{comma}n{}..n{}", range.start(), range.end())
-                }
-            }),
-        }
+        f.write_str(&self.named(&NameTable::default()))
     }
 }
 

@@ -1,17 +1,18 @@
-//! A dashboard and members as real nodes on loopback.
+//! A teacher gives orders, and the members carry them out.
 
 use crate::session::{LiveRun, RunClock};
-use crate::watch::*;
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::proto::{Config, Mining};
-use rumormill_scenario::class::{Instruction, Reporter};
+use rumormill_scenario::class::{Aggregator, Class, Collector, Follower, Instruction, Members, Reporter};
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{ClassTopology, LinkEnd, Snapshot, UserCommand};
+use rumormill_scenario::state::{Record, RunEvent, RunInfo};
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::LinkChange;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
@@ -224,26 +225,19 @@ async fn members_carry_out_faults_and_bans() {
     teacher.wait("mining continues", |snapshot| snapshot.node(cara).unwrap().mining.is_some()).await;
 
     let id = students[1].node.id().to_string();
-    let text = teacher
-        .run(&UserCommand::Ban { node: cara, id, name: "ben".to_owned(), duration: Some(Duration::from_secs(30)) })
-        .unwrap();
-    assert_eq!(text, "cara bans ben for 30s");
+    let ban = |seconds| UserCommand::Ban {
+        node: cara,
+        id: id.clone(),
+        name: "ben".to_owned(),
+        duration: Some(Duration::from_secs(seconds)),
+    };
+    assert_eq!(teacher.run(&ban(30)).unwrap(), "cara bans ben for 30s");
     let snapshot = teacher.wait("a ban", |snapshot| !snapshot.node(cara).unwrap().bans.is_empty()).await;
     let left = snapshot.node(cara).unwrap().bans[0].until.saturating_sub(snapshot.clock.elapsed);
     assert!(left <= Duration::from_secs(30), "{left:?}");
-}
-
-#[test]
-fn names_belong_to_the_first_member() {
-    let members = Members::default();
-    let id = |number: u8| rumormill_node::chain::NodeId([number; 32]);
-    let join = |number: u8, name: &str| members.join(id(number), name).unwrap();
-    assert_eq!([join(1, "anna"), join(2, "ANNA"), join(3, "a\u{1b}nna")], ["anna", "ANNA-2", "anna-3"]);
-    members.leave(&id(1));
-    assert_eq!([join(4, "anna"), join(1, "anna")], ["anna-4", "anna"]);
-    assert_eq!([join(5, "n3"), join(6, &id(1).short()), join(7, "")], ["n3-2", "10101010-2", "70707070"]);
-    assert_eq!(join(8, "a-very-long-name-indeed"), "a-very-long-name");
-    assert_eq!(join(9, "a-very-long-name"), "a-very-long-na-2");
-    let (names, version) = members.names_after(0);
-    assert_eq!((names.len(), members.names_after(version).0.len()), (9, 0));
+    teacher.run(&ban(600)).unwrap();
+    let is_extended = |snapshot: &Snapshot| {
+        snapshot.node(cara).unwrap().bans.iter().any(|ban| ban.until > snapshot.clock.elapsed + Duration::from_secs(60))
+    };
+    teacher.wait("a longer ban", is_extended).await;
 }

@@ -1,15 +1,17 @@
-use super::members::MAX_MEMBERS;
+//! Members and a dashboard as real nodes on loopback, each with the run of a session.
+
 mod class;
 
-use super::*;
 use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
-use rumormill_node::proto::{Command, Event, HostPeer};
+use rumormill_node::proto::{Command, Event, HostPeer, NodeEvent, Time};
+use rumormill_node::util::lock;
 use rumormill_scenario::PeerAddress;
-use rumormill_scenario::class::Reporter;
+use rumormill_scenario::class::{Aggregator, Collector, Members, Reporter};
+use rumormill_scenario::state::{Record, RunEvent, RunInfo};
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 fn now() -> Time {
@@ -28,39 +30,8 @@ fn aggregator() -> (Aggregator, Received<NodeEvent>, Received<RunEvent>) {
     (Aggregator::new(output, 1, now), events, controls)
 }
 
-fn server(name: &str) -> SourceName {
-    SourceName::Server(name.to_owned())
-}
-
 fn collector(aggregator: Aggregator) -> Collector {
     Collector::new(aggregator, Members::default(), "dashboard".to_owned())
-}
-
-#[test]
-fn nodes_of_all_sources_get_numbers_and_names() {
-    let (aggregator, events, controls) = aggregator();
-    aggregator.add(&server("one:8080"));
-    let run = |name: &str| RunInfo { nodes: vec![name.to_owned(), "second\u{1b}[2J".to_owned()], ..RunInfo::default() };
-    aggregator.on_line(&server("one:8080"), run("alice").to_json().get());
-    aggregator.on_line(&server("two:8080"), run("bob").to_json().get());
-    for (source, node) in [("one:8080", 0), ("two:8080", 0), ("one:8080", 1)] {
-        // Its clock is an hour ahead.
-        let event = NodeEvent { at: Time(now().0 + 3_600_000_000), node, event: Event::Stopped };
-        aggregator.on_line(&server(source), Record::Event(event).to_json(Time(0)).get());
-    }
-    aggregator.on_line(&server("two:8080"), "no JSON");
-    let received = std::mem::take(&mut *lock(&events));
-    assert_eq!(received.iter().map(|event| event.node).collect::<Vec<_>>(), [1, 2, 3]);
-    assert!(received.iter().all(|event| event.at <= now()), "a wrong clock is corrected");
-    let names: Vec<_> = lock(&controls).iter().map(|control| format!("{control:?}")).collect();
-    assert!(names.iter().any(|name| name.contains("node: 1, name: \"alice\"")), "{names:?}");
-    aggregator.on_line(&server("three:8080"), run("alice").to_json().get());
-    aggregator.add(&server("three:8080"));
-    assert!(matches!(&lock(&controls)[..], [.., RunEvent::Named { node: 4, name }] if name == "alice three:8080"));
-    assert!(!names.concat().contains('\u{1b}') && !names.concat().contains("\\u{1b}"), "{names:?}");
-    assert_eq!(aggregator.find(2), Some((server("two:8080"), 0)));
-    aggregator.on_lost(&server("one:8080"), "gone");
-    assert!(matches!(&lock(&controls)[..], [.., RunEvent::Down { node: 1, .. }, RunEvent::Down { node: 3, .. }]));
 }
 
 /// Students only dial out, and their dashboard still shows everything.
@@ -92,92 +63,6 @@ async fn nodes_that_join_report_over_their_own_connection() {
         student.stop().await.unwrap();
     }
     dashboard.stop().await.unwrap();
-}
-
-#[test]
-fn member_cannot_claim_all_places() {
-    let (aggregator, events, _) = aggregator();
-    let [greedy, later] = [1, 2].map(|byte| SourceName::Member(NodeId([byte; 32])));
-    for node in 0..70_000 {
-        aggregator.on_line(&greedy, Record::Event(NodeEvent { at: now(), node, event: Event::Stopped }).to_json(Time(0)).get());
-    }
-    aggregator.on_line(&later, Record::Event(NodeEvent { at: now(), node: 0, event: Event::Stopped }).to_json(Time(0)).get());
-    let received = std::mem::take(&mut *lock(&events));
-    assert_eq!(received.iter().map(|event| event.node).collect::<Vec<_>>(), [1, 2]);
-}
-
-#[test]
-fn new_members_take_the_places_of_those_that_left() {
-    let (members, id) = (Members::default(), |n: u16| NodeId([&n.to_le_bytes()[..], &[7; 30]].concat().try_into().unwrap()));
-    members.reserve(id(0), "dashboard");
-    let all = 1..u16::try_from(MAX_MEMBERS).unwrap();
-    assert!(all.clone().all(|n| members.join(id(n), "").is_some()));
-    assert!(!members.has_room() && members.replace(&id(1_000)).is_none() && members.join(id(1_000), "late").is_none());
-    assert!(members.leave(&id(7)) && members.leave(&id(3)));
-    members.join(id(7), "");
-    assert_eq!((members.replace(&id(7)), members.replace(&id(1_000))), (None, Some(id(3))));
-    assert_eq!(members.join(id(1_000), "late").as_deref(), Some("late"));
-    assert!(!members.has_room() && members.contains(&id(0)), "the dashboard keeps its place");
-
-    let (aggregator, _, controls) = aggregator();
-    let [gone, new] = [3, 1_000].map(|n| SourceName::Member(id(n)));
-    let number = aggregator.node(&gone, 0);
-    aggregator.replace(&gone, new.clone());
-    aggregator.on_header(&new, RunInfo { nodes: vec!["late".to_owned()], ..RunInfo::default() });
-    assert_eq!(aggregator.node(&new, 0), number);
-    assert!(matches!(lock(&controls).last(), Some(RunEvent::Named { name, .. }) if name == "late"));
-}
-
-#[test]
-fn event_of_any_time_is_shown() {
-    let (aggregator, events, _) = aggregator();
-    let member = SourceName::Member(NodeId([1; 32]));
-    for at in [0, i64::MAX as u64 + 1, u64::MAX] {
-        aggregator
-            .on_line(&member, Record::Event(NodeEvent { at: Time(at), node: 0, event: Event::Stopped }).to_json(Time(0)).get());
-    }
-    let received = std::mem::take(&mut *lock(&events));
-    assert!(received.len() == 3 && received.iter().all(|event| event.at <= now()), "{received:?}");
-}
-
-#[test]
-fn only_members_are_named_by_their_short_id() {
-    let (aggregator, _, controls) = aggregator();
-    let run = RunInfo { nodes: vec!["alice".to_owned()], ..RunInfo::default() };
-    // A path can have as many characters as an id.
-    let path = "/".repeat(64);
-    for source in [server("one:8080"), server(&path), SourceName::Member(NodeId([0xab; 32]))] {
-        aggregator.on_line(&source, run.to_json().get());
-        aggregator.add(&source);
-    }
-    let names = lock(&controls).iter().map(|control| format!("{control:?}")).collect::<Vec<_>>().join("\n");
-    assert!(names.contains(&format!("\"alice {path}\"")) && names.contains("\"alice abababab\""), "{names}");
-}
-
-static CLOCK: AtomicU64 = AtomicU64::new(0);
-
-#[test]
-fn events_are_current_again_after_a_clock_was_changed() {
-    const HOUR: u64 = 3_600_000_000;
-    let (events, source) = (Received::default(), server("one:8080"));
-    let sink = Arc::clone(&events);
-    let output = move |line| {
-        if let Record::Event(event) = line {
-            lock(&sink).push(event)
-        }
-    };
-    let aggregator = Aggregator::new(output, 0, || Time(CLOCK.load(Ordering::Relaxed)));
-    // The clock of this machine is set forward, and then that of the node.
-    for (own, other) in [(0, 0), (HOUR, 0), (HOUR, HOUR), (HOUR, 5 * HOUR)] {
-        for second in 0..30 {
-            let since = 10 * HOUR + second * 1_000_000;
-            CLOCK.store(own + since, Ordering::Relaxed);
-            let event = NodeEvent { at: Time(other + since), node: 0, event: Event::Stopped };
-            aggregator.on_line(&source, Record::Event(event).to_json(Time(0)).get());
-        }
-        let last = lock(&events).last().unwrap().at;
-        assert_eq!(last, Time(CLOCK.load(Ordering::Relaxed)), "{own} {other}");
-    }
 }
 
 /// A given peer asks for the events before the host name of the dashboard leads to it.

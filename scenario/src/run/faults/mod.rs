@@ -16,7 +16,7 @@ use super::backend::{Action, NodeAction};
 use crate::limits::{MAX_FAULTS, MAX_MESHED};
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
-use crate::values::{Selection, connects, format_duration};
+use crate::values::{NameTable, Selection, connects, format_duration};
 use network_state::{NetworkState, links_with_faults, nodes_with_faults};
 use random::RandomFaults;
 use rumormill_node::link::LinkConditions;
@@ -65,6 +65,8 @@ pub struct FaultScheduler {
     traffic: Traffic,
     manual: Vec<TimelineEntry>,
     history: Vec<PastFault>,
+    /// What its sentences call the nodes.
+    pub(crate) names: NameTable,
     /// What the backend has to do, until the caller takes it.
     pub actions: Vec<Action>,
     /// What happened on the timeline, until the caller takes it.
@@ -93,6 +95,7 @@ impl FaultScheduler {
             traffic: Traffic::new(plan),
             manual: Vec::new(),
             history: Vec::new(),
+            names: NameTable::default(),
             actions: Vec::new(),
             messages: Vec::new(),
         }
@@ -143,7 +146,7 @@ impl FaultScheduler {
     pub fn advance(&mut self, elapsed: Duration) {
         while let Some(at) = self.next_due().filter(|at| *at <= elapsed) {
             for active in self.end_faults(at, |active| active.entry.end().is_some_and(|end| end <= at)) {
-                self.messages.push(format!("fault #{} ended: {}", active.number, active.entry.fault.kind));
+                self.messages.push(format!("fault #{} ended: {}", active.number, active.entry.fault.kind.named(&self.names)));
             }
             while !self.is_in_grace_period
                 && let Some(entry) = self.timeline.get(self.next_entry).filter(|entry| entry.at <= at).cloned()
@@ -201,8 +204,10 @@ impl FaultScheduler {
         let pause = pauses.clone().find(|active| active.manual_index.is_some()).or_else(|| pauses.next());
         match pause.map(|active| (active.number, active.manual_index)) {
             Some((number, Some(_))) => self.undo(elapsed, Some(number)),
-            Some((number, None)) => Err(format!("n{node} is paused by fault #{number} of the scenario: undo that one")),
-            None => Err(format!("n{node} is not paused")),
+            Some((number, None)) => {
+                Err(format!("{} is paused by fault #{number} of the scenario: undo that one", self.names.of(node)))
+            }
+            None => Err(format!("{} is not paused", self.names.of(node))),
         }
     }
 
@@ -214,7 +219,7 @@ impl FaultScheduler {
         let latest = self.active.last().map(|active| active.number);
         let number = number.or(latest).ok_or("no fault is active: there is nothing to undo")?;
         match self.end_faults(elapsed, |active| active.number == number).pop() {
-            Some(ended) => Ok(format!("undid fault #{number}: {}", ended.entry.fault.kind)),
+            Some(ended) => Ok(format!("undid fault #{number}: {}", ended.entry.fault.kind.named(&self.names))),
             None => Err(format!("fault #{number} is not active: choose one from the list of faults")),
         }
     }
@@ -241,7 +246,7 @@ impl FaultScheduler {
     /// # Errors
     /// A message for the user if the node is down.
     pub fn check_running(&self, node: u32) -> Result<(), String> {
-        if self.is_running(node) { Ok(()) } else { Err(format!("n{node} is down already: restart it first")) }
+        if self.is_running(node) { Ok(()) } else { Err(format!("{} is down already: restart it first", self.names.of(node))) }
     }
 
     /// Whether a fault would have an effect on a node.
@@ -263,6 +268,7 @@ impl FaultScheduler {
         }
         match fault {
             Fault::Link { from, to, one_way, .. } if !self.linked.iter().any(|pair| connects(from, to, *one_way, *pair)) => {
+                let (from, to) = (from.named(&self.names), to.named(&self.names));
                 Err(format!("no link goes from {from} to {to}: choose two nodes that are linked"))
             }
             // Nodes would connect around the partition.
@@ -278,7 +284,7 @@ impl FaultScheduler {
     }
 
     fn begin_fault(&mut self, entry: TimelineEntry, manual_index: Option<usize>) -> String {
-        let mut description = entry.fault.kind.to_string();
+        let mut description = entry.fault.kind.named(&self.names);
         let (at, text, changes_links) = (entry.at, description.clone(), entry.fault.kind.changes_links());
         let stays_active = match &entry.fault.kind {
             Fault::Restart(nodes) => {

@@ -39,7 +39,7 @@ impl FaultScheduler {
                 number: active.number,
                 kind,
                 nodes: nodes.collect(),
-                text: entry.fault.kind.to_string(),
+                text: entry.fault.kind.named(&self.names),
                 preset: active.preset.clone(),
                 since: entry.at,
                 until: entry.end(),
@@ -65,7 +65,8 @@ impl FaultScheduler {
         let line = |entry: &TimelineEntry, suffix: &str| {
             let duration =
                 entry.fault.duration.map_or_else(String::new, |duration| format!(" for {}", format_duration(shorten(duration))));
-            TimelineLine { at: entry.at, text: format!("{}{duration}{suffix}", entry.fault.kind), done: entry.at <= elapsed }
+            let text = format!("{}{duration}{suffix}", entry.fault.kind.named(&self.names));
+            TimelineLine { at: entry.at, text, done: entry.at <= elapsed }
         };
         let scheduled = self.timeline.iter().map(|entry| line(entry, ""));
         let random = self.random.faults().iter().map(|fault| TimelineLine {

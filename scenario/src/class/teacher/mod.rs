@@ -1,20 +1,29 @@
-//! Directs a class: turns the topology and the faults that the teacher chooses into orders for the members, and decides which are linked.
+//! The side of the teacher. The [`Collector`] runs on the dashboard's node and passes the events of the [`Members`] to the
+//! [`Aggregator`]. The [`Class`] turns the topology, the faults and the bans that the teacher chooses into orders for the members.
 
-use super::members::{Members, Tally};
+mod aggregator;
+mod collector;
+mod links;
+mod members;
+
+pub use aggregator::{Aggregator, SourceName};
+pub use collector::Collector;
+pub use members::{MAX_NAME, Members, is_in_name};
+
+use super::Orders;
+use super::ranking::Ranking;
+use crate::preset::{Fault, Plan, TimedFault};
+use crate::run::{Action, FaultScheduler, NodeAction};
+use crate::state::RunEvent;
+use crate::state::model::{ClassTopology, LinkEnd, LogLevel, Snapshot, Standing, UserCommand};
+use crate::values::{NameTable, Selection, format_duration};
+use links::{edges, relays};
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Time;
 use rumormill_node::util::lock;
-use rumormill_scenario::class::Orders;
-use rumormill_scenario::preset::{Fault, TimedFault};
-use rumormill_scenario::run::FaultScheduler;
-use rumormill_scenario::state::RunEvent;
-use rumormill_scenario::state::model::{ClassTopology, LinkEnd, LogLevel, Snapshot, Standing, UserCommand};
-use rumormill_scenario::values::format_duration;
-use rumormill_scenario::{Action, NodeAction, Plan, Selection, Topology};
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -27,6 +36,8 @@ const DASHBOARD: u32 = 0;
 
 /// A member, or all of them, refuse another one.
 struct Ban {
+    /// See [`Orders::ban_numbers`].
+    number: u64,
     by: Option<NodeId>,
     peer: NodeId,
     duration: Duration,
@@ -42,26 +53,26 @@ pub struct Class {
     links: BTreeMap<(u32, u32), LinkConditions>,
     /// The members that a fault keeps from mining.
     paused: BTreeSet<u32>,
+    /// In the order in which they end.
     bans: Vec<Ban>,
+    last_ban: u64,
     start: Time,
     /// The last controls about faults.
     published: Vec<RunEvent>,
-    tally: Arc<Mutex<Tally>>,
+    ranking: Arc<Mutex<Ranking>>,
 }
 
 impl Class {
     pub fn new(members: Members, topology: ClassTopology, start: Time) -> Self {
         let faults = FaultScheduler::new(&Plan::default());
-        let (links, paused, bans, published, tally) = Default::default();
-        Self { members, topology, faults, links, paused, bans, start, published, tally }
+        let (links, paused, bans, published, ranking) = Default::default();
+        Self { members, topology, faults, links, paused, bans, last_ban: 0, start, published, ranking }
     }
 
     /// Carries out a command. Returns what was done, or why it was not; `None`: the command does not concern the members.
     pub fn run(&mut self, command: &UserCommand, snapshot: &Snapshot, now: Time) -> Option<Result<String, String>> {
         let elapsed = now.since(self.start);
-        let named = |result: Result<String, String>| {
-            Some(result.map(|text| with_names(&text, snapshot)).map_err(|text| with_names(&text, snapshot)))
-        };
+        self.faults.names = names(snapshot);
         Some(match command {
             UserCommand::Topology(topology) => {
                 self.topology = *topology;
@@ -73,10 +84,10 @@ impl Class {
                 }
                 self.add_links(snapshot);
                 let duration = duration.unwrap_or(MAX_FAULT).min(MAX_FAULT);
-                return named(self.faults.inject(elapsed, kind.clone(), Some(duration)));
+                self.faults.inject(elapsed, kind.clone(), Some(duration))
             }
-            UserCommand::Resume(node) => return named(self.faults.resume(elapsed, *node)),
-            UserCommand::Undo(number) => return named(self.faults.undo(elapsed, *number)),
+            UserCommand::Resume(node) => self.faults.resume(elapsed, *node),
+            UserCommand::Undo(number) => self.faults.undo(elapsed, *number),
             UserCommand::ClearFaults => Ok(format!("undid all faults: {}", self.faults.undo_all(elapsed))),
             UserCommand::SavePreset => Err("a preset cannot contain a class".to_owned()),
             UserCommand::Ban { node, id, duration, .. } => {
@@ -86,7 +97,11 @@ impl Class {
                     return by.map(|_| Err("only members can be banned from other members".to_owned()));
                 }
                 let duration = duration.unwrap_or(BAN).min(MAX_FAULT);
-                self.bans.push(Ban { by, peer, duration, until: now + duration });
+                // As on a single node, the latest ban replaces an earlier one.
+                self.bans.retain(|ban| ban.by != by || ban.peer != peer);
+                self.last_ban += 1;
+                self.bans.push(Ban { number: self.last_ban, by, peer, duration, until: now + duration });
+                self.bans.sort_by_key(|ban| ban.until);
                 // The dashboard's own node bans it too.
                 by?;
                 Ok(format!("{} bans {} for {}", snapshot.node_name(*node), name(&peer, snapshot), format_duration(duration)))
@@ -160,14 +175,14 @@ impl Class {
     /// second, and after a command.
     pub fn update(&mut self, snapshot: &Snapshot, now: Time) -> Vec<RunEvent> {
         let elapsed = now.since(self.start);
+        self.faults.names = names(snapshot);
         self.bans.retain(|ban| ban.until > now);
         if self.faults.next_due().is_some() {
             self.add_links(snapshot);
         }
         self.faults.advance(elapsed);
         let log = |text: String| RunEvent::Log { level: LogLevel::Warn, node: None, target: "faults".to_owned(), text };
-        let mut controls: Vec<_> =
-            std::mem::take(&mut self.faults.messages).iter().map(|text| log(with_names(text, snapshot))).collect();
+        let mut controls: Vec<_> = std::mem::take(&mut self.faults.messages).into_iter().map(log).collect();
         for action in std::mem::take(&mut self.faults.actions) {
             match action {
                 Action::Control(from, NodeAction::SetLink { to, conditions }) if conditions.is_clear() => {
@@ -187,14 +202,10 @@ impl Class {
         }
         self.members.set_orders(self.orders(snapshot));
 
-        let mut faults = self.faults.faults();
-        faults.iter_mut().for_each(|fault| fault.text = with_names(&fault.text, snapshot));
-        let mut timeline = self.faults.timeline_lines(elapsed);
-        timeline.iter_mut().for_each(|line| line.text = with_names(&line.text, snapshot));
         let current = vec![
-            RunEvent::Faults { faults },
+            RunEvent::Faults { faults: self.faults.faults() },
             RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() },
-            RunEvent::Timeline { lines: timeline },
+            RunEvent::Timeline { lines: self.faults.timeline_lines(elapsed) },
             RunEvent::Links { links: self.faults.link_lines() },
         ];
         controls.extend(current.iter().filter(|control| !self.published.contains(control)).cloned());
@@ -232,7 +243,11 @@ impl Class {
             let links = self.links.range((*number, 0)..=(*number, u32::MAX));
             orders.links = links.filter_map(|((_, to), conditions)| Some((*present.get(to)?, *conditions))).collect();
             let bans = self.bans.iter().filter(|ban| ban.peer != *id && ban.by.is_none_or(|by| by == *id));
-            orders.banned = bans.map(|ban| (ban.peer, ban.duration.as_secs())).collect();
+            // Of its own ban and one by all members, the one that ends later counts.
+            for ban in bans {
+                orders.banned.insert(ban.peer, ban.duration.as_secs());
+                orders.ban_numbers.insert(ban.peer, ban.number);
+            }
             orders.mining_paused = self.paused.contains(number);
             orders.ignores_dashboard = is_restricted && !relays.contains(number);
         }
@@ -242,8 +257,8 @@ impl Class {
     /// The ranking on the chain of the dashboard's node; `None` if that has stopped.
     pub fn ranking(&self, snapshot: &Snapshot, node: &NodeClient) -> impl Future<Output = Option<Vec<Standing>>> + use<> {
         let ids = snapshot.nodes.iter().filter_map(|node| Some((self.member(node.index, snapshot)?, node.index)));
-        let (ids, tally, node): (Vec<_>, _, _) = (ids.collect(), Arc::clone(&self.tally), node.clone());
-        async move { node.query(move |state| lock(&tally).ranking(state, &ids)).await.ok() }
+        let (ids, ranking, node): (Vec<_>, _, _) = (ids.collect(), Arc::clone(&self.ranking), node.clone());
+        async move { node.query(move |state| lock(&ranking).places(state, &ids)).await.ok() }
     }
 }
 
@@ -269,124 +284,75 @@ fn name(id: &NodeId, snapshot: &Snapshot) -> String {
     snapshot.nodes.iter().find(|node| node.id == text).map_or_else(|| id.short(), |node| node.name.clone())
 }
 
-/// Replaces numbers of nodes, as in `cut n1 <-> n2`, by their names.
-pub fn with_names(text: &str, snapshot: &Snapshot) -> String {
-    let is_part = |character: char| character.is_ascii_alphanumeric();
-    let mut named = String::new();
-    let mut rest = text;
-    while let Some(start) = rest.find(is_part) {
-        let end = rest[start..].find(|character| !is_part(character)).map_or(rest.len(), |length| start + length);
-        let word = &rest[start..end];
-        named.push_str(&rest[..start]);
-        let node = word.strip_prefix('n').and_then(|number| number.parse().ok()).and_then(|number| snapshot.node(number));
-        named.push_str(node.map_or(word, |node| &node.name));
-        rest = &rest[end..];
-    }
-    named + rest
-}
-
-/// Links of each member in a mesh. A smaller class is linked completely.
-const MESH: u32 = 32;
-/// Links that each member makes in a random topology. With three, all are connected in practice.
-const RANDOM: usize = 3;
-
-/// The links between members as pairs of positions; `None` if they find their peers themselves.
-pub fn edges(topology: ClassTopology, members: &[NodeId]) -> Option<Vec<(usize, usize)>> {
-    let count = u32::try_from(members.len()).unwrap_or(u32::MAX);
-    let regular = match topology {
-        ClassTopology::Free => return None,
-        ClassTopology::Line => Topology::Line,
-        ClassTopology::Ring => Topology::Ring,
-        ClassTopology::Star => Topology::Star,
-        ClassTopology::Mesh => Topology::Mesh { degree: (count > MESH + 1).then_some(MESH) },
-        ClassTopology::Random => return Some(random(members)),
-    };
-    Some(regular.edges(count, 0).into_iter().map(|(a, b)| (a as usize, b as usize)).collect())
-}
-
-/// Each member is linked with those that a hash of both ids selects. So the other links stay when a member comes or goes.
-fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
-    let mut edges = BTreeSet::new();
-    for (position, id) in members.iter().enumerate() {
-        let rank = |other: &usize| {
-            let mut hasher = DefaultHasher::new();
-            (id, &members[*other]).hash(&mut hasher);
-            hasher.finish()
-        };
-        let mut others: Vec<_> = (0..members.len()).filter(|other| *other != position).collect();
-        others.sort_by_cached_key(rank);
-        edges.extend(others.into_iter().take(RANDOM).map(|other| (position.min(other), position.max(other))));
-    }
-    edges.into_iter().collect()
-}
-
-/// The members that take blocks from the dashboard, although it would be a shortcut: one in each group of linked members, as far as
-/// no fault separates the groups. Members whose network allows no connections between them, or with an older program, are groups of
-/// their own.
-fn relays(members: &BTreeSet<u32>, links: &BTreeSet<(u32, u32)>, is_cut: impl Fn(u32, u32) -> bool) -> BTreeSet<u32> {
-    let mut groups: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();
-    let mut left = members.clone();
-    while let Some(first) = left.pop_first() {
-        let mut group = BTreeSet::from([first]);
-        let mut open = vec![first];
-        while let Some(member) = open.pop() {
-            let linked = |other: &u32| links.contains(&(member.min(*other), member.max(*other)));
-            let new: Vec<u32> = left.iter().copied().filter(linked).collect();
-            left.retain(|other| !new.contains(other));
-            group.extend(&new);
-            open.extend(new);
-        }
-        groups.insert(first, group);
-    }
-    let Some((largest, base)) = groups.iter().max_by_key(|(first, group)| (group.len(), u32::MAX - **first)) else {
-        return BTreeSet::new();
-    };
-    let is_separated = |group: &BTreeSet<u32>| group.iter().any(|member| base.iter().any(|other| is_cut(*member, *other)));
-    let others = groups.iter().filter(|(first, group)| *first != largest && !is_separated(group));
-    let mut relays: BTreeSet<u32> = others.map(|(first, _)| *first).collect();
-    if !relays.is_empty() {
-        relays.insert(*largest);
-    }
-    relays
+/// What the nodes are called on the dashboard.
+pub(super) fn names(snapshot: &Snapshot) -> NameTable {
+    snapshot.nodes.iter().map(|node| (node.index, node.name.clone())).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::state::model::Node;
 
-    fn members(count: u8) -> Vec<NodeId> {
-        (0..count).map(|number| NodeId([number; 32])).collect()
+    const START: Time = Time(1_000_000);
+
+    fn id(node: u32) -> NodeId {
+        NodeId([node as u8 + 1; 32])
+    }
+
+    /// A class whose members carry out orders.
+    fn class(names: [&str; 3]) -> (Class, Snapshot) {
+        let members = Members::default();
+        members.reserve(id(DASHBOARD), names[0]);
+        for (node, name) in (0..).zip(names).skip(1) {
+            members.join(id(node), name);
+            members.set_follows(&id(node), true);
+        }
+        let node =
+            |(index, name): (u32, &str)| Node { index, id: id(index).to_string(), name: name.to_owned(), ..Node::default() };
+        let snapshot = Snapshot { nodes: (0..).zip(names).map(node).collect(), ..Snapshot::default() };
+        (Class::new(members, ClassTopology::Free, START), snapshot)
     }
 
     #[test]
-    fn random_links_connect_all_and_stay_when_a_member_leaves() {
-        let all = members(60);
-        let links = |members: &[NodeId]| -> BTreeSet<(NodeId, NodeId)> {
-            let edges = edges(ClassTopology::Random, members).unwrap();
-            edges.into_iter().map(|(a, b)| (members[a], members[b])).collect()
+    fn ban_that_is_given_again_begins_again() {
+        let (mut class, snapshot) = class(["dashboard", "anna", "ben"]);
+        let mut orders_at = |second, ban: Option<u64>| {
+            let now = START + Duration::from_secs(second);
+            if let Some(duration) = ban.map(Duration::from_secs) {
+                let ban = UserCommand::Ban { node: 1, id: id(2).to_string(), name: "ben".to_owned(), duration: Some(duration) };
+                class.run(&ban, &snapshot, now).unwrap().unwrap();
+            }
+            class.update(&snapshot, now);
+            // As the member gets them.
+            serde_json::from_str::<Orders>(&serde_json::to_string(&class.members.orders(&id(1))).unwrap()).unwrap()
         };
-        let edges: BTreeSet<_> = random(&all).into_iter().map(|(a, b)| (a as u32, b as u32)).collect();
-        assert!(relays(&(0..60).collect(), &edges, |_, _| false).is_empty(), "one group");
-        let (before, after) = (links(&all), links(&all[1..]));
-        let kept = before.intersection(&after).count();
-        assert!(kept + 12 > before.len(), "{kept} of {}", before.len());
+        let mut before = Orders::default();
+        for (second, ban) in [(0, Some(30)), (10, None), (20, Some(30)), (40, None), (45, Some(300)), (50, Some(10))] {
+            let orders = orders_at(second, ban);
+            let expected = Vec::from_iter(ban.map(|seconds| (id(2), Duration::from_secs(seconds))));
+            assert_eq!(orders.new_bans(&before).collect::<Vec<_>>(), expected, "at {second} s");
+            assert!(orders.banned.contains_key(&id(2)), "at {second} s");
+            before = orders;
+        }
+        assert_eq!(orders_at(60, None), Orders::default(), "the last ban replaced the longer one");
     }
 
     #[test]
-    fn groups_without_a_link_are_joined_by_the_dashboard_unless_a_fault_separates_them() {
-        let members: BTreeSet<u32> = (1..=6).collect();
-        let links = BTreeSet::from([(1, 2), (2, 3), (4, 5)]);
-        assert_eq!(relays(&members, &links, |_, _| false), BTreeSet::from([1, 4, 6]));
-        let is_cut = |a: u32, b: u32| (a.min(b) <= 3) != (a.max(b) <= 3) && a.max(b) <= 5;
-        assert_eq!(relays(&members, &links, is_cut), BTreeSet::from([1, 6]), "4 and 5 are separated");
-        assert!(relays(&members, &(1..6).map(|member| (member, member + 1)).collect(), |_, _| false).is_empty());
-        assert!(relays(&BTreeSet::new(), &links, |_, _| false).is_empty());
-    }
-
-    #[test]
-    fn large_mesh_has_a_limit() {
-        let degree =
-            |count: u8| edges(ClassTopology::Mesh, &members(count)).unwrap().iter().filter(|(a, b)| *a == 0 || *b == 0).count();
-        assert_eq!((degree(33), degree(120)), (32, 32));
+    fn sentences_about_faults_name_the_members() {
+        let (mut class, snapshot) = class(["dashboard", "anna", "ben"]);
+        let pause = UserCommand::inject(Fault::Pause(2.into()), Some(Duration::from_secs(5)));
+        assert_eq!(class.run(&pause, &snapshot, START), Some(Ok("fault #1: pause ben for 5s".to_owned())));
+        assert_eq!(class.run(&UserCommand::Resume(1), &snapshot, START), Some(Err("anna is not paused".to_owned())));
+        let mut texts = Vec::new();
+        for event in [0, 5].into_iter().flat_map(|second| class.update(&snapshot, START + Duration::from_secs(second))) {
+            match event {
+                RunEvent::Faults { faults } => texts.extend(faults.into_iter().map(|fault| fault.text)),
+                RunEvent::Timeline { lines } => texts.extend(lines.into_iter().map(|line| line.text)),
+                RunEvent::Log { text, .. } => texts.push(text),
+                _ => {}
+            }
+        }
+        assert_eq!(texts, ["pause ben", "pause ben for 5s, manual", "fault #1 ended: pause ben"]);
     }
 }

@@ -1,15 +1,11 @@
-//! The members of a class: their names, what the dashboard wants of each, and their ranking.
+//! The members of a class: their names, and what the dashboard wants of each.
 
-use rumormill_node::chain::{AccountId, BlockId, NodeId};
-use rumormill_node::proto;
+use crate::class::{MAX_MEMBERS, Orders};
+use rumormill_node::chain::NodeId;
 use rumormill_node::util::lock;
-use rumormill_scenario::class::Orders;
-use rumormill_scenario::state::model::Standing;
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-pub use rumormill_scenario::class::MAX_MEMBERS;
 /// Longest name of a node, in characters: what a table's column holds.
 pub const MAX_NAME: usize = 16;
 
@@ -34,7 +30,7 @@ struct Member {
 }
 
 #[derive(Default)]
-struct State {
+struct Roster {
     members: BTreeMap<NodeId, Member>,
     version: u64,
     /// Number of members that left so far.
@@ -43,7 +39,7 @@ struct State {
 
 /// Shared by the dashboard's node and the program around it.
 #[derive(Clone, Default)]
-pub struct Members(Arc<Mutex<State>>);
+pub struct Members(Arc<Mutex<Roster>>);
 
 impl Members {
     /// Keeps a name for the dashboard's own node.
@@ -136,7 +132,7 @@ impl Members {
     }
 }
 
-impl State {
+impl Roster {
     fn free_name(&self, id: NodeId, requested: &str) -> String {
         let requested: String = requested.chars().filter(|character| is_in_name(*character)).take(MAX_NAME).collect();
         let wanted = if requested.is_empty() { id.short() } else { requested };
@@ -156,53 +152,36 @@ impl State {
     }
 }
 
-/// Blocks counted at a time, because the node waits for it. The others follow a second later.
-const BLOCKS: usize = 20_000;
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// Counts the blocks of each miner on the main chain of the dashboard's own node, which decides, not what the members report.
-#[derive(Default)]
-pub struct Tally {
-    /// The blocks after the first one, by height.
-    chain: Vec<(BlockId, AccountId)>,
-    counts: BTreeMap<AccountId, u64>,
-}
-
-impl Tally {
-    fn update(&mut self, state: &proto::State) {
-        let ledger = state.ledger();
-        while let Some((id, miner)) = self.chain.last()
-            && ledger.at_height(self.chain.len() as u64) != Some(*id)
-        {
-            if let Some(count) = self.counts.get_mut(miner) {
-                *count -= 1;
-            }
-            self.chain.pop();
-        }
-        for _ in 0..BLOCKS {
-            let next = ledger.at_height(self.chain.len() as u64 + 1);
-            let Some((id, header)) = next.and_then(|id| Some((id, ledger.header(&id)?))) else { return };
-            self.chain.push((id, header.miner));
-            *self.counts.entry(header.miner).or_default() += 1;
-        }
+    #[test]
+    fn names_belong_to_the_first_member() {
+        let members = Members::default();
+        let id = |number: u8| NodeId([number; 32]);
+        let join = |number: u8, name: &str| members.join(id(number), name).unwrap();
+        assert_eq!([join(1, "anna"), join(2, "ANNA"), join(3, "a\u{1b}nna")], ["anna", "ANNA-2", "anna-3"]);
+        members.leave(&id(1));
+        assert_eq!([join(4, "anna"), join(1, "anna")], ["anna-4", "anna"]);
+        assert_eq!([join(5, "n3"), join(6, &id(1).short()), join(7, "")], ["n3-2", "10101010-2", "70707070"]);
+        assert_eq!(join(8, "a-very-long-name-indeed"), "a-very-long-name");
+        assert_eq!(join(9, "a-very-long-name"), "a-very-long-na-2");
+        let (names, version) = members.names_after(0);
+        assert_eq!((names.len(), members.names_after(version).0.len()), (9, 0));
     }
 
-    /// The members, given with their numbers, by mined blocks and then by balance.
-    pub fn ranking(&mut self, state: &proto::State, members: &[(NodeId, u32)]) -> Vec<Standing> {
-        self.update(state);
-        let accounts = state.ledger().state();
-        let standing = |(id, node): &(NodeId, u32)| {
-            let account = id.account();
-            let blocks = self.counts.get(&account).copied().unwrap_or(0);
-            Standing { place: 0, node: *node, blocks, balance: accounts.get(&account).unwrap_or_default().balance }
-        };
-        let mut places: Vec<_> = members.iter().map(standing).collect();
-        places.sort_by_key(|standing| (Reverse((standing.blocks, standing.balance)), standing.node));
-        let mut last = Standing::default();
-        for (position, standing) in (1..).zip(&mut places) {
-            let is_equal = (standing.blocks, standing.balance) == (last.blocks, last.balance) && last.place > 0;
-            standing.place = if is_equal { last.place } else { position };
-            last = *standing;
-        }
-        places
+    #[test]
+    fn new_members_take_the_places_of_those_that_left() {
+        let (members, id) = (Members::default(), |n: u16| NodeId([&n.to_le_bytes()[..], &[7; 30]].concat().try_into().unwrap()));
+        members.reserve(id(0), "dashboard");
+        let all = 1..u16::try_from(MAX_MEMBERS).unwrap();
+        assert!(all.clone().all(|n| members.join(id(n), "").is_some()));
+        assert!(!members.has_room() && members.replace(&id(1_000)).is_none() && members.join(id(1_000), "late").is_none());
+        assert!(members.leave(&id(7)) && members.leave(&id(3)));
+        members.join(id(7), "");
+        assert_eq!((members.replace(&id(7)), members.replace(&id(1_000))), (None, Some(id(3))));
+        assert_eq!(members.join(id(1_000), "late").as_deref(), Some("late"));
+        assert!(!members.has_room() && members.contains(&id(0)), "the dashboard keeps its place");
     }
 }

@@ -1,7 +1,7 @@
-//! Runs on a member of a class.
+//! Sends the events of a member to the dashboard, and receives names and orders.
 
-use super::orders::{LEASE, Orders};
-use super::{EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING};
+use crate::class::orders::{LEASE, Orders};
+use crate::class::protocol::{EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, PROTOCOL, READS, REQUEST, WAITING};
 use crate::state::RunEvent;
 use crate::state::model::LogLevel;
 use crate::values::PeerAddress;

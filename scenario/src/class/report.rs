@@ -1,25 +1,21 @@
 //! The report of a class: that of a cluster with names and the ranking, as far as the members report the data.
 
-use super::class::with_names;
-use super::members::MAX_MEMBERS;
+use super::MAX_MEMBERS;
+use super::teacher::names;
+use crate::measure::{ExpectationChecker, Outcome};
+use crate::preset::Plan;
+use crate::report::{RankedMember, RunReport};
+use crate::state::model::{Snapshot, Standing};
+use crate::state::{Record, RunEvent};
+use crate::values::format::coins;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::lock;
-use rumormill_scenario::measure::ExpectationChecker;
-use rumormill_scenario::report::Report;
-use rumormill_scenario::state::model::{Snapshot, Standing};
-use rumormill_scenario::state::{Record, RunEvent};
-use rumormill_scenario::values::format::coins;
-use rumormill_scenario::{Outcome, Plan, Preset};
-use serde_json::{Value, json};
 use std::sync::Mutex;
 
-/// What a report needs from a preset.
-const PRESET: &str =
-    "title = \"Class\"\nabout = \"Nodes on other machines\"\nseed = 0\n[nodes]\ncount = 1\n[topology]\nkind = \"line\"\n";
 /// Blocks that a member can be ahead of the dashboard, for example after a partition. With more, it invents them.
 const AHEAD: u64 = 1_000;
 
-struct State {
+struct Measures {
     checker: ExpectationChecker,
     /// Height of the dashboard's node.
     height: u64,
@@ -28,18 +24,18 @@ struct State {
 /// Collects what happens in a class.
 pub struct ClassReport {
     start: Time,
-    state: Mutex<State>,
+    state: Mutex<Measures>,
 }
 
 impl ClassReport {
     pub fn new(start: Time) -> Self {
         let plan = Plan { count: MAX_MEMBERS as u32 + 1, ..Plan::default() };
-        Self { start, state: Mutex::new(State { checker: ExpectationChecker::new(&plan, start), height: 0 }) }
+        Self { start, state: Mutex::new(Measures { checker: ExpectationChecker::new(&plan, start), height: 0 }) }
     }
 
     /// Adds an event of a member. Those of the dashboard's own node do not count.
     pub fn add(&self, line: &Record) {
-        let State { checker, height: tip } = &mut *lock(&self.state);
+        let Measures { checker, height: tip } = &mut *lock(&self.state);
         match line {
             Record::Event(NodeEvent { node: 0, event: Event::TipChanged { height, .. }, .. }) => *tip = *height,
             Record::Event(NodeEvent { node: 0, .. }) => {}
@@ -55,9 +51,8 @@ impl ClassReport {
         lock(&self.state).checker.sample(now.since(self.start));
     }
 
-    /// The report at the end, or why there is none.
-    pub fn json(&self, last: &Snapshot, now: Time) -> Result<Value, String> {
-        let preset = Preset::parse("class", PRESET).map_err(|error| error.to_string())?;
+    /// The report at the end.
+    pub fn data(&self, last: &Snapshot, now: Time) -> RunReport {
         let checker = &lock(&self.state).checker;
         let places = last.ranking.as_deref().unwrap_or_default();
         let plan = Plan { count: places.len() as u32, ..Plan::default() };
@@ -70,36 +65,34 @@ impl ClassReport {
             min_height: 1,
             trace_hash: None,
         };
-        let report = Report { preset: &preset, plan: &plan, outcome: &outcome, facts: checker.facts() }.data();
-        let mut report = json!(report);
         let mined: u64 = places.iter().map(|standing| standing.blocks).sum();
-        let place = |standing: &Standing| {
-            json!({
-                "place": standing.place,
-                "name": last.node_name(standing.node),
-                "blocks": standing.blocks,
-                "share": (mined > 0).then(|| standing.blocks as f64 / mined as f64),
-                "coins": coins(standing.balance),
-            })
+        let member = |standing: &Standing| RankedMember {
+            place: standing.place,
+            name: last.node_name(standing.node).into_owned(),
+            blocks: standing.blocks,
+            share: (mined > 0).then(|| standing.blocks as f64 / mined as f64),
+            coins: coins(standing.balance),
         };
-        report["ranking"] = places.iter().map(place).collect();
-        report["names"] = last.nodes.iter().map(|node| &*node.name).collect();
-        report["heights"] = last.nodes.iter().map(|node| node.height).collect();
-        report["standing"] = with_names(&outcome.tips.to_string(), last).into();
-        // The ranking replaces what the members say about themselves.
-        report["miners"] = json!([]);
-        report["seed"] = Value::Null;
-        // A class has no preset.
-        (report["preset_hash"], report["preset_file"]) = (Value::Null, Value::Null);
-        Ok(report)
+        RunReport {
+            preset: "class".to_owned(),
+            title: "Class".to_owned(),
+            standing: outcome.tips.named(&names(last)),
+            // The ranking replaces what the members say about themselves.
+            miners: Vec::new(),
+            heights: last.nodes.iter().map(|node| node.height).collect(),
+            ranking: Some(places.iter().map(member).collect()),
+            names: Some(last.nodes.iter().map(|node| node.name.clone()).collect()),
+            ..RunReport::measured(&plan, &outcome, checker.facts())
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::state::model::Node;
     use rumormill_node::chain::BlockId;
-    use rumormill_scenario::state::model::Node;
+    use serde_json::json;
     use std::time::Duration;
 
     const START: Time = Time(1_800_000_000_000_000);
@@ -146,10 +139,11 @@ mod tests {
             ranking: Some([place(1, 1, 3), place(2, 2, 1)].into()),
             ..Snapshot::default()
         };
-        let json = report.json(&last, at(60)).unwrap();
+        let json = json!(report.data(&last, at(60)));
         assert_eq!(json["ranking"][0], json!({ "place": 1, "name": "=anna", "blocks": 3, "share": 0.75, "coins": "150.00" }));
         assert_eq!((&json["names"], &json["heights"]), (&json!(["dashboard", "=anna", "ben"]), &json!([4, 4, 4])));
         assert_eq!((&json["figures"]["blocks"]["count"], &json["elapsed_us"]), (&json!(4), &json!(60_000_000)));
+        assert_eq!((&json["preset"], &json["title"], &json["engine"]), (&json!("class"), &json!("Class"), &json!("sockets")));
         assert!(json["seed"].is_null() && json["preset_file"].is_null() && json["miners"].as_array().unwrap().is_empty());
     }
 }

@@ -1,47 +1,20 @@
-//! The dashboard's side of a class: asks the members for their events, and sends them names and orders.
+//! Asks the members for their events, and sends them names and orders.
 
-use super::members::Members;
-use super::{Aggregator, SourceName};
-use crate::session::{EventLine, LiveRun};
+use super::{Aggregator, Members, SourceName};
+use crate::class::{EVENTS, FOLLOWS, FULL, INTERVAL, NAMES, ORDERS, Orders, PROTOCOL, READS, RENEWAL, REQUEST, WAITING};
+use crate::state::RunInfo;
+use crate::state::model::LogLevel;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, Time};
-use rumormill_scenario::class::{
-    EVENTS, FOLLOWS, FULL, Feed, INTERVAL, Missed, NAMES, NextLine, ORDERS, Orders, PROTOCOL, READS, RENEWAL, REQUEST, WAITING,
-};
-use rumormill_scenario::state::RunInfo;
-use rumormill_scenario::state::model::LogLevel;
-use serde_json::value::RawValue;
+use rumormill_node::util::{Rate, TokenBucket};
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use tokio::sync::broadcast::error::TryRecvError;
+use std::time::Duration;
 
 /// Names in a message. They take less than 100 bytes each.
 const NAMES_SENT: usize = 500;
-/// Lines that the dashboard takes from a member per second, and at once. A new member sends its state, and a busy one a few hundred
+/// Lines that the dashboard takes from a member. A new member sends its state, and a busy one a few hundred
 /// lines per second.
-const LINES: (u32, u32) = (2_000, 3 * WAITING as u32);
-
-/// Whether the dashboard needs a line. It knows the names.
-fn is_reported(line: &EventLine) -> bool {
-    line.name != "peer-names"
-}
-
-impl Feed for LiveRun {
-    fn subscribe(&self) -> (Vec<Arc<RawValue>>, NextLine) {
-        let (current, mut lines) = LiveRun::subscribe(self);
-        let next = move || {
-            loop {
-                match lines.try_recv() {
-                    Ok(line) if is_reported(&line) => return Ok(Some(line.json)),
-                    Ok(_) => {}
-                    Err(TryRecvError::Lagged(_)) => return Err(Missed),
-                    Err(TryRecvError::Empty | TryRecvError::Closed) => return Ok(None),
-                }
-            }
-        };
-        (current.into_iter().filter(is_reported).map(|line| line.json).collect(), Box::new(next))
-    }
-}
+const LINES: Rate = Rate { burst: 3 * WAITING as u64, count: 2_000, per: Duration::from_secs(1) };
 
 /// Runs on the node of the dashboard: asks all peers for their events.
 pub struct Collector {
@@ -49,12 +22,12 @@ pub struct Collector {
     members: Members,
     /// The name of the dashboard's node, which no member can have.
     name: String,
-    connected: BTreeMap<NodeId, Connected>,
+    connected: BTreeMap<NodeId, ConnectedPeer>,
 }
 
 /// A connected peer that may be a member.
 #[derive(Default)]
-struct Connected {
+struct ConnectedPeer {
     is_member: bool,
     /// It would be a member if there was a place.
     waits: bool,
@@ -64,20 +37,14 @@ struct Connected {
     names: u64,
     /// The orders that it got, and when.
     orders: Option<(Orders, Time)>,
-    /// Lines that it may send now, and since when.
-    lines: Option<(u32, Time)>,
+    lines: TokenBucket,
     has_flooded: bool,
 }
 
-impl Connected {
+impl ConnectedPeer {
     /// Takes a line if the member does not send too many.
     fn take_line(&mut self, now: Time) -> bool {
-        let (left, since) = self.lines.unwrap_or((LINES.1, now));
-        let new = u32::try_from(now.since(since).as_millis()).unwrap_or(u32::MAX).saturating_mul(LINES.0) / 1_000;
-        let since = if new == 0 { since } else { now };
-        let left = left.saturating_add(new).min(LINES.1);
-        self.lines = Some((left.saturating_sub(1), since));
-        left > 0
+        self.lines.take(1, &LINES, now)
     }
 }
 
@@ -124,7 +91,7 @@ impl Protocol for Collector {
     }
 
     fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
-        self.connected.insert(peer, Connected::default());
+        self.connected.insert(peer, ConnectedPeer::default());
         cx.send(peer, REQUEST, Vec::new());
     }
 
@@ -188,15 +155,14 @@ impl Protocol for Collector {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::time::Duration;
 
     #[test]
     fn flood_of_a_member_is_limited() {
-        let mut connected = Connected::default();
+        let mut connected = ConnectedPeer::default();
         let start = Time(1_000_000);
-        let mut taken = |at| (0..100_000).filter(|_| connected.take_line(at)).count() as u32;
-        assert_eq!(taken(start), LINES.1);
-        assert_eq!(taken(start + Duration::from_millis(500)), LINES.0 / 2);
-        assert_eq!(taken(start + Duration::from_secs(3_600)), LINES.1);
+        let mut taken = |at| (0..100_000).filter(|_| connected.take_line(at)).count() as u64;
+        assert_eq!(taken(start), LINES.burst);
+        assert_eq!(taken(start + Duration::from_millis(500)), LINES.count / 2);
+        assert_eq!(taken(start + Duration::from_secs(3_600)), LINES.burst);
     }
 }

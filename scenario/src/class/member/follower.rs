@@ -1,11 +1,10 @@
 //! Carries out the orders of a class's dashboard on the node of a member.
 
+use crate::class::{Orders, added};
 use rumormill_node::Node;
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Mining};
-use rumormill_scenario::class::{Orders, added};
-use std::time::Duration;
 
 /// Carries out orders on the node of a member.
 pub struct Follower {
@@ -32,8 +31,8 @@ impl Follower {
             node.set_link(*peer, *conditions);
         }
         added(&now.banned, &before.banned).for_each(|(peer, _)| node.command(Command::Unban(*peer)));
-        for (peer, seconds) in added(&before.banned, &now.banned) {
-            node.command(Command::Ban { peer: *peer, time: Some(Duration::from_secs(*seconds)) });
+        for (peer, time) in now.new_bans(&before) {
+            node.command(Command::Ban { peer, time: Some(time) });
         }
         if let Some(mining) = self.mining.filter(|_| now.mining_paused != before.mining_paused) {
             node.command(Command::Mine(Some(mining).filter(|_| !now.mining_paused)));

@@ -1,0 +1,344 @@
+//! Puts the events of runs on other machines on one dashboard: gives their nodes numbers and names, and corrects their clocks.
+
+use crate::state::limits::NODES;
+use crate::state::model::LogLevel;
+use crate::state::{Record, RunEvent, RunInfo};
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{Event, NodeEvent, Time};
+use rumormill_node::util::{lock, sanitize};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// Interval at which the difference between two clocks is measured again, because each of them can be changed.
+const CLOCK_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Where events come from.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SourceName {
+    /// An RPC server, as the user has named it. It can have many nodes.
+    Server(String),
+    /// A member of a class, which is a single node.
+    Member(NodeId),
+}
+
+impl fmt::Display for SourceName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Server(name) => f.write_str(name),
+            Self::Member(id) => f.write_str(&id.short()),
+        }
+    }
+}
+
+impl SourceName {
+    /// Limit of its nodes. Otherwise a member that claims thousands would keep all later ones out.
+    fn most(&self) -> usize {
+        match self {
+            Self::Server(_) => NODES,
+            Self::Member(_) => 1,
+        }
+    }
+}
+
+/// A run elsewhere: a node, or a cluster.
+#[derive(Default)]
+struct Source {
+    /// When it began, by its own clock.
+    start: Time,
+    /// The names of its nodes.
+    names: Vec<String>,
+    /// The numbers of its nodes on this dashboard.
+    nodes: BTreeMap<u32, u32>,
+    /// The least differences between the arrival of an event and its time, in microseconds: in this [`CLOCK_INTERVAL`] and in the one
+    /// before. They correct clocks that are wrong.
+    offsets: [Option<i64>; 2],
+    /// The number of this interval.
+    interval: u128,
+}
+
+/// All sources of a dashboard.
+struct SourceTable {
+    sources: BTreeMap<SourceName, Source>,
+    /// Number of nodes so far.
+    count: u32,
+}
+
+impl SourceTable {
+    /// The name of a node on this dashboard. The source is added if another one has a node with this name.
+    fn name(&self, source: &SourceName, node: u32) -> String {
+        let name = |entry: &Source| entry.names.get(node as usize).cloned();
+        let Some(name) = self.sources.get(source).and_then(name) else { return source.to_string() };
+        let is_taken = self.sources.iter().any(|(other, entry)| other != source && entry.names.contains(&name));
+        if is_taken { format!("{name} {source}") } else { name }
+    }
+}
+
+/// Puts the events of several runs on one dashboard.
+#[derive(Clone)]
+pub struct Aggregator {
+    state: Arc<Mutex<SourceTable>>,
+    /// Receives the events and controls of all nodes.
+    output: Arc<dyn Fn(Record) + Send + Sync>,
+    now: fn() -> Time,
+}
+
+impl Aggregator {
+    /// `first` is the number of nodes that the dashboard shows already.
+    pub fn new(output: impl Fn(Record) + Send + Sync + 'static, first: u32, now: fn() -> Time) -> Self {
+        let state = SourceTable { sources: BTreeMap::new(), count: first };
+        Self { state: Arc::new(Mutex::new(state)), output: Arc::new(output), now }
+    }
+
+    fn control(&self, control: RunEvent) {
+        (self.output)(Record::Control { at: (self.now)(), control });
+    }
+
+    /// Shows a source that has not answered yet.
+    pub fn add(&self, source: &SourceName) {
+        self.node(source, 0);
+    }
+
+    /// A source takes the place of another one, which is gone.
+    pub(super) fn replace(&self, gone: &SourceName, new: SourceName) {
+        let sources = &mut lock(&self.state).sources;
+        if let Some(Source { nodes, .. }) = sources.remove(gone) {
+            sources.insert(new, Source { nodes, ..Source::default() });
+        }
+    }
+
+    /// Handles a line of a recording from a source: the header, an event or a control.
+    pub fn on_line(&self, source: &SourceName, json: &str) {
+        if json.as_bytes().starts_with(RunInfo::HEADER_START) {
+            if let Ok(run) = RunInfo::read(json.as_bytes()) {
+                self.on_header(source, run);
+            }
+            return;
+        }
+        let start = lock(&self.state).sources.get(source).map_or(Time(0), |source| source.start);
+        match Record::read(start, json.as_bytes()) {
+            // Otherwise a member could take the place of another one.
+            Some(Record::Event(NodeEvent { event: Event::Started { id, .. }, .. })) if matches!(source, SourceName::Member(member) if *member != id) =>
+                {}
+            Some(Record::Event(NodeEvent { at, node, event })) => {
+                let at = self.local_time(source, at);
+                if let Some(node) = self.node(source, node) {
+                    (self.output)(Record::Event(NodeEvent { at, node, event }));
+                }
+            }
+            Some(Record::Control { control: RunEvent::Down { node, reason }, .. }) => {
+                if let Some(node) = self.node(source, node) {
+                    self.control(RunEvent::Down { node, reason: sanitize(&reason) });
+                }
+            }
+            // Faults and expectations of one source say nothing about the others.
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_header(&self, source: &SourceName, run: RunInfo) {
+        let mut names = Vec::new();
+        let mut state = lock(&self.state);
+        let entry = state.sources.entry(source.clone()).or_default();
+        (entry.start, entry.offsets) = (run.start, [None; 2]);
+        entry.names = run.nodes.iter().map(|name| sanitize(name)).collect();
+        for (node, index) in state.sources.get(source).map(|entry| entry.nodes.clone()).into_iter().flatten() {
+            names.push((index, state.name(source, node)));
+        }
+        drop(state);
+        for (node, name) in names {
+            self.control(RunEvent::Named { node, name });
+        }
+    }
+
+    /// Shows a log line about the first node of a source.
+    pub(super) fn log(&self, source: &SourceName, level: LogLevel, text: &str) {
+        let node = self.node(source, 0);
+        self.control(RunEvent::Log { level, node, target: "class".to_owned(), text: text.to_owned() });
+    }
+
+    /// The nodes of a source cannot be reached any more.
+    pub fn on_lost(&self, source: &SourceName, reason: &str) {
+        let nodes: Vec<u32> =
+            lock(&self.state).sources.get(source).map_or_else(Vec::new, |source| source.nodes.values().copied().collect());
+        for node in nodes {
+            self.control(RunEvent::Down { node, reason: reason.to_owned() });
+        }
+    }
+
+    /// The source of a node on this dashboard, and its number there.
+    pub fn find(&self, index: u32) -> Option<(SourceName, u32)> {
+        let state = lock(&self.state);
+        state.sources.iter().find_map(|(name, source)| {
+            let found = source.nodes.iter().find(|(_, number)| **number == index);
+            found.map(|(node, _)| (name.clone(), *node))
+        })
+    }
+
+    /// The number of a node on this dashboard; `None` if there are too many.
+    fn node(&self, source: &SourceName, node: u32) -> Option<u32> {
+        let mut state = lock(&self.state);
+        let SourceTable { sources, count } = &mut *state;
+        let entry = sources.entry(source.clone()).or_default();
+        if let Some(index) = entry.nodes.get(&node) {
+            return Some(*index);
+        }
+        if *count as usize >= NODES || entry.nodes.len() >= source.most() {
+            return None;
+        }
+        let index = *count;
+        *count += 1;
+        entry.nodes.insert(node, index);
+        let name = state.name(source, node);
+        drop(state);
+        self.control(RunEvent::Named { node: index, name });
+        Some(index)
+    }
+
+    /// The time of an event by the clock of this machine.
+    fn local_time(&self, source: &SourceName, at: Time) -> Time {
+        let now = (self.now)();
+        let difference = (now.0 as i64).saturating_sub(at.0 as i64);
+        let mut state = lock(&self.state);
+        let Some(source) = state.sources.get_mut(source) else { return now };
+        let interval = now.since(Time(0)).as_micros() / CLOCK_INTERVAL.as_micros();
+        if std::mem::replace(&mut source.interval, interval) != interval {
+            source.offsets = [None, source.offsets[0]];
+        }
+        source.offsets[0] = Some(source.offsets[0].map_or(difference, |least| least.min(difference)));
+        let offset = source.offsets.into_iter().flatten().min().unwrap_or(difference);
+        Time(at.0.saturating_add_signed(offset).min(now.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    fn now() -> Time {
+        crate::run::system_time()
+    }
+
+    type Received<T> = Arc<Mutex<Vec<T>>>;
+
+    fn aggregator() -> (Aggregator, Received<NodeEvent>, Received<RunEvent>) {
+        let (events, controls) = (Received::default(), Received::default());
+        let (event_sink, control_sink) = (Arc::clone(&events), Arc::clone(&controls));
+        let output = move |line| match line {
+            Record::Event(event) => lock(&event_sink).push(event),
+            Record::Control { control, .. } => lock(&control_sink).push(control),
+        };
+        (Aggregator::new(output, 1, now), events, controls)
+    }
+
+    fn server(name: &str) -> SourceName {
+        SourceName::Server(name.to_owned())
+    }
+
+    #[test]
+    fn nodes_of_all_sources_get_numbers_and_names() {
+        let (aggregator, events, controls) = aggregator();
+        aggregator.add(&server("one:8080"));
+        let run = |name: &str| RunInfo { nodes: vec![name.to_owned(), "second\u{1b}[2J".to_owned()], ..RunInfo::default() };
+        aggregator.on_line(&server("one:8080"), run("alice").to_json().get());
+        aggregator.on_line(&server("two:8080"), run("bob").to_json().get());
+        for (source, node) in [("one:8080", 0), ("two:8080", 0), ("one:8080", 1)] {
+            // Its clock is an hour ahead.
+            let event = NodeEvent { at: Time(now().0 + 3_600_000_000), node, event: Event::Stopped };
+            aggregator.on_line(&server(source), Record::Event(event).to_json(Time(0)).get());
+        }
+        aggregator.on_line(&server("two:8080"), "no JSON");
+        let received = std::mem::take(&mut *lock(&events));
+        assert_eq!(received.iter().map(|event| event.node).collect::<Vec<_>>(), [1, 2, 3]);
+        assert!(received.iter().all(|event| event.at <= now()), "a wrong clock is corrected");
+        let names: Vec<_> = lock(&controls).iter().map(|control| format!("{control:?}")).collect();
+        assert!(names.iter().any(|name| name.contains("node: 1, name: \"alice\"")), "{names:?}");
+        aggregator.on_line(&server("three:8080"), run("alice").to_json().get());
+        aggregator.add(&server("three:8080"));
+        assert!(matches!(&lock(&controls)[..], [.., RunEvent::Named { node: 4, name }] if name == "alice three:8080"));
+        assert!(!names.concat().contains('\u{1b}') && !names.concat().contains("\\u{1b}"), "{names:?}");
+        assert_eq!(aggregator.find(2), Some((server("two:8080"), 0)));
+        aggregator.on_lost(&server("one:8080"), "gone");
+        assert!(matches!(&lock(&controls)[..], [.., RunEvent::Down { node: 1, .. }, RunEvent::Down { node: 3, .. }]));
+    }
+
+    #[test]
+    fn member_cannot_claim_all_places() {
+        let (aggregator, events, _) = aggregator();
+        let [greedy, later] = [1, 2].map(|byte| SourceName::Member(NodeId([byte; 32])));
+        for node in 0..70_000 {
+            aggregator
+                .on_line(&greedy, Record::Event(NodeEvent { at: now(), node, event: Event::Stopped }).to_json(Time(0)).get());
+        }
+        aggregator.on_line(&later, Record::Event(NodeEvent { at: now(), node: 0, event: Event::Stopped }).to_json(Time(0)).get());
+        let received = std::mem::take(&mut *lock(&events));
+        assert_eq!(received.iter().map(|event| event.node).collect::<Vec<_>>(), [1, 2]);
+    }
+
+    #[test]
+    fn new_source_takes_the_number_of_one_that_is_gone() {
+        let (aggregator, _, controls) = aggregator();
+        let [gone, new] = [1, 2].map(|byte| SourceName::Member(NodeId([byte; 32])));
+        let number = aggregator.node(&gone, 0);
+        aggregator.replace(&gone, new.clone());
+        aggregator.on_header(&new, RunInfo { nodes: vec!["late".to_owned()], ..RunInfo::default() });
+        assert_eq!(aggregator.node(&new, 0), number);
+        assert!(matches!(lock(&controls).last(), Some(RunEvent::Named { name, .. }) if name == "late"));
+    }
+
+    #[test]
+    fn event_of_any_time_is_shown() {
+        let (aggregator, events, _) = aggregator();
+        let member = SourceName::Member(NodeId([1; 32]));
+        for at in [0, i64::MAX as u64 + 1, u64::MAX] {
+            aggregator.on_line(
+                &member,
+                Record::Event(NodeEvent { at: Time(at), node: 0, event: Event::Stopped }).to_json(Time(0)).get(),
+            );
+        }
+        let received = std::mem::take(&mut *lock(&events));
+        assert!(received.len() == 3 && received.iter().all(|event| event.at <= now()), "{received:?}");
+    }
+
+    #[test]
+    fn only_members_are_named_by_their_short_id() {
+        let (aggregator, _, controls) = aggregator();
+        let run = RunInfo { nodes: vec!["alice".to_owned()], ..RunInfo::default() };
+        // A path can have as many characters as an id.
+        let path = "/".repeat(64);
+        for source in [server("one:8080"), server(&path), SourceName::Member(NodeId([0xab; 32]))] {
+            aggregator.on_line(&source, run.to_json().get());
+            aggregator.add(&source);
+        }
+        let names = lock(&controls).iter().map(|control| format!("{control:?}")).collect::<Vec<_>>().join("\n");
+        assert!(names.contains(&format!("\"alice {path}\"")) && names.contains("\"alice abababab\""), "{names}");
+    }
+
+    static CLOCK: AtomicU64 = AtomicU64::new(0);
+
+    #[test]
+    fn events_are_current_again_after_a_clock_was_changed() {
+        const HOUR: u64 = 3_600_000_000;
+        let (events, source) = (Received::default(), server("one:8080"));
+        let sink = Arc::clone(&events);
+        let output = move |line| {
+            if let Record::Event(event) = line {
+                lock(&sink).push(event)
+            }
+        };
+        let aggregator = Aggregator::new(output, 0, || Time(CLOCK.load(Ordering::Relaxed)));
+        // The clock of this machine is set forward, and then that of the node.
+        for (own, other) in [(0, 0), (HOUR, 0), (HOUR, HOUR), (HOUR, 5 * HOUR)] {
+            for second in 0..30 {
+                let since = 10 * HOUR + second * 1_000_000;
+                CLOCK.store(own + since, Ordering::Relaxed);
+                let event = NodeEvent { at: Time(other + since), node: 0, event: Event::Stopped };
+                aggregator.on_line(&source, Record::Event(event).to_json(Time(0)).get());
+            }
+            let last = lock(&events).last().unwrap().at;
+            assert_eq!(last, Time(CLOCK.load(Ordering::Relaxed)), "{own} {other}");
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! Which members are linked with each other, and which of them take blocks from the dashboard.
+//!
+//! Random links are chosen by rendezvous hashing.
+
+use crate::state::model::ClassTopology;
+use crate::topology::Topology;
+use rumormill_node::chain::NodeId;
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+/// Links of each member in a mesh. A smaller class is linked completely.
+const MESH: u32 = 32;
+/// Links that each member makes in a random topology. With three, all are connected in practice.
+const RANDOM: usize = 3;
+
+/// The links between members as pairs of positions; `None` if they find their peers themselves.
+pub fn edges(topology: ClassTopology, members: &[NodeId]) -> Option<Vec<(usize, usize)>> {
+    let count = u32::try_from(members.len()).unwrap_or(u32::MAX);
+    let regular = match topology {
+        ClassTopology::Free => return None,
+        ClassTopology::Line => Topology::Line,
+        ClassTopology::Ring => Topology::Ring,
+        ClassTopology::Star => Topology::Star,
+        ClassTopology::Mesh => Topology::Mesh { degree: (count > MESH + 1).then_some(MESH) },
+        ClassTopology::Random => return Some(random(members)),
+    };
+    Some(regular.edges(count, 0).into_iter().map(|(a, b)| (a as usize, b as usize)).collect())
+}
+
+/// Each member is linked with those that a hash of both ids selects. So the other links stay when a member comes or goes.
+fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
+    let mut edges = BTreeSet::new();
+    for (position, id) in members.iter().enumerate() {
+        let rank = |other: &usize| {
+            let mut hasher = DefaultHasher::new();
+            (id, &members[*other]).hash(&mut hasher);
+            hasher.finish()
+        };
+        let mut others: Vec<_> = (0..members.len()).filter(|other| *other != position).collect();
+        others.sort_by_cached_key(rank);
+        edges.extend(others.into_iter().take(RANDOM).map(|other| (position.min(other), position.max(other))));
+    }
+    edges.into_iter().collect()
+}
+
+/// The members that take blocks from the dashboard, although it would be a shortcut: one in each group of linked members, as far as
+/// no fault separates the groups. Members whose network allows no connections between them, or with an older program, are groups of
+/// their own.
+pub fn relays(members: &BTreeSet<u32>, links: &BTreeSet<(u32, u32)>, is_cut: impl Fn(u32, u32) -> bool) -> BTreeSet<u32> {
+    let mut groups: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();
+    let mut left = members.clone();
+    while let Some(first) = left.pop_first() {
+        let mut group = BTreeSet::from([first]);
+        let mut open = vec![first];
+        while let Some(member) = open.pop() {
+            let linked = |other: &u32| links.contains(&(member.min(*other), member.max(*other)));
+            let new: Vec<u32> = left.iter().copied().filter(linked).collect();
+            left.retain(|other| !new.contains(other));
+            group.extend(&new);
+            open.extend(new);
+        }
+        groups.insert(first, group);
+    }
+    let Some((largest, base)) = groups.iter().max_by_key(|(first, group)| (group.len(), u32::MAX - **first)) else {
+        return BTreeSet::new();
+    };
+    let is_separated = |group: &BTreeSet<u32>| group.iter().any(|member| base.iter().any(|other| is_cut(*member, *other)));
+    let others = groups.iter().filter(|(first, group)| *first != largest && !is_separated(group));
+    let mut relays: BTreeSet<u32> = others.map(|(first, _)| *first).collect();
+    if !relays.is_empty() {
+        relays.insert(*largest);
+    }
+    relays
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn members(count: u8) -> Vec<NodeId> {
+        (0..count).map(|number| NodeId([number; 32])).collect()
+    }
+
+    #[test]
+    fn random_links_connect_all_and_stay_when_a_member_leaves() {
+        let all = members(60);
+        let links = |members: &[NodeId]| -> BTreeSet<(NodeId, NodeId)> {
+            let edges = edges(ClassTopology::Random, members).unwrap();
+            edges.into_iter().map(|(a, b)| (members[a], members[b])).collect()
+        };
+        let edges: BTreeSet<_> = random(&all).into_iter().map(|(a, b)| (a as u32, b as u32)).collect();
+        assert!(relays(&(0..60).collect(), &edges, |_, _| false).is_empty(), "one group");
+        let (before, after) = (links(&all), links(&all[1..]));
+        let kept = before.intersection(&after).count();
+        assert!(kept + 12 > before.len(), "{kept} of {}", before.len());
+    }
+
+    #[test]
+    fn groups_without_a_link_are_joined_by_the_dashboard_unless_a_fault_separates_them() {
+        let members: BTreeSet<u32> = (1..=6).collect();
+        let links = BTreeSet::from([(1, 2), (2, 3), (4, 5)]);
+        assert_eq!(relays(&members, &links, |_, _| false), BTreeSet::from([1, 4, 6]));
+        let is_cut = |a: u32, b: u32| (a.min(b) <= 3) != (a.max(b) <= 3) && a.max(b) <= 5;
+        assert_eq!(relays(&members, &links, is_cut), BTreeSet::from([1, 6]), "4 and 5 are separated");
+        assert!(relays(&members, &(1..6).map(|member| (member, member + 1)).collect(), |_, _| false).is_empty());
+        assert!(relays(&BTreeSet::new(), &links, |_, _| false).is_empty());
+    }
+
+    #[test]
+    fn large_mesh_has_a_limit() {
+        let degree =
+            |count: u8| edges(ClassTopology::Mesh, &members(count)).unwrap().iter().filter(|(a, b)| *a == 0 || *b == 0).count();
+        assert_eq!((degree(33), degree(120)), (32, 32));
+    }
+}
