@@ -1,8 +1,8 @@
 //! A network in CSV, GraphML or GML. What is accepted can be written and read again.
 #![no_main]
 
-use rumormill_scenario::topology::formats::Network;
 use libfuzzer_sys::fuzz_target;
+use rumormill_scenario::topology::formats::Network;
 
 fuzz_target!(|data: &[u8]| {
     let Ok(text) = std::str::from_utf8(data) else { return };

@@ -24,7 +24,8 @@ impl Node {
             inputs.extend(outputs.into_iter().filter_map(|output| match output {
                 Output::Validate(job) => Some(Input::Validated(Arc::new(job.run()))),
                 Output::CheckTransactions { request, transactions } => {
-                    let check = |transaction: rumormill_node::chain::Transaction| (transaction, transaction.verify(self.spec.chain));
+                    let check =
+                        |transaction: rumormill_node::chain::Transaction| (transaction, transaction.verify(self.spec.chain));
                     Some(Input::TransactionsChecked { request, results: transactions.into_iter().map(check).collect() })
                 }
                 Output::Store(batch) => Some(Input::Stored(batch.blocks.iter().map(|block| block.id()).collect())),

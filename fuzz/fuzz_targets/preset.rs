@@ -1,8 +1,8 @@
 //! A preset. What is accepted can be written and read again.
 #![no_main]
 
-use rumormill_scenario::Preset;
 use libfuzzer_sys::fuzz_target;
+use rumormill_scenario::Preset;
 
 fuzz_target!(|data: &[u8]| {
     let Ok(text) = std::str::from_utf8(data) else { return };

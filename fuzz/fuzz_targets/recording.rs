@@ -1,8 +1,8 @@
 //! A recording that is replayed to its end.
 #![no_main]
 
-use rumormill_scenario::recording::Player;
 use libfuzzer_sys::fuzz_target;
+use rumormill_scenario::recording::Player;
 use std::io::Write;
 use std::time::Duration;
 
@@ -10,7 +10,8 @@ fuzz_target!(|data: &[u8]| {
     let mut file = tempfile::Builder::new().tempfile_in("/dev/shm").unwrap();
     // With the header, more inputs are recordings.
     if !data.starts_with(b"{") {
-        file.write_all(b"{\"rumormill\":\"recording\",\"version\":3,\"title\":\"x\",\"start\":1,\"nodes\":[\"a\",\"b\"]}\n").unwrap();
+        file.write_all(b"{\"rumormill\":\"recording\",\"version\":3,\"title\":\"x\",\"start\":1,\"nodes\":[\"a\",\"b\"]}\n")
+            .unwrap();
     }
     file.write_all(data).unwrap();
     let Ok(mut player) = Player::open(file.path(), Default::default()) else { return };

@@ -1,9 +1,9 @@
 //! A report that `rumormill compare` reads, and the table, page and graph from it.
 #![no_main]
 
+use libfuzzer_sys::fuzz_target;
 use rumormill::cli::compare::{Runs, side_by_side};
 use rumormill_scenario::report::{to_dot, to_html};
-use libfuzzer_sys::fuzz_target;
 use std::io::Write;
 
 fuzz_target!(|data: &[u8]| {

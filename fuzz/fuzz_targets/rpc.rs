@@ -1,11 +1,11 @@
 //! JSON-RPC requests with the token, to a server without nodes.
 #![no_main]
 
-use rumormill::rpc::{Access, Caller, Context, Methods, answer};
-use rumormill::session::{RunClock, LiveRun};
-use rumormill_scenario::{NodeClients, system_time};
-use rumormill_scenario::state::RunInfo;
 use libfuzzer_sys::fuzz_target;
+use rumormill::rpc::{Access, Caller, Context, Methods, answer};
+use rumormill::session::{LiveRun, RunClock};
+use rumormill_scenario::state::RunInfo;
+use rumormill_scenario::{NodeClients, system_time};
 use std::sync::{Arc, LazyLock};
 use tokio::runtime::{Builder, Runtime};
 

@@ -1,9 +1,9 @@
 //! The table of a mining strategy, and a pool that follows it.
 #![no_main]
 
-use rumormill_scenario::run::faults::FaultScheduler;
-use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, SimulationBackend};
 use libfuzzer_sys::fuzz_target;
+use rumormill_scenario::run::FaultScheduler;
+use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, SimulationBackend};
 use std::time::Duration;
 
 const PRESET: &str = "title = \"Strategy\"\nabout = \"\"\nseed = 1\nengine = \"simulation\"\nduration = \"1m\"\n\
