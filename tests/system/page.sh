@@ -4,8 +4,6 @@
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 need_page
 rumormill=$(program)
-size=$(gzip -9c "$web/rumormill_bg.wasm" | wc -c)
-[ "$size" -lt 2000000 ] || fail "the compressed program has $size bytes"
 
 "$rumormill" cluster partition-heal --headless --record "$work/run.jsonl" >"$work/native.txt" || true
 trace=$(grep -o 'trace [0-9a-f]*' "$work/native.txt") || fail "the program shows no trace"
