@@ -53,6 +53,7 @@ fn parse(path: &Path, text: &str, mut options: Options) -> Result<Options, Strin
                 for (action, keys) in &entries {
                     read_keys(action, keys, &mut options.keys, &report);
                 }
+                options.keys.resolve_conflicts();
                 if let Some((key, actions)) = options.keys.conflict().filter(|_| report.is_empty()) {
                     let entry = entries.iter().find(|(action, _)| actions.contains(action.get_ref()));
                     let span = entry.map_or_else(|| name.span(), |(action, keys)| action.span().start..keys.span().end);
@@ -162,6 +163,11 @@ mod tests {
         let (_, example) = section.split_once("```toml\n").unwrap();
         let options = read(example.split_once("```").unwrap().0).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(options.theme, ThemeName::Light);
+    }
+
+    #[test]
+    fn keys_that_were_free_in_earlier_releases_can_be_chosen() {
+        read("[keys]\nkill = 'i'\nrestart = 'R'\ncut = '['\nloss = ']'\n").unwrap();
     }
 
     #[test]

@@ -20,7 +20,16 @@ const fn key(code: KeyCode) -> Key {
 
 /// A binding that works everywhere.
 const fn bind(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    KeyBinding { action, name, keys, help: "", scope: Everywhere, requires: Requires::Nothing, in_footer: false }
+    KeyBinding {
+        action,
+        name,
+        keys,
+        help: "",
+        scope: Everywhere,
+        requires: Requires::Nothing,
+        in_footer: false,
+        gives_way: false,
+    }
 }
 
 /// A binding that the footer shows too.
@@ -53,6 +62,10 @@ impl KeyBinding {
 
     const fn requires(self, requires: Requires) -> Self {
         Self { requires, ..self }
+    }
+
+    const fn gives_way(self) -> Self {
+        Self { gives_way: true, ..self }
     }
 
     const fn help(self, help: &'static str) -> Self {
@@ -103,6 +116,7 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Ranking, "ranking", &[ch('R')])
         .views(&[ViewId::Cluster])
         .requires(Class)
+        .gives_way()
         .help("Shows only the ranking of a class, or the whole page again"),
     fault(Action::Partition, "partition", &[ch('p')]).help("Separates the marked nodes, or the selected one, from all others"),
     hint(Action::PreviousPanel, "panel", &[key(KeyCode::Left), ch('h')]).views(PANEL_VIEWS).help("Goes to the previous panel"),
@@ -146,9 +160,9 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Faster, "speed", &[ch('+'), ch('=')])
         .requires(Speed)
         .help("Runs at the next higher speed: up to a hundred times real time, then as fast as it can"),
-    hint(Action::SeekBack, "rewind", &[ch('[')]).requires(Live).help("Shows what happened five seconds before, while the run goes on"),
-    hint(Action::SeekForward, "rewind", &[ch(']')]).requires(Live).help("Goes five seconds forward again, up to the present"),
-    bind(Action::Describe, "description", &[ch('i')]).help("Shows the description of the run and its notes so far, and how to join a class"),
+    hint(Action::SeekBack, "rewind", &[ch('[')]).requires(Live).gives_way().help("Shows what happened five seconds before, while the run goes on"),
+    hint(Action::SeekForward, "rewind", &[ch(']')]).requires(Live).gives_way().help("Goes five seconds forward again, up to the present"),
+    bind(Action::Describe, "description", &[ch('i')]).gives_way().help("Shows the description of the run and its notes so far, and how to join a class"),
     bind(Action::PageUp, "page up", &[key(KeyCode::PageUp), ctrl('b')]).help("Moves up a page"),
     bind(Action::PageDown, "page down", &[key(KeyCode::PageDown), ctrl('f')]).help("Moves down a page"),
     bind(Action::HalfPageUp, "half page up", &[ctrl('u')]).help("Moves up half a page"),

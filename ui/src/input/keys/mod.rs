@@ -190,6 +190,9 @@ pub(crate) struct KeyBinding {
     /// One sentence.
     pub help: &'static str,
     pub in_footer: bool,
+    /// Whether it gives up a key that the user has chosen for another action. Every binding that is added after the first release
+    /// does, so that configurations remain valid.
+    pub gives_way: bool,
 }
 
 /// What receives the keys.
@@ -350,12 +353,35 @@ impl KeyMap {
         }
         // Key bindings live as long as the program.
         let keys: &'static [Key] = keys.leak();
-        let changed = self.changeable().filter(|binding| binding.action.name() == action).map(|binding| binding.keys = keys);
-        changed.count() > 0
+        let mut bindings: Vec<_> = self.changeable().filter(|binding| binding.action.name() == action).collect();
+        // A configuration that names a new action knows it, so a conflict is a mistake.
+        let is_new = bindings.iter().all(|binding| binding.gives_way);
+        for binding in &mut bindings {
+            binding.keys = keys;
+            binding.gives_way &= !is_new;
+        }
+        !bindings.is_empty()
     }
 
     /// A key that triggers two actions in the same place, if there is one, and the names of these actions.
     pub fn conflict(&self) -> Option<(String, [String; 2])> {
+        let (key, bindings) = self.ambiguous_key()?;
+        Some((key.label(GlyphSet::Ascii), bindings.map(|index| self.0[index].action.name())))
+    }
+
+    /// Takes the keys that other actions have from the bindings that earlier releases did not have. Call it after the last
+    /// [`set`](Self::set).
+    pub fn resolve_conflicts(&mut self) {
+        while let Some((key, bindings)) = self.ambiguous_key()
+            && let Some(index) = bindings.into_iter().find(|index| self.0[*index].gives_way)
+        {
+            let binding = &mut self.0[index];
+            binding.keys = binding.keys.iter().copied().filter(|other| *other != key).collect::<Vec<_>>().leak();
+        }
+    }
+
+    /// A key that triggers two actions in the same place, and the indices of their bindings.
+    fn ambiguous_key(&self) -> Option<(Key, [usize; 2])> {
         let controls = Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false };
         let run = Snapshot { controls, ..Snapshot::default() };
         let class = Snapshot { ranking: Some(Vec::new()), ..run.clone() };
@@ -367,14 +393,12 @@ impl KeyMap {
             InputMode::PopUp,
         ]);
         for (mode, snapshot) in modes.flat_map(|mode| [(mode, &run), (mode, &class), (mode, &replay)]) {
-            let mut seen: Vec<(Key, Action)> = Vec::new();
-            for binding in self.0.iter().filter(|binding| binding.is_enabled(mode, snapshot)) {
+            let mut seen: Vec<(Key, usize)> = Vec::new();
+            for (index, binding) in self.0.iter().enumerate().filter(|(_, binding)| binding.is_enabled(mode, snapshot)) {
                 for key in binding.keys {
                     match seen.iter().find(|(known, _)| known == key) {
-                        Some((_, other)) if *other != binding.action => {
-                            return Some((key.label(GlyphSet::Ascii), [other.name(), binding.action.name()]));
-                        }
-                        _ => seen.push((*key, binding.action)),
+                        Some((_, other)) if self.0[*other].action != binding.action => return Some((*key, [*other, index])),
+                        _ => seen.push((*key, index)),
                     }
                 }
             }

@@ -35,6 +35,23 @@ fn users_can_change_keys() {
 }
 
 #[test]
+fn newer_bindings_give_way_to_the_keys_of_the_user() {
+    let [run, _] = snapshots();
+    let changed = |action, key: Key| {
+        let mut keys = KeyMap::default();
+        keys.set(action, &[key]);
+        keys.resolve_conflicts();
+        keys
+    };
+    for (action, key) in [("kill", "i"), ("kill", "R"), ("kill", "["), ("kill", "]"), ("seek-back", "x")] {
+        let key = key.parse().unwrap();
+        let keys = changed(action, key);
+        assert_eq!((keys.lookup(key, InputMode::View(ViewId::Cluster), &run), keys.conflict()), (Some(Action::Kill), None));
+    }
+    assert!(changed("describe", "x".parse().unwrap()).conflict().is_some());
+}
+
+#[test]
 fn key_labels_are_parsed() {
     for key in KEY_BINDINGS.iter().flat_map(|binding| binding.keys) {
         assert_eq!(key.label(GlyphSet::Ascii).parse(), Ok(*key));
