@@ -44,6 +44,9 @@ pub const MIN_BANDWIDTH: u64 = 125;
 /// Highest bandwidth of a link in bytes per second: 100 Gbit/s. Above it, limiting has no effect.
 pub const MAX_BANDWIDTH: u64 = 12_500_000_000;
 
+/// Highest limit of what a node sends, in bytes per second: any size that can be written. A limit may be above the speed of all links.
+pub const MAX_SEND_BANDWIDTH: u64 = 9_000_000_000_000_000;
+
 /// Lowest limit of what a node sends, in bytes per second. Below it, messages are cut into very small parts.
 pub const MIN_SEND_BANDWIDTH: u64 = 32_000;
 

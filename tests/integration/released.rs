@@ -149,6 +149,19 @@ fn store_of_format_1_is_migrated_and_continues() {
 }
 
 #[test]
+fn store_with_a_payment_continues() {
+    let node = Node {
+        release: "4b1b7f4a",
+        id: "7af33dd483442b46d3da62edbc47e77125cba0423a35b9f3ba043f73be6dc55d",
+        height: 10,
+        tip: "0005710b55a40eb0265f9f81ebc25cfa5d8cc57914a44ba1309d2b8b145a1f25",
+        peer: "127.0.0.1:28112",
+        is_upgraded: false,
+    };
+    node.check(|_| {});
+}
+
+#[test]
 fn wallets_have_the_same_accounts() {
     let directory = tempfile::tempdir().unwrap();
     for (name, account) in [("wallet-plain", "75f421c6"), ("wallet-encrypted", ACCOUNT)] {
@@ -159,28 +172,56 @@ fn wallets_have_the_same_accounts() {
     }
 }
 
-#[test]
-fn recording_can_be_replayed() {
-    let compressed = released("113ffc67/hello.jsonl.gz");
-    let output = succeed(rumormill(), &["replay", compressed.to_str().unwrap(), "--headless", "--speed", "100x"]);
-    assert!(output.contains("n0 mined block 25"), "{output}");
+/// The releases that ran the preset `hello`, and the height that it reached.
+const HELLO_RUNS: [(&str, u64); 2] = [("113ffc67", 25), ("4b1b7f4a", 5)];
 
-    let directory = tempfile::tempdir().unwrap();
-    let path = directory.path().join("hello.jsonl");
-    unpack(&compressed, &path);
-    let mut player = Player::open(&path, LogLevel::Info).unwrap();
-    player.seek(Duration::MAX).unwrap();
-    let end = player.snapshot();
-    assert_eq!(end.nodes.iter().map(|node| node.height).collect::<Vec<_>>(), [25; 3]);
-    assert!(end.recording.as_ref().is_some_and(|recording| !recording.truncated));
+#[test]
+fn recordings_can_be_replayed() {
+    for (release, height) in HELLO_RUNS {
+        let compressed = released(release).join("hello.jsonl.gz");
+        let output = succeed(rumormill(), &["replay", compressed.to_str().unwrap(), "--headless", "--speed", "100x"]);
+        assert!(output.contains(&format!("n0 mined block {height}")), "{output}");
+
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("hello.jsonl");
+        unpack(&compressed, &path);
+        let mut player = Player::open(&path, LogLevel::Info).unwrap();
+        player.seek(Duration::MAX).unwrap();
+        let end = player.snapshot();
+        assert_eq!(end.nodes.iter().map(|node| node.height).collect::<Vec<_>>(), [height; 3]);
+        assert!(end.recording.as_ref().is_some_and(|recording| !recording.truncated));
+    }
 }
 
 #[test]
-fn report_can_be_compared() {
-    let report = released("113ffc67/hello-report.json");
-    let output = succeed(rumormill(), &["compare", report.to_str().unwrap(), report.to_str().unwrap()]);
-    let blocks = output.lines().find(|line| line.starts_with("blocks")).unwrap();
-    assert_eq!(blocks.split_whitespace().filter(|word| *word == "25").count(), 2, "{output}");
+fn reports_can_be_compared() {
+    for (release, height) in HELLO_RUNS {
+        let report = released(release).join("hello-report.json");
+        let output = succeed(rumormill(), &["compare", report.to_str().unwrap(), report.to_str().unwrap()]);
+        let blocks = output.lines().find(|line| line.starts_with("blocks")).unwrap();
+        assert_eq!(blocks.split_whitespace().filter(|word| word.parse() == Ok(height)).count(), 2, "{output}");
+    }
+}
+
+#[test]
+fn studies_keep_their_columns_and_do_not_mix_versions() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("runs.csv");
+    let arguments = ["sweep", "partition-heal", "--vary", "relay.fan_out=1", "--seeds", "1..1", "--out", path.to_str().unwrap()];
+    let old = fs::read_to_string(released("4b1b7f4a/runs.csv")).unwrap();
+
+    succeed(rumormill(), &arguments);
+    let new = fs::read_to_string(&path).unwrap();
+    let columns: Vec<_> = new.lines().next().unwrap().split(',').collect();
+    for column in old.lines().next().unwrap().split(',') {
+        assert!(columns.contains(&column), "the column {column} is gone");
+    }
+
+    fs::write(&path, &old).unwrap();
+    let mut command = rumormill();
+    command.args(arguments);
+    let (code, _, errors) = run(command);
+    assert_eq!((code, fs::read_to_string(&path).unwrap()), (Some(2), old), "{errors}");
 }
 
 /// Reads each `presets/*.toml` of each release, so that a new file needs no new test.
@@ -196,12 +237,12 @@ fn presets_are_valid() {
             read += 1;
         }
     }
-    assert!(read >= 30, "only {read} presets were found");
+    assert!(read >= 100, "only {read} presets were found");
 }
 
 #[test]
 fn node_files_and_arguments_of_earlier_releases_are_accepted() {
-    for commit in ["18bfe24", "113ffc67"] {
+    for commit in ["18bfe24", "113ffc67", "4b1b7f4a"] {
         let mut command = rumormill();
         command.args(["node", "--print-config", "--config"]).arg(released(commit).join("node.toml"));
         let (code, _, errors) = run(command);
@@ -214,4 +255,12 @@ fn node_files_and_arguments_of_earlier_releases_are_accepted() {
             assert_eq!(code, Some(0), "{line}: {errors}");
         }
     }
+}
+
+#[test]
+fn limits_of_the_bandwidth_can_be_above_that_of_links() {
+    let arguments =
+        ["node", "--ephemeral", "--print-config", "--relay-bandwidth", "100 GB/s", "--relay-peer-bandwidth", "20 GB/s"];
+    let output = succeed(rumormill(), &arguments);
+    assert!(output.contains("relay_bandwidth = \"100 GB/s\""), "{output}");
 }

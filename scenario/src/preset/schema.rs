@@ -303,7 +303,7 @@ pub(super) mod tests {
         }
     }
 
-    /// If this fails, a name is missing that an earlier release accepted: add it to `scenario/src/renamed.rs`.
+    /// If this fails, a name is missing that an earlier release accepted: add it to `renamed.rs`.
     #[test]
     fn names_of_earlier_releases_are_known() {
         let mut known = BTreeSet::new();
@@ -311,6 +311,7 @@ pub(super) mod tests {
         let released = [
             include_str!("../../../tests/fixtures/released/18bfe24/preset-names.txt"),
             include_str!("../../../tests/fixtures/released/113ffc67/preset-names.txt"),
+            include_str!("../../../tests/fixtures/released/4b1b7f4a/preset-names.txt"),
         ];
         for line in released.into_iter().flat_map(str::lines) {
             let (path, value) = line.split_once(" = ").map_or((line, None), |(path, value)| (path, Some(value)));

@@ -1,7 +1,7 @@
 //! Parameters of nodes. Presets and `node.toml` have the same tables, and [`shared_keys`](super::shared_keys) makes them variables
 //! and arguments of a single node. A default that depends on the profile or is no value of the key stands in words in `x-default`.
 
-use crate::limits::{MAX_CONNECTIONS, MAX_LATENCY, MIN_SEND_BANDWIDTH};
+use crate::limits::{MAX_CONNECTIONS, MAX_LATENCY, MAX_SEND_BANDWIDTH, MIN_SEND_BANDWIDTH};
 use crate::values::units::{UNLIMITED, bandwidth_limit, duration};
 use rumormill_node::proto::{self, Config};
 use schemars::JsonSchema;
@@ -38,11 +38,11 @@ pub struct Relay {
     pub mesh: u32,
     /// The most that a node sends to all peers together.
     #[schemars(extend("x-default" = "unlimited, or 10 MiB/s for a single node with the public profile"))]
-    #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
+    #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
     /// The most that a node sends to one peer.
     #[schemars(extend("x-default" = "unlimited, or 1 MiB/s for a single node with the public profile"))]
-    #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
+    #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH, "maximum" = MAX_SEND_BANDWIDTH))]
     pub peer_bandwidth: Option<u64>,
 }
 
