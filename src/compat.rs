@@ -18,22 +18,39 @@ pub mod run_state {
     pub use crate::session::{EventLine, LiveRun as RunState, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
 }
 
-#[deprecated(since = "0.1.1", note = "use the crate `rumormill-scenario`")]
+#[deprecated(
+    since = "0.1.1",
+    note = "use the crate `rumormill-scenario`, where `PeerCommand` is `NodeCommand`, and `Event::NAMES` for `EVENTS`"
+)]
 pub mod scenario {
-    pub use rumormill_scenario::*;
+    pub use rumormill_scenario::{NodeCommand as PeerCommand, node_command as peer_command, *};
+
+    /// The kinds of events.
+    pub const EVENTS: &[&str] = rumormill_node::proto::Event::NAMES;
 }
 
 #[deprecated(since = "0.1.1", note = "use `state` and `recording` of the crate `rumormill-scenario`, and `session::log`")]
 pub mod telemetry {
     pub use crate::session::log;
     pub use rumormill_scenario::telemetry::*;
+
+    pub mod limits {
+        pub use crate::session::log::{LOG_BYTES, LOG_FILES};
+        pub use rumormill_scenario::telemetry::limits::*;
+    }
+}
+
+/// What [`rpc`](crate::rpc) re-exports, because it was defined there.
+pub(crate) mod moved_from_rpc {
+    #[deprecated(since = "0.1.1", note = "use `session::EventLine`")]
+    pub use crate::session::EventLine;
 }
 
 /// What [`watch`](crate::watch) re-exports, because it was defined there.
 pub(crate) mod moved_from_watch {
     #[deprecated(since = "0.1.1", note = "use `rumormill_scenario::class`")]
     pub use rumormill_scenario::class::{
-        Aggregator, Class, ClassReport, Collector, Follower, MAX_NAME, Members, SourceName, is_in_name,
+        Aggregator, Class, ClassReport, Collector, Follower, MAX_NAME, Members, Reporter, SourceName, is_in_name,
     };
 }
 

@@ -82,7 +82,9 @@ pub mod telemetry {
 
 #[deprecated(since = "0.1.1", note = "use `preset`, and `values::LinkChange`")]
 pub mod timeline {
-    pub use crate::preset::{EngineKind, Fault, FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry};
+    pub use crate::preset::{
+        Adversaries, AttackKind, EngineKind, Fault, FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry,
+    };
     pub use crate::values::LinkChange;
 }
 

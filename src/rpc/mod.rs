@@ -17,6 +17,7 @@ mod server;
 #[cfg(not(feature = "rpc"))]
 mod without_server;
 
+pub use crate::compat::moved_from_rpc::*;
 #[cfg(feature = "rpc")]
 pub use client::is_server;
 pub use files::{Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable};

@@ -4,3 +4,6 @@
 #[cfg(doctest)]
 #[doc = include_str!("../custom-protocols.md")]
 struct Documentation;
+
+#[cfg(test)]
+mod paths;
