@@ -14,7 +14,7 @@ use tracing_appender::rolling::{RollingFileAppender, Rotation};
 const PREFIX: &str = "rumormill";
 const SUFFIX: &str = "log";
 /// Daily log files that are kept.
-const LOG_FILES: usize = 7;
+pub const LOG_FILES: usize = 7;
 /// Records that wait for the disk. Later ones are dropped and counted.
 const WAITING_RECORDS: usize = 16_384;
 

@@ -3,6 +3,8 @@
 
 mod files;
 
+pub use files::LOG_FILES;
+
 use files::{DailyFiles, WriterThread};
 use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
 use rumormill_scenario::preset::renamed::rename_modules;
@@ -19,7 +21,7 @@ use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{Registry, fmt, registry, reload};
 
 /// Bytes logged in a day by all runs with the same data directory. A quiet node writes about 3 MiB at level info.
-const LOG_BYTES: u64 = 32 << 20;
+pub const LOG_BYTES: u64 = 32 << 20;
 
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
