@@ -3,9 +3,8 @@
 
 use libfuzzer_sys::fuzz_target;
 use rumormill::session::{LiveRun, RunClock};
-use rumormill::watch::{Aggregator, SourceName};
 use rumormill_node::chain::NodeId;
-use rumormill_scenario::class::Reporter;
+use rumormill_scenario::class::{Aggregator, Reporter, SourceName};
 use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::system_time;
 use std::sync::{Arc, LazyLock};
