@@ -26,6 +26,19 @@ fn production_code(path: &Path) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
+#[test]
+fn modules_have_one_style_and_folders_say_what_they_do() {
+    for path in ["src", "node/src", "scenario/src", "ui/src", "web/src"].iter().flat_map(|source| rust_files(&root().join(source))) {
+        let (name, text) = (path.display(), fs::read_to_string(&path).unwrap());
+        assert!(!text.contains("#[path"), "{name} has a path attribute");
+        assert!(!path.with_extension("").is_dir(), "{name} has children: make it the mod.rs of its folder");
+        assert!(!name.to_string().ends_with("_tests.rs"), "{name}: tests are inline or in a tests.rs");
+        if path.ends_with("mod.rs") && !production_code(&path).is_empty() {
+            assert!(text.starts_with("//! "), "{name} does not say what its folder does");
+        }
+    }
+}
+
 /// The modules of `rumormill-scenario`. Each uses only those before it.
 const SCENARIO: [&str; 11] =
     ["limits", "values", "topology", "preset", "state", "measure", "run", "recording", "report", "class", "testing"];
