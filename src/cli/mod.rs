@@ -173,7 +173,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         Subcommand::Preset(command) => preset::run(&command),
         Subcommand::Completions(arguments) => Ok(generate::completions(&arguments)),
         Subcommand::Man(arguments) => generate::manual(&arguments),
-        Subcommand::NodeChild => cluster::run_child(shutdown),
+        Subcommand::NodeChild => crate::session::cluster::run_child(shutdown),
     };
     let exit_code = result.unwrap_or_else(|error| {
         write_stderr(format_args!("error: {error}"));

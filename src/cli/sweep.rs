@@ -1,8 +1,9 @@
 //! `rumormill sweep`: runs a preset with many settings and seeds, and writes a row for each run.
 
-use super::cluster::{INTERRUPTED, seed_range};
+use super::cluster::seed_range;
 use crate::error::CliError;
 use crate::output::write_stderr;
+use crate::session::cluster::INTERRUPTED;
 use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{signals, start_runtime};
 use crate::study::design::{Shard, Study};

@@ -3,6 +3,7 @@
 //! A single node, a cluster, `watch` and a replay share this. Each follower has its own bounded queue and thread, so none of them
 //! delays a node; a simulation waits for them instead. A signal, a key, a closed pipe or a panic triggers the one shutdown.
 
+pub(crate) mod cluster;
 pub(crate) mod display;
 mod live_run;
 pub mod log;

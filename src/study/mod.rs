@@ -8,6 +8,7 @@ pub mod design;
 mod page;
 mod results;
 pub mod runs;
+pub mod seeds;
 mod summary;
 pub mod sweep;
 pub mod vary;

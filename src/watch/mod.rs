@@ -3,6 +3,8 @@
 //! `rumormill watch` follows nodes through their RPC servers, and connects again with exponential back-off. A node that joins a
 //! [class](rumormill_scenario::class) sends its events over the peer-to-peer network instead, and gets them from the run of its session.
 
+#[cfg(feature = "rpc")]
+pub(crate) mod dashboard;
 mod feed;
 #[cfg(feature = "rpc")]
 mod remote;

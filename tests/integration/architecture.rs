@@ -28,7 +28,9 @@ fn production_code(path: &Path) -> String {
 
 #[test]
 fn modules_have_one_style_and_folders_say_what_they_do() {
-    for path in ["src", "node/src", "scenario/src", "ui/src", "web/src"].iter().flat_map(|source| rust_files(&root().join(source))) {
+    for path in
+        ["src", "node/src", "scenario/src", "ui/src", "web/src"].iter().flat_map(|source| rust_files(&root().join(source)))
+    {
         let (name, text) = (path.display(), fs::read_to_string(&path).unwrap());
         assert!(!text.contains("#[path"), "{name} has a path attribute");
         assert!(!path.with_extension("").is_dir(), "{name} has children: make it the mod.rs of its folder");

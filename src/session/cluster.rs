@@ -1,0 +1,252 @@
+//! Runs the nodes of a preset in a session: in a simulation, in this process, or in one process each.
+
+use super::display::DisplayArguments;
+use super::rpc::start_for_cluster;
+use super::shutdown::{Reason, Shutdown};
+use super::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
+use crate::error::CliError;
+use crate::output::report::{self, ReportArguments};
+use crate::output::write_stderr;
+use crate::rpc;
+use crate::study::runs;
+use rumormill_node::net::Workers;
+use rumormill_node::proto::{ProtocolFactories, Time};
+use rumormill_node::store::StoreError;
+use rumormill_scenario::preset::{EngineKind, TimelineEntry};
+use rumormill_scenario::report::Report;
+use rumormill_scenario::state::model::{LogLevel, UserCommand, Verdict};
+use rumormill_scenario::state::{RunEvent, RunInfo};
+use rumormill_scenario::values::format_duration;
+use rumormill_scenario::{
+    Backend, Outcome, Plan, Preset, Readers, RunDirectory, RunListener, RunSettings, ScenarioRunner, SocketBackend, Speed,
+};
+use std::io::IsTerminal;
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+use tokio::runtime::Handle;
+
+/// Minimum number of initial blocks for which a message explains the delay.
+const LONG_CHAIN: u32 = 1_000;
+
+/// The exit code of a run with `--duration` or `--seeds`, or of a study, that the user ended before its verdict, as shells use it for
+/// Ctrl-C.
+pub const INTERRUPTED: u8 = 130;
+
+/// How a preset runs. The arguments of `rumormill cluster` with the same names describe the fields.
+pub struct Cluster<'a> {
+    pub protocols: &'a ProtocolFactories,
+    pub runtime: &'a Handle,
+    pub processes: bool,
+    pub duration: Option<Duration>,
+    pub speed: Option<Speed>,
+    pub record: Option<&'a Path>,
+    pub keep: bool,
+    pub rpc: Option<u16>,
+    pub readonly: bool,
+    pub reports: &'a ReportArguments,
+    pub display: &'a DisplayArguments,
+}
+
+impl Cluster<'_> {
+    /// Runs until the end or the shutdown, and reports the result.
+    pub fn run(&self, preset: &Preset, mut backend: Box<dyn Backend>, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+        let mut plan = Plan::new(preset);
+        self.reports.prepare(&mut plan);
+        let start = backend.start_time();
+        let virtual_time = preset.engine == EngineKind::Simulation;
+        let speed = self.speed(self.display.format().is_some());
+        let info = RunInfo::new(preset, plan.count, start, if virtual_time { speed } else { Speed::REAL });
+        let clock = RunClock::starting_at(start);
+        let mut session = Session::new(info, clock, self.display, self.record, self.rpc.is_some(), |_| {})?;
+        let format = session.format;
+        let readers = Readers {
+            observers: session.reads_traffic() || self.display.line_level() > LogLevel::Info,
+            lines: format.is_some(),
+            charts: self.reports.has_charts(),
+        };
+        let settings = self.run_settings(preset, &plan, format.is_some(), readers);
+
+        let (sender, commands) = mpsc::channel();
+        let rpc = match self.rpc.zip(session.outputs.state.clone()) {
+            Some((port, run)) => {
+                let sender = sender.clone();
+                // The run may have ended already.
+                let commands = Box::new(move |request| drop(sender.send(request)));
+                let (nodes, is_readonly) = (backend.clients(), self.readonly);
+                let context = rpc::Context { run, nodes, commands: Some(commands), set_log_level: None, is_readonly };
+                Some(start_for_cluster(port, context, start)?)
+            }
+            None => None,
+        };
+        let listener = Arc::new(ClusterListener {
+            outputs: Arc::clone(&session.outputs),
+            has_dashboard: format.is_none(),
+            // The lines go to a file or a pipe, and the terminal would show nothing.
+            show_progress: format.is_some()
+                && virtual_time
+                && !std::io::stdout().is_terminal()
+                && std::io::stderr().is_terminal(),
+            shutdown: Arc::clone(&shutdown.flag),
+        });
+        let controls = rumormill_scenario::supported_controls(preset.engine, self.readonly);
+        let on_command = move |command: UserCommand| drop(sender.send(command.into()));
+        session.show(self.display, controls, on_command, shutdown.clone())?;
+
+        let saved_preset = preset.clone();
+        let directory = std::env::current_dir().unwrap_or_default();
+        let save = Box::new(move |faults: &[TimelineEntry]| rumormill_scenario::save_preset(&saved_preset, faults, &directory));
+        let runner = ScenarioRunner::new(backend.as_mut(), &plan, settings, session.outputs.sinks(), listener, save);
+        let (outcome, checker, _) = runner.run(&commands, &shutdown.flag);
+        if outcome.has_verdict {
+            shutdown.trigger(Reason::TimeUp);
+        }
+        if let Some(rpc) = rpc {
+            rpc.stop();
+        }
+        backend.stop();
+        let last = session.close(start + backend.elapsed());
+
+        let report = Report { preset, plan: &plan, outcome: &outcome, facts: checker.facts() };
+        if self.duration.is_some() || format.is_some() || outcome.has_failed() {
+            report::print(format, &report);
+        }
+        if let Some(last) = last {
+            report::print_summary(&last, None, self.record);
+        }
+        self.reports.write(&report)?;
+        let is_missing = self.duration.is_some() && !outcome.has_verdict;
+        let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
+        Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp)))
+    }
+
+    pub fn create_backend(&self, preset: &Preset) -> Result<Box<dyn Backend>, CliError> {
+        if preset.chain.blocks >= LONG_CHAIN {
+            write_stderr(format_args!("mining the first {} blocks of the chain…", preset.chain.blocks));
+        }
+        Ok(match preset.engine {
+            EngineKind::Simulation => Box::new(runs::simulation(preset, self.protocols)),
+            EngineKind::Sockets if self.processes => Box::new(start_processes(preset)?),
+            EngineKind::Sockets => Box::new(SocketBackend::in_process(
+                preset,
+                self.protocols.clone(),
+                Workers::new(thread_count()),
+                self.runtime.clone(),
+            )),
+        })
+    }
+
+    fn speed(&self, headless: bool) -> Speed {
+        self.speed.unwrap_or(if headless { Speed::FULL } else { Speed::REAL })
+    }
+
+    pub fn run_settings(&self, preset: &Preset, plan: &Plan, headless: bool, readers: Readers) -> RunSettings {
+        let ends_by_itself = headless && (preset.engine == EngineKind::Simulation || !plan.expectations.is_empty());
+        let duration = self.duration.or(plan.duration).or_else(|| ends_by_itself.then(|| plan.default_duration()));
+        RunSettings {
+            duration,
+            end_after_verdict: self.duration.is_some() || headless,
+            keep_if_failed: self.keep,
+            speed: self.speed(headless),
+            readonly: self.readonly,
+            readers,
+            pauses: !headless,
+        }
+    }
+}
+
+/// The exit code of a run. `is_missing`: the user requested a verdict, but ended the run before.
+pub fn exit_code(has_failed: bool, is_missing: bool, reason: Reason) -> ExitCode {
+    match reason {
+        _ if has_failed => ExitCode::FAILURE,
+        Reason::Signal | Reason::Quit if is_missing => ExitCode::from(INTERRUPTED),
+        _ => reason.exit_code(),
+    }
+}
+
+/// Prepares a process for each node, with data in a temporary directory. Removes the directories of runs that were killed.
+fn start_processes(preset: &Preset) -> Result<SocketBackend, CliError> {
+    let failed = |error: String| CliError::Runtime(format!("--processes: {error}"));
+    let program = std::env::current_exe().map_err(|error| failed(format!("cannot find the path of this program: {error}")))?;
+    let parent = std::env::temp_dir();
+    let directory = RunDirectory::create(&parent).map_err(|error| match error {
+        StoreError::NotWritable { reason, .. } => {
+            failed(format!("cannot write to {}: {reason}. Set TMPDIR to another directory", parent.display()))
+        }
+        error => failed(error.to_string()),
+    })?;
+    for path in directory.remove_abandoned() {
+        write_stderr(format_args!("removed {}, left by a run that was killed", path.display()));
+    }
+    Ok(SocketBackend::processes(preset, program, directory))
+}
+
+/// Runs one node of `cluster --processes` until its parent process stops it or ends.
+pub fn run_child(shutdown: Shutdown) -> Result<ExitCode, CliError> {
+    // Many of these processes share the machine.
+    const THREADS: usize = 1;
+    let runtime = start_runtime(THREADS)?;
+    let _context = runtime.enter();
+    signals::listen_as_child(shutdown.clone())?;
+    let setup = rumormill_scenario::read_setup().map_err(CliError::Usage)?;
+    let result = rumormill_scenario::run_child(&setup, &runtime, Workers::new(THREADS), shutdown.wait());
+    result.map_err(|error| CliError::Runtime(error.to_string()))?;
+    Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code))
+}
+
+/// Passes what happens in a run to the dashboard, the recording and the terminal.
+struct ClusterListener {
+    outputs: Arc<Outputs>,
+    has_dashboard: bool,
+    show_progress: bool,
+    shutdown: Arc<AtomicBool>,
+}
+
+impl RunListener for ClusterListener {
+    fn follows_expectations(&self) -> bool {
+        self.outputs.records_state()
+    }
+
+    fn control(&self, at: Time, control: RunEvent) {
+        self.outputs.control_at(at, control);
+    }
+
+    fn set_time(&self, now: Time, lag: Duration) {
+        self.outputs.clock.set(now, lag);
+    }
+
+    fn wait_until_caught_up(&self) {
+        self.outputs.wait_until_caught_up(&self.shutdown);
+    }
+
+    fn progress(&self, so_far: &Outcome, end: Option<Duration>) {
+        if !self.show_progress {
+            return;
+        }
+        let whole_seconds = |time: Duration| format_duration(Duration::from_secs(time.as_secs()));
+        let end = end.map_or_else(String::new, |end| format!(" of {}", whole_seconds(end)));
+        let [met, missed, pending] = [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| so_far.count(verdict));
+        write_stderr(format_args!(
+            "{}{end}: {}; {met} met, {missed} missed, {pending} pending",
+            whole_seconds(so_far.elapsed),
+            so_far.tips.summary()
+        ));
+    }
+
+    fn on_failed_run_kept(&self, outcome: &Outcome) {
+        if self.has_dashboard {
+            let text = "the run failed; --keep leaves the nodes running until you quit".to_owned();
+            return self.outputs.control(RunEvent::Notice { text });
+        }
+        let missed = outcome.lines.iter().filter(|line| line.verdict == Verdict::Missed);
+        let missed: Vec<_> = missed.map(|line| format!("missed: {} ({})", line.text, line.measured)).collect();
+        let reason = if missed.is_empty() { outcome.tips.to_string() } else { missed.join("; ") };
+        write_stderr(format_args!(
+            "the run failed: {reason}\n--keep leaves the nodes running. Press Ctrl-C, or send SIGTERM to process {}, to stop them and print \
+             the report",
+            std::process::id()
+        ));
+    }
+}

@@ -1,0 +1,109 @@
+//! `cluster --seeds`: one preset with several seeds, and the mean of the results.
+
+use super::compare::{self, Runs};
+use super::runs::{self, FinishedRun};
+use crate::error::CliError;
+use crate::output::progress::replace_line;
+use crate::output::{write_stderr, write_stdout};
+use crate::session::cluster::{Cluster, exit_code};
+use crate::session::shutdown::{Reason, Shutdown};
+use rumormill_scenario::state::Format;
+use rumormill_scenario::{Outcome, Plan, Preset, Readers, RunListener};
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+/// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports the runs that are complete.
+pub fn run(
+    cluster: &Cluster<'_>,
+    preset: &Preset,
+    seeds: RangeInclusive<u64>,
+    shutdown: &Shutdown,
+) -> Result<ExitCode, CliError> {
+    let is_json = cluster.display.format() == Some(Format::Json);
+    let count = (seeds.end() - seeds.start()).saturating_add(1);
+    let readers = Readers { charts: cluster.reports.has_charts(), ..Readers::default() };
+    let progress = Arc::new(AtomicU64::new(0));
+    let work = |seed: u64| {
+        let _context = cluster.runtime.enter();
+        let preset = Preset { seed, ..preset.clone() };
+        let mut plan = Plan::new(&preset);
+        cluster.reports.prepare(&mut plan);
+        let settings = cluster.run_settings(&preset, &plan, true, readers);
+        let mut backend = cluster.create_backend(&preset)?;
+        let listener = Arc::new(SeedProgress { all: Arc::clone(&progress), own: AtomicU64::new(0) });
+        let run = runs::finish(backend.as_mut(), &preset, &plan, settings, listener.clone(), &shutdown.flag);
+        listener.set(100);
+        Ok((seed, run))
+    };
+    let (mut reports, mut has_failed, mut error) = (Vec::new(), false, None);
+    let mut show = |run: FinishedRun| {
+        replace_line("");
+        write_stdout(&if is_json { format!("{}\n", serde_json::json!(run.report)) } else { format!("{}\n", run.line) });
+        has_failed |= run.has_failed;
+        let written = cluster.reports.write_arrivals(reports.is_empty(), |out| out.write_all(&run.arrivals));
+        reports.push(run.report);
+        written
+    };
+    let fail = |error: &mut Option<CliError>, failed| {
+        error.get_or_insert(failed);
+        shutdown.flag.store(true, Ordering::Release);
+    };
+    // Runs are shown in the order of their seeds, and wait for earlier ones.
+    let (mut waiting, mut next) = (BTreeMap::new(), *seeds.start());
+    runs::for_each(runs::parallel_runs(preset), seeds, &shutdown.flag, work, |result| match result {
+        Some(Ok((seed, run))) if run.is_complete => {
+            waiting.insert(seed, run);
+            while let Some(run) = waiting.remove(&next) {
+                show(run).unwrap_or_else(|failed| fail(&mut error, failed));
+                next = next.wrapping_add(1);
+            }
+        }
+        Some(Err(failed)) => fail(&mut error, failed),
+        _ => replace_line(&format!("{}% of {count} runs", progress.load(Ordering::Relaxed) / count)),
+    })?;
+    replace_line("");
+    waiting.into_values().for_each(|run| show(run).unwrap_or_else(|failed| fail(&mut error, failed)));
+    let completed = reports.len() as u64;
+    let is_missing = completed < count;
+    if is_missing {
+        write_stderr(format_args!("ended after {completed} of {count} runs"));
+    }
+    if completed > 0 {
+        let name = if is_missing { format!("{completed} of {count} runs") } else { format!("{count} runs") };
+        let runs = Runs { name, reports };
+        if !is_json {
+            write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
+        }
+        cluster.reports.write_runs(&runs.reports)?;
+    }
+    error.map_or_else(|| Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp))), Err)
+}
+
+/// Measures the progress of one of several runs.
+struct SeedProgress {
+    /// The percentages of all runs, added up.
+    all: Arc<AtomicU64>,
+    own: AtomicU64,
+}
+
+impl SeedProgress {
+    fn set(&self, percent: u64) {
+        let before = self.own.fetch_max(percent, Ordering::Relaxed);
+        self.all.fetch_add(percent.saturating_sub(before), Ordering::Relaxed);
+    }
+}
+
+impl RunListener for SeedProgress {
+    fn follows_expectations(&self) -> bool {
+        false
+    }
+
+    fn progress(&self, so_far: &Outcome, end: Option<Duration>) {
+        let part = end.map_or(0.0, |end| so_far.elapsed.as_secs_f64() / end.as_secs_f64().max(0.001));
+        self.set(((part * 100.0) as u64).min(100));
+    }
+}
