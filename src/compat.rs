@@ -126,3 +126,7 @@ pub(crate) mod moved_from_compare {
         figures_side_by_side(&typed(columns), &shown.collect::<Vec<_>>())
     }
 }
+
+// The guard had these traits before it contained that of `tracing-appender`. A panic cannot leave it half changed.
+impl std::panic::RefUnwindSafe for crate::session::log::LogGuard {}
+impl std::panic::UnwindSafe for crate::session::log::LogGuard {}
