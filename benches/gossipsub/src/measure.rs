@@ -1,8 +1,8 @@
 //! One round of one system: starts it, publishes messages, and measures.
 
-use rumormill_node::testing::bench::processor_time;
 use crate::deliveries::{Deliveries, message};
 use crate::{Graph, LARGE_BYTES, Publish, Result, System, flood, gossipsub, rumormill};
+use rumormill_node::testing::bench::processor_time;
 use rumormill_node::wire::limits::MAX_DATA;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
