@@ -218,10 +218,14 @@ fn studies_keep_their_columns_and_do_not_mix_versions() {
     }
 
     fs::write(&path, &old).unwrap();
-    let mut command = rumormill();
-    command.args(arguments);
-    let (code, _, errors) = run(command);
-    assert_eq!((code, fs::read_to_string(&path).unwrap()), (Some(2), old), "{errors}");
+    // The file has the seeds 1 and 2: they are shown, and a third one is not added.
+    for (seeds, expected) in [("1..2", 0), ("1..3", 2)] {
+        let mut command = rumormill();
+        command.args(arguments.map(|argument| if argument == "1..1" { seeds } else { argument }));
+        let (code, _, errors) = run(command);
+        assert!(code == Some(expected) && errors.contains("results of version 0.1.0"), "{code:?}: {errors}");
+        assert_eq!(fs::read_to_string(&path).unwrap(), old);
+    }
 }
 
 /// Reads each `presets/*.toml` of each release, so that a new file needs no new test.
