@@ -5,7 +5,7 @@ use crate::config::values::coins;
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::{AccountInfo, History};
-use crate::wallet::{SMALLEST, WalletFile, account, transfer};
+use crate::wallet::{MAX_CONFIRMATIONS, SMALLEST, WalletFile, account, transfer};
 use rumormill_node::chain::{AccountId, ChainSpec};
 use rumormill_scenario::values::format;
 use serde_json::json;
@@ -31,6 +31,7 @@ pub struct WalletArguments {
 Examples:
   rumormill pay 8f3a...c21e 12.50
   rumormill pay 8f3a...c21e 12.50 --fee 0.05 --wait --node 8081
+  rumormill pay 8f3a...c21e 12.50 --wait=6     until five more blocks follow its own
 
 TO is an account: 64 hexadecimal digits. The id of a node is also its account.")]
 pub struct PayArguments {
@@ -43,9 +44,8 @@ pub struct PayArguments {
     /// Fee for the miner
     #[arg(long, value_name = "COINS", value_parser = coins, default_value = "0.01", allow_negative_numbers = true)]
     fee: u64,
-    /// Wait until the transfer is in a block
-    #[arg(long)]
-    wait: bool,
+    #[command(flatten)]
+    wait: WaitArgument,
     /// Do not ask before paying an account that is new to the chain
     #[arg(long, short)]
     yes: bool,
@@ -77,13 +77,26 @@ pub struct FaucetArguments {
     /// The account of the recipient [default: that of the wallet]
     #[arg(long, value_name = "ACCOUNT")]
     to: Option<AccountId>,
-    /// Wait until the transfer is in a block
-    #[arg(long)]
-    wait: bool,
+    #[command(flatten)]
+    wait: WaitArgument,
     #[command(flatten)]
     file: WalletFile,
     #[command(flatten)]
     remote: RemoteArguments,
+}
+
+#[derive(Debug, clap::Args)]
+struct WaitArgument {
+    /// Wait until the transfer is in a block; with N, until it has that many confirmations, its own block included
+    #[arg(
+        long = "wait",
+        value_name = "N",
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "1",
+        value_parser = clap::value_parser!(u64).range(1..=MAX_CONFIRMATIONS)
+    )]
+    confirmations: Option<u64>,
 }
 
 /// Creates a wallet, or shows the account of an existing one.
@@ -105,7 +118,7 @@ pub fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
                 return Err(CliError::Runtime("nothing was paid".to_owned()));
             }
         }
-        transfer(&client, &keys, arguments.to, arguments.amount, arguments.fee, arguments.wait).await
+        transfer(&client, &keys, arguments.to, arguments.amount, arguments.fee, arguments.wait.confirmations).await
     })
 }
 
@@ -128,7 +141,7 @@ pub fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> {
                 "the faucet has no coins on this chain: use `rumormill pay` from another account".to_owned(),
             ));
         }
-        transfer(&client, &keys, to, arguments.amount, SMALLEST, arguments.wait).await
+        transfer(&client, &keys, to, arguments.amount, SMALLEST, arguments.wait.confirmations).await
     })
 }
 

@@ -22,6 +22,8 @@ pub use crate::compat::moved_from_rpc::*;
 pub use client::is_server;
 pub use files::{Endpoint, RpcDirectory, TOKEN_VARIABLE, new_token, reachable, read_line, token_variable};
 pub use limits::PORT_OFFSET;
+#[cfg(feature = "wallet")]
+pub(crate) use methods::RpcError;
 #[cfg(feature = "rpc")]
 pub use methods::{
     Methods,

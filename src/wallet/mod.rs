@@ -9,4 +9,4 @@ mod passphrase;
 mod payment;
 
 pub use file::WalletFile;
-pub use payment::{SMALLEST, account, transfer};
+pub use payment::{MAX_CONFIRMATIONS, SMALLEST, account, transfer};

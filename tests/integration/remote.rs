@@ -1,6 +1,8 @@
 //! Commands for running nodes: status, payments, the RPC server of a cluster, and recordings of single nodes.
 
 use crate::common::{TIMEOUT, rumormill, run};
+use rumormill::rpc::client::Client;
+use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -69,6 +71,56 @@ fn coins_are_paid_from_a_wallet() {
     assert!(code == Some(1) && errors.contains("37.49 coins"), "{errors}");
 }
 
+#[test]
+fn payments_at_the_same_time_replace_none_of_each_other() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _node = start(home, &["node", "0", "--headless", "--ephemeral", "--no-mine"]);
+    wait_for(home, &["status"], "healthy");
+    let receiver = "ab".repeat(32);
+    wait_for(home, &["wallet", "--plain"], "\n");
+    wait_for(home, &["faucet"], "\n");
+    mine(home, 1);
+    // With the same nonce, equal transfers would be one, and a higher fee would replace a lower one.
+    let fees: Vec<_> = (1..=8).map(|fee| format!("0.{fee}")).collect();
+    let payments = fees.iter().map(|fee| vec!["pay", &receiver, "1", "--fee", fee]);
+    let gifts = std::iter::repeat_n(vec!["faucet", "1", "--to", &receiver], 8);
+    let mut commands: Vec<_> = payments.chain(gifts).map(|arguments| start(home, &arguments)).collect();
+    assert!(commands.iter_mut().all(|command| command.0.wait().unwrap().success()));
+    mine(home, 1);
+    assert_eq!(wait_for(home, &["balance", &receiver], "\n"), "16.00\n");
+}
+
+#[test]
+fn payment_waits_for_its_confirmations() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _node = start(home, &["node", "0", "--headless", "--ephemeral", "--no-mine"]);
+    wait_for(home, &["status"], "healthy");
+    let mut command = program(home);
+    command.args(["faucet", "--to", &"ab".repeat(32), "--wait=3"]).stdout(Stdio::null()).stderr(Stdio::piped());
+    let mut faucet = Background(command.spawn().unwrap());
+    let mut lines = BufReader::new(faucet.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert_eq!(lines.next().unwrap(), "waiting for a block with the transfer");
+    for expected in ["1 of 3 confirmations", "2 of 3 confirmations", "paid 100.00 coins in block 1"] {
+        mine(home, 1);
+        assert_eq!(lines.next().unwrap(), expected);
+    }
+    assert!(faucet.0.wait().unwrap().success());
+}
+
+/// Calls a function with a client of the only node or cluster that runs.
+fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -> T {
+    let directory = std::fs::read_dir(home.join("rumormill/runs")).unwrap().next().unwrap().unwrap().path();
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().unwrap();
+    runtime.block_on(async { work(Client::connect(directory.to_str(), None).await.unwrap()).await })
+}
+
+fn mine(home: &Path, blocks: u32) {
+    let parameters = serde_json::json!({ "blocks": blocks });
+    with_client(home, async |client| client.call::<Vec<String>>("mining_mine", parameters).await.unwrap());
+}
+
 /// A free port, and a program that uses the default port of the RPC server of a node there.
 fn port_without_rpc() -> (u16, TcpListener) {
     loop {
@@ -111,10 +163,7 @@ fn chains_of_a_cluster_are_saved_and_restored() {
     let home = home.path();
     let _cluster = start(home, &["cluster", "hello", "--headless", "--rpc", "--duration", "10m"]);
     wait_for(home, &["status"], "healthy");
-    let directory = std::fs::read_dir(home.join("rumormill/runs")).unwrap().next().unwrap().unwrap().path();
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().unwrap();
-    runtime.block_on(async {
-        let client = rumormill::rpc::client::Client::connect(directory.to_str(), None).await.unwrap();
+    with_client(home, async |client| {
         let empty = || serde_json::json!({});
         let height = async || client.call::<serde_json::Value>("chain_tip", empty()).await.unwrap()["height"].as_u64().unwrap();
         let saved = height().await;

@@ -28,8 +28,9 @@ const CALLS: usize = 64;
 /// Why a call has no result.
 #[derive(Debug, thiserror::Error)]
 pub enum CallError {
-    #[error("{0}")]
-    Rejected(String),
+    /// The end of a subscription has no code.
+    #[error("{message}")]
+    Rejected { code: Option<i32>, message: String },
     #[error("no answer within {} s", REQUEST_TIMEOUT.as_secs())]
     Timeout,
     #[error("the node has stopped, or the connection was lost")]
@@ -111,6 +112,7 @@ struct Received<'a> {
 
 #[derive(Deserialize)]
 struct Failure {
+    code: Option<i32>,
     message: String,
 }
 
@@ -123,9 +125,9 @@ struct Event<'a> {
     error: Option<String>,
 }
 
-fn to_answer(result: Option<&RawValue>, error: Option<String>) -> Answer {
+fn to_answer(result: Option<&RawValue>, error: Option<Failure>) -> Answer {
     match error {
-        Some(error) => Err(CallError::Rejected(sanitize(&error))),
+        Some(Failure { code, message }) => Err(CallError::Rejected { code, message: sanitize(&message) }),
         None => Ok(result.unwrap_or(RawValue::NULL).to_owned()),
     }
 }
@@ -151,6 +153,7 @@ impl Waiting {
     fn on_message(&mut self, message: &[u8]) -> Option<u64> {
         let Received { id, result, error, params } = serde_json::from_slice(message).ok()?;
         if let Some(Event { subscription, result, error }) = params {
+            let error = error.map(|message| Failure { code: None, message });
             let is_over = error.is_some();
             let events = self.subscriptions.get(&subscription)?;
             // The last free place is for the reason why the subscription ends.
@@ -167,7 +170,7 @@ impl Waiting {
             self.subscriptions.insert(number, events);
         }
         // Fails if the caller no longer waits.
-        let _ = call.answer.send(to_answer(result, error.map(|error| error.message)));
+        let _ = call.answer.send(to_answer(result, error));
         None
     }
 }

@@ -5,7 +5,8 @@ mod connection;
 use super::files::Endpoint;
 use super::limits::PORT_OFFSET;
 use super::ports_of;
-use connection::{CallError, Connection, Subscription};
+pub(crate) use connection::CallError;
+use connection::{Connection, Subscription};
 use http::StatusCode;
 use http::header::{AUTHORIZATION, HeaderValue};
 use rumormill_scenario::PeerAddress;
@@ -131,6 +132,12 @@ impl Client {
         let result = self.connection.call(method, parameters).await?;
         serde_json::from_str(result.get())
             .map_err(|error| ClientError::Failed(format!("the node gave an invalid answer: {error}")))
+    }
+
+    /// Calls a method for a caller that needs the code of an error.
+    #[cfg(feature = "wallet")]
+    pub(crate) async fn execute(&self, method: &str, parameters: Value) -> Result<(), CallError> {
+        self.connection.call(method, parameters).await.map(drop)
     }
 
     /// Subscribes to all events: the lines of a recording.

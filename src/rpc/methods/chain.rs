@@ -1,7 +1,7 @@
 //! `chain_` and `mempool_`: blocks, accounts and transactions.
 
 use super::Access::{Read, Write};
-use super::{Call, NoParameters, Registry, RpcError};
+use super::{Call, NoParameters, Registry, RpcError, nonces};
 use crate::rpc::limits::{ENTRIES, SEARCHED_BLOCKS};
 use rumormill_node::chain::{AccountId, Block, BlockId, ChainSpec, Header, Signature, Tip, Transaction, Transfer, TxId};
 use rumormill_node::net::NodeClient;
@@ -406,13 +406,17 @@ struct SignedTransfer {
     /// The Ed25519 signature of the bytes that `docs/protocol.md` describes, 128 hexadecimal digits.
     #[schemars(with = "String")]
     signature: Signature,
+    /// Refuses the transfer unless it has the sender's `next_nonce`, so that it replaces no other one. Otherwise a higher fee does.
+    #[serde(default)]
+    only_next_nonce: bool,
 }
 
 async fn submit(call: Call<SignedTransfer>) -> Result<String, RpcError> {
     let client = call.client()?;
-    let SignedTransfer { from, to, amount, fee, nonce, signature } = call.parameters;
+    let SignedTransfer { from, to, amount, fee, nonce, signature, only_next_nonce } = call.parameters;
     let chain = client.query(|state| state.ledger().spec().chain).await?;
     let transfer = Transfer { chain, from, to, amount, fee, nonce };
+    let _reservation = if only_next_nonce { Some(nonces::reserve(&client, &transfer).await?) } else { None };
     Ok(client.submit(Transaction { transfer, signature }).await?.to_string())
 }
 

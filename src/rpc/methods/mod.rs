@@ -8,6 +8,7 @@ mod events;
 mod lab;
 mod net;
 pub mod node;
+mod nonces;
 
 pub use events::{SUBSCRIBE, Selection, UNSUBSCRIBE, forward};
 
@@ -51,19 +52,25 @@ pub enum RpcError {
     UnknownMethod(String),
     #[error("this connection has {SUBSCRIPTIONS} subscriptions already, which is the limit")]
     TooManySubscriptions,
+    #[error("{0} is not the next nonce of the sender, or another transfer is taking it: sign again with `next_nonce`")]
+    NotNextNonce(u64),
 }
 
 impl RpcError {
+    pub(crate) const INVALID_PARAMETERS: i32 = -32_602;
+    pub(crate) const NOT_NEXT_NONCE: i32 = -32_007;
+
     /// The codes up to -32000 are free for servers.
     pub fn code(&self) -> i32 {
         match self {
-            Self::Parameters(_) => -32_602,
+            Self::Parameters(_) => Self::INVALID_PARAMETERS,
             Self::NoToken => -32_001,
             Self::NodeDown(_) => -32_002,
             Self::Rejected(_) => -32_003,
             Self::Unsupported(_) | Self::ReadOnly => -32_004,
             Self::UnknownMethod(_) => -32_601,
             Self::TooManySubscriptions => -32_006,
+            Self::NotNextNonce(_) => Self::NOT_NEXT_NONCE,
         }
     }
 }
