@@ -162,7 +162,7 @@ pub fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
 pub fn history(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
     let id = arguments.account()?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
-        let mut before = None;
+        let (mut before, mut first_block) = (None, 0);
         loop {
             let part: History = client.call("chain_history", json!({ "account": id, "before": before })).await?;
             for entry in &part.entries {
@@ -180,11 +180,18 @@ pub fn history(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
                     )
                 });
             }
-            if part.next.is_none() {
-                return Ok(ExitCode::SUCCESS);
+            (before, first_block) = (part.next, first_block.max(part.first_block));
+            if before.is_none() {
+                break;
             }
-            before = part.next;
         }
+        if first_block > 1 {
+            write_stderr(format_args!(
+                "warning: this history begins at block {first_block}. The node has dropped older blocks, or is still downloading them \
+                 after a snapshot. For older entries, use --node with a node that has all blocks"
+            ));
+        }
+        Ok(ExitCode::SUCCESS)
     })
 }
 

@@ -109,6 +109,27 @@ fn payment_waits_for_its_confirmations() {
     assert!(faucet.0.wait().unwrap().success());
 }
 
+#[test]
+fn history_of_a_pruned_node_says_where_it_begins() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _node = start(home, &["node", "0", "--headless", "--ephemeral", "--no-mine", "--sync-keep-blocks", "100"]);
+    wait_for(home, &["status"], "healthy");
+    let receiver = "ab".repeat(32);
+    let history = || {
+        let mut command = program(home);
+        command.args(["history", &receiver]);
+        run(command)
+    };
+    wait_for(home, &["faucet", "--to", &receiver], "\n");
+    mine(home, 1);
+    let (code, entries, warnings) = history();
+    assert!(code == Some(0) && entries.contains("+100.00") && warnings.is_empty(), "{entries}{warnings}");
+    (0..4).for_each(|_| mine(home, 100));
+    let (code, _, warnings) = history();
+    assert!(code == Some(0) && warnings.contains("this history begins at block "), "{warnings}");
+}
+
 /// Calls a function with a client of the only node or cluster that runs.
 fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -> T {
     let directory = std::fs::read_dir(home.join("rumormill/runs")).unwrap().next().unwrap().unwrap().path();

@@ -265,6 +265,9 @@ pub struct History {
     pub entries: Vec<HistoryEntry>,
     /// For the next call; `null`: this is the end.
     pub next: Option<u64>,
+    /// The node has all blocks from this height on. Above 1, entries of older blocks are missing.
+    #[serde(default)]
+    pub first_block: u64,
 }
 
 /// A change of an account's balance. Amounts are in hundredths of a coin.
@@ -286,6 +289,7 @@ pub struct HistoryEntry {
 async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     let (client, HistoryQuery { account, before }) = (call.client()?, call.parameters);
     let (tip, spec) = client.query(|state| (state.ledger().tip().height, Arc::clone(state.ledger().spec()))).await?;
+    let first_before = client.query(|state| state.ledger().first_block()).await?;
     let mut blocks = Blocks::below(&client, before.unwrap_or(u64::MAX).min(tip + 1));
     let mut entries = Vec::new();
     while entries.len() < ENTRIES
@@ -293,7 +297,9 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
     {
         entries.extend(changes(&block, &account, &spec));
     }
-    Ok(History { entries, next: Some(blocks.next).filter(|next| *next > 0) })
+    // The download of old blocks lowers it meanwhile, and pruning raises it.
+    let first_block = first_before.max(client.query(|state| state.ledger().first_block()).await?);
+    Ok(History { entries, next: Some(blocks.next).filter(|next| *next > 0), first_block })
 }
 
 /// What a block changes in an account.
