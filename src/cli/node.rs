@@ -1,13 +1,12 @@
 //! `rumormill node`: runs one node on real sockets.
 
-use crate::config::{CHAIN, ConfigArguments, Configuration};
+use crate::config::{ConfigArguments, Configuration, NetworkName, data_directories};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::session::node::{self, OutputArguments};
 use crate::session::shutdown::Shutdown;
 use clap::ArgMatches;
 use rumormill_node::proto::ProtocolFactories;
-use rumormill_node::store::directory;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -26,6 +25,7 @@ Examples, each in its own terminal:
   rumormill node 8081 127.0.0.1:8080
   rumormill node 8082 127.0.0.1:8080 --no-mine
   rumormill node 8080 --listen 0.0.0.0      accepts connections from other machines
+  rumormill node 9090 --network monday      an experiment that stays apart from the others
   rumormill node 8083 localhost:8080 --ephemeral --json | jq .event
   rumormill node 8080 --profile public --listen 0.0.0.0 --dns-seed seed.example.org
   RUMORMILL_MAX_INBOUND=64 rumormill node 8080 --print-config > node.toml
@@ -56,6 +56,6 @@ pub fn run(
 }
 
 /// The first data directory for a port. Nodes on any free port have several, and share the configuration in the first.
-fn default_data_dir(port: u16) -> Option<PathBuf> {
-    directory::default_paths(CHAIN, port).ok()?.into_iter().next()
+fn default_data_dir(network: Option<&NetworkName>, port: u16) -> Option<PathBuf> {
+    data_directories(network, port).ok()?.into_iter().next()
 }

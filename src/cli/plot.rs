@@ -1,13 +1,13 @@
 //! `rumormill plot`: creates or extends a plot, for chains with proofs of space.
 
-use crate::config::{CHAIN, values};
+use crate::config::{NetworkName, data_directories, values};
 use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
 use crate::output::{write_stderr, write_stdout};
 use crate::session::thread_count;
 use rumormill_node::chain::Plot;
 use rumormill_node::store::plot_file::{PlotFile, RUN_BYTES, compute_run, default_path};
-use rumormill_node::store::{DataDirectory, directory, identity};
+use rumormill_node::store::{DataDirectory, identity};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -32,6 +32,9 @@ pub struct PlotArguments {
     /// Data directory of the node [default: the one for its port]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
+    /// Network of the node
+    #[arg(long, value_name = "NAME")]
+    network: Option<NetworkName>,
 }
 
 /// Interval between two lines of progress without a terminal.
@@ -40,7 +43,7 @@ const LINE_INTERVAL: Duration = Duration::from_secs(5);
 pub fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
     let directory = match &arguments.data_dir {
         Some(path) => DataDirectory::open(path)?,
-        None => DataDirectory::open_first(&directory::default_paths(CHAIN, arguments.port)?)?,
+        None => DataDirectory::open_first(&data_directories(arguments.network.as_ref(), arguments.port)?)?,
     };
     let miner = identity::load_or_create(&directory.key_file())?.account_id();
     let path = arguments.file.clone().unwrap_or_else(|| default_path(directory.path()));

@@ -1,10 +1,10 @@
 //! `rumormill store`: maintains the stored chain of a node that does not run.
 
-use crate::config::CHAIN;
 use crate::config::values::{self, ChainName};
+use crate::config::{NetworkName, chain_spec, data_directories};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
-use rumormill_node::store::{DataDirectory, DiskStore, directory};
+use rumormill_node::store::{DataDirectory, DiskStore};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -31,13 +31,16 @@ pub struct Target {
     /// Chain of the node
     #[arg(long, value_name = "NAME", default_value = "lab")]
     chain: ChainName,
+    /// Network of the node
+    #[arg(long, value_name = "NAME")]
+    network: Option<NetworkName>,
 }
 
 impl Target {
     fn open(&self) -> Result<(DataDirectory, DiskStore), CliError> {
         let path = match &self.directory {
             Some(path) => path.clone(),
-            None => directory::default_paths(CHAIN, self.port)?.into_iter().next().unwrap_or_default(),
+            None => data_directories(self.network.as_ref(), self.port)?.into_iter().next().unwrap_or_default(),
         };
         // Opening a store that does not exist would create it.
         if !DiskStore::exists(&path) {
@@ -45,7 +48,7 @@ impl Target {
         }
         // Locked, so that no node writes to it.
         let directory = DataDirectory::open(&path)?;
-        let store = DiskStore::open(&path, &self.chain.spec())?;
+        let store = DiskStore::open(&path, &chain_spec(self.chain, self.network.as_ref()))?;
         Ok((directory, store))
     }
 }

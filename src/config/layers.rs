@@ -1,5 +1,6 @@
 //! Reads arguments, variables and `node.toml`, and merges them.
 
+use super::NetworkName;
 use super::settings::{Key, PREFIX, Settings};
 use crate::error::CliError;
 use crate::rpc::TOKEN_VARIABLE;
@@ -74,13 +75,13 @@ pub struct Layers {
 }
 
 impl Layers {
-    /// Merges all layers. `matches` contains the given arguments, and `default_data_dir` returns the data directory for a port.
+    /// Merges all layers. `matches` contains the given arguments, and `default_data_dir` returns the data directory for a network and a port.
     pub fn read(
         arguments: &Settings,
         matches: &ArgMatches,
         config: Option<PathBuf>,
         variables: impl Iterator<Item = (OsString, OsString)>,
-        default_data_dir: impl Fn(u16) -> Option<PathBuf>,
+        default_data_dir: impl Fn(Option<&NetworkName>, u16) -> Option<PathBuf>,
     ) -> Self {
         let entries = read_arguments(json!(arguments), matches);
         let mut layers = Self { entries, file: None, file_errors: Report::default(), errors: Vec::new() };
@@ -217,13 +218,17 @@ impl Layers {
     }
 
     /// Reads `node.toml` in the data directory, if it exists.
-    fn read_file_in_data_dir(&mut self, default_data_dir: impl Fn(u16) -> Option<PathBuf>) -> Result<(), String> {
+    fn read_file_in_data_dir(
+        &mut self,
+        default_data_dir: impl Fn(Option<&NetworkName>, u16) -> Option<PathBuf>,
+    ) -> Result<(), String> {
         if self.is_ephemeral() {
             return Ok(());
         }
         let port = self.entry("port").and_then(|entry| u16::deserialize(&entry.value).ok()).unwrap_or_default();
+        let network = self.text("network").and_then(|name| name.parse().ok());
         let data_dir = self.text("data_dir").map(PathBuf::from);
-        let Some(data_dir) = data_dir.or_else(|| default_data_dir(port)) else { return Ok(()) };
+        let Some(data_dir) = data_dir.or_else(|| default_data_dir(network.as_ref(), port)) else { return Ok(()) };
         if !self.read_file(&data_dir.join(FILE_NAME))? {
             return Ok(());
         }

@@ -4,6 +4,7 @@
 //! errors. [`preferences`] are the settings of the dashboard in `config.toml`, and [`values`] parses the values of arguments.
 
 mod layers;
+mod network;
 pub mod preferences;
 mod settings;
 pub mod values;
@@ -11,6 +12,7 @@ pub mod values;
 #[cfg(feature = "wallet")]
 pub use layers::PASSPHRASE;
 pub use layers::read_file;
+pub use network::{NetworkName, chain_spec, data_directories};
 pub use settings::{Settings, configuration_table};
 
 use crate::error::CliError;
@@ -25,9 +27,6 @@ use std::ffi::OsString;
 use std::net::Ipv4Addr;
 use std::path::{PathBuf, absolute};
 use values::{MaxPerIp, Number};
-
-/// The chain's name in the path of the default data directories.
-pub const CHAIN: &str = "lab";
 
 /// Peers and DNS seeds that a node takes: it keeps trying all of them.
 const MAX_NAMES: usize = 100;
@@ -73,7 +72,7 @@ impl Configuration {
         arguments: ConfigArguments,
         matches: &ArgMatches,
         variables: impl Iterator<Item = (OsString, OsString)>,
-        default_data_dir: impl Fn(u16) -> Option<PathBuf>,
+        default_data_dir: impl Fn(Option<&NetworkName>, u16) -> Option<PathBuf>,
     ) -> Result<Self, CliError> {
         let mut layers = Layers::read(&arguments.settings, matches, arguments.config, variables, &default_data_dir).check()?;
         let mut settings = Settings::deserialize(layers.values()).map_err(|error| CliError::Usage(error.to_string()))?;
@@ -88,7 +87,7 @@ impl Configuration {
         }
         let tuning = layers.tuning().map_err(|error| CliError::Usage(error.to_string()))?;
         check(&mut settings, &tuning, &mut layers);
-        let default_data_dir = default_data_dir(settings.port);
+        let default_data_dir = default_data_dir(settings.network.as_ref(), settings.port);
         Ok(Self { layers: layers.check()?, settings, tuning, default_data_dir })
     }
 

@@ -1,5 +1,6 @@
 //! The configuration of a node: each field of [`Settings`] and each [`SharedKey`] is a key of `node.toml`, an argument and a variable.
 
+use super::NetworkName;
 use super::values::{self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, PeerAddress};
 use crate::rpc::{ListenAddress, PORT_OFFSET};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -69,6 +70,10 @@ pub struct Settings {
     /// Chain of the node: lab (proof of work), space (proof of space), clock (a lottery) or tristream (three streams of blocks)
     #[arg(long, value_name = "NAME", default_value = "lab")]
     pub chain: ChainName,
+
+    /// Name of an experiment with its own chain and data directories. Only nodes with the same name connect to each other
+    #[arg(long, value_name = "NAME")]
+    pub network: Option<NetworkName>,
 
     /// Plot for the chain `space`, made by `rumormill plot`
     #[arg(long, value_name = "FILE")]
@@ -262,7 +267,9 @@ impl Settings {
         let unreachable = self.upnp && self.listen.is_loopback();
         let encrypt = "use --transport noise or tls, or --profile lab";
         let unused_plot = self.plot.is_some() && self.chain != ChainName::Space;
+        let other_chain = self.network.is_some() && self.join.is_some();
         let conflicts = [
+            (other_chain, false, ["network", "join"], "a class has the chain of its dashboard", "omit --network"),
             (!self.mine, true, ["tries", "mine"], "nothing is mined", "use --mine"),
             (unused_peers, true, ["peers", "bootstrap"], "they are not dialed", "use --bootstrap"),
             (unused_plot, true, ["plot", "chain"], "its blocks need no proofs of space", "use --chain space"),

@@ -27,7 +27,7 @@ fn parse_arguments(words: &[&str]) -> (ConfigArguments, ArgMatches) {
 /// Loads a configuration. The default data directories are in `home`.
 fn load_in(home: &Path, words: &[&str], variables: &[(&str, &str)]) -> Result<Configuration, String> {
     let variables = variables.iter().map(|(name, value)| (OsString::from(name), OsString::from(value)));
-    let data_dir = |port: u16| Some(home.join(port.to_string()));
+    let data_dir = |_: Option<&NetworkName>, port: u16| Some(home.join(port.to_string()));
     let (arguments, matches) = parse_arguments(words);
     Configuration::load(arguments, &matches, variables, data_dir).map_err(|error| {
         assert!(matches!(error, CliError::Usage(_)), "{error:?}");
@@ -291,6 +291,7 @@ fn conflicting_values_are_rejected() {
         }
     };
     assert_rejected("", &["--no-mine", "--tries", "5"], &[], &["--tries cannot be used with --no-mine"]);
+    assert_rejected("", &["--network", "a", "--join", "host:1"], &[], &["--network cannot be used with --join"]);
     assert_rejected("", &["--plot", "x"], &[], &["--plot cannot be used with chain = \"lab\" (default)", "use --chain space"]);
     assert_rejected("mine = false\ntries = 5", &[], &[], &["mine.toml:2:1", "use --mine"]);
     assert_rejected("mine = false", &["--tries", "5"], &[], &["--tries cannot be used with mine = false (mine.toml:1)"]);

@@ -15,7 +15,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 /// Deserializes a string that the parser of the argument accepts, so that files and variables accept the same values.
-fn checked<'de, T: FromStr<Err = String>, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+pub(super) fn checked<'de, T: FromStr<Err = String>, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     let text = String::deserialize(deserializer)?;
     text.parse::<T>().map_err(|error| de::Error::custom(format_args!("{text:?}: {error}")))?;
     Ok(text)

@@ -6,7 +6,7 @@ use super::rpc::{free_address, start_for_node};
 use super::shutdown::{Reason, Shutdown};
 use super::{RunClock, Session, signals, start_runtime, thread_count};
 use crate::config::values::ChainName;
-use crate::config::{CHAIN, Configuration, Settings};
+use crate::config::{Configuration, Settings, chain_spec, data_directories};
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
 use crate::rpc::{self, RpcServer};
@@ -15,7 +15,7 @@ use rumormill_node::chain::{KeyPair, PlotSource};
 use rumormill_node::net::{NodeClient, StartError, StopError, Upnp, Workers};
 use rumormill_node::proto::{Command, Counters, Failure, ProtocolFactories};
 use rumormill_node::store::plot_file::{self, PlotFile};
-use rumormill_node::store::{DataDirectory, StoreError, directory, identity};
+use rumormill_node::store::{DataDirectory, StoreError, identity};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::state::model::{Abilities, UserCommand};
 use rumormill_scenario::state::{Names, RunEvent, RunInfo, diagnosis, tee};
@@ -215,7 +215,7 @@ async fn start(
     let follower = Follower::new(config.mining);
     let (listen, occupied) = free_address(settings.listen_address()).await;
     failures.extend("port", occupied);
-    let mut builder = Node::builder(settings.chain.spec())
+    let mut builder = Node::builder(chain_spec(settings.chain, settings.network.as_ref()))
         .config(config)
         .miner_threads(miner_threads)
         .keys(keys.clone())
@@ -323,7 +323,7 @@ fn handle_command(node: &Node, name: &str, command: &UserCommand) -> Option<Stri
 fn open_directory(settings: &Settings) -> Result<DataDirectory, StoreError> {
     match &settings.data_dir {
         Some(data_dir) => DataDirectory::open(Path::new(data_dir)),
-        None => DataDirectory::open_first(&directory::default_paths(CHAIN, settings.port)?),
+        None => DataDirectory::open_first(&data_directories(settings.network.as_ref(), settings.port)?),
     }
 }
 

@@ -2,10 +2,10 @@
 
 use super::encryption::{ENCRYPTED, Encrypted, encrypt};
 use super::passphrase::{line_of, new_passphrase, passphrase};
-use crate::config::CHAIN;
+use crate::config::data_directories;
 use crate::error::CliError;
 use rumormill_node::chain::{AccountId, KeyPair};
-use rumormill_node::store::directory::{create_private, default_paths, replace_file};
+use rumormill_node::store::directory::{create_private, replace_file};
 use rumormill_node::store::limits::KEY_FILE_BYTES;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::store::{StoreError, identity};
@@ -46,7 +46,7 @@ impl WalletFile {
             return Ok(path.clone());
         }
         let unknown = |_| CliError::Usage("this system has no directory for wallets: name a file with --wallet".to_owned());
-        let node = default_paths(CHAIN, 0).map_err(unknown)?.into_iter().next();
+        let node = data_directories(None, 0).map_err(unknown)?.into_iter().next();
         Ok(node.and_then(|path| Some(path.parent()?.join("wallet"))).unwrap_or_default())
     }
 

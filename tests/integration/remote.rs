@@ -130,6 +130,30 @@ fn history_of_a_pruned_node_says_where_it_begins() {
     assert!(code == Some(0) && warnings.contains("this history begins at block "), "{warnings}");
 }
 
+#[test]
+fn networks_stay_apart() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let _first = start(home, &["node", "0", "--headless", "--no-mine", "--network", "monday"]);
+    let status = wait_for(home, &["status"], "address");
+    let address = status.lines().find_map(|line| line.strip_prefix("address")).unwrap().trim();
+    let is_accepted = |network: &[&str]| {
+        let mut command = program(home);
+        command.args(["node", "0", address, "--json", "--no-mine", "--no-rpc"]).args(network).stdout(Stdio::piped());
+        let mut node = Background(command.spawn().unwrap());
+        let lines = BufReader::new(node.0.stdout.take().unwrap()).lines();
+        let mut events = lines.map(|line| serde_json::from_str::<serde_json::Value>(&line.unwrap()).unwrap());
+        let is_refusal = |event: &serde_json::Value| event["reason"].as_str().is_some_and(|reason| reason.contains("refused"));
+        events.find(|event| event["event"] == "new-peer" || is_refusal(event)).unwrap()["event"] == "new-peer"
+    };
+    assert!(is_accepted(&["--network", "monday"]));
+    assert!(!is_accepted(&["--network", "tuesday"]));
+    assert!(!is_accepted(&[]));
+    for folder in ["network-monday", "network-tuesday", "lab"] {
+        assert!(home.join("rumormill").join(folder).is_dir(), "{folder}");
+    }
+}
+
 /// Calls a function with a client of the only node or cluster that runs.
 fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -> T {
     let directory = std::fs::read_dir(home.join("rumormill/runs")).unwrap().next().unwrap().unwrap().path();
