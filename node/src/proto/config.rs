@@ -157,7 +157,8 @@ pub struct Sync {
     pub initial_download: u64,
     /// Limit of the bytes of downloaded blocks per second; `None` for no limit.
     pub bandwidth: Option<u64>,
-    /// Number of recent blocks that are kept; `None` for all. Peers cannot download older ones from this node.
+    /// Number of recent blocks that are kept; `None` for all. Peers cannot download older ones from this node. The blocks after
+    /// the last two snapshots are always kept.
     pub keep_blocks: Option<u64>,
 }
 

@@ -104,7 +104,8 @@ pub struct Sync {
     #[schemars(extend("x-default" = "unlimited"))]
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
-    /// Number of recent blocks that a node keeps; others cannot download older ones from it.
+    /// Number of recent blocks that a node keeps; others cannot download older ones from it. It also keeps those after its last two
+    /// snapshots, which are up to 319.
     #[schemars(extend("x-default" = "all"))]
     #[schemars(range(min = 100))]
     pub keep_blocks: Option<u64>,

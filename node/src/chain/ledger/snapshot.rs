@@ -99,8 +99,13 @@ impl Ledger {
     }
 
     /// Forgets the bodies of all but the last `keep` blocks of the main chain. The store removes them too.
+    ///
+    /// The blocks after the last two snapshots remain, because a peer that starts from one needs them: the newest may have appeared
+    /// during its download.
     pub fn prune_history(&mut self, keep: u64) {
-        let first = (self.main.height() + 1).saturating_sub(keep).max(1);
+        let newest_snapshot = snapshot_height(self.main.height()).unwrap_or(0);
+        let older_snapshot = newest_snapshot.saturating_sub(SNAPSHOT_INTERVAL).max(SNAPSHOT_INTERVAL);
+        let first = (self.main.height() + 1).saturating_sub(keep).clamp(1, older_snapshot + 1);
         for height in self.first_block..first {
             if let Some(index) = self.main.at(height) {
                 self.drop_body(index);

@@ -257,6 +257,16 @@ fn forged_parts_are_rejected_and_their_sender_banned() {
 }
 
 #[test]
+fn node_starts_from_the_snapshot_of_a_pruned_peer() {
+    let (mut net, _, store) = network(0, 1);
+    let pruned = Config { sync: Sync { keep_blocks: Some(100), ..Sync::default() }, ..config(&[], false) };
+    net.sim.add(pruned, keys(0), store).unwrap();
+    let node = net.add(joining(&[0]));
+    assert!(net.sim.run_until(60 * SECOND, SECOND, |sim| height(sim, node) == BLOCKS as u64), "{}", height(&net.sim, node));
+    assert_eq!(net.sim.node(0).unwrap().ledger().first_block(), SNAPSHOT as u64 - 128 + 1);
+}
+
+#[test]
 fn pruned_node_keeps_the_last_blocks() {
     let mut net = Net::new(spec(1), 6);
     net.add(Config { sync: Sync { keep_blocks: Some(10), ..Sync::default() }, ..config(&[], true) });
