@@ -14,7 +14,7 @@ pub const FOLLOWS: &str = "follows";
 pub const READS: &str = "reads";
 /// Names of members: a JSON list of pairs of id and name. Names that were sent before remain valid.
 pub const NAMES: &str = "names";
-/// [`Orders`] as JSON, in place of the ones before.
+/// [`Orders`](super::Orders) as JSON, in place of the ones before.
 pub const ORDERS: &str = "orders";
 /// The dashboard has no place for the member.
 pub const FULL: &str = "full";
