@@ -43,7 +43,8 @@ impl Write for DailyFiles {
         let file = todays_file(&self.directory);
         // The appender succeeds although its file was removed, or although it could not create that of a new day.
         if !file.is_file() {
-            *self = Self::open(&self.directory)?;
+            let failed = |error: io::Error| io::Error::new(error.kind(), format!("cannot create {}: {error}", file.display()));
+            *self = Self::open(&self.directory).map_err(failed)?;
             return self.appender.write(record);
         }
         if file != self.current {
@@ -181,7 +182,8 @@ mod tests {
         let mut log = DailyFiles::open(&path).unwrap();
         fs::remove_dir_all(&path).unwrap();
         fs::write(&path, "").unwrap();
-        assert!(log.write_all(b"lost\n").is_err());
+        let error = log.write_all(b"lost\n").unwrap_err().to_string();
+        assert!(error.contains(path.to_str().unwrap()), "{error}");
         fs::remove_file(&path).unwrap();
         log.write_all(b"a record\n").unwrap();
         assert_eq!(fs::read(todays_file(&path)).unwrap(), b"a record\n");
