@@ -105,7 +105,7 @@ pub struct Sync {
     #[schemars(schema_with = "bandwidth_limit", extend("minimum" = MIN_SEND_BANDWIDTH))]
     pub bandwidth: Option<u64>,
     /// Number of recent blocks that a node keeps; others cannot download older ones from it. It also keeps those after its last two
-    /// snapshots, which are up to 319.
+    /// snapshots, at most 319 blocks.
     #[schemars(extend("x-default" = "all"))]
     #[schemars(range(min = 100))]
     pub keep_blocks: Option<u64>,
