@@ -64,6 +64,7 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
         match sync.phase.as_str() {
             "synced" => "complete".to_owned(),
             "idle" => "waiting for peers".to_owned(),
+            _ if sync.stalled => format!("stalled at {} of {}: no peer has the next block", sync.height, sync.target),
             phase if sync.target <= sync.height => phase.to_owned(),
             phase => {
                 let left = sync.seconds_left.map(|left| format!(", {} left", format::duration(Duration::from_secs(left))));

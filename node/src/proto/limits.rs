@@ -309,6 +309,10 @@ pub const LONGEST_ANSWER_TIMEOUT: Duration = Duration::from_secs(64);
 /// How long a new node waits for proof of what its peers claim: the time for the first headers over the slowest acceptable
 /// connection.
 pub const CLAIM_TIMEOUT: Duration = LONGEST_ANSWER_TIMEOUT;
+/// Time for the other peers to send an old block that one does not have. Then it counts as dropped by all of them.
+pub const DROPPED_TIMEOUT: Duration = Duration::from_secs(5);
+/// Pause between two searches for a snapshot after a dropped block. Each costs the peers a request.
+pub const SNAPSHOT_RETRY: Duration = Duration::from_secs(30);
 /// How long a body is not requested again from a peer that did not send it.
 pub const REFUSAL: Duration = Duration::from_secs(5);
 /// Remembered senders of bodies that are not validated yet. Without one there is neither a penalty nor a reward.

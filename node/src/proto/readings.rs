@@ -18,7 +18,7 @@ pub enum Counters {
 /// What a node knows of its own condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Condition {
-    /// The node knows no address and never had a peer. It is the first of its network, and needs no peers.
+    /// The node was given no address, and no other node has joined it. It is the first of its network, and needs no peers.
     #[serde(default)]
     pub is_first: bool,
     /// What fails at the moment.
@@ -44,6 +44,8 @@ pub struct Failure {
 impl Failure {
     /// Storing blocks.
     pub const STORE: &str = "store";
+    /// Synchronizing, because the peers have dropped the blocks that come next.
+    pub const SYNC: &str = "sync";
     /// Saving the address book.
     pub const ADDRESS_BOOK: &str = "address-book";
     /// Mining, although it is turned on.

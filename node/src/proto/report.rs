@@ -23,17 +23,13 @@ pub(super) struct Report {
     unstored: u64,
     /// The last [`Event::Connectivity`].
     connectivity: Option<Event>,
-    /// Whether the node had a peer, or knew the address of one.
+    /// Whether the node was given an address, or had another node of the network as a peer.
     pub(super) knows_others: bool,
 }
 
 impl Report {
     pub(super) fn new(ledger: &Ledger, now: Time) -> Self {
-        // Without blocks there are no transactions. Skipping the sum makes a simulation of many nodes start faster.
-        let transactions = match ledger.tip().height {
-            0 => 0,
-            _ => ledger.state().iter().fold(0u64, |sum, (_, account)| sum.saturating_add(account.nonce)),
-        };
+        let transactions = count_transactions(ledger);
         Self { transactions, tip_since: now, stall: None, unstored: 0, connectivity: None, knows_others: false }
     }
 
@@ -81,14 +77,13 @@ impl Report {
         cx.event(Event::TipChanged { id: tip.id, height: tip.height, balance, transactions });
     }
 
-    /// Remembers whether the node had a peer, or knew the address of one.
-    pub(super) fn note_others(&mut self, cx: &Context, peers: &Peers, discovery: &Discovery) {
-        let is_told = discovery.knows_others() || cx.failures.contains_key(Failure::NAMES);
-        self.knows_others |= is_told || peers.ready().next().is_some();
+    /// The node continues from a downloaded state.
+    pub(super) fn on_snapshot(&mut self, cx: &mut Context, ledger: &Ledger) {
+        self.transactions = count_transactions(ledger);
+        self.on_new_tip(cx, ledger, &[], &[]);
     }
 
-    pub(super) fn report_traffic(&mut self, cx: &mut Context, peers: &Peers, discovery: &Discovery, mempool: &Mempool) {
-        self.note_others(cx, peers, discovery);
+    pub(super) fn report_traffic(&self, cx: &mut Context, peers: &Peers, mempool: &Mempool) {
         let failures = cx.failures.iter().map(|(part, error)| Failure { part: part.clone(), error: error.clone() });
         let condition = Condition { is_first: !self.knows_others, failures: failures.collect() };
         cx.event(Event::TrafficStats {
@@ -184,6 +179,15 @@ fn stall_time(ledger: &Ledger) -> (Duration, Duration) {
 pub(super) fn ahead_of_clock(cx: &Context, earliest_time: u64) -> Option<Duration> {
     let allowed = cx.clock().saturating_add(MAX_FUTURE_MS);
     (earliest_time > allowed).then(|| Duration::from_millis(earliest_time - cx.clock()))
+}
+
+/// Transactions on the main chain.
+fn count_transactions(ledger: &Ledger) -> u64 {
+    // Without blocks there are none. Skipping the sum makes a simulation of many nodes start faster.
+    match ledger.tip().height {
+        0 => 0,
+        _ => ledger.state().iter().fold(0u64, |sum, (_, account)| sum.saturating_add(account.nonce)),
+    }
 }
 
 /// Balance of the node's account at the tip.

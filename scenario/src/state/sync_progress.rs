@@ -1,6 +1,6 @@
 //! Speed and progress of a synchronization, as text.
 
-use super::limits::{SYNC_SAMPLE, SYNC_SMOOTHING};
+use super::limits::{SYNC_SAMPLE, SYNC_SMOOTHING, SYNC_STALL, SYNC_STALL_BLOCKS};
 use crate::values::format_duration;
 use rumormill_node::proto::SyncPhase;
 use std::time::Duration;
@@ -15,11 +15,13 @@ pub struct Progress {
     last: (Duration, u64),
     /// Blocks per second; `None` before the first measurement.
     rate: Option<f64>,
+    /// When blocks last arrived, and the rate then.
+    advanced: Option<(Duration, f64)>,
 }
 
 impl Progress {
     pub fn new(at: Duration, height: u64) -> Self {
-        Self { began: at, last: (at, height), rate: None }
+        Self { began: at, last: (at, height), rate: None, advanced: None }
     }
 
     pub fn update(&mut self, at: Duration, height: u64) {
@@ -34,6 +36,17 @@ impl Progress {
         let weight = (-interval.as_secs_f64() / smoothing.as_secs_f64()).exp();
         self.rate = Some(self.rate.map_or(measured, |rate| rate * weight + measured * (1.0 - weight)));
         self.last = (at, height);
+        if height > last_height {
+            self.advanced = self.rate.map(|rate| (at, rate));
+        }
+    }
+
+    /// Whether the next block is so late that the rate says nothing about the rest.
+    fn has_stalled(&self, now: Duration) -> bool {
+        self.advanced.is_some_and(|(at, rate)| {
+            let idle = now.saturating_sub(at);
+            idle >= SYNC_STALL && idle.as_secs_f64() * rate >= SYNC_STALL_BLOCKS
+        })
     }
 
     /// Blocks per second. After a second without progress the rate falls.
@@ -42,9 +55,9 @@ impl Progress {
         self.rate.unwrap_or(0.0) * (-idle.as_secs_f64() / SYNC_SMOOTHING.as_secs_f64()).exp()
     }
 
-    /// Estimated time for the missing blocks; `None` at less than a block in 20 seconds.
+    /// Estimated time for the missing blocks; `None` at less than a block in 20 seconds, and while none arrive.
     pub fn eta(&self, now: Duration, missing: u64) -> Option<Duration> {
-        let rate = Some(self.rate(now)).filter(|rate| *rate >= 0.05)?;
+        let rate = Some(self.rate(now)).filter(|rate| *rate >= 0.05 && !self.has_stalled(now))?;
         Duration::try_from_secs_f64(missing as f64 / rate).ok()
     }
 }
@@ -130,6 +143,15 @@ mod tests {
         assert_eq!(status(SyncPhase::Headers, &progress).details(now), "75%");
         assert_eq!(status(SyncPhase::State, &progress).details(now), "7%");
         assert_eq!(status(SyncPhase::Blocks, &Progress::default()).details(now), "25%");
+    }
+
+    #[test]
+    fn stalled_download_has_no_remaining_time() {
+        let mut progress = halfway();
+        (11..=12).for_each(|second| progress.update(Duration::from_secs(second), 5_000));
+        assert_eq!(status(SyncPhase::Blocks, &progress).details(Duration::from_secs(12)), "25%");
+        progress.update(Duration::from_secs(13), 5_500);
+        assert!(progress.eta(Duration::from_secs(13), 100).is_some());
     }
 
     #[test]

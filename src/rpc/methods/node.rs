@@ -120,6 +120,9 @@ pub struct SyncStatus {
     pub blocks_per_second: f64,
     /// Estimated seconds until the target is reached.
     pub seconds_left: Option<u64>,
+    /// Whether the peers have dropped the blocks that the node needs next. `problems` says what helps.
+    #[serde(default)]
+    pub stalled: bool,
 }
 
 impl SyncStatus {
@@ -141,6 +144,7 @@ impl SyncStatus {
             },
             blocks_per_second: sync.blocks_per_second,
             seconds_left: sync.eta.map(|eta| eta.as_secs()),
+            stalled: node.sync_failure().is_some(),
         }
     }
 }

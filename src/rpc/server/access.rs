@@ -11,8 +11,6 @@ use http_body_util::Full;
 use hyper::body::Bytes;
 use percent_encoding::percent_decode_str;
 use rumormill_scenario::state::diagnosis;
-use rumormill_scenario::state::model::{NodeState, SyncPhase};
-use rumormill_scenario::values::format;
 use sha2::{Digest, Sha256};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -100,17 +98,10 @@ impl Rules {
                 return response(StatusCode::SERVICE_UNAVAILABLE, format!("node {index} does not answer\n"));
             }
         }
-        if path == "/ready" {
-            let snapshot = self.context.run.snapshot();
-            let is_ready = |state, phase| state == NodeState::Ok && matches!(phase, SyncPhase::Synced | SyncPhase::Idle);
-            if let Some(node) = snapshot.nodes.iter().find(|node| !is_ready(node.state, node.sync.phase)) {
-                let (state, phase): (&str, &str) = (node.state.into(), format::phase(node.sync.phase));
-                let text = format!("{}: state {state}, synchronization {phase}\n", node.name);
-                return response(StatusCode::SERVICE_UNAVAILABLE, text);
-            }
-            if let Some(reason) = diagnosis::unready(&snapshot) {
-                return response(StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n"));
-            }
+        if path == "/ready"
+            && let Some(reason) = diagnosis::unready(&self.context.run.snapshot())
+        {
+            return response(StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n"));
         }
         response(StatusCode::OK, "ok\n".to_owned())
     }

@@ -59,7 +59,7 @@ pub(crate) struct UiState {
 pub(crate) struct Summary {
     /// For each node, the mean reputation that it has with its peers.
     pub reputation: Vec<Option<f64>>,
-    /// Best height of any node or external peer.
+    /// Best height of any node, or that an external peer has proved to one.
     pub best_height: u64,
     pub max_lag: u64,
     /// Highest rate in bytes per second that any node receives or sends.
@@ -82,7 +82,9 @@ impl Summary {
             }
         }
         let nodes = || snapshot.nodes.iter();
-        let heights = nodes().map(|node| node.height).chain(snapshot.external_peers.iter().map(|peer| peer.height));
+        // The height in a Hello is only a claim.
+        let proven = nodes().map(|node| node.sync.target).max().unwrap_or(0);
+        let heights = nodes().map(|node| node.height).chain(snapshot.external_peers.iter().map(|peer| peer.height.min(proven)));
         let (health, health_text) = diagnosis::health(snapshot);
         Self {
             reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),

@@ -53,6 +53,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
         let phase = match sync.phase {
             _ if !node.is_running() => "--",
             _ if is_behind(node) => "behind",
+            _ if node.sync_failure().is_some() => "stalled",
             phase => format::phase(phase),
         };
         let or_none = |text: Option<String>| text.unwrap_or_else(|| "--".to_owned());

@@ -184,6 +184,7 @@ fn draw_progress(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     let target = sync.target.max(node.height);
     let text = match (node.state, sync.phase) {
         (NodeState::Down, _) => format!("stopped at block {}", node.height),
+        _ if node.sync_failure().is_some() => format!("stalled at {} of {target}: no peer has the next block", node.height),
         (_, SyncPhase::Synced | SyncPhase::Idle | SyncPhase::Paused) => {
             format!("{}, block {}", phase_label(sync.phase), node.height)
         }

@@ -224,6 +224,7 @@ fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         _ if node.is_paused => ("paused", elapsed(ctx.state_since(node))),
         // It falls behind, but that is intended.
         (_, SyncPhase::Paused) => (phase_label(sync.phase), elapsed(sync.since)),
+        _ if node.sync_failure().is_some() => ("stalled", format!(" at block {} of {}", node.height, sync.target)),
         (NodeState::Lagging, _) => ("behind, but not downloading", elapsed(node.state_since)),
         (_, SyncPhase::Idle) => ("no peers to synchronize with", String::new()),
         (_, phase) => (phase_label(phase), elapsed(sync.since)),
@@ -232,7 +233,7 @@ fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         Some(from) if is_syncing(node) => format!(", headers from {from}"),
         None if is_syncing(node) => String::new(),
         _ if sync.history > 0 => {
-            format!(", at block {}, downloading {} older blocks", node.height, format::exact(sync.history))
+            format!(", at block {}, without the first {} blocks", node.height, format::exact(sync.history))
         }
         _ => format!(", at block {}", node.height),
     };
@@ -254,9 +255,13 @@ fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     }
 }
 
-/// A bar with the percentage, followed by the height, the ETA and the rate as far as they fit.
+/// A bar with the percentage, followed by the height, the ETA and the rate as far as they fit; or why there is no progress.
 fn draw_progress(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     let (theme, sync) = (ctx.theme, &node.sync);
+    if let Some(error) = node.sync_failure() {
+        ctx.line(area).skip(1).put(error, theme.warn);
+        return;
+    }
     let Some(percent) = node.synced_percent() else { return };
     let mut parts = vec![
         format!("  {percent}%"),

@@ -8,6 +8,7 @@ use crate::chain::limits::{
 };
 use crate::chain::{BlockId, Header, State};
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// The height of the newest snapshot on a chain of this height; `None` if the chain is too short.
 fn snapshot_height(height: u64) -> Option<u64> {
@@ -46,7 +47,7 @@ impl Ledger {
     }
 
     /// Continues from a downloaded state. Its block becomes the tip without a validation of the blocks before it, which can be
-    /// [downloaded later](Ledger::missing_history). Returns false if the state does not belong to the block, or the block has no
+    /// [downloaded later](Ledger::missing_history): the store removes those that it has. Returns false if the state does not belong to the block, or the block has no
     /// more work than the tip.
     pub fn start_from(&mut self, id: &BlockId, state: State) -> bool {
         let Some(index) = self.tree.find(id) else { return false };
@@ -58,10 +59,10 @@ impl Ledger {
         self.main.set_last(&self.tree, index);
         let skipped: Vec<Index> = self.main.from(1).iter().copied().filter(|index| !self.tree.get(*index).validated).collect();
         for index in skipped {
-            self.drop_body(index);
             self.tree.update(index, |entry| entry.validated = true);
             self.paths.validated(index);
         }
+        self.forget_blocks(1..height + 1);
         let genesis = self.states.get(GENESIS).cloned();
         self.states = States::new(genesis.unwrap_or_else(|| state.clone()));
         self.states.insert(index, state.clone(), 0);
@@ -101,18 +102,27 @@ impl Ledger {
     /// Forgets the bodies of all but the last `keep` blocks of the main chain. The store removes them too.
     ///
     /// The blocks after the last two snapshots remain, because a peer that starts from one needs them: the newest may have appeared
-    /// during its download.
+    /// during its download. Before the first snapshot a peer needs all blocks, so they remain too, unless `keep` is less than the
+    /// depth of a snapshot.
     pub fn prune_history(&mut self, keep: u64) {
         let newest_snapshot = snapshot_height(self.main.height()).unwrap_or(0);
+        if newest_snapshot == 0 && keep >= SNAPSHOT_DEPTH {
+            return;
+        }
         let older_snapshot = newest_snapshot.saturating_sub(SNAPSHOT_INTERVAL).max(SNAPSHOT_INTERVAL);
         let first = (self.main.height() + 1).saturating_sub(keep).clamp(1, older_snapshot + 1);
-        for height in self.first_block..first {
+        self.forget_blocks(self.first_block..first);
+        self.first_block = self.first_block.max(first);
+    }
+
+    /// Forgets the bodies of the main chain at these heights.
+    fn forget_blocks(&mut self, heights: Range<u64>) {
+        for height in heights {
             if let Some(index) = self.main.at(height) {
                 self.drop_body(index);
                 self.tree.update(index, |entry| entry.stored = false);
             }
         }
-        self.first_block = self.first_block.max(first);
     }
 }
 

@@ -141,6 +141,10 @@ pub(crate) struct PeerSync {
     pub(crate) headers_request: Option<HeadersRequest>,
     /// Whether the peer sent as many new headers as fit into a message, so that more follow.
     pub(crate) has_more_headers: bool,
+    /// Whether the peer has sent a header that was new.
+    pub(crate) has_proved: bool,
+    /// Whether the peer claimed more work than it then proved.
+    pub(crate) has_boasted: bool,
     /// A chain of low work that the peer offers.
     pub(crate) low_work: Option<LowWorkChain>,
     /// Bodies requested from the peer.

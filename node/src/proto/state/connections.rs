@@ -149,7 +149,6 @@ impl State {
         let (id, direction, address) = (peer.id, peer.direction, peer.listens.unwrap_or(peer.address));
         discovery.on_new_peer(cx, peers, connection);
         peers.update_admission(cx);
-        self.report.knows_others = true;
         peers.note_found(cx, id);
         peers.update_shortage(cx);
         let agent = sanitize(&hello.agent);
@@ -174,6 +173,7 @@ impl State {
         if hello.capabilities.has(Capabilities::PROTOCOLS) {
             self.protocols.on_new_peer(cx, peers, connection, id);
         }
+        self.note_others();
         self.run_miner(Miner::start);
         if direction == Direction::Outbound {
             self.discovery.continue_lookups(&mut self.cx, &mut self.peers);

@@ -293,25 +293,37 @@ impl State {
         }
     }
 
+    /// Remembers whether the node was given an address, or has another node as a peer. Anyone can connect and name addresses, so
+    /// that alone does not count.
+    fn note_others(&mut self) {
+        self.report.knows_others = self.report.knows_others
+            || self.discovery.has_bootstrap()
+            || self.cx.failures.contains_key(Failure::NAMES)
+            || self.peers.ready().any(|(_, peer)| self.sync.is_member(peer));
+    }
+
     fn report_counters(&mut self, counters: Counters) {
+        self.note_others();
         let Self { cx, peers, discovery, sync, mempool, storage, report, .. } = self;
         if counters == Counters::Statistics || report.is_outdated(storage) {
             report.report_statistics(cx, peers, discovery, &sync.ledger, mempool, storage);
         }
         if counters == Counters::Traffic {
-            report.report_traffic(cx, peers, discovery, mempool);
+            report.report_traffic(cx, peers, mempool);
         }
     }
 
     /// Does what is due at most once a second. It follows an input, because in a quiet network nothing changes.
     fn maintain(&mut self) {
-        let Self { cx, peers, .. } = self;
-        if cx.now.since(self.maintained) < MAINTENANCE || cx.stopping {
+        if self.cx.now.since(self.maintained) < MAINTENANCE || self.cx.stopping {
             return;
         }
+        if !self.cx.is_idle {
+            self.note_others();
+        }
+        let Self { cx, peers, .. } = self;
         self.maintained = cx.now;
         if !std::mem::replace(&mut cx.is_idle, true) {
-            self.report.note_others(cx, peers, &self.discovery);
             peers.update_health(cx.now);
         }
         if peers.has_scarce_slots() {
@@ -404,7 +416,7 @@ impl State {
         self.discovery.save(cx, peers);
         peers.disconnect_all(cx, &DisconnectReason::ShuttingDown, |_| true);
         self.storage.store_unconfirmed(cx, &self.sync.ledger);
-        self.report.report_traffic(cx, peers, &self.discovery, &self.mempool);
+        self.report.report_traffic(cx, peers, &self.mempool);
         cx.event(Event::Stopped);
     }
 
@@ -430,11 +442,11 @@ impl State {
     fn on_snapshot(&mut self) {
         let Self { cx, peers, sync, .. } = self;
         self.mempool.tip_changed(&[], sync.ledger.state(), cx.now.as_millis());
-        self.report = Report::new(&sync.ledger, cx.now);
-        self.report.on_new_tip(cx, &sync.ledger, &[], &[]);
+        self.report.on_snapshot(cx, &sync.ledger);
         self.storage.store_snapshot(cx, &sync.ledger);
         sync.advance(cx);
         sync.schedule(cx, peers);
+        self.run_miner(Miner::update);
     }
 
     /// Removes stored blocks that are too old, if the user wants to keep fewer than before.
@@ -561,6 +573,7 @@ impl NodeBehavior for State {
             state.peers.update_admission(&mut state.cx);
             state.cx.set_timer(MEMPOOL_EXPIRY_CHECK, Timer::ExpireMempool);
             state.discovery.start(&mut state.cx, &mut state.peers);
+            state.report.knows_others = state.discovery.knows_others();
             // Stored blocks of other branches may complete a better chain.
             state.sync.advance(&mut state.cx);
             state.sync.report(&mut state.cx, &state.peers);

@@ -1,6 +1,7 @@
 //! Requests the bodies of blocks and adds them to the ledger.
 
 use super::Sync;
+use super::claims::Doubt;
 use super::low_work::has_low_work;
 use crate::chain::{Block, BlockId, Branch, Hash256, HeaderError, Ledger};
 use crate::proto::context::Context;
@@ -52,7 +53,7 @@ impl Sync {
             if free.is_empty() {
                 break;
             }
-            let holders = holders(peers, &self.ledger, &branch);
+            let holders = holders(peers, &self.ledger, &branch, self.doubt, cx.now);
             // More than can be requested now, because free peers may not have the first ones. But a branch that no peer sends is not
             // searched to its end.
             let most = self.requests.len() + requests.len() + free.values().sum::<usize>();
@@ -193,6 +194,9 @@ impl Sync {
         }
         match self.ledger.insert_header_with_id(id, &block.header, cx.clock()) {
             Ok(_) => {
+                if let Some(peer) = peers.get_mut(&connection) {
+                    peer.sync.has_proved |= !is_known;
+                }
                 self.note_peer_chain(cx, peers, connection, &id);
                 self.add_body(cx, peers, Some(connection), id, block);
                 self.limit_headers(peers);
@@ -292,6 +296,7 @@ impl Sync {
             peer.sync.withholding = true;
         }
         self.note_refusal(id, connection, cx.now);
+        self.note_gap(id, cx.now);
         // Without an announcement this node only guessed from the peer's height that it has the block.
         if announced {
             peers.penalize(cx, connection, Misbehavior::NotFound);
@@ -325,7 +330,7 @@ impl Sync {
         let waited = cx.now.since(if due == latest { request.due_since } else { silent_since });
         let height = self.ledger.header(&id).map_or(0, |header| header.height);
         let branch = self.ledger.branches().find(|branch| branch.shared_height(&id).is_some());
-        let holders = branch.map(|branch| holders(peers, &self.ledger, &branch)).unwrap_or_default();
+        let holders = branch.map(|branch| holders(peers, &self.ledger, &branch, self.doubt, cx.now)).unwrap_or_default();
         let has_other_source = peers.ready().any(|(other, peer)| {
             let may_have = holders.get(other).is_some_and(|most| *most >= height) || peer.sync.knows_block(&id);
             *other != connection && may_have && peer.sync.free_requests(self.body_size) > 0
@@ -374,7 +379,7 @@ impl Sync {
             let next = self.ledger.branches().next().and_then(|branch| {
                 let (id, height) = branch.missing_bodies(1).next()?;
                 let request = self.requests.get(&id)?;
-                let holders = holders(peers, &self.ledger, &branch);
+                let holders = holders(peers, &self.ledger, &branch, self.doubt, cx.now);
                 // How long the other peers that have it would take for all that this one has to send.
                 let others = peers.ready().filter(|(other, peer)| {
                     **other != request.from && !peer.sync.withholding && holders.get(other).is_some_and(|most| *most >= height)
@@ -429,11 +434,11 @@ impl Sync {
 }
 
 /// Up to which height each ready peer may have the blocks of a branch. A peer that claims more work than its known headers have
-/// may have all blocks up to its claimed height.
-fn holders(peers: &Peers, ledger: &Ledger, branch: &Branch<'_>) -> BTreeMap<ConnectionId, u64> {
+/// may have all blocks up to its claimed height, unless it is doubted.
+fn holders(peers: &Peers, ledger: &Ledger, branch: &Branch<'_>, doubt: Doubt, now: Time) -> BTreeMap<ConnectionId, u64> {
     let heights = peers.ready().map(|(connection, peer)| {
         let shared = peer.sync.best_known.and_then(|best| branch.shared_height(&best)).unwrap_or(0);
-        let claimed = if Sync::claims_more_work(peer, ledger) { peer.sync.height } else { 0 };
+        let claimed = if Sync::claims_more_work(peer, ledger) && !doubt.applies_to(peer, now) { peer.sync.height } else { 0 };
         (*connection, shared.max(claimed))
     });
     heights.filter(|(_, height)| *height > 0).collect()

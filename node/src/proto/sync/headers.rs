@@ -24,19 +24,27 @@ pub(super) struct HeaderBatch<'a> {
 impl Sync {
     /// Requests headers from the peer that claims the most work, unless a request is pending.
     pub(super) fn request_best_headers(&mut self, cx: &mut Context, peers: &mut Peers) {
-        let is_pending = |peer: &Peer| peer.sync.headers_request.is_some();
         if self.headers_from.is_some_and(|from| peers.get(&from).is_some_and(is_pending)) {
             return;
         }
         self.headers_from = None;
-        let tip = self.ledger.tip().work;
+        // A request to a doubted peer leaves room for another one.
+        while self.headers_from.is_none()
+            && !self.is_paused
+            && let Some(connection) = self.best_source_of_headers(peers)
+        {
+            self.request_headers(cx, peers, connection);
+        }
+    }
+
+    fn best_source_of_headers(&self, peers: &Peers) -> Option<ConnectionId> {
         // Headers are cheap to make up, so only as many of a chain are stored as are needed to download its blocks.
         let needs_more = |peer: &Peer| {
             self.uses_snapshot || peer.sync.best_known.map_or(0, |best| self.ledger.headers_ahead(&best)) < MAX_HEADERS
         };
-        let better = peers.ready().filter(|(_, peer)| {
-            !is_pending(peer) && peer.sync.work > tip && Self::claims_more_work(peer, &self.ledger) && needs_more(peer)
-        });
+        let better = peers
+            .ready()
+            .filter(|(_, peer)| !is_pending(peer) && Self::claims_better_chain(peer, &self.ledger) && needs_more(peer));
         // Outbound peers come first: an inbound one may claim any amount of work.
         let best = better.max_by_key(|(connection, peer)| {
             let outbound = peer.direction == Direction::Outbound;
@@ -45,9 +53,7 @@ impl Sync {
             (!peer.sync.withholding, outbound, peer.sync.work, proven, peer.health.score(), Reverse(**connection))
         });
         let announced = || peers.ready().find(|(_, peer)| !is_pending(peer) && peer.sync.announced_more);
-        if let Some(connection) = best.or_else(announced).map(|(connection, _)| *connection) {
-            self.request_headers(cx, peers, connection);
-        }
+        best.or_else(announced).map(|(connection, _)| *connection)
     }
 
     /// Requests the headers after those known from a peer.
@@ -72,7 +78,9 @@ impl Sync {
         }
         let request = cx.next_request();
         peer.sync.announced_more = false;
-        self.headers_from.get_or_insert(connection);
+        if !self.doubt.applies_to(peer, cx.now) {
+            self.headers_from.get_or_insert(connection);
+        }
         peer.sync.headers_request =
             Some(HeadersRequest { request, at: cx.now, timeout: ANSWER_TIMEOUT.max(cx.config.timing.request.0) });
         let patience = headers_patience(cx, peers, connection);
@@ -135,6 +143,9 @@ impl Sync {
         let is_proof = self.ledger.headers() > known;
         if is_proof {
             self.note_proof(cx, answer && headers.len() >= MAX_HEADERS);
+            if let Some(peer) = peers.get_mut(&connection) {
+                peer.sync.has_proved = true;
+            }
         }
         // The peer has all their ancestors too, so it is enough to note the last ones.
         for id in ids.iter().take(accepted).skip(accepted.saturating_sub(KNOWN_BLOCKS_PER_PEER)) {
@@ -191,13 +202,15 @@ impl Sync {
     }
 
     /// A peer did not prove what it claims. From now on only the headers that are known from it count.
-    fn end_claim(&self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    fn end_claim(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         let best = peer.sync.best_known.filter(|best| self.ledger.header(best).is_some()).unwrap_or(self.ledger.tip().id);
         let height = self.ledger.header(&best).map_or(0, |header| header.height);
         peer.sync.has_more_headers = false;
         if peer.sync.work > self.ledger.work(&best).unwrap_or(0) {
             peer.sync.work = self.ledger.work(&best).unwrap_or(0);
+            peer.sync.has_boasted = true;
+            self.doubt.note_failure(peer, cx.now);
             if std::mem::replace(&mut peer.sync.height, height) != height {
                 cx.event(Event::PeerHeight { connection, height });
             }
@@ -289,8 +302,7 @@ impl Sync {
                 return;
             }
             cx.timers.set(at + timeout, Timer::Headers(connection, request));
-            self.headers_from = None;
-            return self.schedule(cx, peers);
+            return self.ask_another_peer(cx, peers, connection);
         }
         // If no other peer answers either, this node's own connection may be slow: headers can take long where pongs still pass.
         let is_sending = cx.now < silent_since + ANSWER_TIMEOUT;
@@ -303,9 +315,7 @@ impl Sync {
             if is_sending {
                 return;
             }
-            // Meanwhile the headers are requested from another peer.
-            self.headers_from = None;
-            return self.schedule(cx, peers);
+            return self.ask_another_peer(cx, peers, connection);
         }
         peer.sync.headers_request = None;
         peer.health.note_request(false);
@@ -313,6 +323,19 @@ impl Sync {
         peers.on_request_timeout(cx, connection);
         self.schedule(cx, peers);
     }
+
+    /// The headers of a peer are late. They may still arrive, and meanwhile they are requested from another peer.
+    fn ask_another_peer(&mut self, cx: &mut Context, peers: &mut Peers, late: ConnectionId) {
+        if let Some(peer) = peers.get(&late) {
+            self.doubt.note_failure(peer, cx.now);
+        }
+        self.headers_from.take_if(|from| *from == late);
+        self.schedule(cx, peers);
+    }
+}
+
+fn is_pending(peer: &Peer) -> bool {
+    peer.sync.headers_request.is_some()
 }
 
 /// If a peer sends no part of the requested headers for this time, another one is asked as well.

@@ -7,14 +7,18 @@
 //! | File | Topic |
 //! |---|---|
 //! | `headers` | requests and checks headers, limits those without a validated block |
+//! | `claims` | limits the wait for proof of what peers claim |
 //! | `low_work` | follows chains of low work without storing them |
 //! | `bodies` | requests bodies and adds them to the ledger |
 //! | `compact` | completes compact blocks |
 //! | `snapshot` | starts from a downloaded state, and downloads the blocks before it |
+//! | `dropped` | notices that no peer has the next block any more |
 //! | `progress` | reports the phase of synchronization and the downloads |
 
 mod bodies;
+mod claims;
 mod compact;
+mod dropped;
 mod headers;
 mod low_work;
 mod progress;
@@ -24,12 +28,14 @@ use super::config;
 use super::context::Context;
 use super::limits::{BODY_SOURCES, KNOWN_BLOCKS_PER_PEER, RECENT_BLOCK_TIMES};
 use super::peer_data::PeerSync;
-use super::peers::{Peer, Peers, Sender};
+use super::peers::{Peers, Sender};
 use super::{ConnectionId, Contribution, Event, Misbehavior, Output, SyncMode, SyncPhase, Time};
 use crate::chain::{Block, BlockError, BlockId, Connected, Ledger, Need, Verdict};
 use crate::small_map::SmallMap;
 use crate::util::LogThrottle;
 use bodies::BodyRequest;
+use claims::Doubt;
+use dropped::Gap;
 use snapshot::StateDownload;
 pub(crate) use snapshot::answer_state_part;
 use std::collections::BTreeMap;
@@ -58,7 +64,7 @@ pub(crate) struct Sync {
     is_paused: bool,
     /// Until when no blocks are requested, because the limit of the bandwidth is reached.
     paused_until: Time,
-    /// Whether the node starts from a snapshot and has not done so yet.
+    /// Whether the node looks for a snapshot to continue from.
     uses_snapshot: bool,
     state_download: Option<StateDownload>,
     /// Blocks from before the snapshot that have to be stored.
@@ -66,8 +72,7 @@ pub(crate) struct Sync {
     reported: Option<(SyncPhase, Time)>,
     /// The reported number of blocks before the snapshot that are missing.
     reported_history: u64,
-    /// Whether a missing first block was reported.
-    is_unavailable: bool,
+    gap: Option<Gap>,
     /// When the last [`Event::Downloads`] was emitted.
     reported_downloads: Option<Time>,
     /// Until when the node waits for proof of what its peers claim.
@@ -75,8 +80,7 @@ pub(crate) struct Sync {
     /// Whether a peer has proved something since the node began to wait. Only then does the wait end early, or begin again after a
     /// time without peers.
     checks_claims: bool,
-    /// Since when a better chain has been known.
-    behind_since: Option<Time>,
+    doubt: Doubt,
     /// When an old block was last validated.
     last_progress: Time,
     future_headers: LogThrottle,
@@ -103,11 +107,11 @@ impl Sync {
             history: Vec::new(),
             reported: None,
             reported_history: 0,
-            is_unavailable: false,
+            gap: None,
             reported_downloads: None,
             claims_until: Time(0),
             checks_claims: true,
-            behind_since: None,
+            doubt: Doubt::default(),
             last_progress: Time(0),
             future_headers: LogThrottle::default(),
         }
@@ -119,6 +123,7 @@ impl Sync {
             return;
         }
         if !self.is_paused {
+            self.check_gap(cx, peers);
             self.request_best_headers(cx, peers);
             if !self.continue_snapshot(cx, peers) {
                 self.request_bodies(cx, peers);
@@ -130,7 +135,7 @@ impl Sync {
 
     /// Whether there is nothing to do until something else than the time changes.
     pub(crate) fn is_settled(&self) -> bool {
-        let waits = self.headers_from.is_some() || !self.requests.is_empty() || !self.refusals.is_empty();
+        let waits = self.headers_from.is_some() || !self.requests.is_empty() || !self.refusals.is_empty() || self.gap.is_some();
         !waits && !self.uses_snapshot && !self.is_active() && !self.ledger.has_branches() && self.ledger.first_block() <= 1
     }
 
@@ -227,7 +232,9 @@ impl Sync {
         }
         self.release_state_requests(connection);
         if let Some(peer) = peers.get_mut(&connection) {
-            peer.sync.headers_request = None;
+            if peer.sync.headers_request.take().is_some() {
+                self.doubt.note_failure(peer, cx.now);
+            }
             for id in std::mem::take(&mut peer.sync.bodies) {
                 self.remove_request(&id);
             }
@@ -266,11 +273,6 @@ impl Sync {
             ("bodies requested from one peer", most(|sync| sync.bodies.len()), config.parallel_downloads),
             ("senders of bodies", self.senders.len(), BODY_SOURCES),
         ]
-    }
-
-    /// Whether a peer claims more work than its known headers have.
-    fn claims_more_work(peer: &Peer, ledger: &Ledger) -> bool {
-        peer.sync.work > peer.sync.best_known.and_then(|best| ledger.work(&best)).unwrap_or(0)
     }
 }
 

@@ -5,13 +5,10 @@
 
 use super::Sync;
 use crate::proto::context::Context;
-use crate::proto::limits::{
-    ANSWER_TIMEOUT, BODY_WINDOW, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, REPORTED_BRANCHES, STEADY_LAG, SYNC_REPORT,
-};
-use crate::proto::peers::{Peer, Peers};
+use crate::proto::limits::{BODY_WINDOW, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, REPORTED_BRANCHES, STEADY_LAG, SYNC_REPORT};
+use crate::proto::peers::Peers;
 use crate::proto::{Event, PeerDownloads, SyncPhase, Time};
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 impl Sync {
     /// Whether a branch is more than `lag` blocks ahead, and its blocks arrive. Headers alone do not count, because any peer
@@ -28,23 +25,6 @@ impl Sync {
     /// Until when the node waits for the blocks of a heavier branch.
     pub(crate) fn catching_up_until(&self) -> Time {
         self.last_progress + CATCH_UP_TIMEOUT
-    }
-
-    /// Whether the node still waits for proof that a peer has a better chain.
-    pub(super) fn awaits_proof(&self, cx: &Context, peers: &Peers) -> bool {
-        let claims_more = |peer: &Peer| peer.sync.work > self.ledger.tip().work && Self::claims_more_work(peer, &self.ledger);
-        // On a slow line, the proof takes longer to arrive.
-        let is_sending = |peer: &Peer| peer.sync.headers_request.is_some() && peer.is_sending(cx.now);
-        let until = |peer: &Peer| self.claims_until + if is_sending(peer) { CLAIM_TIMEOUT } else { Duration::ZERO };
-        peers.ready().any(|(_, peer)| claims_more(peer) && cx.now < until(peer))
-    }
-
-    /// A peer proved that it has blocks that were unknown. If `more` follow, the node waits for them.
-    pub(super) fn note_proof(&mut self, cx: &Context, more: bool) {
-        self.checks_claims = true;
-        if more {
-            self.claims_until = cx.now + CLAIM_TIMEOUT;
-        }
     }
 
     /// The height that the best chain has by now, if its blocks go on at the usual pace.
@@ -68,15 +48,6 @@ impl Sync {
         // Only a part of a long chain's headers is known. A peer that sends them knows how many there are, but may lie.
         let claimed = peers.ready().filter(|(_, peer)| peer.sync.has_more_headers).map(|(_, peer)| peer.sync.height).max();
         let target = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx))).max(best.height).max(tip.height);
-        self.behind_since = is_behind.then(|| self.behind_since.unwrap_or(cx.now));
-        let waiting_since = self.behind_since.unwrap_or(cx.now).max(self.last_progress);
-        let is_unavailable = is_behind && self.requests.is_empty() && cx.now.since(waiting_since) >= ANSWER_TIMEOUT;
-        if is_unavailable && tip.height == 0 && !self.uses_snapshot && !std::mem::replace(&mut self.is_unavailable, true) {
-            cx.warn(
-                "no peer sends the first block: they may have deleted old ones. Join with --sync snapshot, or add other peers"
-                    .to_owned(),
-            );
-        }
         // A new block that is being downloaded does not change the phase.
         let was_synced = matches!(self.reported, Some((SyncPhase::Synced, _)));
         let is_synced = match is_behind {
@@ -91,7 +62,7 @@ impl Sync {
             SyncPhase::Synced
         } else if self.state_download.is_some() {
             SyncPhase::State
-        } else if is_behind && !self.uses_snapshot {
+        } else if is_behind && !self.awaits_headers(peers) {
             let is_missing = self.ledger.branches().next().is_some_and(|branch| branch.missing_bodies(1).next().is_some());
             if self.requests.is_empty() && !is_missing { SyncPhase::Validating } else { SyncPhase::Blocks }
         } else if peers.ready().any(|(_, peer)| peer.sync.headers_request.is_some()) {

@@ -10,7 +10,7 @@ use crate::proto::limits::{
 };
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
-use crate::proto::{ConnectionId, Event, Misbehavior, Requested, Time};
+use crate::proto::{ConnectionId, Event, Failure, Misbehavior, Requested, Time};
 use crate::wire::{Capabilities, Message, StateEntry};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,20 +45,23 @@ impl Sync {
         if !self.uses_snapshot {
             return false;
         }
-        if self.ledger.tip().height > 0 {
-            self.end_snapshot();
-            return false;
+        if self.awaits_headers(peers) {
+            // The peers may have no state that old.
+            self.state_download = None;
+            return true;
         }
         if self.state_download.as_ref().is_some_and(|download| self.ledger.header(&download.block.id).is_none()) {
             // No connected peer is on its chain any more.
             self.state_download = None;
         }
         if self.state_download.is_none() {
-            // The headers come first.
-            if self.awaits_proof(cx, peers) {
-                return true;
-            }
-            let Some(block) = self.ledger.snapshot_to_download() else { return false };
+            let Some(block) = self.ledger.snapshot_to_download() else {
+                // The blocks of a short chain do not wait for a peer that claims a long one, but the search does.
+                if self.ledger.tip().height > 0 && !self.awaits_proof(cx, peers) {
+                    self.end_snapshot();
+                }
+                return false;
+            };
             let Some(root) = self.ledger.header(&block.id).map(|header| header.state_root) else { return false };
             let state = PartialState::new(root);
             let (requests, excluded) = (BTreeMap::new(), BTreeSet::new());
@@ -67,6 +70,18 @@ impl Sync {
         }
         self.request_state(cx, peers);
         true
+    }
+
+    /// Whether the node looks for a snapshot, and a peer is in the middle of sending the headers of the best branch.
+    pub(super) fn awaits_headers(&self, peers: &Peers) -> bool {
+        let is_on_best_branch = |id: BlockId| self.ledger.branches().next().is_some_and(|best| best.shared_height(&id).is_some());
+        let continues = |peer: &Peer| peer.sync.has_more_headers && peer.sync.best_known.is_some_and(is_on_best_branch);
+        self.uses_snapshot && peers.ready().any(|(_, peer)| continues(peer))
+    }
+
+    pub(super) fn begin_snapshot(&mut self) {
+        self.uses_snapshot = true;
+        self.ledger.set_snapshot_search(true);
     }
 
     fn end_snapshot(&mut self) {
@@ -80,7 +95,10 @@ impl Sync {
         let is_able = |(connection, peer): &(&ConnectionId, &Peer)| {
             peer.capabilities.has(Capabilities::SNAPSHOTS) && !download.excluded.contains(connection)
         };
-        let able = peers.ready().filter(is_able);
+        // A peer that has not proved its chain is asked only if no other is left.
+        let is_proven = |peer: &Peer| !Self::claims_better_chain(peer, &self.ledger);
+        let has_proven = peers.ready().filter(is_able).any(|(_, peer)| is_proven(peer));
+        let able = peers.ready().filter(is_able).filter(|(_, peer)| !has_proven || is_proven(peer));
         let mut free: BTreeMap<ConnectionId, usize> = able
             .map(|(connection, _)| (*connection, STATE_PARTS_PER_PEER.saturating_sub(download.requested_from(*connection))))
             .collect();
@@ -108,7 +126,10 @@ impl Sync {
         let Some(StateDownload { block, .. }) = self.state_download.take() else { return };
         // By now there may be a newer one.
         if self.ledger.snapshot_to_download().is_none_or(|newest| newest.id == block.id) {
-            cx.warn("no peer offers a snapshot: this node downloads all blocks".to_owned());
+            // Otherwise the blocks are not available either, which is reported.
+            if !cx.failures.contains_key(Failure::SYNC) {
+                cx.warn("no peer offers a snapshot: this node downloads all blocks".to_owned());
+            }
             self.end_snapshot();
         }
         self.schedule(cx, peers);
@@ -201,7 +222,8 @@ impl Sync {
         if self.ledger.first_block() <= lowest.max(1) || self.ledger.best_header().height > tip || cx.now < self.paused_until {
             return;
         }
-        let free = peers.ready().map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
+        let proven = peers.ready().filter(|(_, peer)| !Self::claims_better_chain(peer, &self.ledger));
+        let free = proven.map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
         let mut free: BTreeMap<ConnectionId, usize> = free.filter(|(_, slots)| *slots > 0).collect();
         if free.is_empty() {
             return;

@@ -1,7 +1,7 @@
 //! What peers claim counts once it is proven, and what is proven counts until it is disproven.
 
 use super::*;
-use crate::proto::limits::CLAIM_TIMEOUT;
+use crate::proto::limits::{CLAIM_TIMEOUT, HEADERS_PATIENCE};
 use crate::wire::limits::MAX_HEADERS;
 
 impl TestNode {
@@ -10,6 +10,42 @@ impl TestNode {
         self.connect(n);
         let hello = Hello { tip: BlockId([9; 32]), ..self.hello(n, 1_000_000_000, u128::MAX) };
         self.receive(n.into(), Message::Handshake { hello });
+    }
+
+    /// Connects a peer that has these blocks.
+    fn connect_with_chain(&mut self, n: u8, blocks: &[Arc<Block>]) {
+        self.connect(n);
+        let tip = &blocks[blocks.len() - 1].header;
+        let hello =
+            Hello { tip: tip.id(), capabilities: Capabilities::PEER, ..self.hello(n, tip.height, 1 + u128::from(tip.height)) };
+        self.receive(n.into(), Message::Handshake { hello });
+    }
+
+    fn disconnect(&mut self, n: u8) {
+        self.handle(Input::Disconnected { connection: connection(n.into()), reason: DisconnectReason::ConnectionReset });
+    }
+
+    /// Lets a peer with these blocks answer the requests for headers and bodies. Returns its other messages.
+    fn serve(&mut self, n: u8, blocks: &[Arc<Block>]) -> Vec<Arc<Message>> {
+        let mut others = Vec::new();
+        while let sent = self.take_sent(n.into())
+            && !sent.is_empty()
+        {
+            for message in sent {
+                match &*message {
+                    Message::GetHeaders { locator } => {
+                        let first = blocks.iter().rposition(|block| locator.contains(&block.id())).map_or(0, |known| known + 1);
+                        self.receive(n.into(), headers(&blocks[first..blocks.len().min(first + MAX_HEADERS)], true));
+                    }
+                    Message::GetBlock { id } => {
+                        let block = blocks.iter().find(|block| block.id() == *id).unwrap();
+                        self.receive(n.into(), Message::Block { block: Arc::clone(block) });
+                    }
+                    _ => others.push(message),
+                }
+            }
+        }
+        others
     }
 
     /// The last reported phase, and the height to reach.
@@ -36,6 +72,15 @@ impl TestNode {
     }
 }
 
+fn node_that_takes_a_snapshot() -> TestNode {
+    let sync = config::Sync { mode: SyncMode::Snapshot, ..config::Sync::default() };
+    TestNode::new(Config { sync, ..Config::default() })
+}
+
+fn requests_state(messages: &[Arc<Message>]) -> bool {
+    messages.iter().any(|message| matches!(**message, Message::GetStatePart { .. }))
+}
+
 #[test]
 fn synced_node_ignores_a_claim_without_proof() {
     let mut test = TestNode::new(Config::default());
@@ -49,7 +94,7 @@ fn synced_node_ignores_a_claim_without_proof() {
         test.stay_connected(10 * SECOND);
         let phases: Vec<_> = test.events.iter().filter(|event| matches!(event, Event::Sync { .. })).collect();
         assert!(phases.is_empty(), "{phases:?}");
-        test.handle(Input::Disconnected { connection: connection(n.into()), reason: DisconnectReason::ConnectionReset });
+        test.disconnect(n);
     }
 }
 
@@ -73,7 +118,7 @@ fn new_node_waits_only_once_for_proof_of_a_claim() {
             }
         }
         let n = 1 + round / 4;
-        test.handle(Input::Disconnected { connection: connection(n.into()), reason: DisconnectReason::ConnectionReset });
+        test.disconnect(n);
         test.connect_with_claim(1 + (round + 1) / 4);
     }
     assert!(waited.is_some_and(|waited| waited <= CLAIM_TIMEOUT + 2 * SECOND), "{waited:?}");
@@ -92,8 +137,7 @@ fn peer_without_blocks_does_not_end_the_check_of_claims() {
 
 #[test]
 fn proof_of_one_peer_counts_for_all_that_claim_the_same_tip() {
-    let sync = config::Sync { mode: SyncMode::Snapshot, ..config::Sync::default() };
-    let mut test = TestNode::new(Config { sync, ..Config::default() });
+    let mut test = node_that_takes_a_snapshot();
     let blocks = chain_of(&test, 2 * MAX_HEADERS + 1);
     let tip = &blocks[blocks.len() - 1].header;
     for n in 1..=2 {
@@ -162,4 +206,60 @@ fn height_to_reach_is_one_that_the_chain_had_time_for() {
     test.receive(1, Message::Handshake { hello });
     test.receive(1, headers(&blocks, true));
     assert_eq!(test.sync().1, tip.height + 500);
+}
+
+#[test]
+fn claim_does_not_delay_the_snapshot_of_a_proven_chain() {
+    let mut test = node_that_takes_a_snapshot();
+    let blocks = chain_of(&test, MAX_HEADERS + 300);
+    // Of equal peers, the oldest one would get the first request.
+    test.connect(1);
+    test.connect_with_chain(2, &blocks);
+    let hello = Hello { tip: BlockId([9; 32]), capabilities: Capabilities::PEER, ..test.hello(1, 1_000_000_000, u128::MAX) };
+    test.receive(1, Message::Handshake { hello });
+    test.serve(2, &blocks);
+    test.wait(HEADERS_PATIENCE);
+    assert!(requests_state(&test.serve(2, &blocks)));
+    assert!(!requests_state(&test.take_sent(1)));
+}
+
+#[test]
+fn blocks_of_a_short_chain_do_not_wait_for_a_claim_or_end_the_search_for_a_snapshot() {
+    let mut test = node_that_takes_a_snapshot();
+    let blocks = chain_of(&test, 300);
+    test.connect_with_chain(1, &blocks[..5]);
+    test.connect_with_chain(2, &blocks);
+    test.receive(1, headers(&blocks[..5], true));
+    blocks[..5].iter().for_each(|block| test.receive(1, Message::NewBlock { block: Arc::clone(block) }));
+    assert_eq!(test.tip(), blocks[4].id());
+    assert!(requests_state(&[test.serve(2, &blocks), test.take_sent(1)].concat()));
+
+    let mut test = node_that_takes_a_snapshot();
+    test.connect_with_claim(2);
+    test.connect_with_chain(1, &blocks[..5]);
+    test.wait(HEADERS_PATIENCE);
+    test.serve(1, &blocks[..5]);
+    assert_eq!(test.tip(), blocks[4].id());
+}
+
+#[test]
+fn strangers_that_take_turns_delay_a_node_only_once() {
+    for mut test in [TestNode::new(Config::default()), node_that_takes_a_snapshot()] {
+        let blocks = chain_of(&test, 50);
+        test.connect_with_claim(10);
+        test.connect_with_chain(1, &blocks[..40]);
+        // The next one is there before the request to the last one ends.
+        for n in 11..14 {
+            test.wait(SECOND);
+            test.connect_with_claim(n);
+            test.disconnect(n - 1);
+            test.serve(1, &blocks[..40]);
+            assert_eq!(test.tip(), blocks[39].id());
+            assert!(!test.node.sync.is_active(), "it is at the tip");
+        }
+        // A block on an unknown chain needs headers and bodies.
+        test.receive(1, headers(&blocks[49..], false));
+        test.serve(1, &blocks);
+        assert_eq!(test.tip(), blocks[49].id());
+    }
 }

@@ -86,10 +86,27 @@ fn unstored_blocks_are_reported_with_the_failure() {
 }
 
 #[test]
+fn first_node_remains_so_after_a_client_or_a_claim_without_proof() {
+    let mut first = TestNode::new(Config::default());
+    first.complete_handshake(1);
+    first.connect(2);
+    let hello = Hello { port: 9_000, ..first.hello(2, 1_000_000_000, u128::MAX) };
+    first.receive(2, Message::Handshake { hello });
+    assert!(condition(&mut first).is_first);
+    first.receive(2, headers(&[], true));
+    assert!(condition(&mut first).is_first, "the claim was false");
+    let block = chain_of(&first, 1).remove(0);
+    first.receive(1, headers(&[block], false));
+    assert!(!condition(&mut first).is_first, "another node mines");
+}
+
+#[test]
 fn only_a_node_that_knows_no_other_is_the_first() {
     let mut first = TestNode::new(Config::default());
     assert!(condition(&mut first).is_first);
-    first.complete_handshake(1);
+    first.connect(1);
+    let hello = Hello { port: 9_000, ..first.hello(1, 0, 0) };
+    first.receive(1, Message::Handshake { hello });
     assert!(!condition(&mut first).is_first);
     first.handle(Input::Disconnected { connection: connection(1), reason: DisconnectReason::ClosedByPeer });
     assert!(!condition(&mut first).is_first, "it has lost its peers");

@@ -266,6 +266,68 @@ fn node_starts_from_the_snapshot_of_a_pruned_peer() {
     assert_eq!(net.sim.node(0).unwrap().ledger().first_block(), SNAPSHOT as u64 - 128 + 1);
 }
 
+/// A network whose only node keeps this many blocks of the first `length` of a chain.
+fn pruned_network(chain: &Builder, spec: &Arc<ChainSpec>, length: usize, keep: u64) -> Net {
+    let mut net = Net::new(Arc::clone(spec), 9);
+    net.sim.run_for(after(chain));
+    net.add(Config { sync: Sync { keep_blocks: Some(keep), ..Sync::default() }, ..config(&[], false) });
+    let source = net.sim.add(config(&[0], false), keys(1), stored(&chain.fork_at(length))).unwrap();
+    assert!(net.sim.run_until(60 * SECOND, SECOND, |sim| height(sim, 0) == length as u64));
+    net.sim.kill(source);
+    net
+}
+
+/// The limit changes nothing once it is above the blocks after two snapshots, and these depend on the height modulo 128.
+#[test]
+fn snapshot_is_usable_whatever_a_peer_keeps() {
+    let (spec, chain) = long_chain(BLOCKS + 4);
+    for length in [191, 192, 319, 320, BLOCKS + 3, BLOCKS + 4] {
+        for keep in [100, 191, 192, 319, 320] {
+            let mut net = pruned_network(&chain, &spec, length, keep);
+            let node = net.add(joining(&[0]));
+            let has_joined = net.sim.run_until(30 * SECOND, SECOND / 2, |sim| height(sim, node) == length as u64);
+            assert!(has_joined, "at {} of {length} blocks, of which the peer keeps {keep}", height(&net.sim, node));
+        }
+    }
+}
+
+fn warnings(net: &Net, part: &str) -> usize {
+    net.count(|event| matches!(event, Event::Warning { text } if text.contains(part)))
+}
+
+#[test]
+fn node_says_that_its_peers_have_dropped_the_next_block() {
+    let (spec, chain) = long_chain(BLOCKS);
+    let mut net = pruned_network(&chain, &spec, BLOCKS, 100);
+    let node = net.sim.add(config(&[0], false), keys(2), stored(&chain.fork_at(200))).unwrap();
+    net.sim.run_for(150 * SECOND);
+    assert_eq!(height(&net.sim, node), 200, "it may not take a snapshot");
+    assert_eq!((warnings(&net, "no peer has block 201"), warnings(&net, "--sync snapshot")), (1, 1));
+    net.sim.add(config(&[node], false), keys(3), stored(&chain)).unwrap();
+    assert!(net.sim.run_until(60 * SECOND, SECOND, |sim| height(sim, node) == BLOCKS as u64));
+    assert_eq!(warnings(&net, "the synchronization continues"), 1);
+}
+
+#[test]
+fn node_takes_a_newer_snapshot_if_its_peers_have_dropped_the_next_block() {
+    let (spec, chain) = long_chain(2_700);
+    // It has mined a few blocks on its own.
+    let mut own = chain.fork_at(200);
+    own.grow(3, 2);
+    let mut net = pruned_network(&chain, &spec, 2_700, 100);
+    let node = net.sim.add(joining(&[0]), keys(2), stored(&own)).unwrap();
+    assert!(net.sim.run_until(30 * SECOND, SECOND, |sim| height(sim, node) == 2_700), "{}", height(&net.sim, node));
+    assert_eq!(net.sim.node(node).unwrap().ledger().state().root(), chain.state.root());
+    // The store has dropped the blocks before the gap, so they are downloaded again as well.
+    net.sim.add(config(&[node], false), keys(3), stored(&chain)).unwrap();
+    assert!(net.sim.run_until(600 * SECOND, SECOND, |sim| sim.node(node).unwrap().ledger().first_block() == 1));
+    [0, 3].into_iter().for_each(|other| net.sim.kill(other));
+    net.sim.kill(node);
+    net.sim.restart(node).unwrap();
+    let next = net.add(config(&[node], false));
+    assert!(net.sim.run_until(120 * SECOND, SECOND, |sim| height(sim, next) == 2_700), "{}", height(&net.sim, next));
+}
+
 #[test]
 fn pruned_node_keeps_the_last_blocks() {
     let mut net = Net::new(spec(1), 6);

@@ -1,7 +1,8 @@
 //! What nodes report about their own condition, and whether they are ready.
 
-use super::{report, time_since};
-use crate::state::model::{Node, Problem, ProblemKind, Severity, Snapshot, Subject};
+use super::{behind, report, time_since};
+use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncPhase};
+use crate::state::node_view::is_searching;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -34,9 +35,40 @@ pub(super) fn is_unconnected(snapshot: &Snapshot, node: &Node) -> bool {
     is_alone(node) && needs_peers(snapshot, node)
 }
 
-/// Why the nodes cannot be relied on although they run and have the whole chain, if that is so.
+/// Why a node may not have the whole chain, if that is so.
+fn incomplete(node: &Node) -> Option<String> {
+    let (name, sync) = (&node.name, &node.sync);
+    if let Some(error) = node.sync_failure() {
+        return Some(format!("{name}: {error}"));
+    }
+    let reason = match (node.state, sync.phase) {
+        (NodeState::Starting, _) => "is starting".to_owned(),
+        (NodeState::Down, _) => format!("is down: {}", node.reason.as_deref().unwrap_or("unknown reason")),
+        (_, SyncPhase::Paused) => "has paused its synchronization".to_owned(),
+        (NodeState::Lagging, _) => format!("is {}", behind(node.lag)),
+        (NodeState::Ok, SyncPhase::Synced | SyncPhase::Idle) => return None,
+        (NodeState::Ok, phase) if is_searching(phase) && sync.target <= node.height => {
+            // Anyone can claim a better chain, so that makes no ready node unready.
+            if node.is_first || sync.was_complete {
+                return None;
+            }
+            "waits for the headers of a better chain that a peer claims to have".to_owned()
+        }
+        _ => format!(
+            "is synchronizing: it has {} of {} blocks",
+            node.height,
+            sync.target.max(node.height.saturating_add(node.lag))
+        ),
+    };
+    Some(format!("{name} {reason}"))
+}
+
+/// Why the nodes cannot be relied on, if that is so.
 pub fn unready(snapshot: &Snapshot) -> Option<String> {
     snapshot.nodes.iter().find_map(|node| {
+        if let Some(reason) = incomplete(node) {
+            return Some(reason);
+        }
         let failure = node.failures.iter().find(|(part, _)| part == STORE);
         if let Some((_, error)) = failure {
             return Some(format!("{}: {error}", node.name));
@@ -76,7 +108,9 @@ pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 mod tests {
     use super::*;
     use crate::state::diagnosis::{diagnose, health};
-    use crate::state::model::{Clock, NodeState, Peer};
+    use crate::state::model::{Clock, Peer, Sync};
+    use crate::testing::run::{Run, id};
+    use rumormill_node::proto::{Direction, Failure};
 
     const NOW: u64 = 1_000;
 
@@ -111,6 +145,36 @@ mod tests {
         snapshot.clock.elapsed = Duration::from_secs(2);
         assert_eq!(health(&snapshot), (Some(Severity::Notice), "STARTING 1 of 1".to_owned()));
         assert_eq!(unready(&snapshot).as_deref(), Some("n0 has no peers"));
+    }
+
+    #[test]
+    fn claim_makes_no_ready_node_unready() {
+        let mut run = Run::new(1);
+        run.connect_end(0, 0, id(9), 1, Direction::Inbound);
+        let mut reason = |phase, target| {
+            run.sync(0, 0, phase, 0, target);
+            unready(&run.snapshot(0))
+        };
+        let waits = "n0 waits for the headers of a better chain that a peer claims to have";
+        assert_eq!(reason(SyncPhase::Headers, 0).as_deref(), Some(waits));
+        for phase in [SyncPhase::Synced, SyncPhase::Headers, SyncPhase::Discovering] {
+            assert_eq!(reason(phase, 0), None, "{phase:?}");
+        }
+        assert_eq!(reason(SyncPhase::Headers, 2_000).as_deref(), Some("n0 is synchronizing: it has 0 of 2000 blocks"));
+        assert_eq!(reason(SyncPhase::Paused, 2_000).as_deref(), Some("n0 has paused its synchronization"));
+
+        let sync = Sync { phase: SyncPhase::Headers, ..Sync::default() };
+        assert_eq!(unready(&snapshot(vec![Node { is_first: true, sync, ..node(0) }])), None);
+    }
+
+    #[test]
+    fn dropped_blocks_are_the_only_problem_of_a_stalled_node() {
+        let failures = vec![(Failure::SYNC.to_owned(), "no peer has block 1".to_owned())];
+        let sync = Sync { phase: SyncPhase::Blocks, target: 500, ..Sync::default() };
+        let snapshot = snapshot(vec![Node { state: NodeState::Syncing, failures, sync, ..node(0) }]);
+        let texts: Vec<_> = diagnose(&snapshot).into_iter().map(|problem| problem.text).collect();
+        assert_eq!(texts, ["n0: no peer has block 1"]);
+        assert_eq!(unready(&snapshot).as_deref(), Some("n0: no peer has block 1"));
     }
 
     #[test]

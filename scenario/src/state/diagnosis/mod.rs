@@ -219,7 +219,8 @@ fn expectations(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 }
 
 fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Syncing) {
+    // The others are reported by `failures`.
+    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Syncing && node.sync_failure().is_none()) {
         let (name, height, speed) = (&node.name, node.height, node.sync.blocks_per_second);
         let missing = format::plural(node.sync.target.saturating_sub(height).max(node.lag), "block", "blocks");
         let from = node.sync.from.as_deref().map(|name| format!(" from {name}")).unwrap_or_default();

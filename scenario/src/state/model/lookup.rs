@@ -7,6 +7,7 @@ use super::{
 use crate::state::diagnosis::{SETTLED, partitions};
 use crate::values::format;
 use rumormill_node::chain::{AccountId, NodeId};
+use rumormill_node::proto::Failure;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -153,6 +154,13 @@ impl Node {
 
     pub fn is_running(&self) -> bool {
         !matches!(self.state, NodeState::Down | NodeState::Starting)
+    }
+
+    /// Why its synchronization cannot continue, and what helps, if its peers have dropped the blocks that it needs.
+    pub fn sync_failure(&self) -> Option<&str> {
+        let failure = self.failures.iter().find(|(part, _)| part == Failure::SYNC);
+        // The download of a newer snapshot is progress.
+        failure.filter(|_| self.sync.phase == SyncPhase::Blocks).map(|(_, error)| error.as_str())
     }
 
     /// Height of its tip relative to the target of its synchronization, in percent; `None` if it has no target. It is below

@@ -195,6 +195,8 @@ pub enum NodeState {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Sync {
     pub phase: SyncPhase,
+    /// Whether the node had the whole chain, and has only asked for headers since.
+    pub was_complete: bool,
     /// When the synchronization began, or when it was completed.
     pub since: Duration,
     /// Height to reach.

@@ -84,6 +84,7 @@ impl NodeView {
         if phase != sync.phase && !(is_step(phase) && is_step(sync.phase)) {
             sync.since = at;
         }
+        sync.was_complete = phase == SyncPhase::Synced || is_searching(phase) && (sync.was_complete || self.node.is_first);
         sync.phase = phase;
         sync.target = target;
         sync.start = *self.sync_start.get_or_insert(height);
@@ -229,7 +230,7 @@ impl NodeView {
         if let Some(last) = node.traffic.last_mut() {
             *last = self.connections.rate();
         }
-        if is_downloading(node.sync.phase) {
+        if is_downloading(node.sync.phase) && node.sync_failure().is_none() {
             node.sync.blocks_per_second = self.progress.rate(now);
             node.sync.eta = self.progress.eta(now, node.sync.target.saturating_sub(node.height));
         }
@@ -261,6 +262,11 @@ fn set_state(node: &mut Node, state: NodeState, at: Duration) {
     if node.state != state {
         (node.state, node.state_since) = (state, at);
     }
+}
+
+/// Whether the node asks for the headers of a better chain in this phase.
+pub(super) fn is_searching(phase: SyncPhase) -> bool {
+    matches!(phase, SyncPhase::Discovering | SyncPhase::Headers)
 }
 
 /// Whether blocks are downloaded or validated in this phase.

@@ -4,7 +4,7 @@ use super::*;
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::ThemeName;
 use ratatui::style::{Color, Modifier};
-use rumormill_scenario::state::model::{Abilities, BlockRange, Standing, Sync, SyncPhase};
+use rumormill_scenario::state::model::{Abilities, BlockRange, ExternalPeer, Standing, Sync, SyncPhase};
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
 use strum::VariantArray;
@@ -149,6 +149,28 @@ fn sync_percentage_is_the_same_in_all_views() {
         let shown = page(&mut app);
         assert!(shown.contains(&percent), "{shown}");
     }
+}
+
+#[test]
+fn dropped_blocks_are_shown_instead_of_an_eta() {
+    let mut snapshot = snapshots::snapshot(snapshots::TICK);
+    snapshot.nodes.truncate(1);
+    let node = &mut snapshot.nodes[0];
+    node.failures = vec![("sync".to_owned(), "no peer has block 7. Add one".to_owned())];
+    (node.height, node.sync) = (6, Sync { phase: SyncPhase::Blocks, target: 500, ..Sync::default() });
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "5");
+    let page = page(&mut app);
+    assert!(page.contains("stalled at block 6 of 500") && page.contains("no peer has block 7. Add one"), "{page}");
+    assert!(!page.contains("ETA"), "{page}");
+}
+
+#[test]
+fn claimed_height_is_not_shown_as_the_tip() {
+    let mut snapshot = snapshots::snapshot(snapshots::TICK);
+    snapshot.external_peers.push(ExternalPeer { name: "stranger".to_owned(), height: 1_000_000_000 });
+    let page = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot));
+    assert!(page.contains("tip ") && !page.contains("1000000000"), "{page}");
 }
 
 #[test]

@@ -1,0 +1,63 @@
+//! Notices that the peers have dropped the blocks that come next, says so, and looks for a snapshot after them if the user allows it.
+
+use super::Sync;
+use crate::chain::BlockId;
+use crate::chain::limits::SNAPSHOT_DEPTH;
+use crate::proto::context::Context;
+use crate::proto::limits::{DROPPED_TIMEOUT, SNAPSHOT_RETRY};
+use crate::proto::peers::Peers;
+use crate::proto::{Failure, SyncMode, Time};
+
+/// The block that is validated next, of which a peer has said that it does not have it.
+#[derive(Clone, Copy)]
+pub(super) struct Gap {
+    id: BlockId,
+    height: u64,
+    /// When the node acts, unless the block has arrived.
+    due: Time,
+}
+
+impl Sync {
+    /// The first block of the best branch, if its body is missing and it is old enough for peers to drop it.
+    fn next_old_block(&self) -> Option<(BlockId, u64)> {
+        let branch = self.ledger.branches().next()?;
+        branch.missing_bodies(1).next().filter(|(_, height)| branch.tip().height - height >= SNAPSHOT_DEPTH)
+    }
+
+    /// A peer does not have a block.
+    pub(super) fn note_gap(&mut self, id: BlockId, now: Time) {
+        if self.gap.is_none() {
+            let next = self.next_old_block().filter(|(next, _)| *next == id);
+            self.gap = next.map(|(id, height)| Gap { id, height, due: now + DROPPED_TIMEOUT });
+        }
+    }
+
+    /// Reports a gap that no peer fills, and its end.
+    pub(super) fn check_gap(&mut self, cx: &mut Context, peers: &Peers) {
+        let Some(gap @ Gap { id, height, due }) = self.gap else { return };
+        if self.next_old_block() != Some((id, height)) {
+            self.gap = None;
+            if self.ledger.has_body(&id) || self.ledger.is_valid(&id) {
+                cx.recover(Failure::SYNC, "the synchronization continues".to_owned());
+            } else {
+                // The peers that offered the branch are gone, or there is a better one.
+                cx.failures.remove(Failure::SYNC);
+            }
+            return;
+        }
+        let sender = self.requests.get(&id).and_then(|request| peers.get(&request.from));
+        // The limit of the bandwidth delays the requests to the other peers.
+        if cx.now < due.max(self.paused_until + DROPPED_TIMEOUT) || sender.is_some_and(|peer| peer.is_sending(cx.now)) {
+            return;
+        }
+        self.gap = Some(Gap { due: cx.now + SNAPSHOT_RETRY, ..gap });
+        let remedy = match cx.config.sync.mode {
+            SyncMode::Full => "Add a peer that keeps all blocks, or restart with --sync snapshot",
+            SyncMode::Snapshot => {
+                self.begin_snapshot();
+                "Looking for a newer snapshot; if none is found, add a peer that keeps all blocks"
+            }
+        };
+        cx.report(Failure::SYNC.into(), Some(format!("no peer has block {height}: they keep only newer ones. {remedy}")));
+    }
+}
