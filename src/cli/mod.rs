@@ -1,5 +1,7 @@
 //! The command line. Each subcommand has a file with its arguments and its help, which calls the folder that does the work.
 
+#[cfg(feature = "wallet")]
+mod account;
 mod cluster;
 #[doc(hidden)]
 pub mod compare;
@@ -86,12 +88,18 @@ enum Subcommand {
     /// Pay from the wallet
     #[cfg(feature = "wallet")]
     Pay(wallet::PayArguments),
+    /// Give a waiting payment a higher fee
+    #[cfg(feature = "wallet")]
+    Bump(wallet::ReplaceArguments),
+    /// Cancel a waiting payment
+    #[cfg(feature = "wallet")]
+    Cancel(wallet::ReplaceArguments),
     /// Show the balance of an account
     #[cfg(feature = "wallet")]
-    Balance(wallet::AccountArguments),
+    Balance(account::AccountArguments),
     /// List the transfers and rewards of an account, newest first
     #[cfg(feature = "wallet")]
-    History(wallet::AccountArguments),
+    History(account::HistoryArguments),
     /// Get coins on a lab chain
     #[cfg(feature = "wallet")]
     Faucet(wallet::FaucetArguments),
@@ -158,9 +166,13 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         #[cfg(feature = "wallet")]
         Subcommand::Pay(arguments) => wallet::pay(&arguments),
         #[cfg(feature = "wallet")]
-        Subcommand::Balance(arguments) => wallet::balance(&arguments),
+        Subcommand::Bump(arguments) => wallet::replace(&arguments, wallet::Replacement::Bump),
         #[cfg(feature = "wallet")]
-        Subcommand::History(arguments) => wallet::history(&arguments),
+        Subcommand::Cancel(arguments) => wallet::replace(&arguments, wallet::Replacement::Cancel),
+        #[cfg(feature = "wallet")]
+        Subcommand::Balance(arguments) => account::balance(&arguments),
+        #[cfg(feature = "wallet")]
+        Subcommand::History(arguments) => account::history(&arguments),
         #[cfg(feature = "wallet")]
         Subcommand::Faucet(arguments) => wallet::faucet(&arguments),
         Subcommand::Replay(arguments) => replay::run(&arguments, shutdown),

@@ -42,3 +42,5 @@ pub const SEARCHED_BLOCKS: u64 = 1_000;
 pub const MINED_BLOCKS: u32 = 100;
 /// How long a call waits for the blocks that it mines.
 pub const MINING_TIMEOUT: Duration = Duration::from_secs(30);
+/// The fewest hexadecimal digits that name an account or a payment: those that the dashboard shows.
+pub const SHORT_ID_DIGITS: usize = 8;

@@ -27,9 +27,10 @@ pub(crate) use methods::RpcError;
 #[cfg(feature = "rpc")]
 pub use methods::{
     Methods,
-    chain::{AccountInfo, History, TransactionInfo},
+    chain::{AccountInfo, History, HistoryEntry, TransactionInfo, TransferInfo},
     documentation,
     node::NodeStatus,
+    payments::{Matches, PaymentInfo},
 };
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};

@@ -5,8 +5,12 @@
 
 mod encryption;
 mod file;
+mod lookup;
 mod passphrase;
 mod payment;
+mod wait;
 
 pub use file::WalletFile;
-pub use payment::{MAX_CONFIRMATIONS, SMALLEST, account, transfer};
+pub use lookup::{TypedId, account, payment, unconfirmed};
+pub use payment::{SMALLEST, pay, replace};
+pub use wait::{MAX_CONFIRMATIONS, wait_for_block};

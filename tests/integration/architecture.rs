@@ -70,7 +70,7 @@ fn folders_of_scenario_use_only_those_below_them() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 23] = [
+const PROTO: [&str; 24] = [
     "limits",
     "time",
     "outbox",
@@ -90,6 +90,7 @@ const PROTO: [&str; 23] = [
     "storage",
     "report",
     "miner",
+    "payments",
     "relay",
     "sync",
     "protocols",

@@ -184,7 +184,7 @@ fn commands_work() {
 
 /// Whether a command needs a running node or another machine.
 fn needs_others(words: &[&str]) -> bool {
-    let remote = ["store", "status", "watch", "pay", "balance", "history", "faucet", "web"];
+    let remote = ["store", "status", "watch", "pay", "balance", "history", "faucet", "bump", "cancel", "web"];
     remote.contains(&words[0]) || words.iter().any(|word| word.contains("10.0.0.") || *word == "--join")
 }
 

@@ -45,7 +45,8 @@ fn next(kind: Option<ProblemKind>) -> Option<ProblemKind> {
         Some(ChainStalled) => Overload,
         Some(Overload) => SlowLinks,
         Some(SlowLinks) => ExpectationMissed(0),
-        Some(ExpectationMissed(_)) => return None,
+        Some(ExpectationMissed(_)) => PaymentReversed(Default::default()),
+        Some(PaymentReversed(_)) => return None,
     })
 }
 
@@ -144,6 +145,16 @@ fn case(kind: &ProblemKind) -> Case {
             topology = { kind = "line" }
             timeline = [{ at = "20s", fault = { kill = "fast", for = "60s" } }]"#,
         ),
+        // After its restart, n1 uses the nonces of payments that n0 mines meanwhile.
+        ProblemKind::PaymentReversed(_) => Case {
+            preset: r#"
+            duration = "2m"
+            nodes = { count = 2, mining = { nodes = "all", block_time = "2s" } }
+            topology = { kind = "line" }
+            traffic = { transactions_per_second = 10 }
+            timeline = [{ at = "20s", fault = { partition = ["n0"], for = "30s" } }, { at = "20s", fault = { kill = "n1", for = "15s" } }]"#,
+            ends: false,
+        },
         ProblemKind::Unstored => unreachable!("`next` omits it"),
         ProblemKind::Failure(_) => ends(
             r#"

@@ -1,6 +1,6 @@
 //! Why blocks and transactions are rejected.
 
-use super::BlockId;
+use super::{BlockId, Coins};
 use std::time::Duration;
 
 /// A transaction violates a rule that does not depend on the state.
@@ -31,7 +31,7 @@ pub enum ExecutionError {
         expected: u64,
     },
     /// The payer has less than the transfer costs.
-    #[error("insufficient balance {0}")]
+    #[error("insufficient balance of {} coins", Coins(*.0))]
     InsufficientBalance(u64),
     /// The payer's nonce overflows.
     #[error("the account has used all nonces")]
@@ -159,7 +159,7 @@ pub enum PoolError {
     #[error("the balance does not cover all pending transactions")]
     Unaffordable,
     /// A replacement must have this fee at least.
-    #[error("replacing a pending transaction requires a fee of at least {0}")]
+    #[error("replacing a pending transaction requires a fee of at least {} coins", Coins(*.0))]
     FeeTooLowToReplace(u64),
     /// The pool is full of transactions with higher fees.
     #[error("the mempool is full, and the fee is too low")]

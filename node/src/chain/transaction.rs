@@ -1,6 +1,18 @@
 //! Signed transfers.
 
+use super::limits::COIN;
 use super::{AccountId, ChainId, KeyPair, Signature, TransactionError, TxId, encode};
+use std::fmt;
+
+/// Displays an amount in the smallest unit as coins: `12.50`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Coins(pub u64);
+
+impl fmt::Display for Coins {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{:02}", self.0 / COIN, self.0 % COIN)
+    }
+}
 
 /// A transfer between accounts. Amounts are in the smallest unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, bincode::Encode, bincode::Decode)]

@@ -13,7 +13,7 @@ use super::secure::{Credentials, SecureError, Transport};
 use super::store_thread::{Storage, StoreThread};
 use super::workers::Workers;
 use super::{inbox, listener};
-use crate::chain::{ChainSpec, KeyPair, Ledger, PlotSource, RestoreError};
+use crate::chain::{ChainSpec, KeyPair, Ledger, PlotSource, RestoreError, StoredPayments};
 use crate::proto::{BehaviorWrapper, Command, Config, EventSink, Input, Mining, NodeBehavior, Protocol, State};
 use crate::store::{AddressFile, DataDirectory, DiskStore, MemoryStore, SavedAddresses, Store, StoreError, identity};
 use crate::wire::block_payload;
@@ -249,7 +249,7 @@ impl NodeBuilder {
         let (chain, largest_block) = (spec.chain, block_payload(spec.most_transactions()));
         let (keys, directory, store, address_file) = (self.keys, self.data_directory, self.store, self.address_file);
         let loading = tokio::task::spawn_blocking(move || load(spec, keys, directory, store, address_file));
-        let Loaded { keys, ledger, storage, addresses, warnings } =
+        let Loaded { keys, ledger, storage, addresses, payments, warnings } =
             loading.await.map_err(|error| StartError::System(format!("thread to load the chain: {error}")))??;
 
         // Bounded by the work that the driver starts.
@@ -264,6 +264,7 @@ impl NodeBuilder {
         let clock = self.clock.unwrap_or_else(Clock::of_process);
         let (timing, bandwidth) = (config.timing, config.bandwidth);
         let mut state = State::new(config, keys, ledger, seed, clock.now());
+        state.restore_payments(payments);
         if let Some(addresses) = addresses {
             state.restore_addresses(&addresses, clock.now());
         }
@@ -303,7 +304,7 @@ impl NodeBuilder {
         let driver = Driver::new(behavior, shared, store, EventPublisher::new(event_sink));
         let sources = Sources { requests: requested, results, inbox: received, listener, mapping };
         let task = tokio::spawn(driver.run(sources, warnings));
-        let client = NodeClient { id, requests: requests.downgrade() };
+        let client = NodeClient::of_task(id, &requests);
         Ok(Node { client, address, _requests: requests, pause, links, task })
     }
 }
@@ -313,6 +314,7 @@ struct Loaded {
     ledger: Ledger,
     storage: Storage,
     addresses: Option<SavedAddresses>,
+    payments: StoredPayments,
     /// What the user should know about the files.
     warnings: Vec<String>,
 }
@@ -341,11 +343,11 @@ fn load(
         (None, None) => Box::new(MemoryStore::new()),
     };
     let address_file = address_file.or_else(|| directory.as_ref().map(|directory| AddressFile::in_directory(directory.path())));
-    let ledger = match store.load()? {
-        Some(stored) => Ledger::restore(spec, stored)?,
-        None => Ledger::new(spec),
+    let (payments, ledger) = match store.load()? {
+        Some(mut stored) => (std::mem::take(&mut stored.payments), Ledger::restore(spec, stored)?),
+        None => (StoredPayments::default(), Ledger::new(spec)),
     };
     let (addresses, warning) = address_file.as_ref().map(AddressFile::load).unwrap_or_default();
     let warnings = notice.into_iter().chain(warning).collect();
-    Ok(Loaded { keys, ledger, storage: Storage { store, addresses: address_file, directory }, addresses, warnings })
+    Ok(Loaded { keys, ledger, storage: Storage { store, addresses: address_file, directory }, addresses, payments, warnings })
 }

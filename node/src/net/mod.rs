@@ -47,7 +47,7 @@ pub use clock::{catch_up_with, node_time};
 pub use dns::{DnsResolver, NameError};
 pub use listener::is_without_ipv6;
 pub use node::Events;
-pub use node::{Node, NodeClient, RequestError, StopError};
+pub use node::{Node, NodeClient, RequestError, SimulatedClients, StopError};
 pub use port_mapping::{Upnp, UpnpError};
 pub use secure::{SecureError, Transport, UnknownTransport};
 pub use workers::Workers;

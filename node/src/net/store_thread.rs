@@ -19,6 +19,8 @@ pub enum StoreRequest {
     /// Loads one block for a query of the handle.
     Read(BlockId, oneshot::Sender<Option<Arc<Block>>>),
     SaveAddresses(Box<SavedAddresses>),
+    /// Calls a function once everything before it is committed, with `false` if that has failed.
+    Confirm(Box<dyn FnOnce(bool) + Send>),
 }
 
 /// Where a node keeps its data.
@@ -92,7 +94,7 @@ fn run(
     let Storage { directory: _directory, addresses: address_file, mut store } = storage;
     let mut queue = Queue::default();
     while let Ok(first) = requests.recv() {
-        let mut addresses = None;
+        let (mut addresses, mut waiting) = (None, Vec::new());
         for request in std::iter::once(first).chain(requests.try_iter().take(STORE_BATCH)) {
             if abandoned.load(Ordering::Acquire) {
                 return Err(StopError::new("the node was killed"));
@@ -111,9 +113,11 @@ fn run(
                     let _ = reply.send(read(&*store, &id, &results));
                 }
                 StoreRequest::SaveAddresses(latest) => addresses = Some(latest),
+                StoreRequest::Confirm(confirm) => waiting.push(confirm),
             }
         }
         queue.commit(&mut *store, &results);
+        waiting.into_iter().for_each(|confirm| confirm(queue.batch.is_none()));
         // After the blocks, which are harder to recover.
         if let (Some(file), Some(addresses)) = (&address_file, addresses) {
             let saved = file.save(&addresses).inspect_err(|error| tracing::warn!(%error, "cannot save the address book"));
@@ -137,8 +141,9 @@ impl Queue {
         if let Some(mut queued) = self.batch.take() {
             queued.headers.append(&mut batch.headers);
             queued.blocks.append(&mut batch.blocks);
-            batch =
-                Batch { headers: queued.headers, blocks: queued.blocks, snapshot: batch.snapshot.or(queued.snapshot), ..batch };
+            queued.payments.extend(batch.payments);
+            let Batch { headers, blocks, payments, .. } = queued;
+            batch = Batch { headers, blocks, payments, snapshot: batch.snapshot.or(queued.snapshot), ..batch };
         }
         self.batch = Some(batch);
         self.error = None;

@@ -4,7 +4,7 @@ use super::{
     BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, KindCount, NamedCount, OutboxStats,
     PeerTraffic, ReputationReason, Requested, SubmitError,
 };
-use crate::chain::{AccountId, BlockError, BlockId, Hash256, NodeId, Transfer, TxId};
+use crate::chain::{AccountId, BlockError, BlockId, Hash256, NodeId, PaymentStatus, Transfer, TxId};
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -286,6 +286,24 @@ pub enum Event {
         /// Why.
         reason: SubmitError,
     },
+    /// A payment has a new status. Emitted for payments that were submitted to this node, for those from and to its account, and
+    /// with [`Config::reports_transfers`](super::Config) for others too. After a start, it is repeated for stored payments that
+    /// are still open or were reversed recently.
+    Payment {
+        /// The transaction.
+        id: TxId,
+        /// Who pays whom how much.
+        transfer: Transfer,
+        /// What became of it.
+        status: PaymentStatus,
+        /// Whether a user submitted it to this node, which keeps it until it is deep in the chain.
+        is_kept: bool,
+        /// Whether another account pays this node's account.
+        is_received: bool,
+        /// How long it has had this status; zero unless the event is repeated.
+        #[serde(default, skip_serializing_if = "Duration::is_zero")]
+        age: Duration,
+    },
     /// A published message arrived for the first time, or this node published it.
     Published {
         /// The message.
@@ -459,6 +477,15 @@ impl Event {
     /// Whether it only reports counters: how many of these events there are depends on who reads them.
     pub fn is_reading(&self) -> bool {
         Self::READINGS.contains(&self.name())
+    }
+
+    /// The result of a transaction that was submitted to this node, if the event reports one.
+    pub(crate) fn submission(&self) -> Option<(TxId, Result<(), SubmitError>)> {
+        match self {
+            Self::TransactionAccepted { id, from: None } => Some((*id, Ok(()))),
+            Self::TransactionRejected { id, reason } => Some((*id, Err(*reason))),
+            _ => None,
+        }
     }
 
     /// The reason that the event gives, if it has one.

@@ -22,7 +22,8 @@ pub enum CloseReason {
 /// A command of the user or of a program.
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 pub enum Command {
-    /// Signs a transfer with the node's key and the next free nonce, and submits it.
+    /// Signs a transfer with the node's key and the next free nonce, and submits it. The node keeps it until it is deep in
+    /// the chain, and reports its status with [`Event::Payment`].
     Transfer {
         /// The receiving account.
         to: AccountId,
@@ -31,7 +32,27 @@ pub enum Command {
         /// The miner's fee.
         fee: u64,
     },
-    /// Submits a signed transaction.
+    /// The same for generated traffic, which the node does not keep.
+    SampleTransfer {
+        /// The receiving account.
+        to: AccountId,
+        /// The amount, in the smallest unit.
+        amount: u64,
+        /// The miner's fee.
+        fee: u64,
+    },
+    /// [`Command::Transfer`] with a given nonce, to replace the waiting transfer that has it.
+    ReplaceTransfer {
+        /// The receiving account.
+        to: AccountId,
+        /// The amount, in the smallest unit.
+        amount: u64,
+        /// The miner's fee. See [`Mempool::replacement_fee`](crate::chain::Mempool::replacement_fee).
+        fee: u64,
+        /// The nonce of the transfer to replace.
+        nonce: u64,
+    },
+    /// Submits a signed transaction, which the node keeps like one of [`Command::Transfer`].
     Submit(Box<Transaction>),
     /// Publishes a message to all nodes that run a protocol.
     Publish {
@@ -272,7 +293,8 @@ pub enum Output {
     },
     /// Mine on this template instead of any before; `None`: stop mining. Answered by `Mined` when a block is found.
     Mine(Option<Box<MiningJob>>),
-    /// Store blocks. Answered by `Stored` or `StoreFailed`.
+    /// Store blocks and payments. Answered by `Stored` or `StoreFailed`. After a failure, the node sends the blocks again, and the
+    /// driver adds the payments to the next batch.
     Store(Batch),
     /// Save the address book in place of the one before. Answered by `AddressesSaved`.
     SaveAddresses(Box<SavedAddresses>),

@@ -251,6 +251,24 @@ pub const MEMPOOL_ANSWER: Duration = Duration::from_secs(1);
 /// Interval at which transactions older than an hour are removed from the mempool.
 pub const MEMPOOL_EXPIRY_CHECK: Duration = Duration::from_secs(600);
 
+/// Payments that a node keeps for its users, waiting and confirmed ones together: as many as its mempool holds.
+pub const KEPT_PAYMENTS: usize = 100_000;
+/// Blocks on top of a kept payment's block, after which the node stops to follow it. A deeper reorg returns it like any other payment.
+pub const KEPT_CONFIRMATIONS: u64 = 100;
+/// Payments in the mempool that a node follows only to report them. A dashboard shows far fewer.
+pub const FOLLOWED_PAYMENTS: usize = 2_000;
+/// Followed payments that are not kept, with those of dropped blocks: two full blocks of the lab chain, about 8 MB.
+pub const RETURNED_PAYMENTS: usize = 20_000;
+/// Records of payments that were replaced or reversed. The oldest ones of other accounts are removed first.
+pub const FAILED_PAYMENTS: usize = 1_000;
+/// The first and the longest interval between announcements of a payment that is in no block. It doubles each time. The longest
+/// one exceeds [`SEEN_TIME`], so that even a peer that has rejected the payment checks it again.
+pub const REANNOUNCEMENT: (Duration, Duration) = (Duration::from_secs(15), Duration::from_secs(600));
+/// Payments that are announced again at a time: about 300 KB for each peer.
+pub const REANNOUNCED: usize = 2_000;
+/// How long a reversed payment needs the attention of the node's user.
+pub const REVERSAL_WARNING: Duration = Duration::from_secs(3_600);
+
 /// Blocks up to this size are sent in full without a request. Larger ones are sent as compact blocks, or announced by their headers.
 pub const EAGER_BLOCK_BYTES: usize = 64 * 1024;
 // Peers accept larger ones too, because other programs may have another limit.

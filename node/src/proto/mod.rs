@@ -3,7 +3,7 @@
 //! [`State::handle`] takes one [`Input`] and the current time, and appends [`Output`]s. Time is an argument, all randomness comes
 //! from one seeded generator, and no collection is iterated in hash order: the same inputs always give the same outputs.
 //!
-//! `State` owns six components. Each has its own state and receives a `Context` (time, configuration, randomness, timers,
+//! `State` owns seven components. Each has its own state and receives a `Context` (time, configuration, randomness, timers,
 //! outputs) and the parts of the others that it needs.
 //!
 //! | Component | Topic |
@@ -11,6 +11,7 @@
 //! | `peers` | connections, handshake, slots, health, reputation, bans |
 //! | `discovery` | address book, peer exchange, DNS seeds, Kademlia, dialer |
 //! | `relay` | announces and serves blocks and transactions |
+//! | `payments` | keeps the payments of users, and reports what becomes of them |
 //! | `sync` | downloads and validates chains |
 //! | `miner` | decides when to mine, and on which template |
 //! | `protocols` | custom protocols, and the relay of published messages |
@@ -27,6 +28,7 @@ mod io;
 pub mod limits;
 mod miner;
 mod outbox;
+mod payments;
 mod peer_data;
 mod peers;
 mod protocols;

@@ -2,6 +2,7 @@
 //!
 //! Code and tests match these variants. Their `Display` text is for people and may change.
 
+use super::limits::KEPT_PAYMENTS;
 use crate::chain::{BlockId, ChainId, NodeId, PoolError, TransactionError, TxId};
 use crate::wire::limits::{VERSION_HIGHEST, VERSION_LOWEST};
 use crate::wire::{ErrorCode, GoodbyeReason};
@@ -325,6 +326,15 @@ pub enum SubmitError {
     /// The mempool did not accept it.
     #[error(transparent)]
     Mempool(#[from] PoolError),
+    /// The node cannot keep it, because its store fails.
+    #[error("the node cannot store it: see the problems in its status, or use another node")]
+    StoreFails,
+    /// The node keeps as many payments as it can.
+    #[error("the node keeps {KEPT_PAYMENTS} payments already: wait until some are deep in the chain, or use another node")]
+    TooManyKept,
+    /// Too many signatures wait to be checked.
+    #[error("the node is overloaded with signature checks: try again")]
+    Overloaded,
 }
 
 /// Why a node ignored a message from a peer, or did not relay a block, transaction or published message.
@@ -352,7 +362,8 @@ impl From<SubmitError> for DropReason {
     fn from(error: SubmitError) -> Self {
         match error {
             SubmitError::Invalid(_) => Self::Invalid,
-            SubmitError::Mempool(_) => Self::Mempool,
+            SubmitError::Mempool(_) | SubmitError::StoreFails | SubmitError::TooManyKept => Self::Mempool,
+            SubmitError::Overloaded => Self::Overloaded,
         }
     }
 }

@@ -1,10 +1,10 @@
-//! Stores validated blocks. If the store fails, the blocks stay in memory and are stored again later.
+//! Stores validated blocks and changes to payments. If the store fails, they stay in memory and are stored again later.
 
 use super::context::Context;
 use super::limits::STORE_RETRY;
 use super::timers::Timer;
 use super::{Failure, Output};
-use crate::chain::{Block, BlockId, Ledger, Snapshot};
+use crate::chain::{Block, BlockId, Ledger, PaymentChanges, Snapshot};
 use crate::store::Batch;
 use crate::util::LogThrottle;
 use std::collections::BTreeMap;
@@ -14,6 +14,8 @@ use std::sync::Arc;
 pub(super) struct Storage {
     /// Blocks that the store has not confirmed, by height.
     unconfirmed: BTreeMap<(u64, BlockId), Arc<Block>>,
+    /// Changes that go into the next batch.
+    pub(super) payments: PaymentChanges,
     /// Whether the store does not have the headers before the snapshot that the node started from.
     lacks_headers: bool,
     /// Whether the last attempt failed and [`Timer::StoreRetry`] is set.
@@ -85,13 +87,13 @@ impl Storage {
     }
 
     /// Stores all unconfirmed blocks again.
-    pub(super) fn store_unconfirmed(&self, cx: &mut Context, ledger: &Ledger) {
-        if !self.unconfirmed.is_empty() || self.lacks_headers {
+    pub(super) fn store_unconfirmed(&mut self, cx: &mut Context, ledger: &Ledger) {
+        if !self.unconfirmed.is_empty() || self.lacks_headers || !self.payments.is_empty() || self.error.is_some() {
             self.write(cx, ledger, self.unconfirmed.values().cloned().collect());
         }
     }
 
-    fn write(&self, cx: &mut Context, ledger: &Ledger, blocks: Vec<Arc<Block>>) {
+    fn write(&mut self, cx: &mut Context, ledger: &Ledger, blocks: Vec<Arc<Block>>) {
         cx.out.push(Output::Store(Batch {
             headers: if self.lacks_headers { ledger.headers_before_first() } else { Vec::new() },
             blocks,
@@ -99,6 +101,7 @@ impl Storage {
             state: ledger.state().clone(),
             first_block: ledger.first_block(),
             snapshot: ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
+            payments: std::mem::take(&mut self.payments),
         }));
     }
 }

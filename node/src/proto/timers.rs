@@ -82,6 +82,8 @@ pub(super) enum Timer {
     Maintenance,
     /// The block that is validated next may be late.
     Stalled,
+    /// Announces payments again that are still in no block.
+    Reannounce,
 }
 
 #[derive(Default)]

@@ -4,7 +4,7 @@ use super::host::{Context, Host};
 use super::link::Payload;
 use super::queue::SimEvent;
 use crate::proto::{CloseReason, ConnectionId, DisconnectReason, Event, Input, NodeEvent, OutboxFull, Output, shortened};
-use crate::store::StoreError;
+use crate::store::{Batch, StoreError};
 use crate::wire::{append, compress, encoded_len};
 use std::hash::Hasher;
 use std::path::PathBuf;
@@ -79,10 +79,7 @@ impl Host {
                 Input::TransactionsChecked { request, results: cx.worker.check(cx.world.genesis.spec.chain, transactions) }
             }
             Output::Mine(job) => return self.mine(job, cx.now),
-            Output::Store(batch) => match self.check_disk().and_then(|()| self.store.commit(&batch)) {
-                Ok(()) => Input::Stored(batch.blocks.iter().map(|block| block.id()).collect()),
-                Err(error) => Input::StoreFailed(error.to_string()),
-            },
+            Output::Store(batch) => self.commit(batch),
             Output::SaveAddresses(addresses) => {
                 let result = self.check_disk().map(|()| self.addresses = Some(addresses));
                 Input::AddressesSaved(result.map_err(|error| error.to_string()))
@@ -91,9 +88,28 @@ impl Host {
                 let blocks = ids.into_iter().map(|id| (id, self.store.block(&id).ok().flatten())).collect();
                 Input::Loaded { request, blocks }
             }
-            Output::Event(event) => return self.report(event, cx),
+            Output::Event(event) => {
+                if let Some(submission) = event.submission() {
+                    cx.worker.submission = Some(submission);
+                }
+                return self.report(event, cx);
+            }
         };
         cx.worker.answers.push_back(answer);
+    }
+
+    fn commit(&mut self, mut batch: Batch) -> Input {
+        if let Some(mut earlier) = self.unstored.take() {
+            earlier.extend(batch.payments);
+            batch.payments = *earlier;
+        }
+        match self.check_disk().and_then(|()| self.store.commit(&batch)) {
+            Ok(()) => Input::Stored(batch.blocks.iter().map(|block| block.id()).collect()),
+            Err(error) => {
+                self.unstored = Some(Box::new(batch.payments));
+                Input::StoreFailed(error.to_string())
+            }
+        }
     }
 
     fn check_disk(&self) -> Result<(), StoreError> {

@@ -6,7 +6,7 @@ use super::mailbox::Mailbox;
 use super::queue::{Numbers, Queue, RemoteEvent, SimEvent};
 use super::worker::Worker;
 use super::world::World;
-use crate::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, Plot, SealKind, Template};
+use crate::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, PaymentChanges, Plot, SealKind, Template};
 use crate::proto::{
     Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Pacer, State, Time,
 };
@@ -127,6 +127,8 @@ pub(super) struct Host {
     /// Wraps the node to make it misbehave.
     pub(super) wrap: Option<BehaviorWrapper>,
     pub(super) store: Box<dyn Store>,
+    /// The payments of batches that the store has refused.
+    pub(super) unstored: Option<Box<PaymentChanges>>,
     /// The saved address book, which survives restarts.
     pub(super) addresses: Option<Box<SavedAddresses>>,
     /// Boxed like other large fields that are rarely used, so that the others share few cache lines.
@@ -173,6 +175,7 @@ impl Host {
             node: None,
             wrap: None,
             store,
+            unstored: None,
             addresses: None,
             keys: Box::new(keys),
             starts: 0,
@@ -203,7 +206,9 @@ impl Host {
     pub(super) fn start(&mut self, cx: &mut Context<'_>) -> Result<(), StoreError> {
         self.starts += 1;
         let genesis = &cx.world.genesis;
-        let ledger = match self.store.load()? {
+        let mut stored = self.store.load()?;
+        let payments = stored.as_mut().map(|stored| std::mem::take(&mut stored.payments));
+        let ledger = match stored {
             Some(stored) => {
                 Ledger::restore(genesis.spec.clone(), stored).map_err(|error| StoreError::Damaged(error.to_string()))?
             }
@@ -214,6 +219,7 @@ impl Host {
         let mut state = State::new((*self.config).clone(), (*self.keys).clone(), ledger, seed, cx.now);
         state.set_block_padding(cx.world.block_padding);
         state.share_records(&cx.world.records);
+        state.restore_payments(payments.unwrap_or_default());
         if let Some(saved) = &self.addresses {
             state.restore_addresses(saved, cx.now);
         }
@@ -232,6 +238,7 @@ impl Host {
     /// Ends the node's process. Only its store and the system's connections remain.
     pub(super) fn stop(&mut self) {
         self.node = None;
+        self.unstored = None;
         self.mining = None;
         self.paused_since = None;
         self.backlog.clear();
@@ -307,6 +314,18 @@ impl Host {
         let mut outputs = std::mem::take(&mut cx.worker.outputs);
         node.handle(cx.now, input, &mut outputs);
         self.execute_all(outputs, cx);
+    }
+
+    /// Handles a command that submits a transaction at once. Returns `None` if the node is paused or does not run.
+    #[cfg(feature = "tcp")]
+    pub(super) fn submit(&mut self, command: Command, cx: &mut Context<'_>) -> Option<super::Submission> {
+        if self.paused_since.is_some() {
+            return None;
+        }
+        cx.worker.submission = None;
+        self.handle(Input::Command(command), cx);
+        let (id, result) = cx.worker.submission.take()?;
+        Some(super::Submission { id, result, is_stored: self.unstored.is_none() })
     }
 
     /// Reports counters, unless the node is paused.

@@ -29,7 +29,7 @@ mod windows;
 mod worker;
 mod world;
 
-use crate::chain::{ChainSpec, Hash256, KeyPair, NodeId};
+use crate::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, NodeId};
 use crate::link::LinkConditions;
 use crate::proto::{BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, NodeBehavior, State, Time};
 use crate::store::{MemoryStore, SavedAddresses, Store, StoreError};
@@ -68,6 +68,14 @@ pub struct Simulation {
     cores: usize,
     /// Events in each of the last windows.
     load: u64,
+}
+
+/// The answer of a node to a transaction that was submitted to it.
+#[cfg(feature = "tcp")]
+pub(crate) struct Submission {
+    pub(crate) id: crate::chain::TxId,
+    pub(crate) result: Result<(), crate::proto::SubmitError>,
+    pub(crate) is_stored: bool,
 }
 
 impl Simulation {
@@ -281,6 +289,18 @@ impl Simulation {
     /// Sends a command to a node.
     pub fn command(&mut self, index: usize, command: Command) {
         self.with_host(index, |host, cx| host.schedule(cx.now, SimEvent::Command(Box::new(command))));
+    }
+
+    /// Has a node handle a command that submits a transaction now. Returns `None` if it is paused or does not run.
+    #[cfg(feature = "tcp")]
+    pub(crate) fn submit(&mut self, index: usize, command: Command) -> Option<Submission> {
+        self.with_host(index, |host, cx| host.submit(command, cx)).flatten()
+    }
+
+    /// A block of a running node, from its memory or its store.
+    pub fn block(&self, index: usize, id: &BlockId) -> Option<Arc<Block>> {
+        let in_memory = self.node(index)?.ledger().body(id);
+        in_memory.or_else(|| self.hosts.get(index)?.store.block(id).ok().flatten())
     }
 
     /// Has a node report counters now. This has no effect on what happens in the simulation.

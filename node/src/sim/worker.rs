@@ -1,7 +1,7 @@
 //! What the nodes of one thread share: buffers, and the results of validations and signature checks.
 
-use crate::chain::{BlockError, BlockId, ChainId, Transaction, TransactionError, ValidationJob, Verdict};
-use crate::proto::{Input, Output};
+use crate::chain::{BlockError, BlockId, ChainId, Transaction, TransactionError, TxId, ValidationJob, Verdict};
+use crate::proto::{Input, Output, SubmitError};
 use crate::util::RecentMap;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,6 +18,8 @@ pub(super) struct Worker {
     pub(super) answers: VecDeque<Input>,
     /// An encoded message. The buffer is reused.
     pub(super) encoded: Vec<u8>,
+    /// The result of the last transaction that was submitted to a node.
+    pub(super) submission: Option<(TxId, Result<(), SubmitError>)>,
     verdicts: RecentMap<BlockId, Arc<Verdict>>,
     /// By signature, because computing an id takes longer.
     checks: RecentMap<[u8; 64], (Transaction, Result<(), TransactionError>)>,
@@ -29,6 +31,7 @@ impl Default for Worker {
             outputs: Vec::new(),
             answers: VecDeque::new(),
             encoded: Vec::new(),
+            submission: None,
             verdicts: RecentMap::new(VERDICTS),
             checks: RecentMap::new(CHECKS),
         }

@@ -7,8 +7,9 @@
 //! | `blocks` | id | first 8 bytes of the block's SHA-256, block |
 //! | `accounts` | id | balance u64, nonce u64 |
 //! | `snapshot-accounts` | the same after the block `snapshot` | |
+//! | `payments` | id, or no bytes for the mempool | first 8 bytes of the value's SHA-256, payment or list of transactions |
 //!
-//! Format 1 has no `first-block` and no snapshot.
+//! Format 1 has no `first-block` and no snapshot. The table `payments` is optional in both formats, and versions without it leave it alone.
 //!
 //! Headers and blocks are encoded by bincode, as on the wire. Everything is verified when it is read: a header against the id in
 //! its key, a block against its checksum and id, the accounts against the state root of the tip.
@@ -26,6 +27,10 @@ pub(super) const BLOCKS: TableDefinition<'_, &[u8; 32], &[u8]> = TableDefinition
 pub(super) const ACCOUNTS: TableDefinition<'_, &[u8; 32], &[u8; 16]> = TableDefinition::new("accounts");
 
 pub(super) const SNAPSHOT_ACCOUNTS: TableDefinition<'_, &[u8; 32], &[u8; 16]> = TableDefinition::new("snapshot-accounts");
+
+pub(super) const PAYMENTS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("payments");
+/// The key of the mempool in [`PAYMENTS`].
+pub(super) const MEMPOOL: &[u8] = &[];
 
 pub(super) fn header_key(height: u64, id: &BlockId) -> [u8; 40] {
     let mut key = [0; 40];
@@ -50,21 +55,38 @@ pub(super) fn decode_header(key: &[u8; 40], bytes: &[u8]) -> Result<(BlockId, He
 }
 
 pub(super) fn encode_block(block: &Block) -> Vec<u8> {
-    let bytes = encode(block);
-    [&checksum(&bytes)[..], &bytes].concat()
+    with_checksum(&encode(block))
 }
 
 pub(super) fn decode_block(id: &BlockId, bytes: &[u8]) -> Result<Block, StoreError> {
     let damaged = |what: &str| StoreError::Damaged(format!("block {}: {what}", id.short()));
-    let (stored, bytes) = bytes.split_first_chunk().ok_or_else(|| damaged("unexpected end"))?;
-    if *stored != checksum(bytes) {
-        return Err(damaged("wrong checksum"));
-    }
+    let bytes = without_checksum(bytes).map_err(damaged)?;
     let block = decode_value::<Block>(bytes).map_err(|error| damaged(&error.to_string()))?;
     if block.id() != *id {
         return Err(damaged("another block is stored in its place"));
     }
     Ok(block)
+}
+
+/// Encodes a value of [`PAYMENTS`].
+pub(super) fn encode_record(record: &impl bincode::Encode) -> Result<Vec<u8>, StoreError> {
+    let bytes = bincode::encode_to_vec(record, bincode::config::standard());
+    bytes.map(|bytes| with_checksum(&bytes)).map_err(|error| StoreError::InvalidBatch(error.to_string()))
+}
+
+pub(super) fn decode_record<T: bincode::Decode<()>>(bytes: &[u8]) -> Result<T, StoreError> {
+    let damaged = |what: &str| StoreError::Damaged(format!("a payment: {what}"));
+    let record = bincode::decode_from_slice(without_checksum(bytes).map_err(damaged)?, bincode::config::standard());
+    record.map(|(record, _)| record).map_err(|error| damaged(&error.to_string()))
+}
+
+fn with_checksum(bytes: &[u8]) -> Vec<u8> {
+    [&checksum(bytes)[..], bytes].concat()
+}
+
+fn without_checksum(bytes: &[u8]) -> Result<&[u8], &'static str> {
+    let (stored, bytes) = bytes.split_first_chunk().ok_or("unexpected end")?;
+    if *stored == checksum(bytes) { Ok(bytes) } else { Err("wrong checksum") }
 }
 
 fn checksum(bytes: &[u8]) -> [u8; CHECKSUM_BYTES] {

@@ -1,7 +1,7 @@
 //! Stores for simulated nodes and for nodes of a scenario.
 
 use super::{Batch, Store, StoreError};
-use crate::chain::{Block, BlockId, Header, Snapshot, State, Stored};
+use crate::chain::{Block, BlockId, Header, Snapshot, State, Stored, StoredPayments};
 use crate::util::lock;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -17,6 +17,7 @@ pub struct MemoryStore {
     tip: Option<(BlockId, State)>,
     first_block: u64,
     snapshot: Option<Snapshot>,
+    payments: StoredPayments,
 }
 
 impl MemoryStore {
@@ -34,7 +35,8 @@ impl Store for MemoryStore {
         let mut headers: Vec<_> = self.headers.values().copied().chain(self.blocks.values().map(|block| block.header)).collect();
         // The sort is stable and the map is ordered by id, so the order depends on the set of blocks only.
         headers.sort_by_key(|header| header.height);
-        Ok(Some(Stored { headers, tip, state, first_block: self.first_block, snapshot: self.snapshot.clone() }))
+        let (snapshot, payments) = (self.snapshot.clone(), self.payments.clone());
+        Ok(Some(Stored { headers, tip, state, first_block: self.first_block, snapshot, payments }))
     }
 
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {
@@ -54,6 +56,7 @@ impl Store for MemoryStore {
         }
         self.tip = Some((batch.tip, batch.state.clone()));
         self.first_block = batch.first_block;
+        self.payments.apply(&batch.payments);
         if batch.snapshot.is_some() {
             self.snapshot.clone_from(&batch.snapshot);
         }
@@ -106,7 +109,7 @@ impl SharedStore {
     /// Those of the store.
     pub fn copy(&self) -> Result<Option<Batch>, StoreError> {
         let mut store = lock(&self.store);
-        let Some(Stored { headers, tip, state, first_block, snapshot }) = store.load()? else { return Ok(None) };
+        let Some(Stored { headers, tip, state, first_block, snapshot, payments }) = store.load()? else { return Ok(None) };
         let (mut blocks, mut missing) = (Vec::new(), Vec::new());
         for header in headers {
             match store.block(&header.id())? {
@@ -114,7 +117,7 @@ impl SharedStore {
                 None => missing.push(header),
             }
         }
-        Ok(Some(Batch { headers: missing, blocks, tip, state, first_block, snapshot }))
+        Ok(Some(Batch { headers: missing, blocks, tip, state, first_block, snapshot, payments: payments.into() }))
     }
 
     /// Replaces the store. No node may use it at the moment.

@@ -1,4 +1,4 @@
-//! Stores blocks, states, keys and addresses, in memory or in a node's data directory.
+//! Stores blocks, states, payments, keys and addresses, in memory or in a node's data directory.
 //!
 //! A [`Store`] commits blocks and the changes to the state atomically. On disk it is a redb database, which is a copy-on-write B-tree.
 //!
@@ -12,7 +12,7 @@
 //! | [`text_file`] | text files in the encodings of common editors |
 //! | [`limits`] | every limit with its reason |
 
-use crate::chain::{Block, BlockId, Header, Snapshot, State, Stored};
+use crate::chain::{Block, BlockId, Header, PaymentChanges, Snapshot, State, Stored};
 use std::sync::Arc;
 
 #[cfg(feature = "tcp")]
@@ -63,12 +63,14 @@ pub struct Batch {
     pub first_block: u64,
     /// The newest snapshot.
     pub snapshot: Option<Snapshot>,
+    /// Changes to the payments. They belong to the same transaction, so that the status of a payment always agrees with the tip.
+    pub payments: PaymentChanges,
 }
 
 impl Batch {
     /// Blocks of a chain without gaps.
     pub fn new(blocks: Vec<Arc<Block>>, tip: BlockId, state: State) -> Self {
-        Self { headers: Vec::new(), blocks, tip, state, first_block: 1, snapshot: None }
+        Self { headers: Vec::new(), blocks, tip, state, first_block: 1, snapshot: None, payments: PaymentChanges::default() }
     }
 }
 

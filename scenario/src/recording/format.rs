@@ -159,7 +159,9 @@ mod tests {
     use crate::state::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, TimelineLine};
     use crate::state::model::{FaultKind, Verdict};
     use crate::state::{LinkLine, RunEvent};
-    use rumormill_node::chain::{BlockError, BlockId, ChainId, ExecutionError, Hash256, NodeId, PoolError, Transfer, TxId};
+    use rumormill_node::chain::{
+        BlockError, BlockId, ChainId, ExecutionError, Hash256, NodeId, PaymentStatus, PoolError, Rival, Transfer, TxId,
+    };
     use rumormill_node::proto::{
         BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, Event, Failure, KindCount,
         Misbehavior, NamedCount, OutboxStats, PeerDownloads, PeerTraffic, ReputationReason, Requested, SubmitError, SyncPhase,
@@ -237,6 +239,21 @@ mod tests {
                 reason: BlockError::Execution { index: 1, error: ExecutionError::InsufficientBalance(2) },
             },
             Event::TransactionAccepted { id: TxId([1; 32]), from },
+            Event::Payment {
+                id: TxId([1; 32]),
+                transfer: Transfer {
+                    chain: ChainId(1),
+                    from: id.account(),
+                    to: id.account(),
+                    amount: u64::MAX,
+                    fee: 1,
+                    nonce: 2,
+                },
+                status: PaymentStatus::Reversed { by: Some(Rival { id: TxId([2; 32]), to: id.account() }) },
+                is_kept: false,
+                is_received: true,
+                age: time,
+            },
             Event::TransactionRejected {
                 id: TxId([1; 32]),
                 reason: SubmitError::Mempool(PoolError::Stale { nonce: 1, account: 2 }),

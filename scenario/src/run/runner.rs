@@ -233,6 +233,7 @@ impl<'a> ScenarioRunner<'a> {
 
     /// Lets time pass for a moment. Returns how long to wait for the next one; `None` if the run is over.
     pub fn turn(&mut self) -> Option<Duration> {
+        self.backend.serve_clients();
         let wait = if self.pace.is_paused { IDLE_WAIT } else { self.advance() };
         self.update_observers();
         (self.outcome.is_none() || !self.is_over()).then_some(wait)

@@ -154,6 +154,11 @@ impl RunState {
                     source(&connection.id)
                 });
                 self.relays.add_arrival(Item::Transaction(*id), arrival(source, false));
+                self.payments.accept(at, index, id, from.is_none());
+            }
+            Event::Payment { .. } => {
+                let is_running = |other| self.nodes.get(&other).is_some_and(|view| view.node.is_running());
+                self.payments.report(at, index, event, is_running);
             }
             Event::Published { id, topic, kind, from, .. } => {
                 let from = from.and_then(|from| view.connections.get(from));

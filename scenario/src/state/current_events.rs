@@ -1,7 +1,8 @@
 //! The events that describe the current state of nodes, for a subscriber that starts later than the nodes.
 
+use super::limits::PAYMENTS;
 use super::{Record, RunEvent};
-use rumormill_node::chain::{BlockId, NodeId};
+use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{ConnectionId, Event};
 use std::collections::{HashMap, VecDeque};
 use std::mem::{Discriminant, discriminant};
@@ -45,6 +46,8 @@ pub struct CurrentEvents {
     lines: HashMap<Key, (u64, Record)>,
     /// By node, and whether they are the transfers in the blocks.
     blocks: HashMap<(u32, bool), VecDeque<BlockEntry>>,
+    /// The last status of recent payments: of those that need attention, and of the others, which are frequent.
+    payments: [VecDeque<(u32, TxId, u64, Record)>; 2],
     /// Number of lines so far.
     count: u64,
 }
@@ -68,6 +71,10 @@ impl CurrentEvents {
                         return self.add_block((node, false), *id, line);
                     }
                     Event::Transfers { id, .. } => return self.add_block((node, true), *id, line),
+                    Event::Payment { id, status, is_kept, .. } => {
+                        let is_rare = *is_kept && status.is_open() || matches!(status, PaymentStatus::Reversed { .. });
+                        return self.add_payment(node, *id, is_rare, line);
+                    }
                     Event::Connected { connection, .. }
                     | Event::NewPeer { connection, .. }
                     | Event::RoundTrip { connection, .. }
@@ -116,10 +123,20 @@ impl CurrentEvents {
         }
     }
 
+    fn add_payment(&mut self, node: u32, id: TxId, is_rare: bool, line: &Record) {
+        self.payments.iter_mut().for_each(|payments| payments.retain(|(of, known, ..)| (*of, *known) != (node, id)));
+        let payments = &mut self.payments[usize::from(!is_rare)];
+        payments.push_back((node, id, self.count, line.clone()));
+        if payments.len() > PAYMENTS {
+            payments.pop_front();
+        }
+    }
+
     /// All lines in the order in which they were added.
     pub fn lines(&self) -> Vec<&Record> {
         let blocks = self.blocks.values().flatten().map(|(_, number, line)| (*number, line));
-        let mut lines: Vec<_> = self.lines.values().map(|(number, line)| (*number, line)).chain(blocks).collect();
+        let payments = self.payments.iter().flatten().map(|(.., number, line)| (*number, line));
+        let mut lines: Vec<_> = self.lines.values().map(|(number, line)| (*number, line)).chain(blocks).chain(payments).collect();
         lines.sort_unstable_by_key(|(number, _)| *number);
         lines.into_iter().map(|(_, line)| line).collect()
     }

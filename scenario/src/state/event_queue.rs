@@ -2,6 +2,7 @@
 
 use super::limits::{BUFFER_CAPACITY, QUEUE_EVENTS, QUEUE_RESERVE, ROOM_POLL};
 use super::{Record, RunEvent};
+use rumormill_node::chain::PaymentStatus;
 use rumormill_node::proto::{Event, EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -162,6 +163,7 @@ fn is_low_priority(event: &Event) -> bool {
             | Event::PeerHeight { .. }
             | Event::AddressesReceived { .. }
             | Event::TransactionAccepted { .. }
+            | Event::Payment { status: PaymentStatus::Pending, is_kept: false, .. }
             | Event::Transfers { .. }
             | Event::Dropped { .. }
             | Event::RequestSent { .. }

@@ -2,8 +2,9 @@
 
 use super::limits::{HISTORY_BLOCKS, NODES};
 use super::model::LogLevel;
+use super::payments::describe_payment;
 use crate::values::format::{coins, plural};
-use rumormill_node::chain::NodeId;
+use rumormill_node::chain::{AccountId, NodeId, PaymentStatus};
 use rumormill_node::proto::{ConnectionId, Direction, Event, SyncPhase, host_name};
 use rumormill_node::util::sanitize;
 use serde_json::Value;
@@ -61,6 +62,11 @@ impl Names {
         let other = || self.peers.get(id).cloned().unwrap_or_else(|| id.short());
         self.index_of(id).map_or_else(other, |index| self.node(index).into_owned())
     }
+
+    /// The same for the node that an account belongs to.
+    pub fn account(&self, account: &AccountId) -> String {
+        self.peer(&NodeId(account.0))
+    }
 }
 
 /// Whether a node that synchronizes up to the height `target` downloads this block to catch up, and not because it is new.
@@ -100,6 +106,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::TipChanged { .. } => (Debug, "chain"),
         Event::TransactionAccepted { from, .. } => (if from.is_none() { Info } else { Debug }, "pool"),
         Event::TransactionRejected { .. } => (Warn, "pool"),
+        Event::Payment { status, is_kept, is_received, .. } => (payment_level(status, *is_kept, *is_received), "payments"),
         Event::Published { .. } | Event::Dropped { .. } => (Debug, "relay"),
         Event::Custom { .. } => (Info, "protocol"),
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
@@ -111,6 +118,17 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         | Event::Loss { .. } => return None,
         _ => (Debug, "node"),
     })
+}
+
+fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> LogLevel {
+    match status {
+        PaymentStatus::Reversed { .. } => LogLevel::Warn,
+        // Its submission has a line already.
+        PaymentStatus::Pending => LogLevel::Debug,
+        PaymentStatus::Unaffordable | PaymentStatus::Conflict { .. } | PaymentStatus::Unknown if is_kept => LogLevel::Warn,
+        _ if is_kept || is_received => LogLevel::Info,
+        _ => LogLevel::Debug,
+    }
 }
 
 /// Describes an event without the name of its node; empty for events without a [`level`]. `peer_name` returns the name of a
@@ -184,6 +202,11 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         }
         Event::TransactionAccepted { id, from: None } => format!("submitted transaction {}", id.short()),
         Event::TransactionRejected { id, reason } => format!("transaction {} rejected: {reason}", id.short()),
+        Event::Payment { id, transfer, status: PaymentStatus::Confirmed { height, .. }, is_received: true, .. } => {
+            let (amount, from) = (coins(transfer.amount), names.account(&transfer.from));
+            format!("received {amount} from {from}: payment {} is in block {height}", id.short())
+        }
+        Event::Payment { id, transfer, status, .. } => describe_payment(id, transfer, status, &|account| names.account(account)),
         Event::Published { topic, kind, bytes, from, .. } => {
             let source = from.map_or_else(|| "published".to_owned(), |from| format!("received from {}", peer_name(from)));
             format!("{topic} {kind} {source}: {}", plural(*bytes as u64, "byte", "bytes"))

@@ -50,6 +50,10 @@ pub const NODE_BLOCKS: usize = 96;
 pub const TREE_HEIGHTS: u64 = 100;
 /// Blocks of the block tree. A synchronizing node downloads up to 1,024 blocks before it validates them.
 pub const TREE_BLOCKS: usize = 1_280;
+/// Recent payments that are kept at least: more than a screen shows, and those of a few blocks in a demo.
+pub const PAYMENTS: usize = 256;
+/// Changes in the life of a payment.
+pub const PAYMENT_STEPS: usize = 16;
 /// Recent reorgs.
 pub const REORGS: usize = 64;
 /// Nodes that switch later than this after the others are a reorg of their own.

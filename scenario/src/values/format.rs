@@ -18,7 +18,7 @@ pub const MILLIS_WIDTH: usize = 6;
 
 /// An amount in hundredths of a coin: `12.50`.
 pub fn coins(hundredths: u64) -> String {
-    format!("{}.{:02}", hundredths / 100, hundredths % 100)
+    rumormill_node::chain::Coins(hundredths).to_string()
 }
 
 /// Scales a value by thousands. It has a decimal if it is less than `max_tenths` tenths of the unit.

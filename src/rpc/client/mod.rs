@@ -129,15 +129,14 @@ impl Client {
 
     /// Calls a method with parameters by name.
     pub async fn call<R: DeserializeOwned>(&self, method: &str, parameters: Value) -> Result<R, ClientError> {
-        let result = self.connection.call(method, parameters).await?;
-        serde_json::from_str(result.get())
-            .map_err(|error| ClientError::Failed(format!("the node gave an invalid answer: {error}")))
+        Ok(self.try_call(method, parameters).await?)
     }
 
-    /// Calls a method for a caller that needs the code of an error.
-    #[cfg(feature = "wallet")]
-    pub(crate) async fn execute(&self, method: &str, parameters: Value) -> Result<(), CallError> {
-        self.connection.call(method, parameters).await.map(drop)
+    /// The same for a caller that needs the kind of an error.
+    pub(crate) async fn try_call<R: DeserializeOwned>(&self, method: &str, parameters: Value) -> Result<R, CallError> {
+        let result = self.connection.call(method, parameters).await?;
+        let invalid = |error| CallError::Rejected { code: None, message: format!("the node gave an invalid answer: {error}") };
+        serde_json::from_str(result.get()).map_err(invalid)
     }
 
     /// Subscribes to all events: the lines of a recording.

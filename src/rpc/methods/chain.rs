@@ -1,9 +1,9 @@
 //! `chain_` and `mempool_`: blocks, accounts and transactions.
 
 use super::Access::{Read, Write};
-use super::{Call, NoParameters, Registry, RpcError, nonces};
+use super::{Call, NoParameters, Registry, RpcError, nonces, payments};
 use crate::rpc::limits::{ENTRIES, SEARCHED_BLOCKS};
-use rumormill_node::chain::{AccountId, Block, BlockId, ChainSpec, Header, Signature, Tip, Transaction, Transfer, TxId};
+use rumormill_node::chain::{AccountId, Block, BlockId, ChainSpec, Header, Payment, Signature, Tip, Transaction, Transfer, TxId};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
 use schemars::JsonSchema;
@@ -11,21 +11,26 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 pub(super) fn add(methods: &mut Registry) {
-    methods.add_direct("chain_tip", Read, "Returns the header of the last block.", tip);
-    methods.add_direct(
+    methods.add_in_process("chain_tip", Read, "Returns the header of the last block.", tip);
+    methods.add_in_process(
         "chain_block",
         Read,
         "Returns a block with its transactions, or null if the node does not have it.",
         block,
     );
-    methods.add_direct("chain_headers", Read, "Returns headers of the main chain.", headers);
-    methods.add_direct("chain_account", Read, "Returns the balance of an account.", account);
-    methods.add_direct("chain_transaction", Read, TRANSACTION, transaction);
-    methods.add_direct("chain_history", Read, HISTORY, history);
-    methods.add_direct("chain_forks", Read, "Lists the tips of all known branches, the heaviest first.", forks);
-    methods.add_direct("mempool_status", Read, "Returns the size of the mempool.", mempool);
-    methods.add_direct("mempool_transactions", Read, "Lists transactions in the mempool, the highest fees first.", pending);
-    methods.add_direct("mempool_submit", Write, "Submits a signed transfer. Returns its id.", submit);
+    methods.add_in_process("chain_headers", Read, "Returns headers of the main chain.", headers);
+    methods.add_in_process("chain_account", Read, "Returns the balance of an account.", account);
+    methods.add_in_process("chain_transaction", Read, TRANSACTION, transaction);
+    methods.add_in_process("chain_history", Read, HISTORY, history);
+    methods.add_in_process("chain_forks", Read, "Lists the tips of all known branches, the heaviest first.", forks);
+    methods.add_in_process("mempool_status", Read, "Returns the size of the mempool.", mempool);
+    methods.add_in_process("mempool_transactions", Read, "Lists transactions in the mempool, the highest fees first.", pending);
+    methods.add_in_process(
+        "mempool_submit",
+        Write,
+        "Submits a signed transfer, which the node keeps. Returns its id once it is stored.",
+        submit,
+    );
 }
 
 const TRANSACTION: &str = "Finds a transaction in the mempool or in the last 1,000 blocks. Returns null if it is in neither.";
@@ -64,7 +69,7 @@ async fn tip(call: Call<NoParameters>) -> Result<HeaderInfo, RpcError> {
         let id = state.ledger().tip().id;
         state.ledger().header(&id).map(|header| HeaderInfo::new(id, header))
     };
-    call.client()?.query(find).await?.ok_or_else(|| RpcError::Rejected("the node has no tip".to_owned()))
+    call.any_client()?.query(find).await?.ok_or_else(|| RpcError::Rejected("the node has no tip".to_owned()))
 }
 
 /// A block.
@@ -123,7 +128,7 @@ struct BlockQuery {
 }
 
 async fn block(call: Call<BlockQuery>) -> Result<Option<BlockInfo>, RpcError> {
-    let client = call.client()?;
+    let client = call.any_client()?;
     let id = match call.parameters.block {
         HeightOrId::Id(id) => Some(id),
         HeightOrId::Height(height) => client.query(move |state| state.ledger().at_height(height)).await?,
@@ -146,7 +151,7 @@ struct HeaderRange {
 }
 
 async fn headers(call: Call<HeaderRange>) -> Result<Vec<HeaderInfo>, RpcError> {
-    let (client, HeaderRange { from, count }) = (call.client()?, call.parameters);
+    let (client, HeaderRange { from, count }) = (call.any_client()?, call.parameters);
     let count = count.unwrap_or(ENTRIES).min(ENTRIES) as u64;
     let find = move |state: &State| {
         let ledger = state.ledger();
@@ -158,10 +163,10 @@ async fn headers(call: Call<HeaderRange>) -> Result<Vec<HeaderInfo>, RpcError> {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AccountQuery {
+pub(super) struct AccountQuery {
     /// 64 hexadecimal digits.
     #[schemars(with = "String")]
-    account: AccountId,
+    pub(super) account: AccountId,
 }
 
 /// An account.
@@ -175,24 +180,39 @@ pub struct AccountInfo {
     pub next_nonce: u64,
     /// The number of the chain, which transfers contain.
     pub chain: u32,
+    /// What payments that wait for a block will add to the balance.
+    #[serde(default)]
+    pub pending_in: u64,
+    /// What they will take from it, with their fees.
+    #[serde(default)]
+    pub pending_out: u64,
 }
 
 async fn account(call: Call<AccountQuery>) -> Result<AccountInfo, RpcError> {
     let id = call.parameters.account;
     let find = move |state: &State| {
         let account = state.ledger().state().get(&id).unwrap_or_default();
-        let (next_nonce, chain) = (state.mempool().next_nonce(&id), state.ledger().spec().chain.0);
-        AccountInfo { balance: account.balance, transfers: account.nonce, next_nonce, chain }
+        let (next_nonce, chain) = (state.next_nonce(&id), state.ledger().spec().chain.0);
+        let (mut pending_in, mut pending_out) = (0_u64, 0_u64);
+        for (_, Payment { transaction: Transaction { transfer, .. }, status, .. }) in payments::of_account(state, &id) {
+            if status.is_waiting() && transfer.to == id {
+                pending_in = pending_in.saturating_add(transfer.amount);
+            }
+            if status.is_waiting() && transfer.from == id {
+                pending_out = pending_out.saturating_add(transfer.cost().unwrap_or(u64::MAX));
+            }
+        }
+        AccountInfo { balance: account.balance, transfers: account.nonce, next_nonce, chain, pending_in, pending_out }
     };
-    Ok(call.client()?.query(find).await?)
+    Ok(call.any_client()?.query(find).await?)
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TransactionQuery {
+pub(super) struct TransactionQuery {
     /// The id of a transaction, 64 hexadecimal digits.
     #[schemars(with = "String")]
-    id: TxId,
+    pub(super) id: TxId,
 }
 
 /// Where a transaction is.
@@ -206,16 +226,24 @@ pub struct TransactionInfo {
 }
 
 async fn transaction(call: Call<TransactionQuery>) -> Result<Option<TransactionInfo>, RpcError> {
-    let (client, id) = (call.client()?, call.parameters.id);
+    let (client, id) = (call.any_client()?, call.parameters.id);
     if let Some(pending) = client.query(move |state| state.mempool().get(&id).copied()).await? {
         return Ok(Some(TransactionInfo { transfer: (&pending).into(), height: None, confirmations: 0 }));
     }
     let tip = client.tip().await?.height;
-    let mut blocks = Blocks::below(&client, tip + 1);
+    Ok(find_in_blocks(&client, tip, &id).await?.map(|(header, found)| TransactionInfo {
+        transfer: (&found).into(),
+        height: Some(header.height),
+        confirmations: tip + 1 - header.height,
+    }))
+}
+
+/// Searches the last blocks up to the height `tip` for a transaction. Returns it with the header of its block.
+pub(super) async fn find_in_blocks(client: &NodeClient, tip: u64, id: &TxId) -> Result<Option<(Header, Transaction)>, RpcError> {
+    let mut blocks = Blocks::below(client, tip + 1).await?;
     while let Some(block) = blocks.next().await? {
-        if let Some(found) = block.transactions.iter().find(|transaction| transaction.id() == id) {
-            let height = block.header.height;
-            return Ok(Some(TransactionInfo { transfer: found.into(), height: Some(height), confirmations: tip + 1 - height }));
+        if let Some(found) = block.transactions.iter().find(|transaction| transaction.id() == *id) {
+            return Ok(Some((block.header, *found)));
         }
     }
     Ok(None)
@@ -224,24 +252,32 @@ async fn transaction(call: Call<TransactionQuery>) -> Result<Option<TransactionI
 /// The last blocks of the main chain below a height, the highest first, up to [`SEARCHED_BLOCKS`].
 struct Blocks<'a> {
     client: &'a NodeClient,
+    /// The height of the last block that was read.
     next: u64,
-    last: u64,
+    /// The blocks below it, lowest first, with their bodies if those are in memory. They are of one moment, so a reorg cannot mix
+    /// two branches.
+    unread: Vec<Option<(BlockId, Option<Arc<Block>>)>>,
 }
 
 impl<'a> Blocks<'a> {
-    fn below(client: &'a NodeClient, height: u64) -> Self {
-        Self { client, next: height, last: height.saturating_sub(SEARCHED_BLOCKS) }
+    async fn below(client: &'a NodeClient, height: u64) -> Result<Self, RpcError> {
+        let list = move |state: &State| {
+            let block = |height| state.ledger().at_height(height).map(|id| (id, state.ledger().body(&id)));
+            (height.saturating_sub(SEARCHED_BLOCKS)..height).map(block).collect()
+        };
+        Ok(Self { client, next: height, unread: client.query(list).await? })
     }
 
     async fn next(&mut self) -> Result<Option<Arc<Block>>, RpcError> {
-        while self.next > self.last {
+        while let Some(listed) = self.unread.pop() {
             self.next -= 1;
-            let height = self.next;
+            let block = match listed {
+                Some((id, None)) => self.client.block(id).await?,
+                listed => listed.and_then(|(_, body)| body),
+            };
             // A node that started from a snapshot, or keeps recent blocks only, lacks some.
-            if let Some(id) = self.client.query(move |state| state.ledger().at_height(height)).await?
-                && let Some(block) = self.client.block(id).await?
-            {
-                return Ok(Some(block));
+            if block.is_some() {
+                return Ok(block);
             }
         }
         Ok(None)
@@ -284,13 +320,16 @@ pub struct HistoryEntry {
     pub fee: u64,
     /// The sender or the recipient; empty for a mined block.
     pub other_account: String,
+    /// The id of the transfer, or of the mined block.
+    #[serde(default)]
+    pub id: String,
 }
 
 async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
-    let (client, HistoryQuery { account, before }) = (call.client()?, call.parameters);
+    let (client, HistoryQuery { account, before }) = (call.any_client()?, call.parameters);
     let (tip, spec) = client.query(|state| (state.ledger().tip().height, Arc::clone(state.ledger().spec()))).await?;
     let first_before = client.query(|state| state.ledger().first_block()).await?;
-    let mut blocks = Blocks::below(&client, before.unwrap_or(u64::MAX).min(tip + 1));
+    let mut blocks = Blocks::below(&client, before.unwrap_or(u64::MAX).min(tip + 1)).await?;
     let mut entries = Vec::new();
     while entries.len() < ENTRIES
         && let Some(block) = blocks.next().await?
@@ -305,27 +344,28 @@ async fn history(call: Call<HistoryQuery>) -> Result<History, RpcError> {
 /// What a block changes in an account.
 fn changes(block: &Block, account: &AccountId, spec: &ChainSpec) -> Vec<HistoryEntry> {
     let (height, time) = (block.header.height, block.header.time);
-    let entry = |kind: &str, amount, fee, other_account: String| HistoryEntry {
+    let entry = |kind: &str, amount, fee, other_account: String, id: String| HistoryEntry {
         height,
         time,
         kind: kind.to_owned(),
         amount,
         fee,
         other_account,
+        id,
     };
-    let transfers = || block.transactions.iter().rev().map(|transaction| transaction.transfer);
     let mut entries = Vec::new();
     if block.header.miner == *account && height > 0 {
         let reward = spec.stream(block.header.stream).map_or(0, |stream| stream.reward);
-        let total = transfers().fold(reward, |sum, transfer| sum.saturating_add(transfer.fee));
-        entries.push(entry("mined", total, 0, String::new()));
+        let total = block.transactions.iter().fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee));
+        entries.push(entry("mined", total, 0, String::new(), block.id().to_string()));
     }
-    for Transfer { from, to, amount, fee, .. } in transfers() {
+    for transaction in block.transactions.iter().rev() {
+        let Transfer { from, to, amount, fee, .. } = transaction.transfer;
         if from == *account {
-            entries.push(entry("sent", amount, fee, to.to_string()));
+            entries.push(entry("sent", amount, fee, to.to_string(), transaction.id().to_string()));
         }
         if to == *account {
-            entries.push(entry("received", amount, 0, from.to_string()));
+            entries.push(entry("received", amount, 0, from.to_string(), transaction.id().to_string()));
         }
     }
     entries
@@ -372,7 +412,7 @@ async fn forks(call: Call<NoParameters>) -> Result<Vec<ForkInfo>, RpcError> {
         };
         ledger.branch_tips().into_iter().take(ENTRIES).map(info).collect()
     };
-    Ok(call.client()?.query(find).await?)
+    Ok(call.any_client()?.query(find).await?)
 }
 
 /// The mempool.
@@ -384,12 +424,12 @@ struct MempoolStatus {
 
 async fn mempool(call: Call<NoParameters>) -> Result<MempoolStatus, RpcError> {
     let size = |state: &State| (state.mempool().len(), state.mempool().bytes());
-    let (transactions, bytes) = call.client()?.query(size).await?;
+    let (transactions, bytes) = call.any_client()?.query(size).await?;
     Ok(MempoolStatus { transactions, bytes })
 }
 
 async fn pending(call: Call<NoParameters>) -> Result<Vec<TransferInfo>, RpcError> {
-    let mut transactions = call.client()?.mempool().await?;
+    let mut transactions = call.any_client()?.mempool().await?;
     transactions.sort_by_key(|transaction| std::cmp::Reverse(transaction.transfer.fee));
     Ok(transactions.iter().take(ENTRIES).map(TransferInfo::from).collect())
 }
@@ -418,7 +458,7 @@ struct SignedTransfer {
 }
 
 async fn submit(call: Call<SignedTransfer>) -> Result<String, RpcError> {
-    let client = call.client()?;
+    let client = call.any_client()?;
     let SignedTransfer { from, to, amount, fee, nonce, signature, only_next_nonce } = call.parameters;
     let chain = client.query(|state| state.ledger().spec().chain).await?;
     let transfer = Transfer { chain, from, to, amount, fee, nonce };

@@ -9,6 +9,7 @@ mod lab;
 mod net;
 pub mod node;
 mod nonces;
+pub mod payments;
 
 pub use events::{SUBSCRIBE, Selection, UNSUBSCRIBE, forward};
 
@@ -58,17 +59,19 @@ pub enum RpcError {
 
 impl RpcError {
     pub(crate) const INVALID_PARAMETERS: i32 = -32_602;
-    pub(crate) const NOT_NEXT_NONCE: i32 = -32_007;
+    pub(crate) const UNKNOWN_METHOD: i32 = -32_601;
+    pub(crate) const NODE_DOWN: i32 = -32_002;
+    pub(crate) const NOT_NEXT_NONCE: i32 = -32_012;
 
     /// The codes up to -32000 are free for servers.
     pub fn code(&self) -> i32 {
         match self {
             Self::Parameters(_) => Self::INVALID_PARAMETERS,
             Self::NoToken => -32_001,
-            Self::NodeDown(_) => -32_002,
+            Self::NodeDown(_) => Self::NODE_DOWN,
             Self::Rejected(_) => -32_003,
             Self::Unsupported(_) | Self::ReadOnly => -32_004,
-            Self::UnknownMethod(_) => -32_601,
+            Self::UnknownMethod(_) => Self::UNKNOWN_METHOD,
             Self::TooManySubscriptions => -32_006,
             Self::NotNextNonce(_) => Self::NOT_NEXT_NONCE,
         }
@@ -79,7 +82,7 @@ impl From<RequestError> for RpcError {
     fn from(error: RequestError) -> Self {
         match error {
             RequestError::Stopped => Self::NodeDown("the node".to_owned()),
-            RequestError::Rejected(_) => Self::Rejected(error.to_string()),
+            RequestError::Rejected(_) | RequestError::Unstored(_) => Self::Rejected(error.to_string()),
         }
     }
 }
@@ -111,13 +114,21 @@ impl<P> Call<P> {
         }
     }
 
-    /// Access to the node's state.
+    /// Access to a node on sockets.
     fn client(&self) -> Result<NodeClient, RpcError> {
+        let needs_sockets = "this method needs nodes on sockets in one process: use --engine sockets, without --processes";
+        match self.any_client() {
+            Ok(client) if client.is_simulated() => Err(RpcError::Unsupported(needs_sockets)),
+            Err(RpcError::Unsupported(_)) => Err(RpcError::Unsupported(needs_sockets)),
+            result => result,
+        }
+    }
+
+    /// Access to the state of a node, which may be simulated.
+    fn any_client(&self) -> Result<NodeClient, RpcError> {
         let nodes = &self.server.nodes;
         if nodes.is_empty() {
-            return Err(RpcError::Unsupported(
-                "this method needs nodes on sockets in one process: use --engine sockets, without --processes",
-            ));
+            return Err(RpcError::Unsupported("this method needs all nodes in one process: omit --processes"));
         }
         // Without a name, this saves a snapshot.
         let (index, name) = match &self.node {
@@ -181,8 +192,23 @@ impl Registry {
         F: Future<Output = Result<R, RpcError>> + Send + 'static,
     {
         self.add(name, access, description, method);
+        self.mark_last("x-sockets");
+    }
+
+    /// The same for a method that calls [`Call::any_client`], which needs the nodes in this process.
+    fn add_in_process<P, R, F>(&mut self, name: &'static str, access: Access, description: &str, method: fn(Call<P>) -> F)
+    where
+        P: DeserializeOwned + JsonSchema + Send + 'static,
+        R: Serialize + JsonSchema,
+        F: Future<Output = Result<R, RpcError>> + Send + 'static,
+    {
+        self.add(name, access, description, method);
+        self.mark_last("x-in-process");
+    }
+
+    fn mark_last(&mut self, extension: &str) {
         if let Some(description) = self.methods.last_mut() {
-            description["x-sockets"] = true.into();
+            description[extension] = true.into();
         }
     }
 
@@ -331,6 +357,7 @@ fn methods() -> (BTreeMap<&'static str, RegisteredMethod>, Value) {
     node::add(&mut registry);
     net::add(&mut registry);
     chain::add(&mut registry);
+    payments::add(&mut registry);
     lab::add(&mut registry);
     events::add(&mut registry);
     registry.describe::<NoParameters, Map<String, Value>>("rpc.discover", Access::Read, "Returns this OpenRPC document.");
@@ -344,7 +371,11 @@ pub fn documentation(document: &Value) -> String {
     for method in document["methods"].as_array().into_iter().flatten() {
         let name = method["name"].as_str().unwrap_or_default();
         let token = if method["x-token"] == true { " Needs the token." } else { "" };
-        let sockets = if method["x-sockets"] == true { " Not in a simulation, and not with `--processes`." } else { "" };
+        let sockets = match (method["x-sockets"] == true, method["x-in-process"] == true) {
+            (true, _) => " Not in a simulation, and not with `--processes`.",
+            (_, true) => " Not with `--processes`.",
+            _ => "",
+        };
         // Writing to a string cannot fail.
         let _ = write!(text, "### `{name}`\n\n{}{token}{sockets}\n\n", method["description"].as_str().unwrap_or_default());
         let parameters = method["params"].as_array().into_iter().flatten().filter(|parameter| parameter["name"] != "node");

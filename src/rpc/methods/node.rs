@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 pub(super) fn add(methods: &mut Registry) {
     methods.add("node_list", Read, "Lists the nodes of this server.", list);
     methods.add("node_status", Read, "Describes a node in short: chain, peers, and what is wrong.", status);
-    methods.add_direct("node_pay", Write, "Pays from the account of the node. Returns the id of the transfer.", pay);
+    methods.add_in_process("node_pay", Write, "Pays from the account of the node. Returns the id of the transfer.", pay);
     methods.add(
         "node_set_log_level",
         Write,
@@ -189,10 +189,15 @@ struct Payment {
     amount: u64,
     /// What the miner gets. The default is a hundredth of a coin.
     fee: Option<u64>,
+    /// The nonce of a waiting payment of the node, which this one replaces. An amount of 0 then cancels it.
+    replaces: Option<u64>,
 }
 
 async fn pay(call: Call<Payment>) -> Result<String, RpcError> {
-    let (client, Payment { to, amount, fee }) = (call.client()?, call.parameters);
+    let (client, Payment { to, amount, fee, replaces }) = (call.any_client()?, call.parameters);
+    if let Some(nonce) = replaces {
+        return Ok(client.replace_transfer(to, amount, fee.unwrap_or(1), nonce).await?.to_string());
+    }
     if amount == 0 {
         return Err(RpcError::Parameters("amount is 0: the smallest one is 1, a hundredth of a coin".to_owned()));
     }

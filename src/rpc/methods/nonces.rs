@@ -25,7 +25,7 @@ pub async fn reserve(node: &NodeClient, &Transfer { chain, from, nonce, .. }: &T
         return Err(RpcError::NotNextNonce(nonce));
     }
     let reservation = Reservation(key);
-    let next = node.query(move |state| state.mempool().next_nonce(&from)).await?;
+    let next = node.query(move |state| state.next_nonce(&from)).await?;
     if next == nonce { Ok(reservation) } else { Err(RpcError::NotNextNonce(nonce)) }
 }
 

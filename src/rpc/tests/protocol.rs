@@ -98,6 +98,8 @@ async fn methods_that_need_sockets_are_marked() {
         let result = methods.call(Access::Write, name, None).await;
         let needs_sockets = matches!(&result, Err(error) if error.to_string().contains("needs nodes on sockets"));
         assert_eq!(needs_sockets, method["x-sockets"] == true, "{name}: {result:?}");
+        let needs_process = matches!(&result, Err(error) if error.to_string().contains("omit --processes"));
+        assert_eq!(needs_process, method["x-in-process"] == true, "{name}: {result:?}");
         checked += 1;
     }
     assert!(checked > 15, "{checked}");

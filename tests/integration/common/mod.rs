@@ -2,6 +2,7 @@
 
 #![allow(dead_code, reason = "some test files are compiled for one platform only")]
 
+pub mod background;
 pub mod run_preset;
 
 use serde_json::Value;

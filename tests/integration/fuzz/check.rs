@@ -2,9 +2,9 @@
 
 use super::scenario::{GRACE, Scenario};
 use rumormill_node::chain::{Hash256, NodeId};
-use rumormill_node::proto::{DisconnectReason, Event, EventSink, NodeEvent, State};
+use rumormill_node::proto::{Command, DisconnectReason, Event, EventSink, NodeEvent, State};
 use rumormill_node::sim::Simulation;
-use rumormill_scenario::run::FaultScheduler;
+use rumormill_scenario::run::{FaultScheduler, NodeAction};
 use rumormill_scenario::{Backend, NodeFactory, Plan, SimulationBackend, node_keys};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -216,6 +216,11 @@ impl Player {
             self.apply_actions();
         }
         self.simulate(until);
+    }
+
+    /// Has a node carry out a command now, if it runs.
+    pub fn command(&mut self, node: u32, command: Command) {
+        self.backend.control(node, NodeAction::Command(command)).expect("only a start can fail");
     }
 
     fn simulate(&mut self, until: Duration) {

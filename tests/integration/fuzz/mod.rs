@@ -1,11 +1,12 @@
 //! Random scenarios in the simulation. Whatever happens, the honest nodes must agree in the end, keep a valid ledger, and
-//! penalize only adversaries.
+//! penalize only adversaries. `payments` plays them with users who pay.
 //!
 //! A seed that fails is shrunk and printed as a preset. To test more seeds:
 //! `SCENARIOS=1000 cargo test --release --test integration fuzz -- --ignored`
 
 mod check;
 mod generate;
+mod payments;
 mod scenario;
 mod self_checks;
 mod shrink;

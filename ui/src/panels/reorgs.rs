@@ -4,13 +4,14 @@ use super::chain::{main_chain, names, work};
 use crate::app::state::{Hit, RenderContext, UiState};
 use crate::style::glyphs::Glyphs;
 use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::widgets::line_writer::{width, wrap};
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{AccountId, Branch, ChainBlock, Reorg, Snapshot, total_work};
+use rumormill_scenario::state::describe_payment;
+use rumormill_scenario::state::model::{AccountId, Branch, ChainBlock, PaymentStatus, Reorg, Snapshot, Transfer, total_work};
 use rumormill_scenario::values::format;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,6 +19,9 @@ use std::time::Duration;
 const LABEL: usize = 14;
 /// Columns of the time, with gaps.
 const TIME: usize = 10;
+
+/// Reversed payments that are named.
+const REVERSED: usize = 3;
 
 /// Identifies a reorg from snapshot to snapshot: its time, and the branch that the nodes follow since then.
 pub(crate) type Key = (Duration, String);
@@ -88,12 +92,15 @@ impl Reorgs {
         let [old, new] = reorg.names();
         let (first, last) = (format::moment(reorg.at.0), format::moment(reorg.at.1));
         let time = if first == last { first } else { format!("{first} to {last}") };
-        let rows = [
+        let (summary, reversed) = transactions(snapshot, reorg);
+        let mut rows = vec![
             ("what", format!("{} {}", who(snapshot, reorg), reorg.change()), theme.title),
             ("when", time, theme.text),
             ("nodes", names(snapshot, &reorg.nodes, columns), theme.text),
-            ("transactions", transactions(snapshot, reorg), theme.text),
+            ("transactions", summary, theme.text),
         ];
+        let reversed = reversed.iter().take(REVERSED).flat_map(|sentence| wrap(sentence, columns));
+        rows.extend(reversed.map(|line| ("", line.to_owned(), theme.bad)));
         for (row, (label, value, style)) in rows.iter().enumerate() {
             ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(value, *style);
         }
@@ -146,34 +153,46 @@ fn draw_branch(ctx: &mut RenderContext<'_>, area: Rect, branch: &Branch, (word, 
     }
 }
 
-/// What became of the transactions in the dropped blocks.
-fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> String {
-    fn payments<'a>(blocks: impl Iterator<Item = &'a ChainBlock>) -> BTreeSet<(AccountId, u64)> {
-        let transfers = blocks.flat_map(|block| block.transfers.as_deref().unwrap_or_default());
-        // An account numbers its transfers.
-        transfers.map(|transfer| (transfer.from, transfer.nonce)).collect()
-    }
+/// What became of the transactions in the dropped blocks: a summary, and a sentence for each one that was reversed.
+fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
     let count: u64 = reorg.old.blocks.iter().map(|block| u64::from(block.transactions)).sum();
-    let dropped = payments(reorg.old.blocks.iter());
-    match count {
-        _ if reorg.old.blocks.is_empty() => return "unknown, like the dropped blocks".to_owned(),
-        0 => return "the dropped blocks had none".to_owned(),
-        _ if dropped.len() as u64 != count => return format!("{} dropped; what became of them is unknown", format::exact(count)),
-        _ => {}
+    let dropped = transfers(reorg.old.blocks.iter());
+    let unknown = match count {
+        _ if reorg.old.blocks.is_empty() => Some("unknown, like the dropped blocks".to_owned()),
+        0 => Some("the dropped blocks had none".to_owned()),
+        _ if dropped.len() as u64 != count => Some(format!("{} dropped; what became of them is unknown", format::exact(count))),
+        _ => None,
+    };
+    if let Some(summary) = unknown {
+        return (summary, Vec::new());
     }
-    let adopted = payments(reorg.new.blocks.iter());
+    let adopted = transfers(reorg.new.blocks.iter());
     // Of the nodes that switched, all have the same chain unless there is another fork.
     let chain =
         reorg.nodes.iter().find_map(|node| snapshot.node(*node)).map(|node| main_chain(snapshot, node)).unwrap_or_default();
-    let later = payments(snapshot.chain.iter().zip(chain).filter(|(_, is_main)| *is_main).map(|(block, _)| block));
-    let in_adopted = dropped.intersection(&adopted).count();
-    let in_later = dropped.difference(&adopted).filter(|payment| later.contains(*payment)).count();
-    let parts = [
-        (in_adopted, "in the adopted blocks too"),
-        (in_later, "in later blocks"),
-        (dropped.len() - in_adopted - in_later, "waiting for a block"),
-    ];
-    let parts =
-        parts.iter().filter(|(count, _)| *count > 0).map(|(count, text)| format!("{} {text}", format::exact(*count as u64)));
-    format!("{} dropped: {}", format::exact(count), parts.collect::<Vec<_>>().join(", "))
+    let later = transfers(snapshot.chain.iter().zip(chain).filter(|(_, is_main)| *is_main).map(|(block, _)| block));
+    let name = |account: &AccountId| snapshot.account_name(account).into_owned();
+    let mut parts =
+        ["in the adopted blocks too", "in later blocks", "waiting for a block", "replaced", "reversed"].map(|text| (0, text));
+    let mut reversed = Vec::new();
+    for (slot, transfer) in &dropped {
+        let payment = snapshot.payments.iter().find(|payment| payment.transfer == **transfer);
+        let reversal = payment.filter(|payment| matches!(payment.status, PaymentStatus::Reversed { .. }));
+        reversed.extend(reversal.map(|payment| describe_payment(&payment.id, transfer, &payment.status, &name)));
+        let part = match adopted.get(slot).or(later.get(slot)) {
+            Some(mined) if mined == transfer => usize::from(!adopted.contains_key(slot)),
+            None if reversal.is_none() => 2,
+            Some(rival) if rival.to == transfer.to && rival.amount >= transfer.amount => 3,
+            _ => 4,
+        };
+        parts[part].0 += 1;
+    }
+    let parts = parts.iter().filter(|(count, _)| *count > 0).map(|(count, text)| format!("{} {text}", format::exact(*count)));
+    (format!("{} dropped: {}", format::exact(count), parts.collect::<Vec<_>>().join(", ")), reversed)
+}
+
+/// The transfers in blocks by payer and nonce, of which a chain has only one.
+fn transfers<'a>(blocks: impl Iterator<Item = &'a ChainBlock>) -> BTreeMap<(AccountId, u64), &'a Transfer> {
+    let transfers = blocks.flat_map(|block| block.transfers.as_deref().unwrap_or_default());
+    transfers.map(|transfer| ((transfer.from, transfer.nonce), transfer)).collect()
 }

@@ -23,7 +23,8 @@ use super::limits::{
     DEFAULT_TRIES_PER_SECOND, LOCATOR_DENSE, MAX_BODIES, MAX_BODY_BYTES, MAX_LOCATOR, REQUESTED_FUTURE_MS, UNVALIDATED_HEADERS,
 };
 use super::{
-    AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, MiningJob, RestoreError, State, ValidationJob,
+    AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, MiningJob, RestoreError, State, StoredPayments,
+    ValidationJob,
 };
 pub use branches::Branch;
 
@@ -70,12 +71,14 @@ pub struct Stored {
     pub first_block: u64,
     /// The newest snapshot.
     pub snapshot: Option<Snapshot>,
+    /// What the node knows of payments. The ledger does not use it.
+    pub payments: StoredPayments,
 }
 
 impl Stored {
     /// A chain without gaps.
     pub fn new(headers: Vec<Header>, tip: BlockId, state: State) -> Self {
-        Self { headers, tip, state, first_block: 1, snapshot: None }
+        Self { headers, tip, state, first_block: 1, snapshot: None, payments: StoredPayments::default() }
     }
 }
 
@@ -99,6 +102,10 @@ pub struct Reorg {
     pub fork_height: u64,
     /// Removed blocks, lowest first, as far as their bodies are in memory.
     pub disconnected: Vec<Arc<Block>>,
+    /// The other removed blocks, lowest first.
+    pub missing: Vec<BlockId>,
+    /// The tip before.
+    pub old_tip: BlockId,
     /// Number of removed blocks.
     pub depth: u64,
 }
@@ -192,7 +199,7 @@ impl Ledger {
     /// Checks that the headers form a tree and the states belong to their blocks, but not the rules for headers. Only the states of
     /// genesis, tip and snapshot are available, so a reorg shortly afterwards may replay many blocks.
     pub fn restore(spec: Arc<ChainSpec>, stored: Stored) -> Result<Self, RestoreError> {
-        let Stored { headers, tip, state, first_block, snapshot } = stored;
+        let Stored { headers, tip, state, first_block, snapshot, .. } = stored;
         let mut ledger = Self::new(spec);
         let expected = ledger.tip().id;
         let damaged = |what: String| Err(RestoreError::Damaged(what));

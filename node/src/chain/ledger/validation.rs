@@ -179,6 +179,7 @@ impl Ledger {
 
     fn move_tip(&mut self, index: Index, state: State) -> Connected {
         self.state = state;
+        let old_tip = self.tip().id;
         let (fork, removed) = self.main.set_last(&self.tree, index);
         self.paths.tip_moved(&self.tree, self.work_to_beat());
         let bodies = |indices: &[Index]| indices.iter().filter_map(|index| self.bodies.get(*index).cloned()).collect();
@@ -186,6 +187,13 @@ impl Ledger {
             fork: self.at_height(fork).unwrap_or_default(),
             fork_height: fork,
             disconnected: bodies(&removed),
+            missing: removed
+                .iter()
+                .map(|index| self.tree.get(*index))
+                .filter(|entry| !entry.in_memory)
+                .map(|entry| entry.id)
+                .collect(),
+            old_tip,
             depth: removed.len() as u64,
         });
         Connected::Tip { connected: bodies(self.main.from(fork + 1)), reorg }

@@ -5,7 +5,7 @@
 
 mod queue;
 
-use super::limits::{POOL_ACCOUNT_CHAIN, POOL_BYTES, POOL_EXPIRY_MS, POOL_TRANSACTIONS};
+use super::limits::{POOL_ACCOUNT_CHAIN, POOL_BYTES, POOL_EXPIRY_MS, POOL_TRANSACTIONS, REPLACEMENT_FEE_DIVISOR};
 use super::{AccountId, PoolError, State, Transaction, Transfer, TxId};
 use queue::{Indexes, Pending, Queue};
 use std::cmp::Reverse;
@@ -59,7 +59,7 @@ impl Mempool {
         }
         let replaced = queue.and_then(|queue| queue.get(nonce)).map(|pending| pending.transaction.transfer);
         if let Some(old) = replaced {
-            let min_fee = queue::replacement_fee(old.fee);
+            let min_fee = Self::replacement_fee(old.fee);
             if transfer.fee < min_fee || transfer.fee == old.fee {
                 return Err(PoolError::FeeTooLowToReplace(min_fee));
             }
@@ -89,6 +89,16 @@ impl Mempool {
         self.queues.get(from)?.get(*nonce).map(|pending| &pending.transaction)
     }
 
+    /// The transaction of an account with this nonce, and its id.
+    pub fn with_nonce(&self, from: &AccountId, nonce: u64) -> Option<(TxId, &Transaction)> {
+        self.queues.get(from)?.get(nonce).map(|pending| (pending.id, &pending.transaction))
+    }
+
+    /// The lowest fee that replaces a pending transaction with this fee.
+    pub fn replacement_fee(old: u64) -> u64 {
+        old.saturating_add(old.div_ceil(REPLACEMENT_FEE_DIVISOR).max(1))
+    }
+
     /// Whether the pool contains the transaction.
     pub fn contains(&self, id: &TxId) -> bool {
         self.positions.contains_key(id)
@@ -96,7 +106,12 @@ impl Mempool {
 
     /// All transactions, by account and nonce.
     pub fn transactions(&self) -> impl Iterator<Item = &Transaction> {
-        self.queues.values().flat_map(|queue| &queue.transactions).map(|pending| &pending.transaction)
+        self.entries().map(|(_, transaction)| transaction)
+    }
+
+    /// The same with their ids.
+    pub fn entries(&self) -> impl Iterator<Item = (TxId, &Transaction)> {
+        self.queues.values().flat_map(|queue| &queue.transactions).map(|pending| (pending.id, &pending.transaction))
     }
 
     /// Number of transactions.
@@ -165,13 +180,22 @@ impl Mempool {
         }
         self.state = state.clone();
         for transaction in returned {
-            while self.insert(*transaction, now) == Err(PoolError::Unaffordable) {
-                let (from, nonce) = (transaction.transfer.from, transaction.transfer.nonce);
-                if self.queues.get(&from).and_then(Queue::last_nonce).is_none_or(|last| last <= nonce) {
-                    break;
-                }
-                self.drop_last(from);
+            // It may be in the new branch too, or not be valid there.
+            let _ = self.restore(transaction.id(), *transaction, now);
+        }
+    }
+
+    /// Adds a transaction that was in a block or in the pool before. The later transactions of its account depend on it, so they
+    /// make room if the balance does not cover all.
+    pub(crate) fn restore(&mut self, id: TxId, transaction: Transaction, now: u64) -> Result<(), PoolError> {
+        let Transfer { from, nonce, .. } = transaction.transfer;
+        loop {
+            let result = self.insert_known(id, transaction, now);
+            let has_later = self.queues.get(&from).and_then(Queue::last_nonce).is_some_and(|last| last > nonce);
+            if result != Err(PoolError::Unaffordable) || !has_later {
+                return result;
             }
+            self.drop_last(from);
         }
     }
 

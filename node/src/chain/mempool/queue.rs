@@ -1,6 +1,6 @@
 //! The pending transactions of each account, sorted by nonce, and indexes over them.
 
-use crate::chain::limits::{POOL_ACCOUNT_CHAIN, REPLACEMENT_FEE_DIVISOR};
+use crate::chain::limits::POOL_ACCOUNT_CHAIN;
 use crate::chain::{Account, AccountId, Transaction, Transfer, TxId};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,11 +26,6 @@ pub(super) struct Queue {
 /// Amount and fee.
 pub(super) fn cost(transfer: &Transfer) -> u128 {
     u128::from(transfer.amount) + u128::from(transfer.fee)
-}
-
-/// Lowest fee that replaces a transaction with this fee.
-pub(super) fn replacement_fee(old: u64) -> u64 {
-    old.saturating_add(old.div_ceil(REPLACEMENT_FEE_DIVISOR).max(1))
 }
 
 /// Value of the last transaction with this transfer in the queue; see [`Queue::last`].

@@ -48,7 +48,7 @@ pub enum Request {
     Subscribe(Subscriber),
     AddBlock(Arc<Block>),
     Block(BlockId, oneshot::Sender<Option<Arc<Block>>>),
-    /// Holds [`Command::Submit`] with the transaction's id, or [`Command::Transfer`].
+    /// Holds [`Command::Submit`] with the transaction's id, or a command with which the node signs one.
     Submit(Command, Option<TxId>, SubmitReply),
 }
 
@@ -129,6 +129,8 @@ pub struct Driver {
     pending: Pending,
     /// Transactions from the handle whose checks are pending. The id is `None` until the node has signed the transaction.
     submissions: Vec<(Option<TxId>, SubmitReply)>,
+    /// Those that the current input has accepted. They are answered when they are stored.
+    accepted: Vec<(TxId, SubmitReply)>,
     /// Limits warnings about nodes with another transport, which any host can cause.
     mismatch_warnings: LogThrottle,
     outputs: Vec<Output>,
@@ -162,6 +164,7 @@ impl Driver {
             tasks: JoinSet::new(),
             pending: Pending::default(),
             submissions: Vec::new(),
+            accepted: Vec::new(),
             mismatch_warnings: LogThrottle::default(),
             outputs: Vec::new(),
             timer: Box::pin(sleep_until(Instant::now())),
@@ -412,6 +415,12 @@ impl Driver {
         }
         // Keeps the allocation.
         self.outputs = outputs;
+        // The outputs have ended with the batch that contains them.
+        for (id, reply) in self.accepted.drain(..) {
+            // The caller may have given up.
+            let answer = move |is_stored| drop(reply.send(if is_stored { Ok(id) } else { Err(RequestError::Unstored(id)) }));
+            self.store.request(StoreRequest::Confirm(Box::new(answer)));
+        }
     }
 
     /// Encodes a message once and queues it for all receivers.
@@ -456,12 +465,16 @@ impl Driver {
         }
         self.stopped = matches!(event, Event::Stopped);
         if !self.submissions.is_empty()
-            && let Some((id, result)) = submission_result(&event)
+            && let Some((id, result)) = event.submission()
             && let Some(index) =
                 self.submissions.iter().position(|(submitted, _)| submitted.is_none_or(|submitted| submitted == id))
         {
-            // The caller may have given up.
-            let _ = self.submissions.remove(index).1.send(result);
+            let (_, reply) = self.submissions.remove(index);
+            match result {
+                Ok(()) => self.accepted.push((id, reply)),
+                // The caller may have given up.
+                Err(error) => drop(reply.send(Err(error.into()))),
+            }
         }
         self.events.publish(self.now, event);
     }
@@ -482,14 +495,5 @@ impl Driver {
         // The map has no fixed order.
         events.sort_by_key(|(connection, _)| *connection);
         events.into_iter().for_each(|(_, event)| self.publish(event));
-    }
-}
-
-/// The result of a transaction that was submitted at this node, if the event reports one.
-fn submission_result(event: &Event) -> Option<(TxId, Result<TxId, RequestError>)> {
-    match event {
-        Event::TransactionAccepted { id, from: None } => Some((*id, Ok(*id))),
-        Event::TransactionRejected { id, reason } => Some((*id, Err(RequestError::Rejected(*reason)))),
-        _ => None,
     }
 }

@@ -2,6 +2,10 @@
 //!
 //! A [`Node`] sends commands and requests to the node's task, and stops it. [`Events`] receives what happens in the node.
 
+mod simulated;
+
+pub use simulated::SimulatedClients;
+
 use super::builder::NodeBuilder;
 use super::driver::Request;
 use super::limits::EVENT_BUFFER;
@@ -56,8 +60,16 @@ pub struct Node {
 /// Sends commands and queries to a [`Node`], which does not keep it running. A node provides all methods of its client.
 #[derive(Clone, Debug)]
 pub struct NodeClient {
-    pub(super) id: NodeId,
-    pub(super) requests: mpsc::WeakUnboundedSender<Request>,
+    id: NodeId,
+    target: Target,
+}
+
+/// Where the requests of a client go.
+#[derive(Clone, Debug)]
+enum Target {
+    Task(mpsc::WeakUnboundedSender<Request>),
+    /// The node with this index in a simulation.
+    Simulation(usize, mpsc::UnboundedSender<(usize, Request)>),
 }
 
 impl Deref for Node {
@@ -77,6 +89,12 @@ pub enum RequestError {
     /// The node rejected the transaction.
     #[error("the transaction was rejected: {0}")]
     Rejected(#[from] SubmitError),
+    /// The node has accepted and relayed the transaction, but its store has just failed.
+    #[error(
+        "the node has sent the transaction {0}, but cannot store it, and would lose it in a crash. Do not pay again: see the problems \
+         in its status"
+    )]
+    Unstored(TxId),
 }
 
 /// The last blocks could not be stored when the node stopped. Everything that was stored before is intact.
@@ -160,6 +178,15 @@ impl Node {
 }
 
 impl NodeClient {
+    pub(super) fn of_task(id: NodeId, requests: &mpsc::UnboundedSender<Request>) -> Self {
+        Self { id, target: Target::Task(requests.downgrade()) }
+    }
+
+    /// Whether the node runs in a simulation; see [`SimulatedClients`].
+    pub fn is_simulated(&self) -> bool {
+        matches!(self.target, Target::Simulation(..))
+    }
+
     /// The node's id.
     pub fn id(&self) -> NodeId {
         self.id
@@ -202,7 +229,8 @@ impl NodeClient {
         self.query(|state| state.mempool().transactions().copied().collect()).await
     }
 
-    /// Submits a signed transaction, and waits until it is in the mempool.
+    /// Submits a signed transaction, and waits until it is in the mempool and in the store. The node keeps it until it is deep in
+    /// the chain, and reports its status with [`Event::Payment`].
     ///
     /// # Errors
     /// [`RequestError::Rejected`] contains the reason why the node did not accept it.
@@ -217,6 +245,14 @@ impl NodeClient {
     /// [`RequestError::Rejected`] contains the reason why the node did not accept the transaction.
     pub async fn transfer(&self, to: AccountId, amount: u64, fee: u64) -> Result<TxId, RequestError> {
         self.request(|reply| Request::Submit(Command::Transfer { to, amount, fee }, None, reply)).await?
+    }
+
+    /// Replaces the waiting transfer of the node's own account that has this nonce.
+    ///
+    /// # Errors
+    /// [`RequestError::Rejected`] contains the reason why the node did not accept the transaction.
+    pub async fn replace_transfer(&self, to: AccountId, amount: u64, fee: u64, nonce: u64) -> Result<TxId, RequestError> {
+        self.request(|reply| Request::Submit(Command::ReplaceTransfer { to, amount, fee, nonce }, None, reply)).await?
     }
 
     /// Connects to a node, and reconnects when the connection is lost. [`Event::NewPeer`](crate::proto::Event::NewPeer) reports
@@ -277,9 +313,14 @@ impl NodeClient {
     }
 
     fn send(&self, request: Request) {
-        if let Some(requests) = self.requests.upgrade() {
-            // Fails if the node has stopped.
-            let _ = requests.send(request);
+        // Fails if the node has stopped.
+        match &self.target {
+            Target::Task(requests) => {
+                if let Some(requests) = requests.upgrade() {
+                    drop(requests.send(request));
+                }
+            }
+            Target::Simulation(index, requests) => drop(requests.send((*index, request))),
         }
     }
 }

@@ -126,7 +126,15 @@ impl Inventory {
         self.requested.remove(id);
     }
 
-    fn rotate(&mut self, now: Time) {
+    /// The same, unless the transaction is requested: the peer's count of requests depends on that entry.
+    pub(crate) fn forget_seen(&mut self, id: &TxId) {
+        if !self.requested.contains(id) {
+            self.forget(id);
+        }
+    }
+
+    /// Drops the old generation if the young one is full or old.
+    pub(crate) fn rotate(&mut self, now: Time) {
         if self.young.len() >= SEEN_IDS / 2 || now.since(self.since) > SEEN_TIME / 2 {
             let dropped = std::mem::replace(&mut self.old, std::mem::take(&mut self.young));
             self.young.extend(dropped.into_iter().filter(|(_, entry)| entry.status != Status::Seen));

@@ -32,6 +32,8 @@ pub(crate) struct Relay {
     inventory: Inventory,
     /// Transactions whose signatures are being checked, by request: the sender (`None` if submitted to this node) and their ids.
     checking: BTreeMap<u64, (Option<Sender>, Vec<TxId>)>,
+    /// Transactions that the mempool has rejected since the last block, and may accept after the next one.
+    rejected: Vec<TxId>,
     /// Blocks that are being read from the store, by request: the peer that requested them.
     loads: BTreeMap<u64, ConnectionId>,
     /// Which peers have accepted which blocks of this node: their ids combined.
@@ -53,6 +55,7 @@ impl Relay {
         Self {
             inventory: Inventory::new(now),
             checking: BTreeMap::new(),
+            rejected: Vec::new(),
             loads: BTreeMap::new(),
             accepted: RecentIds::default(),
             announcing: false,

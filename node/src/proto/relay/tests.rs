@@ -1,6 +1,7 @@
 use super::*;
-use crate::chain::{AccountId, Hash256, Ledger, Mempool, Transaction};
+use crate::chain::{Hash256, Ledger, Mempool, Transaction};
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, TRANSACTION_REQUEST};
+use crate::proto::payments::{Origin, Payments};
 use crate::proto::testing::{Fixture, peer_keys};
 use crate::proto::{Config, Direction, DropReason, Event, Output};
 use crate::testing::chain::{Builder, easy_spec, pay};
@@ -29,7 +30,7 @@ fn check(Fixture { cx, peers }: &mut Fixture, relay: &mut Relay, mempool: &mut M
     });
     let (request, transactions) = checks.next_back().unwrap();
     let results = transactions.into_iter().map(|transaction| (transaction, transaction.verify(cx.chain))).collect();
-    relay.on_checked(cx, peers, mempool, request, results)
+    relay.on_checked(cx, peers, mempool, &mut Payments::default(), request, results)
 }
 
 fn kinds(fixture: &mut Fixture, to: u64) -> Vec<MessageKind> {
@@ -162,7 +163,8 @@ fn sender_of_an_invalid_transaction_is_penalized() {
     // The user gets the reason instead.
     relay.submit(&mut fixture.cx, &mut fixture.peers, pay(0, 0, 5, 1));
     assert!(check(&mut fixture, &mut relay, &mut mempool));
-    assert!(!relay.submit_transfer(&mut fixture.cx, &mut fixture.peers, &mut mempool, AccountId([1; 32]), 5, 1));
+    let (Fixture { cx, peers }, uncovered) = (&mut fixture, pay(99, 0, 5, 1));
+    assert!(!relay.submit_own(cx, peers, &mut mempool, &mut Payments::default(), uncovered, Origin::User));
     assert!(fixture.take_events().iter().any(|event| matches!(event, Event::TransactionRejected { .. })), "it owns nothing");
 }
 

@@ -2,9 +2,10 @@
 //! mempool and announces them to other peers.
 
 use super::Relay;
-use crate::chain::{AccountId, Hash256, Mempool, Transaction, TransactionError, Transfer, TxId};
+use crate::chain::{Hash256, Mempool, PoolError, Transaction, TransactionError, TxId};
 use crate::proto::context::Context;
-use crate::proto::limits::{TRANSACTION_REQUEST, TRANSACTIONS_BYTES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
+use crate::proto::limits::{SEEN_IDS, TRANSACTION_REQUEST, TRANSACTIONS_BYTES, TRANSACTIONS_CHECKING, TRANSACTIONS_IN_FLIGHT};
+use crate::proto::payments::{Origin, Payments};
 use crate::proto::peers::{Peers, Sender};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Contribution, DropReason, Event, Misbehavior, Output, Requested, SubmitError};
@@ -179,9 +180,7 @@ impl Relay {
             // This node is too slow. It may request them again later.
             for id in ids {
                 self.inventory.forget(&id);
-                if let Some(sender) = &sender {
-                    cx.report_dropped(Hash256(id.0), sender.connection, DropReason::Overloaded);
-                }
+                reject(cx, id, SubmitError::Overloaded, sender.map(|sender| sender.connection));
             }
             return;
         }
@@ -196,15 +195,20 @@ impl Relay {
         cx: &mut Context,
         peers: &mut Peers,
         mempool: &mut Mempool,
+        payments: &mut Payments,
         request: u64,
         results: Vec<(Transaction, Result<(), TransactionError>)>,
     ) -> bool {
         let Some((sender, ids)) = self.checking.remove(&request) else { return false };
         let from = sender.map(|sender| sender.connection);
+        let origin = if from.is_some() { Origin::Peer } else { Origin::User };
         let mut accepted = Vec::new();
         for ((transaction, result), id) in results.into_iter().zip(ids) {
             match (result, sender) {
-                (Ok(()), _) => accepted.extend(add_to_mempool(cx, mempool, id, transaction, from)),
+                (Ok(()), _) => {
+                    let result = payments.submit(cx, mempool, id, transaction, origin);
+                    accepted.extend(self.report_result(cx, id, result, from));
+                }
                 (Err(error), _) => {
                     reject(cx, id, error.into(), from);
                     if let Some(sender) = sender {
@@ -220,26 +224,62 @@ impl Relay {
         !accepted.is_empty()
     }
 
-    /// Signs a transfer with the node's key and adds it to the mempool. Returns whether that succeeded.
-    pub(crate) fn submit_transfer(
+    /// Adds a transaction that this node has signed to the mempool. Returns whether that succeeded.
+    pub(crate) fn submit_own(
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
         mempool: &mut Mempool,
-        to: AccountId,
-        amount: u64,
-        fee: u64,
+        payments: &mut Payments,
+        transaction: Transaction,
+        origin: Origin,
     ) -> bool {
-        let from = cx.id.account();
-        let nonce = mempool.next_nonce(&from);
-        let transaction = Transfer { chain: cx.chain, from, to, amount, fee, nonce }.sign(&cx.keys);
         let id = transaction.id();
         self.note_arrival(cx, peers, id, None);
-        let accepted = add_to_mempool(cx, mempool, id, transaction, None).is_some();
+        let result = payments.submit(cx, mempool, id, transaction, origin);
+        let accepted = self.report_result(cx, id, result, None).is_some();
         if accepted {
             self.announce(cx, peers, mempool, &[id], true);
         }
         accepted
+    }
+
+    /// Reports whether a checked transaction entered the mempool. Returns its id if it has to be announced.
+    fn report_result(
+        &mut self,
+        cx: &mut Context,
+        id: TxId,
+        result: Result<(), SubmitError>,
+        from: Option<ConnectionId>,
+    ) -> Option<TxId> {
+        let Err(error) = result else {
+            cx.event(Event::TransactionAccepted { id, from });
+            return Some(id);
+        };
+        let may_change = matches!(error, SubmitError::Mempool(PoolError::Unaffordable | PoolError::TooFarAhead { .. }));
+        if may_change && self.rejected.len() < SEEN_IDS {
+            self.rejected.push(id);
+        }
+        reject(cx, id, error, from);
+        None
+    }
+
+    /// The main chain has changed, so transactions that were rejected may be valid now. They are checked again when they arrive.
+    pub(crate) fn forget_rejected(&mut self, cx: &Context) {
+        std::mem::take(&mut self.rejected).iter().for_each(|id| self.inventory.forget_seen(id));
+        // Without new transactions, nothing else would remove old entries.
+        self.inventory.rotate(cx.now);
+    }
+
+    /// Announces transactions that came back to the mempool to the peers that are not known to have them.
+    pub(crate) fn announce_returned(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId]) {
+        self.announce(cx, peers, mempool, ids, false);
+    }
+
+    /// Sends transactions to all peers again, because these may have lost or rejected them.
+    pub(crate) fn announce_again(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId]) {
+        ids.iter().for_each(|id| self.inventory.forget_seen(id));
+        self.announce(cx, peers, mempool, ids, true);
     }
 
     /// Submits a transaction that was signed elsewhere.
@@ -271,25 +311,5 @@ fn reject(cx: &mut Context, id: TxId, reason: SubmitError, from: Option<Connecti
     match from {
         Some(connection) => cx.report_dropped(Hash256(id.0), connection, reason.into()),
         None => cx.event(Event::TransactionRejected { id, reason }),
-    }
-}
-
-/// Adds a checked transaction to the mempool. Returns its id if it has to be announced.
-fn add_to_mempool(
-    cx: &mut Context,
-    mempool: &mut Mempool,
-    id: TxId,
-    transaction: Transaction,
-    from: Option<ConnectionId>,
-) -> Option<TxId> {
-    match mempool.insert_known(id, transaction, cx.now.as_millis()) {
-        Ok(()) => {
-            cx.event(Event::TransactionAccepted { id, from });
-            Some(id)
-        }
-        Err(error) => {
-            reject(cx, id, error.into(), from);
-            None
-        }
     }
 }

@@ -1,11 +1,12 @@
 //! Owns the components and routes each input to the ones that it concerns.
 //!
-//! `connections` handles new and ended connections, `messages` checks the rate of messages from peers and dispatches them, and
-//! `behavior` is the interface through which drivers run a node.
+//! `connections` handles new and ended connections, `messages` checks the rate of messages from peers and dispatches them,
+//! `payments` connects the payments with the relay and the store, and `behavior` is the interface through which drivers run a node.
 
 mod behavior;
 mod connections;
 mod messages;
+mod payments;
 
 pub use behavior::{BehaviorWrapper, NodeBehavior};
 
@@ -16,6 +17,7 @@ use super::limits::{
     USER_CONNECTIONS,
 };
 use super::miner::{Conditions, Miner};
+use super::payments::{Origin, Payments};
 use super::peers::Peers;
 use super::protocols::{Protocol, Protocols};
 use super::relay::Relay;
@@ -42,6 +44,7 @@ pub struct State {
     pub(super) discovery: Discovery,
     pub(super) relay: Relay,
     pub(super) sync: Sync,
+    payments: Payments,
     protocols: Protocols,
     miner: Miner,
     storage: Storage,
@@ -63,6 +66,7 @@ impl State {
             peers: Peers::new(seed),
             discovery: Discovery::new(&config, keys.node_id(), seed, now),
             relay: Relay::new(now),
+            payments: Payments::default(),
             protocols: Protocols::default(),
             miner: Miner::default(),
             storage: Storage::default(),
@@ -153,6 +157,9 @@ impl State {
         std::mem::swap(&mut self.cx.out, out);
         work(self);
         self.release_closed();
+        if self.payments.has_changes() {
+            self.store(&[]);
+        }
         std::mem::swap(&mut self.cx.out, out);
     }
 
@@ -219,7 +226,7 @@ impl State {
             Input::Command(command) => self.on_command(command),
             Input::Validated(verdict) => self.on_validated(&verdict),
             Input::TransactionsChecked { request, results } => {
-                if self.relay.on_checked(cx, peers, mempool, request, results) {
+                if self.relay.on_checked(cx, peers, mempool, &mut self.payments, request, results) {
                     self.miner.on_new_transactions(cx);
                 }
                 self.cx.metrics.assign_drops_to(MessageKind::Transactions);
@@ -227,6 +234,10 @@ impl State {
             Input::Mined(block) => self.on_mined(&block),
             Input::Submitted(block) => self.add_own_block(&block),
             Input::Loaded { request, blocks } if self.sync.loading == Some(request) => self.sync.on_loaded(cx, peers, blocks),
+            Input::Loaded { request, blocks } if self.payments.loading == Some(request) => {
+                let returned = self.payments.on_loaded(cx, &self.sync.ledger, mempool, blocks);
+                self.on_returned(&returned);
+            }
             Input::Loaded { request, blocks } => self.relay.on_loaded(cx, peers, request, blocks),
             Input::Stored(ids) => {
                 let has_recovered = cx.failures.contains_key(Failure::STORE);
@@ -274,10 +285,8 @@ impl State {
             Timer::Unban(peer) => self.unban(peer, false),
             Timer::UnbanAddress(address) => self.unban_address(address, false),
             Timer::Mine => self.run_miner(Miner::on_timer),
-            Timer::ExpireMempool => {
-                self.mempool.expire(cx.now.as_millis());
-                cx.set_timer(MEMPOOL_EXPIRY_CHECK, Timer::ExpireMempool);
-            }
+            Timer::ExpireMempool => self.expire_mempool(),
+            Timer::Reannounce => self.announce_payments_again(),
             Timer::Protocol(index, timer) => self.protocols.on_timer(cx, peers, index, timer),
             Timer::Receipt(number) => self.protocols.on_receipt_timer(cx, peers, number),
             Timer::AnnouncePublished => self.protocols.on_announce_timer(cx, peers),
@@ -342,13 +351,11 @@ impl State {
     }
 
     fn on_command(&mut self, command: Command) {
-        let Self { cx, peers, mempool, .. } = self;
+        let Self { cx, peers, .. } = self;
         match command {
-            Command::Transfer { to, amount, fee } => {
-                if self.relay.submit_transfer(cx, peers, mempool, to, amount, fee) {
-                    self.miner.on_new_transactions(cx);
-                }
-            }
+            Command::Transfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::User),
+            Command::SampleTransfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::Traffic),
+            Command::ReplaceTransfer { to, amount, fee, nonce } => self.transfer(to, amount, fee, Some(nonce), Origin::User),
             Command::Submit(transaction) => self.relay.submit(cx, peers, *transaction),
             Command::Publish { topic, kind, data } => self.protocols.publish(cx, peers, topic, kind, data.into()),
             Command::Send { to, protocol, kind, data } => self.protocols.send(cx, peers, to, (protocol, kind), data.into()),
@@ -415,6 +422,8 @@ impl State {
         self.miner.stop(cx);
         self.discovery.save(cx, peers);
         peers.disconnect_all(cx, &DisconnectReason::ShuttingDown, |_| true);
+        self.payments.stop(&self.mempool);
+        self.storage.payments.extend(self.payments.take_changes());
         self.storage.store_unconfirmed(cx, &self.sync.ledger);
         self.report.report_traffic(cx, peers, &self.mempool);
         cx.event(Event::Stopped);
@@ -426,7 +435,7 @@ impl State {
         match validated {
             Connected::Tip { connected, reorg } => self.on_new_tip(&connected, reorg.as_ref()),
             // It is stored now, so that a long branch does not stay in memory until it becomes the main chain.
-            Connected::Side(block) => self.storage.store(&mut self.cx, &self.sync.ledger, &[block]),
+            Connected::Side(block) => self.store(&[block]),
             Connected::Invalid(_) => {
                 self.cx.metrics.count_drop(DropReason::Invalid);
                 self.cx.metrics.assign_drops_to(MessageKind::Block);
@@ -441,7 +450,8 @@ impl State {
     /// The node starts from a downloaded state.
     fn on_snapshot(&mut self) {
         let Self { cx, peers, sync, .. } = self;
-        self.mempool.tip_changed(&[], sync.ledger.state(), cx.now.as_millis());
+        self.payments.on_new_tip(cx, &sync.ledger, &mut self.mempool, &[], None, false);
+        self.storage.payments.extend(self.payments.take_changes());
         self.report.on_snapshot(cx, &sync.ledger);
         self.storage.store_snapshot(cx, &sync.ledger);
         sync.advance(cx);
@@ -461,12 +471,11 @@ impl State {
     }
 
     fn on_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>) {
-        let Self { cx, peers, mempool, .. } = self;
+        let cx = &mut self.cx;
         let disconnected = reorg.map_or(&[][..], |reorg| &reorg.disconnected);
-        let returned: Vec<_> = disconnected.iter().flat_map(|block| block.transactions.iter().copied()).collect();
-        mempool.tip_changed(&returned, self.sync.ledger.state(), cx.now.as_millis());
         // While it downloads a long chain, nobody follows single transfers.
-        let reports_all = cx.config.reports_transfers && !self.sync.is_behind(cx.now, REPORTED_BLOCKS);
+        let is_news = !self.sync.is_behind(cx.now, REPORTED_BLOCKS);
+        let reports_all = cx.config.reports_transfers && is_news;
         for block in connected {
             let is_own = self.miner.on_connected(cx, &self.sync.ledger, block);
             if is_own || reports_all {
@@ -474,15 +483,17 @@ impl State {
             }
         }
         let tip = self.sync.ledger.tip();
-        if let Some(reorg) = reorg {
-            let old_tip = disconnected.last().map_or(reorg.fork, |block| block.id());
-            cx.event(Event::Reorg { depth: reorg.depth, fork_height: reorg.fork_height, old_tip, new_tip: tip.id });
+        if let Some(&Reorg { depth, fork_height, old_tip, .. }) = reorg {
+            cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: tip.id });
         }
         self.report.on_new_tip(cx, &self.sync.ledger, connected, disconnected);
+        let returned = self.payments.on_new_tip(cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_news);
+        self.relay.forget_rejected(cx);
         if let Some(keep) = cx.config.sync.keep_blocks {
             self.sync.ledger.prune_history(keep);
         }
-        self.storage.store(cx, &self.sync.ledger, connected);
+        self.store(connected);
+        let Self { cx, peers, .. } = self;
         if self.relay.missed_transactions && !self.sync.is_behind(cx.now, cx.config.sync.initial_download) {
             self.relay.request_missed(cx, peers);
         }
@@ -493,7 +504,15 @@ impl State {
             self.relay.confirm_to_miners(cx, peers, connected);
             self.relay.announce_block(cx, peers, block, tip.id);
         }
+        // After the block, on which they may depend.
+        self.relay.announce_returned(cx, peers, &self.mempool, &returned);
         self.run_miner(Miner::update);
+    }
+
+    /// Stores blocks, and in the same transaction what has changed about payments.
+    fn store(&mut self, blocks: &[Arc<Block>]) {
+        self.storage.payments.extend(self.payments.take_changes());
+        self.storage.store(&mut self.cx, &self.sync.ledger, blocks);
     }
 
     fn on_mined(&mut self, block: &Arc<Block>) {
@@ -537,7 +556,8 @@ impl State {
         ];
         let sizes =
             sizes.into_iter().chain(self.relay.sizes(&self.peers)).chain(self.sync.sizes(&self.peers, &self.cx.config.sync));
-        let exceeded = sizes.chain(self.discovery.sizes(&self.peers)).find(|(_, count, limit)| count > limit);
+        let exceeded =
+            sizes.chain(self.discovery.sizes(&self.peers)).chain(self.payments.sizes()).find(|(_, count, limit)| count > limit);
         exceeded.map(|(what, count, limit)| format!("{count} {what}, the limit is {limit}"))
     }
 
@@ -568,6 +588,7 @@ impl NodeBehavior for State {
         self.run(now, out, |state| {
             state.report.start(&mut state.cx, &state.sync.ledger);
             state.prune_stored_history();
+            state.payments.start(&mut state.cx, &state.sync.ledger, &mut state.mempool);
             state.peers.restore_bans(&mut state.cx, &std::mem::take(&mut state.saved_bans));
             state.run_miner(Miner::start);
             state.peers.update_admission(&mut state.cx);

@@ -23,6 +23,7 @@ mod hosts;
 mod misbehavior;
 mod neighbors;
 mod outbound;
+mod payments;
 mod query_connections;
 mod slots;
 mod withheld_bodies;

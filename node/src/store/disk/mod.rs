@@ -2,6 +2,8 @@
 //!
 //! The state is written as its difference to that of the last batch. `layout` describes the tables.
 
+mod payments;
+
 use super::directory::{create_private, lock_holder, sync_directory};
 use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
 use super::limits::{CACHE_BYTES, CHAIN_FILE, FORMAT};
@@ -226,7 +228,7 @@ impl DiskStore {
         if state.root() != root {
             return Err(damaged(format!("the accounts do not match the tip {}", tip.short())));
         }
-        Ok(Some(Stored { headers, tip, state, first_block, snapshot }))
+        Ok(Some(Stored { headers, tip, state, first_block, snapshot, payments: payments::read(&read)? }))
     }
 
     fn write_batch(&self, database: &Database, batch: &Batch, committed: &Committed) -> Result<(), DatabaseFailure> {
@@ -251,6 +253,7 @@ impl DiskStore {
                     }
                 }
             }
+            payments::write(&write, &batch.payments)?;
             let mut meta = write.open_table(META)?;
             write_accounts(&mut write.open_table(ACCOUNTS)?, &committed.state, &batch.state)?;
             if let Some(snapshot) =

@@ -16,6 +16,7 @@ mod dishonest;
 mod downloads;
 mod events;
 mod partitions;
+mod payments;
 mod peers;
 mod slow_lines;
 mod snapshot;

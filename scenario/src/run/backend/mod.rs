@@ -151,7 +151,10 @@ pub trait Backend {
         &[]
     }
 
-    /// Access to the nodes of this process; empty in a simulation.
+    /// Answers the requests of [`Backend::clients`], if the nodes do not run by themselves.
+    fn serve_clients(&mut self) {}
+
+    /// Access to the nodes of this process.
     #[cfg(feature = "tcp")]
     fn clients(&self) -> NodeClients {
         NodeClients::default()
@@ -169,7 +172,7 @@ pub trait Backend {
             Action::Control(node, control) => self.control(*node, control.clone()),
             Action::Transfer(Payment { from, to, amount, fee, .. }) => {
                 let Some(to) = self.id(*to) else { return Ok(()) };
-                let transfer = Command::Transfer { to: to.account(), amount: *amount, fee: *fee };
+                let transfer = Command::SampleTransfer { to: to.account(), amount: *amount, fee: *fee };
                 self.control(*from, NodeAction::Command(transfer))
             }
         }

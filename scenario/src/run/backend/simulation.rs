@@ -20,6 +20,8 @@ pub struct SimulationBackend {
     ids: Arc<[NodeId]>,
     stores: Vec<SharedStore>,
     start: Time,
+    #[cfg(feature = "tcp")]
+    clients: rumormill_node::net::SimulatedClients,
 }
 
 impl SimulationBackend {
@@ -52,7 +54,14 @@ impl SimulationBackend {
             simulation.set_download_bandwidth(place, download.filter(|rate| *rate != UNLIMITED));
             simulation.set_behavior(place, behavior);
         }
-        Self { start: simulation.now(), simulation, ids: factory.ids.clone(), stores }
+        Self {
+            start: simulation.now(),
+            simulation,
+            ids: factory.ids.clone(),
+            stores,
+            #[cfg(feature = "tcp")]
+            clients: Default::default(),
+        }
     }
 
     /// Sets the number of threads, which does not change the results.
@@ -138,6 +147,18 @@ impl Backend for SimulationBackend {
 
     fn stores(&self) -> &[SharedStore] {
         &self.stores
+    }
+
+    #[cfg(feature = "tcp")]
+    fn serve_clients(&mut self) {
+        self.clients.serve(&mut self.simulation);
+    }
+
+    #[cfg(feature = "tcp")]
+    fn clients(&self) -> super::NodeClients {
+        let clients = super::NodeClients::default();
+        (0..).zip(self.ids.iter()).for_each(|(node, id)| clients.insert(node, self.clients.client(node as usize, *id)));
+        clients
     }
 
     fn stop(&mut self) {}

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 mod agreement;
 mod condition;
+mod payments;
 
 pub(crate) use agreement::partitions;
 use agreement::{blocks_behind, cut_cause, disagreement, names, partitioned};
@@ -61,6 +62,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     no_peers(snapshot, &mut problems);
     unstored(snapshot, &mut problems);
     failures(snapshot, &mut problems);
+    payments::reversed(snapshot, &mut problems);
     bans(snapshot, &mut problems);
     reputation(snapshot, &mut problems);
     full_outboxes(snapshot, &mut problems);

@@ -1,8 +1,8 @@
 //! Lookups in a snapshot.
 
 use super::{
-    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, NodeState, Peer, Relay, RelayKind, Reorg, Snapshot, SyncPhase,
-    Totals,
+    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, NodeState, Payment, PaymentStatus, Peer, Relay, RelayKind,
+    Reorg, Snapshot, SyncPhase, Totals,
 };
 use crate::state::diagnosis::{SETTLED, partitions};
 use crate::values::format;
@@ -78,6 +78,12 @@ impl Snapshot {
         let node = self.nodes.iter().find(|node| node.id == id).map(|node| &node.name);
         let peer = || self.nodes.iter().flat_map(|node| &node.peers).find(|peer| peer.id == id).map(|peer| &peer.name);
         node.or_else(peer).map_or_else(|| account.short().into(), |name| name.as_str().into())
+    }
+
+    /// The blocks from that of a payment to the tip of the node that reported it; 0 if it is in no block.
+    pub fn confirmations(&self, payment: &Payment) -> u64 {
+        let PaymentStatus::Confirmed { height, .. } = payment.status else { return 0 };
+        self.node(payment.node).map_or(height, |node| node.height).saturating_sub(height) + 1
     }
 
     /// Indexes of the nodes that a node is linked with.

@@ -15,6 +15,7 @@ mod class;
 mod command;
 mod link;
 mod lookup;
+mod payment;
 mod problem;
 
 pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, Reorg, branch_letter};
@@ -22,8 +23,9 @@ pub use class::{ClassTopology, Standing};
 pub use command::{Abilities, UserCommand};
 pub use link::{Link, LinkEnd};
 pub use lookup::{Fork, total_work};
+pub use payment::{Payment, PaymentStep};
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
-pub use rumormill_node::chain::{AccountId, Transfer};
+pub use rumormill_node::chain::{AccountId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{Direction, SyncPhase};
 
@@ -50,6 +52,8 @@ pub struct Snapshot {
     pub relays: Vec<Arc<Relay>>,
     /// The blocks of the last 100 heights on all branches, sorted by height and then by time.
     pub chain: Vec<ChainBlock>,
+    /// Recent payments, and older ones that [need attention](Payment::needs_attention), newest first.
+    pub payments: Vec<Arc<Payment>>,
     /// Recent reorgs, newest first.
     pub reorgs: Vec<Arc<Reorg>>,
     /// Traffic of all nodes together, one sample a second, oldest first, at most 120. The last one is the sum of those of the nodes.

@@ -48,6 +48,8 @@ pub enum ProblemKind {
     SlowLinks,
     /// Position of the expectation.
     ExpectationMissed(usize),
+    /// The id of the payment.
+    PaymentReversed(super::TxId),
 }
 
 /// What a node reports when it has had no new block for much longer than the block time.

@@ -9,6 +9,7 @@ use super::model::{
     BlockPlace, Clock, ExternalPeer, Link, LinkEnd, LogLevel, LogLine, MessageCount, NodeState, Snapshot, TrafficSample,
 };
 use super::node_view::NodeView;
+use super::payments::Payments;
 use super::relays::Relays;
 use super::{LinkLine, Names, Record, RunEvent, RunInfo, labels};
 use crate::preset::{Moment, NodeRole};
@@ -31,6 +32,7 @@ pub struct RunState {
     pub(super) names: Names,
     pub(super) nodes: BTreeMap<u32, NodeView>,
     pub(super) relays: Relays,
+    pub(super) payments: Payments,
     pub(super) tree: BlockTree,
     /// See [`BlockTree::branch_ends`]; empty for a single node.
     branch_ends: BTreeMap<u32, (u64, bool)>,
@@ -276,6 +278,7 @@ impl RunState {
         (snapshot.links, snapshot.external_peers) = self.links();
         push_bounded(&mut snapshot.traffic, self.rate(), TRAFFIC_SAMPLES);
         snapshot.relays = self.relays.list(&self.names, &self.base.reorgs);
+        snapshot.payments = self.payments.list();
         snapshot.messages = self.message_counts();
         snapshot.logs = self.log.lines();
         snapshot.problems = diagnose(&snapshot);

@@ -279,3 +279,23 @@ fn commit_to_a_real_full_disk_can_be_retried() {
     drop(store);
     assert_eq!(check(&mut open(&data)), Some((last.tip, chain.height())));
 }
+
+#[test]
+fn payments_are_stored_with_the_batch_even_without_a_block() {
+    use crate::chain::{Payment, PaymentChanges, PaymentStatus, StoredPayments};
+    use crate::store::Batch;
+    let (directory, spec) = (tempfile::tempdir().unwrap(), ChainSpec::lab());
+    let [first, second, other] = [0, 1, 2].map(|nonce| crate::testing::chain::pay(0, nonce, 5, 1));
+    let payment =
+        |transaction| Payment { transaction, status: PaymentStatus::Returned, since: 7, is_kept: true, dropped_at: Some(3) };
+    let changes = [
+        PaymentChanges { payments: [first, second].map(|new| (new.id(), Some(payment(new)))).into(), mempool: Some(vec![other]) },
+        PaymentChanges { payments: [(first.id(), None)].into(), mempool: None },
+    ];
+    for payments in changes {
+        let batch = Batch { payments, ..Batch::new(Vec::new(), spec.genesis_id(), spec.genesis().1) };
+        DiskStore::open(directory.path(), &spec).unwrap().commit(&batch).unwrap();
+    }
+    let stored = DiskStore::open(directory.path(), &spec).unwrap().load().unwrap().unwrap();
+    assert_eq!(stored.payments, StoredPayments { payments: [(second.id(), payment(second))].into(), mempool: vec![other] });
+}

@@ -1,0 +1,263 @@
+//! Follows payments from the mempool into the chain and through reorgs, and reports what becomes of them.
+//!
+//! The mempool holds only what is valid at the tip, and forgets the rest. This component remembers what must not be forgotten:
+//!
+//! | Payments | Followed until | Stored |
+//! |---|---|---|
+//! | *Kept* ones, which a user submitted to this node | they are deep in the chain | yes |
+//! | Those that a reorg took out of the chain | they are in a block again | yes |
+//! | Those from or to the node's account; with [`Config::reports_transfers`](super::Config) all | they leave the mempool | no |
+//!
+//! The first two return to the mempool whenever they are valid, and are announced again at growing intervals. If they fail, their
+//! records remain, so that users can look them up.
+//!
+//! `chain` follows the changes of the main chain, and `review` derives the status of each payment.
+
+mod chain;
+mod review;
+
+use super::context::Context;
+use super::limits::{FOLLOWED_PAYMENTS, KEPT_PAYMENTS, REANNOUNCED, REANNOUNCEMENT, RETURNED_PAYMENTS, REVERSAL_WARNING};
+use super::timers::Timer;
+use super::{Event, Failure, SubmitError, Time};
+use crate::chain::{
+    AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError, StoredPayments, Transaction, TxId,
+};
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+/// Where a transaction comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    Peer,
+    /// A user of this node, for whom it is kept.
+    User,
+    /// The generated traffic of this node.
+    Traffic,
+}
+
+/// Payer, nonce and id. Rivals are neighbors in this order, and the payments of an account follow their nonces.
+type Key = (AccountId, u64, TxId);
+
+fn key(id: TxId, transaction: &Transaction) -> Key {
+    (transaction.transfer.from, transaction.transfer.nonce, id)
+}
+
+/// The keys of an account's payments with these nonces.
+fn keys(from: AccountId, nonces: RangeInclusive<u64>) -> RangeInclusive<Key> {
+    (from, *nonces.start(), TxId([0; 32]))..=(from, *nonces.end(), TxId([u8::MAX; 32]))
+}
+
+#[derive(Clone, Copy)]
+struct Entry {
+    payment: Payment,
+    /// When it was last announced, or entered the mempool.
+    announced: Time,
+    /// The time from then until the next announcement.
+    interval: Duration,
+}
+
+/// Whether the node stores a payment, returns it to the mempool and announces it again.
+fn is_stored(payment: &Payment) -> bool {
+    payment.is_kept || payment.dropped_at.is_some()
+}
+
+/// Whether a payment concerns the node's users.
+fn is_own(cx: &Context, payment: &Payment) -> bool {
+    let (account, transfer) = (cx.id.account(), &payment.transaction.transfer);
+    payment.is_kept || transfer.from == account || transfer.to == account
+}
+
+#[derive(Default)]
+pub(super) struct Payments {
+    entries: BTreeMap<Key, Entry>,
+    /// Number of kept payments among them.
+    kept: usize,
+    /// What the store does not have yet.
+    changes: PaymentChanges,
+    /// The stored mempool, until the node starts.
+    restored: Vec<Transaction>,
+    /// Dropped blocks that were not in memory, lowest first.
+    unread: VecDeque<BlockId>,
+    /// The request with which some of them are read from the store.
+    pub(super) loading: Option<u64>,
+    /// Whether [`Timer::Reannounce`] is set.
+    has_timer: bool,
+}
+
+impl Payments {
+    /// Takes what an earlier run has stored.
+    pub(super) fn restore(&mut self, stored: StoredPayments, now: Time) {
+        stored.payments.into_iter().for_each(|(id, payment)| self.follow(id, payment, now));
+        self.restored = stored.mempool;
+    }
+
+    /// Returns the stored payments to the mempool, and reports those that still need attention.
+    pub(super) fn start(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) {
+        for ((.., id), Entry { payment, .. }) in &self.entries {
+            let age = cx.now.since(Time::from_millis(payment.since));
+            if payment.status.is_open() || matches!(payment.status, PaymentStatus::Reversed { .. }) && age < REVERSAL_WARNING {
+                report(cx, *id, payment);
+            }
+        }
+        if !self.restored.is_empty() {
+            // Otherwise it would come back after a crash, however old it is by then.
+            self.changes.mempool = Some(Vec::new());
+        }
+        for transaction in std::mem::take(&mut self.restored) {
+            // It is valid at the stored tip, unless an earlier version has continued the chain.
+            let _ = self.submit(cx, mempool, transaction.id(), transaction, Origin::Peer);
+        }
+        self.refresh(cx, ledger, mempool);
+    }
+
+    /// Stores the transactions of the mempool that are not stored as payments.
+    pub(super) fn stop(&mut self, mempool: &Mempool) {
+        let is_new = |(id, transaction): &(TxId, &Transaction)| {
+            self.entries.get(&key(*id, transaction)).is_none_or(|entry| !is_stored(&entry.payment))
+        };
+        let others: Vec<_> = mempool.entries().filter(is_new).map(|(_, transaction)| *transaction).collect();
+        if !others.is_empty() {
+            self.changes.mempool = Some(others);
+        }
+    }
+
+    /// All payments, by payer and nonce.
+    pub(super) fn iter(&self) -> impl Iterator<Item = (TxId, &Payment)> {
+        self.entries.iter().map(|((.., id), entry)| (*id, &entry.payment))
+    }
+
+    pub(super) fn has_changes(&self) -> bool {
+        !self.changes.is_empty()
+    }
+
+    /// What has to be stored since the last call.
+    pub(super) fn take_changes(&mut self) -> PaymentChanges {
+        std::mem::take(&mut self.changes)
+    }
+
+    /// The open kept payments of an account with these nonces, whether they are in the mempool or not.
+    fn open(&self, from: AccountId, nonces: RangeInclusive<u64>) -> impl Iterator<Item = &Payment> {
+        let payments = self.entries.range(keys(from, nonces)).map(|(_, entry)| &entry.payment);
+        payments.filter(|payment| payment.is_kept && payment.status.is_open())
+    }
+
+    /// The first nonce of an account that neither the mempool nor a kept payment uses.
+    pub(super) fn next_nonce(&self, mempool: &Mempool, from: &AccountId) -> u64 {
+        let is_taken = |nonce: u64| mempool.with_nonce(from, nonce).is_some() || self.open(*from, nonce..=nonce).next().is_some();
+        (mempool.next_nonce(from)..u64::MAX).find(|nonce| !is_taken(*nonce)).unwrap_or(u64::MAX)
+    }
+
+    /// Adds a transaction with a valid signature to the mempool, and follows it if necessary.
+    pub(super) fn submit(
+        &mut self,
+        cx: &mut Context,
+        mempool: &mut Mempool,
+        id: TxId,
+        transaction: Transaction,
+        origin: Origin,
+    ) -> Result<(), SubmitError> {
+        if origin != Origin::Peer {
+            self.check(cx, id, &transaction, origin)?;
+        }
+        mempool.insert_known(id, transaction, cx.now.as_millis())?;
+        let (status, since, is_kept) = (PaymentStatus::Pending, cx.now.as_millis(), origin == Origin::User);
+        let mut payment = Payment { transaction, status, since, is_kept, dropped_at: None };
+        if let Some(Entry { payment: known, .. }) = self.entries.get(&key(id, &transaction)) {
+            (payment.is_kept, payment.dropped_at) = (is_kept || known.is_kept, known.dropped_at);
+            payment.status = review::waiting(&payment);
+        }
+        let is_wanted = is_own(cx, &payment) || cx.config.reports_transfers;
+        if is_stored(&payment) || is_wanted && self.unkept() < FOLLOWED_PAYMENTS {
+            self.follow(id, payment, cx.now);
+            self.record(cx, id, &payment);
+        }
+        self.displace_rivals(cx, id, &transaction);
+        Ok(())
+    }
+
+    /// Checks what the mempool cannot know about a transaction that is submitted to this node.
+    fn check(&self, cx: &Context, id: TxId, transaction: &Transaction, origin: Origin) -> Result<(), SubmitError> {
+        let (from, nonce, _) = key(id, transaction);
+        if origin == Origin::User && cx.failures.contains_key(Failure::STORE) {
+            return Err(SubmitError::StoreFails);
+        }
+        // A replacement is the way to get rid of a payment that is stuck, so it always finds room.
+        if let Some(old) = self.open(from, nonce..=nonce).find(|old| old.transaction != *transaction) {
+            let fee = Mempool::replacement_fee(old.transaction.transfer.fee);
+            return if transaction.transfer.fee < fee { Err(PoolError::FeeTooLowToReplace(fee).into()) } else { Ok(()) };
+        }
+        if origin == Origin::User && self.kept >= KEPT_PAYMENTS {
+            return Err(SubmitError::TooManyKept);
+        }
+        // It could only be mined after the payment before it.
+        let before = nonce.checked_sub(1).and_then(|before| self.open(from, before..=before).next());
+        if before.is_some_and(|before| before.status.lacks_funds()) { Err(PoolError::Unaffordable.into()) } else { Ok(()) }
+    }
+
+    /// Updates all payments without a change of the chain. Returns those that came back to the mempool.
+    pub(super) fn refresh(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) -> Vec<TxId> {
+        self.review(cx, ledger, mempool, &BTreeMap::new())
+    }
+
+    /// Handles [`Timer::Reannounce`]: returns the payments to announce. The next [`Payments::refresh`] sets the timer again.
+    pub(super) fn take_due(&mut self, now: Time, mempool: &Mempool) -> Vec<TxId> {
+        self.has_timer = false;
+        let mut due = Vec::new();
+        for ((.., id), entry) in self.entries.iter_mut().filter(|(_, entry)| is_stored(&entry.payment)) {
+            if due.len() < REANNOUNCED && now.since(entry.announced) >= entry.interval && mempool.contains(id) {
+                (entry.announced, entry.interval) = (now, (entry.interval * 2).min(REANNOUNCEMENT.1));
+                due.push(*id);
+            }
+        }
+        due
+    }
+
+    /// Sizes against their limits: name, size, limit.
+    pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 1] {
+        [("followed payments of others", self.unkept(), RETURNED_PAYMENTS)]
+    }
+
+    fn unkept(&self) -> usize {
+        self.entries.len() - self.kept
+    }
+
+    fn follow(&mut self, id: TxId, payment: Payment, now: Time) {
+        let entry = Entry { payment, announced: now, interval: REANNOUNCEMENT.0 };
+        let old = self.entries.insert(key(id, &payment.transaction), entry);
+        self.kept = self.kept + usize::from(payment.is_kept) - usize::from(old.is_some_and(|old| old.payment.is_kept));
+    }
+
+    fn forget(&mut self, key: &Key) {
+        let Some(Entry { payment, .. }) = self.entries.remove(key) else { return };
+        self.kept -= usize::from(payment.is_kept);
+        if is_stored(&payment) {
+            self.changes.payments.insert(key.2, None);
+        }
+    }
+
+    /// Reports and stores a new status.
+    fn record(&mut self, cx: &mut Context, id: TxId, payment: &Payment) {
+        report(cx, id, payment);
+        if is_stored(payment) {
+            self.changes.payments.insert(id, Some(*payment));
+            self.set_timer(cx, payment);
+        }
+    }
+
+    fn set_timer(&mut self, cx: &mut Context, payment: &Payment) {
+        if is_stored(payment) && payment.status.is_waiting() && !std::mem::replace(&mut self.has_timer, true) {
+            cx.set_timer(REANNOUNCEMENT.0, Timer::Reannounce);
+        }
+    }
+}
+
+fn report(cx: &mut Context, id: TxId, payment: &Payment) {
+    if is_own(cx, payment) || cx.config.reports_transfers {
+        let Payment { transaction: Transaction { transfer, .. }, status, is_kept, .. } = *payment;
+        let age = Duration::from_millis(cx.now.as_millis().saturating_sub(payment.since));
+        let is_received = transfer.to == cx.id.account() && transfer.from != transfer.to;
+        cx.event(Event::Payment { id, transfer, status, is_kept, is_received, age });
+    }
+}

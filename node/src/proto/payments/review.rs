@@ -1,0 +1,199 @@
+//! Derives the status of each payment from the main chain and the mempool, and returns valid payments to the mempool.
+
+use super::{Key, Payments, is_own, is_stored, key, keys};
+use crate::chain::limits::POOL_EXPIRY_MS;
+use crate::chain::{AccountId, BlockId, Ledger, Mempool, Payment, PaymentStatus, PoolError, Rival, Transaction, TxId};
+use crate::proto::context::Context;
+use crate::proto::limits::{FAILED_PAYMENTS, KEPT_CONFIRMATIONS};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A transaction in a block that has just joined the main chain.
+pub(super) struct Spending<'a> {
+    pub(super) transaction: &'a Transaction,
+    pub(super) block: BlockId,
+    pub(super) height: u64,
+}
+
+/// By payer and nonce.
+pub(super) type Spent<'a> = BTreeMap<(AccountId, u64), Spending<'a>>;
+
+/// What the payments of one account have in common during a review.
+struct Payer {
+    account: AccountId,
+    /// The next nonce on the main chain.
+    nonce: u64,
+    /// The first nonce that is neither on the main chain nor in the mempool.
+    gap: u64,
+    /// Whether one of its payments so far is not covered. The later ones depend on it.
+    lacks_funds: bool,
+    /// Whether a returned payment will bring it coins.
+    awaits_funds: bool,
+}
+
+impl Payments {
+    /// Updates the status of all payments. Returns those that it has added to the mempool.
+    pub(super) fn review(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, spent: &Spent<'_>) -> Vec<TxId> {
+        let payments: Vec<(Key, Payment)> = self.entries.iter().map(|(key, entry)| (*key, entry.payment)).collect();
+        let is_unspent = |(from, nonce, _): &Key| *nonce >= ledger.state().get(from).unwrap_or_default().nonce;
+        let is_returned =
+            |payment: &Payment| payment.status == PaymentStatus::Returned || dropped_height(ledger, payment).is_some();
+        let returned = payments.iter().filter(|(key, payment)| is_returned(payment) && is_unspent(key));
+        let receivers: BTreeSet<_> = returned.map(|(_, payment)| payment.transaction.transfer.to).collect();
+
+        let (mut added, mut failed) = (Vec::new(), Vec::new());
+        for of_account in payments.chunk_by(|(one, _), (other, _)| one.0 == other.0) {
+            let account = of_account[0].0.0;
+            let mut payer = Payer {
+                account,
+                nonce: ledger.state().get(&account).unwrap_or_default().nonce,
+                gap: mempool.next_nonce(&account),
+                lacks_funds: false,
+                awaits_funds: receivers.contains(&account),
+            };
+            for &(key @ (_, nonce, id), mut payment) in of_account {
+                let was_dropped = dropped_height(ledger, &payment);
+                payment.dropped_at = was_dropped.or(payment.dropped_at);
+                let status = match spent.get(&(account, nonce)) {
+                    Some(spending) if *spending.transaction == payment.transaction => {
+                        PaymentStatus::Confirmed { block: spending.block, height: spending.height }
+                    }
+                    Some(Spending { transaction, .. }) => displaced(&payment, transaction.id(), transaction, true),
+                    None if nonce < payer.nonce && (was_dropped.is_some() || payment.status.is_open()) => PaymentStatus::Unknown,
+                    None if nonce < payer.nonce => payment.status,
+                    None => self.status_of_unspent(cx, mempool, &mut payer, (id, &payment), &mut added),
+                };
+                self.set_status(cx, id, &mut payment, status);
+                match retention(ledger, &payment, nonce < payer.nonce) {
+                    Retention::Follow => self.set_timer(cx, &payment),
+                    Retention::Record => failed.push((is_own(cx, &payment), payment.since, key)),
+                    Retention::Forget => self.forget(&key),
+                }
+            }
+        }
+        failed.sort_unstable();
+        failed.iter().rev().skip(FAILED_PAYMENTS).for_each(|(.., key)| self.forget(key));
+        added
+    }
+
+    /// The status of a payment whose nonce the main chain has not used. Adds it to the mempool and to `added` if it is valid again.
+    fn status_of_unspent(
+        &self,
+        cx: &Context,
+        mempool: &mut Mempool,
+        payer: &mut Payer,
+        (id, payment): (TxId, &Payment),
+        added: &mut Vec<TxId>,
+    ) -> PaymentStatus {
+        let (nonce, now) = (payment.transaction.transfer.nonce, cx.now.as_millis());
+        let rival = mempool.with_nonce(&payer.account, nonce).map(|(id, transaction)| (id, *transaction));
+        match rival.or_else(|| self.replacement(payment)) {
+            Some((other, _)) if other == id => {}
+            Some((other, transaction)) => return displaced(payment, other, &transaction, false),
+            None if !is_stored(payment) => return PaymentStatus::Dropped,
+            // The payments of others get as much time as in the mempool.
+            None if !payment.is_kept && now.saturating_sub(payment.since) > POOL_EXPIRY_MS && payment.status.is_open() => {
+                return if payment.status.is_waiting() { PaymentStatus::Dropped } else { payment.status };
+            }
+            None => {
+                let result =
+                    if payer.lacks_funds { Err(PoolError::Unaffordable) } else { mempool.restore(id, payment.transaction, now) };
+                match result {
+                    Ok(()) => {
+                        added.push(id);
+                        payer.gap = mempool.next_nonce(&payer.account);
+                    }
+                    Err(PoolError::Unaffordable) => {
+                        payer.lacks_funds = true;
+                        return match payment.dropped_at {
+                            _ if payer.awaits_funds => waiting(payment),
+                            Some(_) => PaymentStatus::Reversed { by: None },
+                            None => PaymentStatus::Unaffordable,
+                        };
+                    }
+                    // The mempool has no room at the moment.
+                    Err(_) => return waiting(payment),
+                }
+            }
+        }
+        if nonce > payer.gap && payment.dropped_at.is_none() { PaymentStatus::Queued } else { waiting(payment) }
+    }
+
+    /// The kept payment with which the user replaced this one. It holds even while it is not in the mempool.
+    fn replacement(&self, payment: &Payment) -> Option<(TxId, Transaction)> {
+        let transfer = &payment.transaction.transfer;
+        let rivals = self.entries.range(keys(transfer.from, transfer.nonce..=transfer.nonce));
+        let kept = rivals.filter(|(_, entry)| entry.payment.is_kept).map(|((.., id), entry)| (*id, entry.payment.transaction));
+        kept.filter(|(_, rival)| rival.transfer.fee > transfer.fee).max_by_key(|(_, rival)| rival.transfer.fee)
+    }
+
+    /// A transaction entered the mempool. Payments with the same nonce have lost their place.
+    pub(super) fn displace_rivals(&mut self, cx: &mut Context, id: TxId, transaction: &Transaction) {
+        let (from, nonce, _) = key(id, transaction);
+        let rivals = self.entries.range(keys(from, nonce..=nonce)).filter(|((.., other), _)| *other != id);
+        for (other, mut payment) in rivals.map(|((.., other), entry)| (*other, entry.payment)).collect::<Vec<_>>() {
+            let status = displaced(&payment, id, transaction, false);
+            self.set_status(cx, other, &mut payment, status);
+        }
+    }
+
+    /// Reports and stores the status if it has changed.
+    fn set_status(&mut self, cx: &mut Context, id: TxId, payment: &mut Payment, status: PaymentStatus) {
+        if payment.status == status {
+            return;
+        }
+        (payment.status, payment.since) = (status, cx.now.as_millis());
+        if matches!(status, PaymentStatus::Confirmed { .. }) && payment.dropped_at.take().is_some() {
+            // `record` stores it again if it is kept.
+            self.changes.payments.insert(id, None);
+        }
+        self.follow(id, *payment, cx.now);
+        self.record(cx, id, payment);
+    }
+}
+
+/// The status of a valid payment that is in no block.
+pub(super) fn waiting(payment: &Payment) -> PaymentStatus {
+    if payment.dropped_at.is_some() { PaymentStatus::Returned } else { PaymentStatus::Pending }
+}
+
+/// The status of a payment whose nonce a rival has taken, in a block or in the mempool.
+fn displaced(payment: &Payment, id: TxId, rival: &Transaction, is_in_block: bool) -> PaymentStatus {
+    let (transfer, by) = (&payment.transaction.transfer, Rival { id, to: rival.transfer.to });
+    // A higher fee takes nothing from the receiver.
+    let pays_the_same = by.to == transfer.to && rival.transfer.amount >= transfer.amount;
+    let replaced = PaymentStatus::Replaced { by };
+    match payment.dropped_at {
+        Some(_) if !pays_the_same => PaymentStatus::Reversed { by: Some(by) },
+        None if is_in_block && !pays_the_same && payment.status != replaced => PaymentStatus::Conflict { by },
+        _ => replaced,
+    }
+}
+
+/// The height of a payment's block, if it counts as confirmed although that block has left the main chain.
+fn dropped_height(ledger: &Ledger, payment: &Payment) -> Option<u64> {
+    let PaymentStatus::Confirmed { block, height } = payment.status else { return None };
+    (ledger.at_height(height) != Some(block)).then_some(height)
+}
+
+enum Retention {
+    Follow,
+    /// It has failed, and remains among the last [`FAILED_PAYMENTS`].
+    Record,
+    Forget,
+}
+
+/// `is_spent`: the main chain has used the payment's nonce.
+fn retention(ledger: &Ledger, payment: &Payment, is_spent: bool) -> Retention {
+    match payment.status {
+        PaymentStatus::Confirmed { height, .. } if payment.is_kept && ledger.tip().height - height < KEPT_CONFIRMATIONS => {
+            Retention::Follow
+        }
+        PaymentStatus::Confirmed { .. } => Retention::Forget,
+        status if status.is_waiting() || payment.is_kept && !is_spent => Retention::Follow,
+        PaymentStatus::Reversed { .. } => Retention::Record,
+        _ if payment.is_kept => Retention::Record,
+        // A returned payment can still be mined in place of its replacement, or be reversed by a third one.
+        PaymentStatus::Replaced { .. } if payment.dropped_at.is_some() && !is_spent => Retention::Record,
+        _ => Retention::Forget,
+    }
+}

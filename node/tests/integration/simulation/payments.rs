@@ -1,0 +1,110 @@
+//! Payments survive restarts, and reach the miners after a reorg.
+
+use super::*;
+use rumormill_node::chain::Transfer;
+
+const SHOP: AccountId = AccountId([9; 32]);
+
+fn fixed(peers: &[usize], mines: bool) -> Config {
+    Config { discovery: Discovery::FIXED, ..config(peers, mines) }
+}
+
+fn mempool(net: &Net, node: usize) -> usize {
+    net.sim.node(node).unwrap().mempool().len()
+}
+
+fn paid(net: &Net, node: usize) -> u64 {
+    net.sim.node(node).unwrap().ledger().state().get(&SHOP).unwrap_or_default().balance
+}
+
+fn run(net: &mut Net, node: usize, command: Command) {
+    net.sim.command(node, command);
+    net.sim.run_for(SECOND);
+}
+
+fn crash(net: &mut Net, node: usize) {
+    net.sim.kill(node);
+    net.sim.restart(node).unwrap();
+}
+
+#[test]
+fn own_payments_survive_a_crash_and_the_others_a_clean_stop() {
+    let mut net = Net::new(spec(0), 1);
+    net.add(fixed(&[], false));
+    net.add(fixed(&[0], false));
+    net.sim.run_for(SECOND);
+    run(&mut net, 0, Command::Transfer { to: SHOP, amount: 1, fee: 1 });
+    run(&mut net, 1, Command::Transfer { to: SHOP, amount: 2, fee: 1 });
+    run(&mut net, 1, Command::SampleTransfer { to: SHOP, amount: 3, fee: 1 });
+    net.sim.set_cut(0, 1, true);
+    crash(&mut net, 1);
+    assert_eq!(mempool(&net, 1), 1, "generated traffic is not stored");
+    run(&mut net, 0, Command::Shutdown);
+    net.sim.restart(0).unwrap();
+    assert_eq!(mempool(&net, 0), 3);
+    crash(&mut net, 0);
+    assert_eq!(mempool(&net, 0), 1);
+}
+
+#[test]
+fn payment_that_met_a_full_disk_is_stored_later() {
+    let mut net = Net::new(spec(0), 2);
+    net.add(fixed(&[], false));
+    net.sim.set_disk_full(0, true);
+    run(&mut net, 0, Command::Transfer { to: SHOP, amount: 1, fee: 1 });
+    net.sim.set_disk_full(0, false);
+    net.sim.run_for(60 * SECOND);
+    crash(&mut net, 0);
+    assert_eq!(mempool(&net, 0), 1);
+}
+
+/// Node 1 mines the payment of node 2, which then leaves for good. The miner, node 0, has never seen it.
+#[test]
+fn reorg_sends_a_payment_to_the_miners_also_after_a_restart() {
+    for restarts in [false, true] {
+        let mut net = Net::new(spec(1), 3);
+        net.add(fixed(&[], true));
+        net.sim.set_cut(0, 1, true);
+        net.add(fixed(&[0], false));
+        net.add(fixed(&[1], false));
+        net.sim.run_for(SECOND);
+        run(&mut net, 2, Command::Transfer { to: SHOP, amount: 7, fee: 1 });
+        net.sim.kill(2);
+        run(&mut net, 1, Command::MineBlock);
+        assert_eq!((paid(&net, 0), paid(&net, 1)), (0, 7));
+        net.sim.run_for(60 * SECOND);
+        if restarts {
+            // The dropped block is then only in the store.
+            crash(&mut net, 1);
+        }
+        net.sim.set_cut(0, 1, false);
+        net.sim.run_for(120 * SECOND);
+        assert_eq!((paid(&net, 0), paid(&net, 1)), (7, 7), "restarts: {restarts}");
+    }
+}
+
+/// The peer rejects the payment at first, because it lacks the block with the payer's coins.
+#[test]
+fn kept_payment_is_announced_again_at_growing_intervals() {
+    let mut net = Net::new(spec(0), 4);
+    net.add(fixed(&[], false));
+    net.add(fixed(&[0], false));
+    net.sim.run_for(SECOND);
+    run(&mut net, 0, Command::Ignore([keys(1).node_id()].into()));
+    let payer = keys(100);
+    run(&mut net, 1, Command::Transfer { to: payer.account_id(), amount: 100, fee: 1 });
+    run(&mut net, 1, Command::MineBlock);
+    let transfer = Transfer { chain: spec(0).chain, from: payer.account_id(), to: SHOP, amount: 7, fee: 1, nonce: 0 };
+    run(&mut net, 0, Command::Ignore([].into()));
+    run(&mut net, 1, Command::Submit(Box::new(transfer.sign(&payer))));
+    assert_eq!((mempool(&net, 0), mempool(&net, 1)), (0, 1));
+    net.sim.run_for(300 * SECOND);
+    let is_copy = |event: &&NodeEvent| event.node == 0 && matches!(event.event, Event::Dropped { .. });
+    let times: Vec<_> = net.events.lock().unwrap().iter().filter(is_copy).map(|event| event.at).collect();
+    let gaps: Vec<_> = times.windows(2).map(|pair| pair[1].since(pair[0]).as_secs()).collect();
+    assert!(gaps.len() >= 3 && gaps.is_sorted_by(|one, next| one < next), "{gaps:?}");
+
+    net.sim.kill(0);
+    net.sim.restart(0).unwrap();
+    assert!(net.sim.run_until(700 * SECOND, SECOND, |sim| sim.node(0).unwrap().mempool().len() == 1));
+}

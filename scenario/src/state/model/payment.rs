@@ -1,0 +1,47 @@
+//! Recent payments and their lives.
+
+use super::{PaymentStatus, Transfer, TxId};
+use std::time::Duration;
+
+/// A payment, as the nodes report it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Payment {
+    pub id: TxId,
+    pub transfer: Transfer,
+    /// When it was first seen.
+    pub at: Duration,
+    /// Index of the node that it was submitted to, if that is observed.
+    pub sent_by: Option<u32>,
+    /// Whether a user made it through an observed node, which keeps it. Generated traffic is not kept.
+    pub is_kept: bool,
+    /// Whether it pays an observed node.
+    pub is_received: bool,
+    /// Observed nodes that have accepted it, and the time from the first to the last.
+    pub reached: (u32, Duration),
+    pub status: PaymentStatus,
+    /// The node that reported the status: the receiver if it is observed, because in a fork it has the most to lose.
+    pub node: u32,
+    /// Every status so far, oldest first. Of a long life, the latest ones.
+    pub steps: Vec<PaymentStep>,
+    /// Until when its reversal is a problem; `None` if it was not reversed, or is confirmed again.
+    pub warns_until: Option<Duration>,
+}
+
+/// A change of a payment's status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PaymentStep {
+    pub at: Duration,
+    pub status: PaymentStatus,
+}
+
+impl Payment {
+    /// When it got its status.
+    pub fn since(&self) -> Duration {
+        self.steps.last().map_or(self.at, |step| step.at)
+    }
+
+    /// Whether it must stay in sight: a user waits for it, or it was reversed recently.
+    pub fn needs_attention(&self, now: Duration) -> bool {
+        self.is_kept && self.status.is_open() || self.warns_until.is_some_and(|until| until > now)
+    }
+}

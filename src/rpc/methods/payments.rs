@@ -1,0 +1,156 @@
+//! `chain_payment`, `chain_payments` and `chain_find`: what became of payments, and ids in their short form.
+
+use super::Access::Read;
+use super::chain::{AccountQuery, TransactionQuery, TransferInfo, find_in_blocks};
+use super::{Call, Registry, RpcError};
+use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
+use rumormill_node::chain::{AccountId, Mempool, Payment, PaymentStatus, Transaction, TxId};
+use rumormill_node::proto::State;
+use rumormill_scenario::state::describe_payment;
+use rumormill_scenario::state::model::Snapshot;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(super) fn add(methods: &mut Registry) {
+    methods.add_in_process("chain_payment", Read, PAYMENT, payment);
+    methods.add_in_process("chain_payments", Read, PAYMENTS, payments);
+    methods.add_in_process("chain_find", Read, "Finds the accounts and the waiting payments that have a short id.", find);
+}
+
+const PAYMENT: &str =
+    "Says what became of a payment, also if it was replaced or reversed. Returns null if the node does not know it.";
+const PAYMENTS: &str =
+    "Lists up to 1,000 payments from and to an account that are in no block: waiting, replaced and reversed ones.";
+
+/// A payment, and what became of it.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PaymentInfo {
+    pub transfer: TransferInfo,
+    /// `pending`, `queued`, `confirmed`, `returned`, `unaffordable`, `replaced`, `conflict`, `reversed`, `dropped` or `unknown`.
+    pub state: String,
+    /// The payment and its state in words.
+    pub description: String,
+    /// Whether it is expected in a block.
+    pub waiting: bool,
+    /// Unix time in milliseconds at which it got this state, if the node knows.
+    pub since: Option<u64>,
+    /// Height of its block, or of the one that a reorg has dropped.
+    pub height: Option<u64>,
+    /// Number of blocks from its own to the tip; 0 unless it is confirmed.
+    pub confirmations: u64,
+    /// The id of the payment with the same nonce that took its place.
+    pub rival: Option<String>,
+    /// The lowest fee of a payment that replaces it; `null` if it is too late for that.
+    pub replacement_fee: Option<u64>,
+    /// Whether it was submitted to this node, which keeps it until it is deep in the chain.
+    pub kept: bool,
+}
+
+impl PaymentInfo {
+    /// `tip` is the height of the node's tip. `snapshot` has the names of accounts.
+    fn new(id: &TxId, payment: &Payment, tip: u64, snapshot: &Snapshot) -> Self {
+        let Payment { transaction, status, since, is_kept, dropped_at } = payment;
+        let height = if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
+        Self {
+            transfer: transaction.into(),
+            state: status.name().to_owned(),
+            description: describe_payment(id, &transaction.transfer, status, &|account| {
+                snapshot.account_name(account).into_owned()
+            }),
+            waiting: status.is_waiting(),
+            since: Some(*since).filter(|since| *since > 0),
+            height: height.or(*dropped_at),
+            confirmations: height.map_or(0, |height| tip.saturating_sub(height) + 1),
+            rival: status.rival().map(|rival| rival.id.to_string()),
+            replacement_fee: status.is_open().then(|| Mempool::replacement_fee(transaction.transfer.fee)),
+            kept: *is_kept,
+        }
+    }
+}
+
+/// A transaction that the node does not follow.
+fn unfollowed(transaction: &Transaction, status: PaymentStatus, since: u64) -> Payment {
+    Payment { transaction: *transaction, status, since, is_kept: false, dropped_at: None }
+}
+
+/// The payments from and to an account that are in no block.
+pub(super) fn of_account(state: &State, account: &AccountId) -> BTreeMap<TxId, Payment> {
+    let concerns = |Transaction { transfer, .. }: &Transaction| transfer.from == *account || transfer.to == *account;
+    let pending = state.mempool().entries().filter(|(_, transaction)| concerns(transaction));
+    let mut all: BTreeMap<_, _> =
+        pending.map(|(id, transaction)| (id, unfollowed(transaction, PaymentStatus::Pending, 0))).collect();
+    let is_listed =
+        |payment: &Payment| concerns(&payment.transaction) && !matches!(payment.status, PaymentStatus::Confirmed { .. });
+    all.extend(state.payments().filter(|(_, payment)| is_listed(payment)).map(|(id, payment)| (id, *payment)));
+    all
+}
+
+async fn payment(call: Call<TransactionQuery>) -> Result<Option<PaymentInfo>, RpcError> {
+    let (client, id) = (call.any_client()?, call.parameters.id);
+    let find = move |state: &State| {
+        let followed = state.payments().find(|(known, _)| *known == id).map(|(_, payment)| *payment);
+        let pending = || state.mempool().get(&id).map(|transaction| unfollowed(transaction, PaymentStatus::Pending, 0));
+        (followed.or_else(pending), state.ledger().tip().height)
+    };
+    let (mut payment, tip) = client.query(find).await?;
+    // After a snapshot, the node may have downloaded its block by now.
+    if payment.is_none_or(|payment| payment.status == PaymentStatus::Unknown)
+        && let Some((header, found)) = find_in_blocks(&client, tip, &id).await?
+    {
+        payment = Some(unfollowed(&found, PaymentStatus::Confirmed { block: header.id(), height: header.height }, header.time));
+    }
+    Ok(payment.map(|payment| PaymentInfo::new(&id, &payment, tip, &call.server.run.snapshot())))
+}
+
+async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError> {
+    let account = call.parameters.account;
+    let list = move |state: &State| (of_account(state, &account), state.ledger().tip().height);
+    let (payments, tip) = call.any_client()?.query(list).await?;
+    let mut payments: Vec<_> = payments.into_iter().collect();
+    // Many waiting ones must not hide one that has failed.
+    payments
+        .sort_by_key(|(_, payment)| (payment.status.is_waiting(), Reverse((payment.since, payment.transaction.transfer.nonce))));
+    let snapshot = call.server.run.snapshot();
+    Ok(payments.iter().take(ENTRIES).map(|(id, payment)| PaymentInfo::new(id, payment, tip, &snapshot)).collect())
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ShortId {
+    /// The first 8 or more hexadecimal digits of an id, with or without its leading zeros.
+    id: String,
+}
+
+/// The whole ids that begin with a short id.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Matches {
+    /// Accounts on the chain, of the node, and of its peers.
+    pub accounts: Vec<String>,
+    /// Payments in the mempool, and those that the node keeps.
+    pub payments: Vec<String>,
+}
+
+async fn find(call: Call<ShortId>) -> Result<Matches, RpcError> {
+    let digits = call.parameters.id.to_ascii_lowercase();
+    if digits.len() < SHORT_ID_DIGITS || !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+        return Err(RpcError::Parameters(format!("id is not a short id: it has at least {SHORT_ID_DIGITS} hexadecimal digits")));
+    }
+    let collect = |state: &State| {
+        let nodes: Vec<_> = state.ready_peers().iter().chain([&state.id()]).map(|node| node.account()).collect();
+        let payments: Vec<_> = state.mempool().entries().map(|(id, _)| id).chain(state.payments().map(|(id, _)| id)).collect();
+        // A clone shares the accounts, so the node does not wait for the search.
+        (state.ledger().state().clone(), nodes, payments)
+    };
+    let (accounts, nodes, payments) = call.any_client()?.query(collect).await?;
+    let matching = |ids: &mut dyn Iterator<Item = String>| {
+        let ids = ids.filter(|id| id.starts_with(&digits) || id.trim_start_matches('0').starts_with(&digits));
+        ids.collect::<BTreeSet<_>>().into_iter().take(ENTRIES).collect()
+    };
+    let accounts = accounts.iter().map(|(id, _)| id.to_string());
+    Ok(Matches {
+        accounts: matching(&mut accounts.chain(nodes.iter().map(AccountId::to_string))),
+        payments: matching(&mut payments.iter().map(TxId::to_string)),
+    })
+}

@@ -1,0 +1,90 @@
+//! Asks a node about accounts and payments, also by their short ids.
+
+use super::WalletFile;
+use crate::error::CliError;
+use crate::rpc::client::{CallError, Client, ClientError};
+use crate::rpc::limits::SHORT_ID_DIGITS;
+use crate::rpc::{AccountInfo, Matches, PaymentInfo, RpcError};
+use rumormill_node::chain::{AccountId, TxId};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::str::FromStr;
+
+/// Digits of a whole id.
+const ID_DIGITS: usize = 64;
+
+/// The id of an account or a payment as the user typed it: whole, or its first digits.
+#[derive(Clone, Debug)]
+pub struct TypedId(String);
+
+impl FromStr for TypedId {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if (SHORT_ID_DIGITS..=ID_DIGITS).contains(&text.len()) && text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+            return Ok(Self(text.to_owned()));
+        }
+        Err(format!("invalid id: expected {ID_DIGITS} hexadecimal digits, or at least the first {SHORT_ID_DIGITS} of them"))
+    }
+}
+
+impl TypedId {
+    /// The given id, or else the account of the wallet.
+    pub fn or_wallet(given: Option<&Self>, wallet: &WalletFile) -> Result<Self, CliError> {
+        given.cloned().map_or_else(|| Ok(Self(wallet.account()?.to_string())), Ok)
+    }
+
+    pub fn is_short(&self) -> bool {
+        self.0.len() < ID_DIGITS
+    }
+
+    pub async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
+        self.resolve(client, "account", |matches| matches.accounts).await
+    }
+
+    pub async fn payment(&self, client: &Client) -> Result<TxId, CliError> {
+        self.resolve(client, "waiting payment", |matches| matches.payments).await
+    }
+
+    async fn resolve<T: FromStr>(&self, client: &Client, what: &str, select: fn(Matches) -> Vec<String>) -> Result<T, CliError> {
+        let Self(typed) = self;
+        let ids = match self.is_short() {
+            true => call_if_known(client, "chain_find", json!({ "id": typed })).await?.map(select).unwrap_or_default(),
+            false => vec![typed.clone()],
+        };
+        match &ids[..] {
+            [id] => id.parse().map_err(|_| CliError::Runtime("the node gave an invalid id".to_owned())),
+            [] => {
+                Err(CliError::Usage(format!("the node knows no {what} that begins with {typed}: write all {ID_DIGITS} digits")))
+            }
+            ids => Err(CliError::Usage(format!("{typed} is ambiguous. Write one of these: {}", ids.join(", ")))),
+        }
+    }
+}
+
+pub async fn account(client: &Client, id: &AccountId) -> Result<AccountInfo, CliError> {
+    Ok(client.call("chain_account", json!({ "account": id })).await?)
+}
+
+/// The payments from and to an account that are in no block.
+pub async fn unconfirmed(client: &Client, id: &AccountId) -> Result<Vec<PaymentInfo>, CliError> {
+    Ok(call_if_known(client, "chain_payments", json!({ "account": id })).await?.unwrap_or_default())
+}
+
+pub async fn payment(client: &Client, id: &TxId) -> Result<Option<PaymentInfo>, CallError> {
+    Ok(call_if_known(client, "chain_payment", json!({ "id": id })).await?.flatten())
+}
+
+/// Calls a method that a node of version 0.1.0 does not have. Returns `None` for such a node.
+async fn call_if_known<R: DeserializeOwned>(client: &Client, method: &str, parameters: Value) -> Result<Option<R>, CallError> {
+    match client.try_call(method, parameters).await {
+        Err(CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. }) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+impl From<CallError> for CliError {
+    fn from(error: CallError) -> Self {
+        ClientError::from(error).into()
+    }
+}

@@ -1,0 +1,58 @@
+//! Nodes and clusters that run in the background of a test, and commands for them.
+
+use super::{TIMEOUT, rumormill, run};
+use rumormill::rpc::client::Client;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+/// A process that ends with the test.
+pub struct Background(pub Child);
+
+impl Drop for Background {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// The program with its own directory for data.
+pub fn program(home: &Path) -> Command {
+    let mut command = rumormill();
+    command.env("XDG_DATA_HOME", home).env("APPDATA", home);
+    command
+}
+
+pub fn start(home: &Path, arguments: &[&str]) -> Background {
+    let mut command = program(home);
+    Background(command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
+}
+
+/// Repeats a command until its output contains `text`. Returns the output.
+pub fn wait_for(home: &Path, arguments: &[&str], text: &str) -> String {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        let mut command = program(home);
+        command.args(arguments);
+        let (_, output, errors) = run(command);
+        if output.contains(text) {
+            return output;
+        }
+        assert!(Instant::now() < deadline, "{arguments:?}: {output}{errors}");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+/// Calls a function with a client of the node whose data directory is `node`, or else of the only node or cluster that runs.
+pub fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -> T {
+    let directory = Some(home.join("node")).filter(|directory| directory.exists());
+    let directory =
+        directory.unwrap_or_else(|| std::fs::read_dir(home.join("rumormill/runs")).unwrap().next().unwrap().unwrap().path());
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().unwrap();
+    runtime.block_on(async { work(Client::connect(directory.to_str(), None).await.unwrap()).await })
+}
+
+pub fn mine(home: &Path, blocks: u32) {
+    let parameters = serde_json::json!({ "blocks": blocks });
+    with_client(home, async |client| client.call::<Vec<String>>("mining_mine", parameters).await.unwrap());
+}
