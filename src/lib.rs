@@ -17,6 +17,7 @@ mod page;
 pub mod rpc;
 pub mod session;
 mod study;
+mod timer;
 #[cfg(feature = "wallet")]
 mod wallet;
 pub mod watch;

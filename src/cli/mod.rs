@@ -6,6 +6,7 @@ mod cluster;
 #[doc(hidden)]
 pub mod compare;
 mod generate;
+mod help;
 mod lesson;
 mod node;
 mod plot;
@@ -45,10 +46,12 @@ Examples:
   rumormill preset list                  the built-in clusters
 
 Exit codes:
-  0  success
-  1  a runtime error, a missed expectation, nodes of a cluster that disagree, or a problem that `status` reports
-  2  an invalid argument, configuration or preset
-  130  a study, or a run with --duration or --seeds, that was ended before its verdict";
+  0    success
+  1    a runtime error, a missed expectation, nodes of a cluster that disagree,
+       or a problem that `status` reports
+  2    an invalid argument, configuration or preset
+  130  a study, or a run with --duration or --seeds, that was ended before
+       its verdict";
 
 /// The version, with the commit if the build knew it: `0.1.1 (abcd1234)`.
 fn version() -> String {
@@ -140,7 +143,7 @@ pub fn main() -> ExitCode {
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
     // On an invalid argument, `--help` and `--version` clap prints, and the program exits here.
-    let matches = Arguments::command().try_get_matches().unwrap_or_else(|error| {
+    let matches = help::group_commands(Arguments::command()).try_get_matches().unwrap_or_else(|error| {
         let printed = error.print().and_then(|()| io::stdout().flush());
         if !error.use_stderr() {
             check_stdout(printed);

@@ -1,5 +1,6 @@
 //! `rumormill node`: runs one node on real sockets.
 
+use super::help;
 use crate::config::{ConfigArguments, Configuration, NetworkName, data_directories};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
@@ -11,7 +12,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(help_template = TEMPLATE, before_help = EXAMPLES, after_long_help = DETAILS)]
+#[command(mut_args = |argument| help::shorten(argument, &SHORT_HELP))]
 pub struct NodeArguments {
     #[command(flatten)]
     config: ConfigArguments,
@@ -19,10 +21,27 @@ pub struct NodeArguments {
     output: OutputArguments,
 }
 
+const TEMPLATE: &str = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
+
 const EXAMPLES: &str = "\
 Examples, each in its own terminal:
-  rumormill node 8080
-  rumormill node 8081 127.0.0.1:8080
+  rumormill node 8080 --name alice       the first node
+  rumormill node 8081 127.0.0.1:8080     a second node, which dials the first
+  rumormill node 8082 8080 --headless    a third one, with plain lines";
+
+/// The arguments that `-h` shows, so that it fits on a screen of 80x24.
+const SHORT_HELP: [(&str, &str); 7] = [
+    ("port", "Port to listen on"),
+    ("peers", "Peers to dial, as host:port or as a port of this machine"),
+    ("listen", "0.0.0.0 accepts other machines"),
+    ("no_mine", "Do not mine"),
+    ("network", "Keep an experiment apart from the others"),
+    ("ephemeral", "Keep everything in memory"),
+    ("name", "Name on the dashboards of this node and its peers"),
+];
+
+const DETAILS: &str = "\
+More examples:
   rumormill node 8082 127.0.0.1:8080 --no-mine
   rumormill node 8080 --listen 0.0.0.0      accepts connections from other machines
   rumormill node 9090 --network monday      an experiment that stays apart from the others

@@ -34,7 +34,8 @@ pub struct Settings {
     #[arg(value_name = "PORT", value_parser = values::port, allow_negative_numbers = true, default_value = "8080")]
     pub port: u16,
 
-    /// Peers to dial, as host:port, up to 100. The node keeps trying those that it cannot reach or resolve
+    /// Peers to dial, as host:port or as a port of this machine, up to 100. The node keeps trying those that it cannot reach or
+    /// resolve
     #[arg(value_name = "PEER", value_delimiter = ',')]
     pub peers: Vec<PeerAddress>,
 
@@ -91,7 +92,7 @@ pub struct Settings {
     #[serde(skip)]
     no_ephemeral: bool,
 
-    /// Name on the dashboard: up to 16 letters, digits, '-', '_' and '.'
+    /// Name on the dashboards of this node and its peers: up to 16 letters, digits, '-', '_' and '.'
     #[arg(long, value_name = "NAME")]
     pub name: Option<NodeName>,
 

@@ -275,6 +275,7 @@ mod tests {
         {
             assert_eq!(text.parse::<PeerAddress>().unwrap().to_string(), shown);
         }
+        assert_eq!("8080".parse::<PeerAddress>().unwrap().to_string(), "127.0.0.1:8080");
         assert_eq!("localhost:1".parse::<PeerAddress>().unwrap().to_string(), "localhost:1");
         assert_eq!("[::1]:1".parse::<PeerAddress>().unwrap().to_string(), "[::1]:1");
     }
@@ -283,7 +284,7 @@ mod tests {
     fn invalid_peer_is_explained() {
         let errors = [
             ("127.0.0.1", "the port is missing"),
-            ("8080", "the port is missing"),
+            ("80800", "out of range"),
             ("", "empty"),
             ("::1", "in brackets"),
             ("fe80::1", "[fe80::1]:8080"),

@@ -13,10 +13,25 @@ use rumormill_node::util::{escape_unprintable, lock};
 use std::fmt;
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+static IS_TERMINAL_FROZEN: AtomicBool = AtomicBool::new(false);
+
+/// Discards all later output to the terminal. Call it if the terminal takes no output, because a write would never return.
+pub fn abandon_terminal() {
+    IS_TERMINAL_FROZEN.store(true, Ordering::Relaxed);
+}
+
+fn is_abandoned(stream: &impl IsTerminal) -> bool {
+    IS_TERMINAL_FROZEN.load(Ordering::Relaxed) && stream.is_terminal()
+}
 
 /// Like `eprintln!`, but does not panic if the terminal was closed.
 pub fn write_stderr(message: fmt::Arguments<'_>) {
-    let _ = writeln!(std::io::stderr(), "{}", escape_unprintable(&message.to_string()));
+    let mut out = io::stderr();
+    if !is_abandoned(&out) {
+        let _ = writeln!(out, "{}", escape_unprintable(&message.to_string()));
+    }
 }
 
 /// Why output is missing, for example because a disk is full. The program then exits with 1.
@@ -52,7 +67,9 @@ pub fn write_document(text: &str) {
 
 fn write_unchanged(text: &str) {
     let mut out = io::stdout();
-    check_stdout(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
+    if !is_abandoned(&out) {
+        check_stdout(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
+    }
 }
 
 /// Reports that standard output could not be written, except to a closed pipe.

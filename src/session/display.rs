@@ -5,14 +5,14 @@ use super::shutdown::{Reason, Shutdown};
 use super::{SnapshotSlot, signals};
 use crate::config::preferences;
 use crate::error::CliError;
-use crate::output::write_stderr;
+use crate::output::{abandon_terminal, write_stderr};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::model::{LogLevel, UserCommand};
 use rumormill_scenario::state::{Format, Lines, Names};
 use rumormill_ui::{GlyphSet, Options, ThemeName};
-use std::io::{self, BufWriter, IsTerminal, Stdout};
+use std::io::{self, BufWriter, IsTerminal, Stdout, Write};
 use std::path::Path;
-use std::sync::mpsc::{Receiver, Sender};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
@@ -123,7 +123,26 @@ fn is_in_foreground() -> bool {
 pub fn wait_for_threads(ended: &Receiver<()>) {
     // Nothing is sent: this returns when the last guard is dropped.
     let _ = ended.recv_timeout(CLOSE_TIMEOUT);
-    rumormill_ui::restore_terminal();
+    restore_terminal();
+}
+
+/// Restores the terminal, or abandons it if it takes no output for [`CLOSE_TIMEOUT`], as behind a stalled SSH connection.
+pub fn restore_terminal() {
+    if !io::stdout().is_terminal() {
+        return;
+    }
+    let (guard, restored) = channel::<()>();
+    let restore = move || {
+        rumormill_ui::restore_terminal();
+        // Waits for a thread that is blocked in a write, since that one holds the lock.
+        let _ = io::stdout().flush();
+        drop(guard);
+    };
+    if thread::Builder::new().name("restore".into()).spawn(restore).is_err() {
+        rumormill_ui::restore_terminal();
+    } else if restored.recv_timeout(CLOSE_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
+        abandon_terminal();
+    }
 }
 
 /// Starts the thread. When the dashboard ends for any reason, so does the run, because the user could neither see nor quit it.

@@ -10,6 +10,7 @@ use crate::config::{Configuration, Settings, chain_spec, data_directories};
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
 use crate::rpc::{self, RpcServer};
+use crate::timer;
 use rumormill_node::Node;
 use rumormill_node::chain::{KeyPair, PlotSource};
 use rumormill_node::net::{NodeClient, StartError, StopError, Upnp, Workers};
@@ -18,7 +19,7 @@ use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_node::store::{DataDirectory, StoreError, identity};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::state::model::{Abilities, UserCommand};
-use rumormill_scenario::state::{Names, RunEvent, RunInfo, diagnosis, tee};
+use rumormill_scenario::state::{Names, RunEvent, RunInfo, agent_with_name, diagnosis, tee};
 use rumormill_scenario::{NodeClients, NodeCommand, node_command, system_time};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -28,7 +29,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, interval, interval_at};
+use tokio::time::Instant;
 
 /// Intervals at which the node's counters are read, if somebody needs them.
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
@@ -121,8 +122,8 @@ async fn run_node(
     let (name, reads_traffic) = (session.info.title.clone(), session.reads_traffic());
 
     let mut shut_down = pin!(shutdown.wait());
-    let mut traffic = interval(TRAFFIC_INTERVAL);
-    let mut statistics = interval_at(Instant::now() + STATISTICS_INTERVAL, STATISTICS_INTERVAL);
+    let mut traffic = timer::every(TRAFFIC_INTERVAL, Instant::now());
+    let mut statistics = timer::every(STATISTICS_INTERVAL, Instant::now() + STATISTICS_INTERVAL);
     let reason = loop {
         tokio::select! {
             biased;
@@ -207,6 +208,9 @@ async fn start(
     // They are read for those who need them.
     config.timing.report = (Duration::ZERO, Duration::ZERO);
     config.reports_transfers = true;
+    if let Some(name) = &settings.name {
+        config.agent = agent_with_name(&config.agent, &name.0);
+    }
     let plot = if settings.chain == ChainName::Space { open_plot(settings, directory.as_ref(), &keys)? } else { None };
     if let Some((mining, plot)) = config.mining.as_mut().zip(plot.as_ref()) {
         // An entry finds as many blocks as a try per second.

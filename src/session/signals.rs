@@ -1,5 +1,6 @@
 //! Signals: the first one shuts down gracefully, the second one exits immediately.
 
+use super::display::restore_terminal;
 use super::shutdown::{Reason, Shutdown};
 use crate::error::CliError;
 #[cfg(unix)]
@@ -32,7 +33,7 @@ pub fn listen(shutdown: Shutdown) -> Result<(), CliError> {
         if now.duration_since(first) < SAME_REQUEST {
             shutdown.trigger(Reason::Signal);
         } else {
-            rumormill_ui::restore_terminal();
+            restore_terminal();
             // The exit code that shells use for a signal.
             std::process::exit(128 + number);
         }

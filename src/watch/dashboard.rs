@@ -8,6 +8,7 @@ use crate::page;
 use crate::session::display::DisplayArguments;
 use crate::session::shutdown::Shutdown;
 use crate::session::{Outputs, RunClock, Session, signals, thread_count};
+use crate::timer;
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
@@ -23,7 +24,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
-use tokio::time::interval;
+use tokio::time::Instant;
 
 /// How often the class gets orders, and its ranking is updated.
 const CLASS_INTERVAL: Duration = Duration::from_secs(1);
@@ -122,7 +123,7 @@ pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliE
     session.show(watch.display, controls, on_command, shutdown.clone())?;
 
     let mut shut_down = pin!(shutdown.wait());
-    let mut due = interval(CLASS_INTERVAL);
+    let mut due = timer::every(CLASS_INTERVAL, Instant::now());
     let reason = loop {
         tokio::select! {
             biased;

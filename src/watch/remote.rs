@@ -91,7 +91,7 @@ impl NodeCommands {
 fn translate(command: &UserCommand) -> Option<(u32, &'static str, Value)> {
     Some(match command {
         UserCommand::Publish(node) => (*node, "net_publish", json!({ "protocol": "test", "kind": "message", "data": "test" })),
-        UserCommand::Pay { node, to, amount, .. } => (*node, "node_pay", json!({ "to": to, "amount": amount })),
+        UserCommand::Pay { node, to, amount, fee, .. } => (*node, "node_pay", json!({ "to": to, "amount": amount, "fee": fee })),
         UserCommand::Connect { node, address } => (*node, "net_connect", json!({ "address": address })),
         UserCommand::Disconnect { node, id, .. } => (*node, "net_disconnect", json!({ "peer": id })),
         UserCommand::Ban { node, id, duration, .. } => {

@@ -66,7 +66,7 @@ fn other_invalid_values_are_named() {
 
 #[test]
 fn invalid_preset_is_shown_with_line_and_caret() {
-    assert_usage_error(&["cluster", "ring-9"], &["PRESET", "ring-9", "hello, ring-8"]);
+    assert_usage_error(&["cluster", "ring-9"], &["PRESET", "ring-9", "rumormill preset list"]);
     assert_usage_error(&["cluster", "./no/such.toml"], &["PRESET", "./no/such.toml", "cannot read"]);
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("mine.toml");

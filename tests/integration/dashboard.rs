@@ -5,7 +5,9 @@
 use crate::common::{EXIT_TIMEOUT, TIMEOUT, TestNodes};
 use portable_pty::{Child, CommandBuilder, ExitStatus, PtyPair, PtySize, native_pty_system};
 use rumormill_node::chain::NodeId;
+use rustix::fs::{Mode, OFlags};
 use rustix::process::{Pid, Signal, kill_process};
+use rustix::termios::{Action, tcflow};
 use std::io::{Read, Write};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
@@ -181,7 +183,9 @@ fn node_shows_its_name_and_blocks() {
 fn session_with_every_view_and_faults() {
     let mut terminal = Terminal::run(&["cluster"]);
     terminal.wait(FIRST_BLOCK, "a first block", shows_a_block);
-    for (key, name) in (2..).zip(["Node", "Peers", "Messages", "Sync", "Chain", "Faults", "Logs"]).chain([(1, "Cluster")]) {
+    for (key, name) in
+        (2..).zip(["Node", "Peers", "Messages", "Sync", "Chain", "Faults", "Logs", "Payments"]).chain([(1, "Cluster")])
+    {
         terminal.expect(&key.to_string(), &format!("[{key} {name}]"));
     }
     // A terminal sends Alt and a key as Esc and the key, so each Esc needs an answer before the next key.
@@ -259,6 +263,17 @@ fn signals_restore_the_terminal() {
 }
 
 #[test]
+fn signal_ends_a_node_whose_terminal_takes_no_output() {
+    let mut terminal = Terminal::run(&["node", "0", "--ephemeral", "--no-rpc"]);
+    terminal.wait(TIMEOUT, "the dashboard", |screen| screen.contains("Peers"));
+    let path = terminal.pty.as_ref().unwrap().master.tty_name().unwrap();
+    let device = rustix::fs::open(path, OFlags::WRONLY | OFlags::NOCTTY, Mode::empty()).unwrap();
+    tcflow(&device, Action::OOff).unwrap();
+    terminal.signal(Signal::TERM);
+    assert_eq!(terminal.end().exit_code(), 0);
+}
+
+#[test]
 fn closed_window_stops_a_node_after_storing_everything() {
     let directory = tempfile::tempdir().unwrap();
     let directory = directory.path().to_str().unwrap();
@@ -325,8 +340,9 @@ fn commands_reach_a_watched_node() {
     let mut terminal = Terminal::run(&["watch", directory]);
     terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.contains("alice") && screen.contains("1/40"));
     terminal.expect(":publish\r", "alice publishes a message");
-    terminal.expect(&format!(":pay {id} 1.5\r"), &format!("alice pays 1.50 coins to {id}"));
-    terminal.expect(&format!(":ban {id} 5m\r"), &format!("alice bans {id}"));
+    terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, account {id}"));
+    terminal.expect("\r", "alice pays 1.50 coins to bob");
+    terminal.expect(&format!(":ban {id} 5m\r"), "alice bans bob");
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);
     terminal.expect(":kill\r", "not available in this run");
     terminal.press("q");

@@ -97,6 +97,9 @@ pub fn preset_change(text: &str) -> Result<String, String> {
     Ok(if toml::from_str::<toml::Table>(&line).is_ok() { line } else { format!("{key} = {}", toml::Value::from(value)) })
 }
 
+/// A shorter text is a part of too many names to suggest them.
+const MIN_PART: usize = 3;
+
 impl Preset {
     /// A built-in preset by its name, or a preset file by its path.
     pub fn find(name: &str) -> Result<Self, PresetError> {
@@ -122,10 +125,16 @@ impl Preset {
             return read_text(path, MAX_FILE).map_err(unreadable);
         }
         let names = BUILT_IN.iter().map(|(name, _)| *name);
-        let meant = nearest(name, names.clone()).map_or_else(String::new, |meant| format!("did you mean {meant:?}? "));
+        let lowercase = name.to_lowercase();
+        let mut meant: Vec<_> = names.clone().filter(|known| name.len() >= MIN_PART && known.contains(&lowercase)).collect();
+        if meant.is_empty() {
+            meant.extend(nearest(name, names));
+        }
+        let meant: Vec<_> = meant.iter().map(|name| format!("{name:?}")).collect();
+        let hint = if meant.is_empty() { String::new() } else { format!("did you mean {}? ", meant.join(" or ")) };
         Err(PresetError::NotFound(format!(
-            "no preset named {name:?}: {meant}the built-in ones are {}; the path of a preset file (ending in .toml) works too",
-            names.collect::<Vec<_>>().join(", ")
+            "no preset named {name:?}: {hint}`rumormill preset list` shows the built-in ones, and the path of a preset file \
+             (ending in .toml) works too"
         )))
     }
 

@@ -6,7 +6,7 @@
 use super::RecordingError;
 use super::reader::Reader;
 use crate::state::Record;
-use crate::state::labels::{Names, describe};
+use crate::state::{Names, describe};
 use crate::values::is_unprintable;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{ConnectionId, Event};

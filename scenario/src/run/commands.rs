@@ -182,9 +182,9 @@ pub fn node_command(command: &UserCommand, address: impl Fn(u32) -> Option<Socke
             let message = Command::Publish { topic: "test".to_owned(), kind: "message".to_owned(), data: vec![0; TEST_MESSAGE] };
             (node, Ok((message, "publishes a message of 1 KiB; view 4 shows its path".to_owned())))
         }
-        UserCommand::Pay { node, to, name, amount } => {
+        UserCommand::Pay { node, to, name, amount, fee } => {
             let pay = |id: NodeId| {
-                let transfer = Command::Transfer { to: id.account(), amount: *amount, fee: 1 };
+                let transfer = Command::Transfer { to: id.account(), amount: *amount, fee: *fee };
                 (transfer, format!("pays {} coins to {}", coins(*amount), called(&id, name)))
             };
             (node, parse_id(to).map(pay))
@@ -243,8 +243,9 @@ mod tests {
         assert_eq!(connect("127.0.0.1:8081"), Ok("127.0.0.1:8081".parse().unwrap()));
         assert_eq!(connect("[::1]:8081"), Ok("[::1]:8081".parse().unwrap()));
         assert_eq!(connect("localhost:8081"), Ok("127.0.0.1:8081".parse().unwrap()));
+        assert_eq!(connect("8081"), Ok("127.0.0.1:8081".parse().unwrap()));
         assert_eq!(connect("n5"), Ok("10.0.0.5:8080".parse().unwrap()));
-        for invalid in ["n6", "", "8081", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "n-1", "example.org:8080", "\u{202e}"] {
+        for invalid in ["n6", "", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "n-1", "example.org:8080", "\u{202e}"] {
             let error = connect(invalid).unwrap_err();
             assert!(error.contains("as in 127.0.0.1:8080") || error.contains("from 1 to 65535"), "{invalid:?}: {error}");
         }
@@ -272,7 +273,7 @@ mod tests {
     fn receiver_of_a_payment_is_called_as_the_user_does() {
         let account = "ab".repeat(32);
         let description = |name: &str| {
-            let pay = UserCommand::Pay { node: 0, to: account.clone(), name: name.to_owned(), amount: 250 };
+            let pay = UserCommand::Pay { node: 0, to: account.clone(), name: name.to_owned(), amount: 250, fee: 1 };
             node_command(&pay, |_| None).unwrap().unwrap().description
         };
         assert_eq!(description("bob"), "pays 2.50 coins to bob");

@@ -1,9 +1,11 @@
 //! How each event changes the state of a run.
 
+use super::absent_peers;
 use super::connections::{PeerConnection, push_bounded};
 use super::labels::{duration, hundredths, is_history};
 use super::limits::{COUNTERS, RTT_SAMPLES};
 use super::model::{Ban, BlockLine, Direction, Mining, Outbox, Peer, RelayKind, Stall};
+use super::names::split_agent;
 use super::node_view::is_downloading;
 use super::relays::{Arrival, Item, Source, add_reorg, count_drop};
 use super::run_state::RunState;
@@ -186,6 +188,7 @@ impl RunState {
 
     fn apply_connection_event(&mut self, at: Duration, index: u32, event: &Event) {
         let Some(view) = self.nodes.get_mut(&index) else { return };
+        absent_peers::update(view, at, event);
         let name = &view.node.name;
         match event {
             Event::Connected { connection, address, direction, peer } => {
@@ -206,7 +209,7 @@ impl RunState {
                 let Some(PeerConnection { peer, .. }) = view.connections.get_mut(*connection) else { return };
                 peer.is_ready = true;
                 peer.address = address.to_string();
-                peer.agent.clone_from(agent);
+                split_agent(agent).0.clone_into(&mut peer.agent);
                 peer.version = u32::from(*version);
                 peer.height = *height;
                 // Both ends of a link between observed nodes report it. The dialing end is listed.
@@ -215,7 +218,7 @@ impl RunState {
                     Direction::Inbound if peer.node.is_none() => vec![peer.name.clone(), name.clone()],
                     Direction::Inbound => return,
                 };
-                self.relays.add_note(at, RelayKind::Connect, path, agent.clone());
+                self.relays.add_note(at, RelayKind::Connect, path, peer.agent.clone());
             }
             Event::Disconnected { connection, reason, traffic, .. } => {
                 let last = view.connections.update_traffic(&[PeerTraffic { connection: connection.0, ..*traffic }]);

@@ -1,73 +1,15 @@
-//! Names of nodes and peers, and a description of each event.
+//! The level and the description of each event.
 
-use super::limits::{HISTORY_BLOCKS, NODES};
+use super::limits::HISTORY_BLOCKS;
 use super::model::LogLevel;
+use super::names::{Names, split_agent};
 use super::payments::describe_payment;
 use crate::values::format::{coins, plural};
-use rumormill_node::chain::{AccountId, NodeId, PaymentStatus};
+use rumormill_node::chain::PaymentStatus;
 use rumormill_node::proto::{ConnectionId, Direction, Event, SyncPhase, host_name};
 use rumormill_node::util::sanitize;
 use serde_json::Value;
-use std::borrow::Cow;
-use std::collections::HashMap;
 use std::time::Duration;
-
-/// The names of the observed nodes.
-#[derive(Clone, Debug, Default)]
-pub struct Names {
-    nodes: Vec<String>,
-    // Never iterated, so its random order has no effect.
-    ids: HashMap<NodeId, u32>,
-    /// Names of other nodes.
-    peers: HashMap<NodeId, String>,
-}
-
-impl Names {
-    /// Takes the names of the nodes, by index.
-    pub fn new(nodes: &[String]) -> Self {
-        Self { nodes: nodes.to_vec(), ..Self::default() }
-    }
-
-    /// Sets the name of a node that is unknown so far, or has another name.
-    pub fn set_name(&mut self, index: u32, name: &str) {
-        while self.nodes.len() <= index as usize && self.nodes.len() < NODES {
-            self.nodes.push(format!("n{}", self.nodes.len()));
-        }
-        if let Some(known) = self.nodes.get_mut(index as usize) {
-            name.clone_into(known);
-        }
-    }
-
-    /// Sets the names of nodes that are not observed, in place of the ones before.
-    pub fn set_peers(&mut self, names: &[(NodeId, String)]) {
-        self.peers = names.iter().cloned().collect();
-    }
-
-    /// Sets the id of a node. Returns whether it is new.
-    pub fn set_id(&mut self, index: u32, id: NodeId) -> bool {
-        self.ids.insert(id, index) != Some(index)
-    }
-
-    /// The name of an observed node, or `n` and its index.
-    pub fn node(&self, index: u32) -> Cow<'_, str> {
-        self.nodes.get(index as usize).map_or_else(|| format!("n{index}").into(), |name| name.as_str().into())
-    }
-
-    pub fn index_of(&self, id: &NodeId) -> Option<u32> {
-        self.ids.get(id).copied()
-    }
-
-    /// The name of a node if it is known, or else the short id.
-    pub fn peer(&self, id: &NodeId) -> String {
-        let other = || self.peers.get(id).cloned().unwrap_or_else(|| id.short());
-        self.index_of(id).map_or_else(other, |index| self.node(index).into_owned())
-    }
-
-    /// The same for the node that an account belongs to.
-    pub fn account(&self, account: &AccountId) -> String {
-        self.peer(&NodeId(account.0))
-    }
-}
 
 /// Whether a node that synchronizes up to the height `target` downloads this block to catch up, and not because it is new.
 pub(super) fn is_history(height: u64, target: u64) -> bool {
@@ -152,6 +94,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
             format!("connected {preposition} {address} ({})", names.peer(peer))
         }
         Event::NewPeer { peer, address, agent, version, height, .. } => {
+            let (agent, _) = split_agent(agent);
             format!("new peer {} at {address}: {agent}, protocol {version}, height {height}", names.peer(peer))
         }
         Event::Disconnected { peer, address, query: true, .. } => {

@@ -4,6 +4,7 @@
 //! The state reads no clock, so a live run and its recording look the same. It gives immutable snapshots of the [`model`], in which
 //! [`diagnosis`] finds the problems. [`Lines`] prints the same records as text or JSON.
 
+mod absent_peers;
 mod apply_event;
 mod block_tree;
 mod connections;
@@ -15,6 +16,7 @@ mod fold;
 pub(crate) mod labels;
 pub mod limits;
 pub mod model;
+mod names;
 mod node_view;
 mod payments;
 mod records;
@@ -27,7 +29,8 @@ pub use current_events::CurrentEvents;
 pub use event_lines::{Format, Lines, affects_lines};
 pub use event_queue::{EventQueue, Queue, tee};
 pub use fold::EventFold;
-pub use labels::{Names, describe, level};
+pub use labels::{describe, level};
+pub use names::{MAX_NAME, Names, agent_with_name, is_in_name};
 pub use payments::{describe_payment, describe_status};
 pub use records::{LinkLine, Record, RunEvent, RunInfo};
 pub use run_state::RunState;

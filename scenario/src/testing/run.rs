@@ -85,7 +85,7 @@ impl Run {
     }
 
     pub fn connect_end(&mut self, millis: u64, node: u32, peer: NodeId, connection: u64, direction: Direction) {
-        let address = "127.0.0.1:8080".parse().unwrap();
+        let address = ([127, 0, 0, 1], 8_000 + u16::from(peer.0[3])).into();
         let connection = ConnectionId(connection);
         self.event(millis, node, Event::Connected { connection, address, direction, peer });
         let agent = "rumormill/0.1.0".to_owned();

@@ -3,13 +3,13 @@
 use rumormill_node::chain::NodeId;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::fmt;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr, ToSocketAddrs};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 use std::str::FromStr;
 
 /// What to write.
 pub const PEER_FORMAT: &str = "write host:port, as in 127.0.0.1:8080, localhost:8080 or [::1]:8080";
 
-/// A peer to dial: `host:port`, or `id@host:port`. Host names are resolved whenever the node dials.
+/// A peer to dial: `host:port`, `id@host:port`, or only the port of a peer on this machine. Host names are resolved whenever the node dials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerAddress {
     /// An IP address or a host name, without brackets. A link-local address ends with its interface, as in `fe80::1%eth0`.
@@ -53,6 +53,9 @@ impl FromStr for PeerAddress {
         if let Some((id, address)) = text.split_once('@') {
             let id = id.parse().map_err(|_| format!("{id:?} is not a node id: expected 64 hexadecimal digits before the @"))?;
             return Ok(Self { id: Some(id), ..address.parse()? });
+        }
+        if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
+            return format!("{}:{text}", Ipv4Addr::LOCALHOST).parse();
         }
         if let Some(error) = missing_brackets(text) {
             return Err(error);

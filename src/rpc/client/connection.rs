@@ -1,6 +1,7 @@
 //! The client's end of a connection to the server: calls at the same time, and subscriptions.
 
 use crate::rpc::limits::RESPONSE_BYTES;
+use crate::timer;
 use futures_util::{SinkExt, StreamExt};
 use rumormill_node::util::sanitize;
 use serde::Deserialize;
@@ -10,7 +11,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, interval_at, timeout};
+use tokio::time::{Instant, timeout};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::handshake::client::Request as Handshake;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
@@ -178,7 +179,7 @@ impl Waiting {
 /// Exchanges messages with the server until one of the sides ends the connection.
 async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver<Call>) {
     let (mut waiting, mut heard) = (Waiting::default(), Instant::now());
-    let mut pings = interval_at(heard + PING, PING);
+    let mut pings = timer::every(PING, heard + PING);
     loop {
         let sent = tokio::select! {
             call = calls.recv() => match call {

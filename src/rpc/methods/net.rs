@@ -8,6 +8,7 @@ use rumormill_node::proto::{Command, HostPeer};
 use rumormill_node::wire::limits::MAX_DATA;
 use rumormill_scenario::state::model::{Ban, Peer};
 use rumormill_scenario::values::format;
+use rumormill_scenario::values::format::short_id;
 use rumormill_scenario::{PeerAddress, system_time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -34,6 +35,8 @@ struct PeerInfo {
     id: String,
     /// The name of a node of this server, or the short id.
     name: String,
+    /// What the dashboard calls it: the name that the peer claims, or else its address.
+    label: String,
     address: String,
     /// `inbound` or `outbound`.
     direction: &'static str,
@@ -63,9 +66,11 @@ struct PeerInfo {
 
 async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
     let snapshot = call.server.run.snapshot();
+    let is_known = |peer: &Peer| peer.node.is_some() || snapshot.others.iter().any(|(_, id)| *id == peer.id);
     let info = |peer: &Peer| PeerInfo {
         id: peer.id.clone(),
-        name: peer.name.clone(),
+        name: if is_known(peer) { &peer.name } else { short_id(&peer.id) }.to_owned(),
+        label: peer.name.clone(),
         address: peer.address.clone(),
         direction: format::direction(peer.direction),
         ready: peer.is_ready,

@@ -5,6 +5,7 @@ use super::json_rpc::{Caller, answer, long_request};
 use super::stopped;
 use crate::rpc::limits::{CLOSE_TIMEOUT, CONNECTION_MESSAGES, PING, REQUEST_BYTES, REQUESTS, SUBSCRIPTIONS};
 use crate::rpc::methods::{Methods, RpcError, Selection, forward};
+use crate::timer;
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt, StreamExt};
 use hyper::upgrade::Upgraded;
@@ -16,7 +17,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::{Instant, interval_at, sleep};
+use tokio::time::{Instant, sleep};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
@@ -158,7 +159,7 @@ async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<
 
 /// Sends what is queued, and pings. Returns when the connection fails, or if nothing arrives for three pings.
 async fn write(mut sender: SplitSink<Socket, Message>, mut queued: mpsc::Receiver<String>, heard: &Mutex<Instant>) {
-    let mut pings = interval_at(Instant::now() + PING, PING);
+    let mut pings = timer::every(PING, Instant::now() + PING);
     loop {
         let sent = tokio::select! {
             Some(message) = queued.recv() => sender.feed(Message::text(message)).await,

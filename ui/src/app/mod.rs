@@ -9,6 +9,7 @@ pub(crate) mod state;
 use crate::input::command_line::{self, CommandLine};
 use crate::input::fault_keys::Outcome;
 use crate::input::keys::{Action, Input, InputMode, Key, KeyCode, KeyMap};
+use crate::input::payment;
 use crate::input::popup::PopUp;
 use crate::panels::{bars, popup, story};
 use crate::style::glossary;
@@ -271,6 +272,12 @@ impl App {
                 self.message = self.popup.as_ref().and_then(PopUp::incomplete);
                 if self.message.is_none() {
                     let popup = self.popup.take()?;
+                    if popup.is_form() {
+                        let outcome = payment::submit(&popup, &self.ui);
+                        // A mistake can be corrected.
+                        self.popup = outcome.is_err().then_some(popup);
+                        return self.apply(outcome.unwrap_or_else(Outcome::Rejected));
+                    }
                     if let (Some(hidden), Some(table)) =
                         (popup.hidden_columns(), self.views[self.current as usize].table(&self.ui))
                     {
@@ -291,8 +298,9 @@ impl App {
                 }
             }
             Action::Publish => return Some(UserCommand::Publish(self.ui.node)),
-            Action::NextView => self.open(self.current.step(1), false),
-            Action::PreviousView => self.open(self.current.step(ViewId::ALL.len() - 1), false),
+            Action::Pay => self.popup = Some(payment::form(&self.ui)),
+            Action::NextView => self.open(self.current.step(1, &self.ui.snapshot), false),
+            Action::PreviousView => self.open(self.current.step(ViewId::ALL.len() - 1, &self.ui.snapshot), false),
             Action::Show(view) => self.open(view, true),
             Action::Filter if self.help.is_none() && self.views[self.current as usize].filter(&self.ui).is_none() => {
                 self.message = Some("this view has no filter".to_owned());
@@ -428,6 +436,10 @@ impl App {
         self.help = None;
         self.input = None;
         if view == self.current {
+            return;
+        }
+        if !view.applies_to(&self.ui.snapshot) {
+            self.message = Some(format!("the {} view is only for a cluster", view.name()));
             return;
         }
         if remember {

@@ -7,6 +7,9 @@ use crate::style::theme::ThemeName;
 use crate::views::ViewId;
 use std::collections::BTreeMap;
 
+/// The starts of the names of terminals whose fonts have no Braille: the consoles of Linux and the BSDs, and serial ones.
+const CONSOLES: [&str; 6] = ["linux", "cons25", "wsvt", "vt1", "vt2", "dumb"];
+
 #[derive(Clone, Debug)]
 pub struct Options {
     pub theme: ThemeName,
@@ -40,7 +43,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// `NO_COLOR` disables colors, and a locale without UTF-8 selects ASCII symbols.
+    /// `NO_COLOR` disables colors, and a locale without UTF-8 or a console without Braille selects ASCII symbols.
     pub fn from_environment() -> Self {
         Self::from_variables(|name| std::env::var(name).ok())
     }
@@ -51,9 +54,12 @@ impl Options {
         let locale = non_empty("LC_ALL").or_else(|| non_empty("LC_CTYPE")).or_else(|| non_empty("LANG"));
         let locale = locale.unwrap_or_default().to_ascii_lowercase();
         let unicode = cfg!(windows) || locale.contains("utf-8") || locale.contains("utf8");
+        let term = variable("TERM").unwrap_or_default();
+        // Under GNU screen, the name of the terminal follows `screen.`.
+        let is_console = CONSOLES.iter().any(|name| term.trim_start_matches("screen.").starts_with(name));
         Self {
             theme: if non_empty("NO_COLOR").is_some() { ThemeName::Mono } else { ThemeName::Default },
-            glyphs: if unicode { GlyphSet::Unicode } else { GlyphSet::Ascii },
+            glyphs: if unicode && !is_console { GlyphSet::Unicode } else { GlyphSet::Ascii },
             ..Self::default()
         }
     }
@@ -82,6 +88,13 @@ mod tests {
         assert_eq!(with(&[("LC_ALL", "C"), ("LANG", "de_DE.UTF-8")]).glyphs, GlyphSet::Ascii);
         assert_eq!(with(&[("LC_ALL", ""), ("LC_CTYPE", "C.utf8")]).glyphs, GlyphSet::Unicode);
         assert_eq!(with(&[]).glyphs, GlyphSet::Ascii);
+    }
+
+    #[test]
+    fn console_without_braille_gets_ascii() {
+        let glyphs = |term| with(&[("LANG", "C.UTF-8"), ("TERM", term)]).glyphs;
+        assert_eq!(["linux", "screen.linux", "vt220"].map(glyphs), [GlyphSet::Ascii; 3]);
+        assert_eq!(["xterm-256color", "vte-256color", "tmux"].map(glyphs), [GlyphSet::Unicode; 3]);
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT, Outcome};
 use super::keys::{Action, Requires};
+use super::payment::{self, DEFAULT_FEE, find_receiver, parse_coins};
 use crate::app::state::{RenderContext, UiState};
 use crate::views::ViewId;
 use crate::widgets::layout;
@@ -10,7 +11,7 @@ use ratatui::layout::Rect;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::read_fault;
 use rumormill_scenario::state::model::{ChainBlock, ClassTopology, Peer, UserCommand};
-use rumormill_scenario::values::{self, LinkChange, format};
+use rumormill_scenario::values::{self, LinkChange};
 use std::time::Duration;
 
 /// Candidates listed above the command line.
@@ -96,9 +97,9 @@ const COMMANDS: &[Command] = &[
     command("clear", "", Requires::Faults, "undoes all faults", |_| send(UserCommand::ClearFaults)),
     command("save", "", Requires::Cluster, "saves the manual faults as a preset", |_| send(UserCommand::SavePreset)),
     command("connect", "[NODE] ADDRESS", Requires::Peers, "connects a node to an address", |arguments| {
-        let is_address = |text: &str, _: &UiState| (text.contains(':') || text.starts_with('n')).then(|| text.to_owned());
+        let is_address = |text: &&str| text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok();
         // The last argument is the address, which can be the name of a node.
-        let address = arguments.words.pop().and_then(|text| is_address(text, arguments.ui));
+        let address = arguments.words.pop().filter(is_address).map(str::to_owned);
         let address = address.ok_or("connect needs an address, as in connect n0 127.0.0.1:8081")?;
         send(UserCommand::Connect { node: arguments.node(), address })
     }),
@@ -116,19 +117,22 @@ const COMMANDS: &[Command] = &[
     command("publish", "[NODE]", Requires::Peers, "publishes a test message from a node", |arguments| {
         send(UserCommand::Publish(arguments.node()))
     }),
-    command("pay", "[NODE] TO COINS", Requires::Peers, "pays from the account of a node, as in pay n0 n3 12.50", |arguments| {
-        let amount = arguments.take(parse_coins).ok_or("pay needs an amount, as in pay n3 12.50")?;
-        // The last argument is the receiver.
-        let receiver = arguments.words.pop().and_then(|text| Some((find_account(text, arguments.ui)?, text.to_owned())));
-        let (to, name) = receiver.ok_or("pay needs a receiver: a node, a peer, or an account of 64 digits")?;
-        let node = arguments.node();
-        match arguments.ui.snapshot.node(node) {
-            Some(payer) if payer.balance <= amount => {
-                Err(format!("{} has {} coins, and needs one hundredth for the fee", payer.name, format::coins(payer.balance)))
-            }
-            _ => send(UserCommand::Pay { node, to, name, amount }),
-        }
-    }),
+    command(
+        "pay",
+        "[NODE] TO COINS [FEE]",
+        Requires::Peers,
+        "pays from the account of a node, as in pay n3 12.50",
+        |arguments| {
+            // The start of an id can look like an amount.
+            let coins =
+                |text: &str, ui: &UiState| parse_coins(text).filter(|_| text.len() < 8 || find_receiver(text, ui).is_none());
+            let amount = arguments.take(coins).ok_or("pay needs an amount, as in pay n3 12.50")?;
+            let fee = arguments.take(coins).unwrap_or(DEFAULT_FEE);
+            // The last argument is the receiver.
+            let receiver = arguments.words.pop().unwrap_or_default();
+            payment::pay(arguments.ui, arguments.node(), receiver, amount, fee)
+        },
+    ),
     command("disconnect", "PEER", Requires::Peers, "closes the connection with a peer of the selected node", |arguments| {
         let (id, name) = arguments.peer()?;
         send(UserCommand::Disconnect { node: arguments.ui.node, id, name })
@@ -189,21 +193,6 @@ fn parse_duration(text: &str, _: &UiState) -> Option<Duration> {
     values::parse_duration(&text.to_lowercase()).filter(|duration| !duration.is_zero())
 }
 
-/// Hundredths of a coin.
-fn parse_coins(text: &str, _: &UiState) -> Option<u64> {
-    values::parse_coins(text).ok().filter(|amount| *amount > 0)
-}
-
-/// The id of a node or peer is also its account.
-fn find_account(text: &str, ui: &UiState) -> Option<String> {
-    let is_account = text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
-    let node = find_node(text, ui).and_then(|node| ui.snapshot.node(node)).map(|node| node.id.clone());
-    let other = || ui.snapshot.others.iter().find(|(name, _)| name == text).map(|(_, id)| id.clone());
-    node.or_else(|| find_peer(text, ui).map(|peer| peer.id.clone()))
-        .or_else(other)
-        .or_else(|| is_account.then(|| text.to_owned()))
-}
-
 /// Parts per million. The sign is required, so that `1` does not lose every packet.
 fn parse_percent(text: &str, _: &UiState) -> Option<u32> {
     values::parse_share(text).filter(|parts| text.ends_with('%') && *parts > 0)
@@ -217,12 +206,12 @@ fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
 }
 
 /// Whether a text is the start of an id, with or without its leading zeros.
-fn starts_id(text: &str, id: &str) -> bool {
+pub(super) fn starts_id(text: &str, id: &str) -> bool {
     let text = text.trim_start_matches('0');
     text.len() >= 4 && id.trim_start_matches('0').starts_with(text)
 }
 
-fn find_node(text: &str, ui: &UiState) -> Option<u32> {
+pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
     let nodes = &ui.snapshot.nodes;
     let named = nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text));
     named.or_else(|| nodes.iter().find(|node| starts_id(text, &node.id) || node.address == text)).map(|node| node.index)
@@ -236,7 +225,7 @@ fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
 }
 
 /// A peer of the selected node.
-fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
+pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
     let matches = |peer: &&Peer| peer.name.eq_ignore_ascii_case(text) || peer.address == text || starts_id(text, &peer.id);
     ui.selected_node()?.peers.iter().find(matches)
 }
@@ -304,11 +293,16 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
     let starts = |name: &str| name.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
     let nodes = ui.snapshot.nodes.iter().filter(|node| starts(&node.name));
     let nodes = nodes.map(|node| (format!("{before}{}", node.name), node.address.clone()));
+    let peers =
+        ui.selected_node().into_iter().flat_map(|node| &node.peers).filter(|peer| peer.node.is_none() && starts(&peer.name));
+    let peers = peers.map(|peer| (format!("{before}{}", peer.name), format!("peer {}", peer.address)));
     if !before.trim().is_empty() {
         let command = COMMANDS.iter().find(|command| text.split(' ').next() == Some(command.name));
         let usage = command.map(|command| (text.to_owned(), format!("{} {}", command.name, command.arguments)));
         let takes_node = command.is_some_and(|command| command.arguments.contains("NODE"));
-        return usage.into_iter().chain(nodes.filter(|_| takes_node && !word.is_empty())).take(MAX_CANDIDATES).collect();
+        let takes_peer = command.is_some_and(|command| command.arguments.contains("PEER") || command.name == "pay");
+        let names = nodes.filter(|_| takes_node).chain(peers.filter(|_| takes_peer)).filter(|_| !word.is_empty());
+        return names.take(MAX_CANDIDATES - 1).chain(usage).collect();
     }
     let commands = COMMANDS.iter().filter(|command| command.requires.is_met(&ui.snapshot) && starts(command.name));
     let commands = commands.map(|command| match command.arguments {
@@ -321,9 +315,6 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
     if word.is_empty() {
         return commands.collect();
     }
-    let peers =
-        ui.selected_node().into_iter().flat_map(|node| &node.peers).filter(|peer| peer.node.is_none() && starts(&peer.name));
-    let peers = peers.map(|peer| (peer.name.clone(), format!("peer {}", peer.address)));
     let blocks = ui.snapshot.chain.iter().rev().filter(|block| starts(&block.id) || starts(&block.height.to_string()));
     let blocks = blocks.map(|block| (block.id.clone(), format!("block {}", block.height)));
     commands.chain(views).chain(nodes).chain(peers).chain(blocks).take(MAX_CANDIDATES).collect()
@@ -499,7 +490,6 @@ mod tests {
         };
         assert_eq!([true, true, true, false].map(&mut complete), ["pause-node ", "partition ", "pay ", "partition "]);
         let mut line = CommandLine { text: "kill n".into(), candidate: None };
-        line.complete(&ui, true);
         line.complete(&ui, true);
         assert_eq!(line.text, "kill n0");
         let mut line = CommandLine { text: "漢字".into(), candidate: None };

@@ -6,4 +6,5 @@
 pub(crate) mod command_line;
 pub(crate) mod fault_keys;
 pub(crate) mod keys;
+pub(crate) mod payment;
 pub(crate) mod popup;

@@ -152,7 +152,7 @@ pub(crate) struct PopUp {
     pub title: String,
     /// What the action does, in one sentence.
     pub help: &'static str,
-    /// `None` if it chooses columns.
+    /// `None` if it chooses columns, or is a form.
     command: Option<UserCommand>,
     pub fields: Vec<Field>,
     /// Position of the field that the keys change.
@@ -170,6 +170,7 @@ impl PopUp {
                 ("An address with a port, such as 127.0.0.1:8081; in a cluster also n5", Some(address))
             }
             UserCommand::Ban { .. } => ("Disconnected, and refused until the ban ends", None),
+            UserCommand::Pay { .. } => ("A peer chooses its own name. Check the account with the receiver", None),
             // The other commands have no details.
             _ => ("", None),
         };
@@ -186,6 +187,21 @@ impl PopUp {
         let fields = table.titles.iter().map(field).collect();
         let help = "As many of the shown ones as fit are drawn";
         Self { title: "Columns".to_owned(), help, command: None, fields, selected: 0 }
+    }
+
+    /// Asks for texts, given by their names and defaults.
+    pub fn form(title: String, help: &'static str, texts: impl IntoIterator<Item = (&'static str, String)>) -> Self {
+        let fields = texts.into_iter().map(|(name, text)| Field { text, ..Field::new(name, Unit::Text, None) }).collect();
+        Self { title, help, command: None, fields, selected: 0 }
+    }
+
+    pub fn is_form(&self) -> bool {
+        self.command.is_none() && self.takes_text()
+    }
+
+    /// The text in a field of a form.
+    pub fn text(&self, name: &str) -> &str {
+        self.fields.iter().find(|field| field.name == name).map_or("", |field| &field.text)
     }
 
     /// The titles of the hidden columns, if it chooses columns.

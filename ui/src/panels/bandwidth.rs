@@ -13,7 +13,7 @@ const ROOM_FOR_UNIT: u16 = 44;
 /// Seconds on the chart.
 const SECONDS: usize = 60;
 /// Columns of the scale on the left of the chart.
-const SCALE: u16 = format::RATE_WIDTH as u16 + 1;
+const SCALE: u16 = (format::COUNT_WIDTH + " msg/s ".len()) as u16;
 const INBOUND: u8 = 1;
 const OUTBOUND: u8 = 2;
 
@@ -47,10 +47,32 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, title: &str, samples
     let (upper, lower) = layout::bottom(inside, u16::from(inside.height >= 5));
     draw_chart(ctx, upper, samples);
     let mut writer = ctx.line(lower);
-    writer.right(6, "msg/s", theme.label).skip(1);
-    let columns = writer.room().saturating_sub(format::COUNT_WIDTH + 1);
-    writer.sparkline(columns, samples.iter().map(messages), Baseline::Zero, theme.link);
-    writer.right(format::COUNT_WIDTH + 1, &format::count(messages(&now)), theme.title);
+    writer.right(format::COUNT_WIDTH, &format::count(messages(&now)), theme.title).put(" msg/s ", theme.label);
+    let columns = writer.room();
+    writer.sparkline(columns, along_time_axis(samples, columns).into_iter(), Baseline::Zero, theme.link);
+}
+
+/// The most messages in the seconds of each column of the chart. Columns from before the first sample are left out.
+fn along_time_axis(samples: &[TrafficSample], columns: usize) -> Vec<u64> {
+    let highest = |from_right: usize| {
+        let (first, end) = (from_right * SECONDS / columns, (from_right + 1) * SECONDS / columns);
+        samples.iter().rev().skip(first).take((end - first).max(1)).map(messages).max()
+    };
+    (0..columns).rev().filter_map(highest).collect()
+}
+
+/// Draws the bytes in and out of one node in one line.
+pub(crate) fn sparklines(ctx: &mut RenderContext<'_>, area: Rect, samples: &[TrafficSample]) {
+    let theme = ctx.theme;
+    let columns = (usize::from(area.width) / 2).saturating_sub(format::RATE_WIDTH + 8);
+    let mut writer = ctx.line(area);
+    let mut draw = |label: &str, bytes: fn(&TrafficSample) -> u64, style| {
+        let rate = format::rate(samples.last().map_or(0, bytes));
+        writer.skip(1).left(5, label, theme.label).sparkline(columns, samples.iter().map(bytes), Baseline::Zero, style);
+        writer.right(format::RATE_WIDTH + 1, &rate, theme.title).skip(1);
+    };
+    draw("in", |sample| sample.bytes_in, theme.inbound);
+    draw("out", |sample| sample.bytes_out, theme.outbound);
 }
 
 /// Draws the traffic in one line, for small screens.
@@ -114,4 +136,16 @@ fn draw_chart(ctx: &mut RenderContext<'_>, area: Rect, samples: &[TrafficSample]
     draw_line(INBOUND, |sample| sample.bytes_in, |x, _| x % 2 == 0);
     draw_line(OUTBOUND, |sample| sample.bytes_out, |_, _| true);
     dots.paint(ctx.buf, ctx.glyphs.set, |rank| if rank == OUTBOUND { theme.outbound } else { theme.inbound });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bars_of_messages_follow_the_time_axis() {
+        let samples: Vec<_> = (1..=30).map(|messages_in| TrafficSample { messages_in, ..TrafficSample::default() }).collect();
+        assert_eq!(along_time_axis(&samples, 6), [10, 20, 30], "half a minute fills half of the columns");
+        assert_eq!(along_time_axis(&samples, 120).len(), 60);
+    }
 }

@@ -42,6 +42,10 @@ pub(crate) fn status(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age:
     if clock.mode != ClockMode::Ended {
         mode = format!("{mode} {}", speed(clock));
     }
+    // A real node has no speed, and its clock is its uptime.
+    if snapshot.is_single() && !is_replay && clock.mode == ClockMode::Live {
+        mode = format!("{symbol} up");
+    }
     // Only the present is live.
     if age.is_some() {
         let mut bindings = ctx.keys.bindings().iter().filter(|binding| binding.requires.is_met(snapshot));
@@ -62,6 +66,7 @@ pub(crate) fn status(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age:
     let title = if snapshot.title.is_empty() { "rumormill" } else { snapshot.title.as_str() };
     let long_title = if snapshot.title.is_empty() { title.to_owned() } else { format!("rumormill {title}") };
     let nodes = match snapshot.nodes.len() {
+        _ if snapshot.is_single() => String::new(),
         1 => format!(" {separator} 1 node"),
         count => format!(" {separator} {} nodes", format::exact(count as u64)),
     };
@@ -97,15 +102,17 @@ pub(crate) fn status(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age:
 /// The tabs of the views, and the state of the chain. On narrow screens only the current tab has a name.
 pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let (theme, separator) = (ctx.theme, ctx.glyphs.separator);
-    let total: usize = ViewId::ALL.iter().map(|view| view.name().len() + 5).sum();
-    let gap = u16::from(total < usize::from(area.width));
-    let has_names = total < usize::from(area.width) + ViewId::ALL.len();
-    let mut x = area.x.saturating_add(1);
-    for view in ViewId::ALL.iter().copied() {
+    let views: Vec<ViewId> = ViewId::ALL.iter().copied().filter(|view| view.applies_to(ctx.snapshot)).collect();
+    // Whether all names fit, with this many columns around each.
+    let fits = |around: usize| views.iter().map(|view| view.name().len() + around).sum::<usize>() + 2 <= area.width.into();
+    let gap = u16::from(fits(5 + CHAIN_STATE.div_ceil(views.len())));
+    let (has_names, padding) = (fits(3), if fits(4) { " " } else { "" });
+    let mut x = area.x.saturating_add(u16::from(!has_names || fits(4)));
+    for view in views.iter().copied() {
         let (digit, name, selected) = (view.digit(), view.name(), view == current);
         let text = match selected {
             true => format!("[{digit} {name}]"),
-            false if has_names => format!(" {digit} {name} "),
+            false if has_names => format!(" {digit} {name}{padding}"),
             false => format!(" {digit} "),
         };
         let columns = text.len() as u16;
@@ -127,8 +134,9 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let has_no_lag = branches.len() > 1 && summary.max_lag == 0;
     let lag = if has_no_lag { tip.clone() } else { format!("{tip} {separator} max lag {}", format::count(summary.max_lag)) };
     let all = format!("{lag} {separator} reorgs {}", format::count(ctx.snapshot.totals.combined_reorgs));
+    let texts = if ctx.snapshot.is_single() { vec![tip] } else { vec![all, lag, tip] };
     let mut writer = ctx.line(layout::left(area, x.saturating_sub(area.x)).1);
-    if let Some(text) = [all, lag, tip].into_iter().find(|text| writer.room() > width(text) + 1) {
+    if let Some(text) = texts.into_iter().find(|text| writer.room() > width(text) + 1) {
         writer.end_at(width(&text) + 1).put(&text, theme.text);
     }
 }
@@ -144,6 +152,8 @@ fn heights_of_branches(snapshot: &Snapshot) -> Vec<String> {
     heights.values().take(MAX_BRANCHES).map(u64::to_string).collect()
 }
 
+/// Columns that the state of the chain gets before the tabs get gaps.
+const CHAIN_STATE: usize = 36;
 /// Branches whose heights fit into a line.
 const MAX_BRANCHES: usize = 3;
 /// Narrower progress lines are left out.
@@ -212,7 +222,10 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_shown =
         |binding: &&KeyBinding| binding.in_footer && !binding.keys.is_empty() && binding.is_enabled(mode, ctx.snapshot);
-    let bindings: Vec<&KeyBinding> = ctx.keys.bindings().iter().filter(is_shown).collect();
+    let has_use = |binding: &&KeyBinding| {
+        !ctx.snapshot.is_single() || !matches!(binding.action, Action::Left | Action::Right | Action::AllNodes)
+    };
+    let bindings: Vec<&KeyBinding> = ctx.keys.bindings().iter().filter(is_shown).filter(has_use).collect();
     let hints = bindings.chunk_by(|a, b| a.name == b.name).map(|group| {
         let labels: Vec<String> = group.iter().map(|binding| binding.keys[0].label(set)).collect();
         (labels.join(set.choose("", "/")), group[0].name)

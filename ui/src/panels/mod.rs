@@ -1,6 +1,7 @@
 //! Panels: each draws one part of a snapshot into an area, such as the table of nodes, the topology on an ellipse, or the block tree
 //! with a lane for each branch. Several views can show the same panel.
 
+pub(crate) mod absent_peers;
 pub(crate) mod bandwidth;
 pub(crate) mod bars;
 pub(crate) mod block_details;
@@ -10,9 +11,11 @@ pub(crate) mod chain;
 pub(crate) mod downloads;
 pub(crate) mod expectations;
 pub(crate) mod faults;
+pub(crate) mod feed;
 pub(crate) mod kinds;
 pub(crate) mod links;
 pub(crate) mod nodes;
+pub(crate) mod payments;
 pub(crate) mod peer_details;
 pub(crate) mod peer_table;
 pub(crate) mod popup;

@@ -1,13 +1,16 @@
 //! The table of a node's peers.
 
+use super::absent_peers;
 use super::peer_details::{self, signed};
 use super::relays::contains;
 use crate::app::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::layout::{self, Size};
 use crate::widgets::line_writer::width;
+use crate::widgets::list;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
+use rumormill_scenario::state::MAX_NAME;
 use rumormill_scenario::state::model::{Direction, Node, NodeState, Peer};
 use rumormill_scenario::values::format::{self, short_id};
 
@@ -39,9 +42,9 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
     let longest = |text: fn(&Peer) -> &str| node.peers.iter().map(|peer| width(text(peer))).max().unwrap_or(0);
     let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 17 } else { 23 };
     let heights = node.peers.iter().map(|peer| peer.height).max().unwrap_or(0).to_string().len().max(6) + 1;
-    // The name of an external peer is its id.
+    // Before its handshake, the name of an external peer is its id.
     let has_names = node.peers.iter().any(|peer| peer.name != short_id(&peer.id));
-    let (names, id_priority) = if has_names { (longest(|peer| &peer.name).clamp(4, 10) + 1, 5) } else { (0, 0) };
+    let (names, id_priority) = if has_names { (longest(|peer| &peer.name).clamp(4, MAX_NAME) + 1, 5) } else { (0, 0) };
     let rates = format::BYTES_WIDTH + 1;
     move |ctx, peer, free| {
         let (theme, glyphs) = (ctx.theme, ctx.glyphs);
@@ -110,10 +113,10 @@ impl Peers {
         Self { table: Table::new(name, titles, sort_keys), sort_keys, highlighted: None }
     }
 
-    /// The peers in the order of the rows: nodes of the cluster by number, then external peers by id, unless the user sorts them.
+    /// The peers in the order of the rows: nodes of the cluster by number, then external peers by name, unless the user sorts them.
     pub fn rows<'a>(&self, node: &'a Node) -> Vec<&'a Peer> {
         let mut rows: Vec<&Peer> = node.peers.iter().filter(|peer| self.matches(peer)).collect();
-        rows.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), &peer.id, peer.connection));
+        rows.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), &peer.name, &peer.id, peer.connection));
         self.table.sort(self.sort_keys, &mut rows, |value, peer| value(peer));
         rows
     }
@@ -162,10 +165,14 @@ impl Peers {
 
     /// Draws the table of a node. The selected peer is highlighted if the panel has the focus.
     pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-        self.draw_columns(ctx, area, node, cells(node), stretch);
+        let rest = self.draw_columns(ctx, area, node, cells(node), stretch);
+        if self.table.filter.is_empty() {
+            absent_peers::draw(ctx, rest, node);
+        }
     }
 
     /// The same with other columns. `cells` returns those of a peer, and `stretch` makes columns wider if there is a free width.
+    /// Returns the area below the rows.
     pub fn draw_columns<'a, const N: usize>(
         &mut self,
         ctx: &mut RenderContext<'_>,
@@ -173,7 +180,7 @@ impl Peers {
         node: &'a Node,
         cells: impl Fn(&RenderContext<'_>, &'a Peer, usize) -> [Cell<'a>; N],
         stretch: fn(&mut [Column; N], usize),
-    ) {
+    ) -> Rect {
         self.highlighted = self.selected(ctx.ui).map(|peer| (node.index, peer.id.clone()));
         let outbound = node.peers.iter().filter(|peer| peer.direction == Direction::Outbound).count();
         let adversaries = ctx.snapshot.adversary_peers(node);
@@ -191,7 +198,8 @@ impl Peers {
                 NodeState::Down => "none: the node is down",
                 _ => "none is connected",
             };
-            return ctx.placeholder(inside, text);
+            ctx.placeholder(inside, text);
+            return layout::top(inside, 1).1;
         };
         let room = usize::from(inside.width).saturating_sub(SIGN);
         let (mut columns, free) = table::fit(&cells(ctx, first, 0), &self.table.hidden, room);
@@ -206,5 +214,6 @@ impl Peers {
             table::row(ctx.line(at).skip(SIGN), theme, &columns, cells);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Peer(peer.connection));
         }
+        layout::top(list, list::rows(rows.len(), 0)).1
     }
 }

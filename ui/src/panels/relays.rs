@@ -1,5 +1,6 @@
 //! Relayed messages, one a row.
 
+use super::feed;
 use super::reorgs::short_change;
 use crate::app::state::{Hit, RenderContext, UiState};
 use crate::style::theme::Theme;
@@ -8,6 +9,7 @@ use crate::widgets::layout::{self, Size};
 use crate::widgets::line_writer::{LineWriter, width};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_scenario::state::model::{Relay, RelayKind, Reorg};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
@@ -48,8 +50,8 @@ pub(crate) fn copied_text(relay: &Relay) -> String {
 #[derive(Default)]
 pub(crate) struct Relays {
     pub filter: String,
-    /// Show only messages of this kind. Without it and a filter, connections and addresses of peers are omitted, because they would
-    /// displace blocks.
+    /// Show only messages of this kind. Without it and a filter, addresses of peers and the connections of a cluster are omitted,
+    /// because they would displace blocks.
     pub kind: Option<RelayKind>,
     /// Without a filter, also omit transactions: a short list would show nothing else.
     pub is_short: bool,
@@ -68,7 +70,8 @@ impl Relays {
             }
         };
         let is_omitted = |kind: RelayKind| match kind {
-            RelayKind::Peers | RelayKind::Connect | RelayKind::Disconnect => true,
+            RelayKind::Peers => true,
+            RelayKind::Connect | RelayKind::Disconnect => !ui.snapshot.is_single(),
             RelayKind::Transaction => self.is_short,
             _ => false,
         };
@@ -126,7 +129,7 @@ impl Relays {
         let note = ctx.join([
             (visible.start > 0).then(|| format!("{} newer above", format::exact(visible.start as u64))),
             self.kind.map(|kind| kind.into_str().to_owned()),
-            ctx.ui.shown_node().map(|node| snapshot.node_name(node).into_owned()),
+            ctx.ui.shown_node().filter(|_| !snapshot.is_single()).map(|node| snapshot.node_name(node).into_owned()),
             filter_note(&self.filter).or(Some("/ filter".to_owned())),
             Some(matching.len().to_string()),
         ]);
@@ -137,12 +140,30 @@ impl Relays {
         }
         let (header, list) = layout::top(inside, header_height);
         let columns = Columns::new(&matching[visible.clone()], list.width);
-        columns.draw_header(&mut ctx.line(header), theme);
+        if snapshot.is_single() {
+            feed::draw_header(ctx, header);
+        } else {
+            columns.draw_header(&mut ctx.line(header), theme);
+        }
         for (at, index) in layout::rows(list, visible) {
-            let reorg = snapshot.reorg_of(matching[index]);
-            columns.draw(&mut ctx.line(at), theme, matching[index], reorg.map(|reorg| &**reorg));
+            let relay = matching[index];
+            if snapshot.is_single() {
+                feed::draw_row(ctx, at, relay, kind_style(theme, relay.kind));
+            } else {
+                columns.draw(&mut ctx.line(at), theme, relay, snapshot.reorg_of(relay).map(|reorg| &**reorg));
+            }
             ctx.finish_row(at, ctx.active && index == selected, Hit::Row(index));
         }
+    }
+}
+
+fn kind_style(theme: &Theme, kind: RelayKind) -> Style {
+    match kind {
+        RelayKind::Block => theme.ok,
+        RelayKind::Transaction | RelayKind::Message => theme.accent,
+        RelayKind::Peers | RelayKind::Connect => theme.text,
+        RelayKind::Reorg | RelayKind::Disconnect => theme.warn,
+        RelayKind::Ban => theme.bad,
     }
 }
 
@@ -192,13 +213,7 @@ impl Columns {
     }
 
     fn draw(&self, writer: &mut LineWriter<'_>, theme: &Theme, relay: &Relay, reorg: Option<&Reorg>) {
-        let kind_style = match relay.kind {
-            RelayKind::Block => theme.ok,
-            RelayKind::Transaction | RelayKind::Message => theme.accent,
-            RelayKind::Peers | RelayKind::Connect => theme.text,
-            RelayKind::Reorg | RelayKind::Disconnect => theme.warn,
-            RelayKind::Ban => theme.bad,
-        };
+        let kind_style = kind_style(theme, relay.kind);
         let height = relay.height.map(|height| height.to_string()).unwrap_or_default();
         writer.skip(1).right(8, &format::moment(relay.at), theme.label).skip(1).left(6, relay.kind.into_str(), kind_style);
         writer.right(self.height - 1, &height, theme.title).skip(1);
@@ -231,7 +246,7 @@ impl Columns {
 }
 
 /// Writes names with arrows between them. A path that is too long loses its middle: the origin and the last nodes matter most.
-fn draw_path(writer: &mut LineWriter<'_>, path: &[String], columns: usize, style: ratatui::style::Style) {
+fn draw_path(writer: &mut LineWriter<'_>, path: &[String], columns: usize, style: Style) {
     let arrow = writer.glyphs.arrow;
     let mut names: Vec<&str> = path.iter().map(String::as_str).collect();
     let omitted = width(arrow) + 1;

@@ -1,4 +1,4 @@
-//! The help page: the words that one needs, all keys, and symbols.
+//! The help page: all keys, the words that one needs, and symbols.
 
 use super::ViewId;
 use crate::app::state::RenderContext;
@@ -39,8 +39,8 @@ impl Help {
         let theme = ctx.theme;
         let columns = if inside.width >= 108 { 2 } else { 1 };
         let width = inside.width / columns;
-        let mut lines = word_lines(ctx, usize::from(width), &self.search);
-        lines.extend(key_lines(ctx, view, usize::from(width), &self.search));
+        let mut lines = key_lines(ctx, view, usize::from(width), &self.search);
+        lines.extend(word_lines(ctx, usize::from(width), &self.search));
         if lines.is_empty() {
             return ctx.placeholder(inside, "no word or key with this description; Esc clears the search");
         }

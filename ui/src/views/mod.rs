@@ -8,6 +8,7 @@ pub(crate) mod help;
 pub(crate) mod logs;
 pub(crate) mod messages;
 pub(crate) mod node;
+pub(crate) mod payments;
 pub(crate) mod peers;
 pub(crate) mod sync;
 
@@ -17,6 +18,7 @@ use crate::input::keys::Action;
 use crate::widgets::layout::Size;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
+use rumormill_scenario::state::model::Snapshot;
 
 /// The number of a panel in its view.
 pub(crate) type Panel = u8;
@@ -85,6 +87,7 @@ pub(crate) enum ViewId {
     Chain,
     Faults,
     Logs,
+    Payments,
 }
 
 impl ViewId {
@@ -110,6 +113,7 @@ impl ViewId {
             Self::Chain => "The recent blocks of all branches, the nodes' tips, reorgs",
             Self::Faults => "Active faults, the scenario's timeline and expectations, and links as configured and as measured",
             Self::Logs => "Log lines by node and level",
+            Self::Payments => "Balances, waiting and recent payments, and the life of each",
         }
     }
 
@@ -124,7 +128,7 @@ impl ViewId {
             Self::Cluster => 5,
             Self::Node => 6,
             Self::Messages | Self::Faults => 4,
-            Self::Peers | Self::Sync | Self::Chain => 3,
+            Self::Peers | Self::Sync | Self::Chain | Self::Payments => 3,
             Self::Logs => 1,
         }
     }
@@ -139,11 +143,18 @@ impl ViewId {
             Self::Chain => Box::<chain::Chain>::default(),
             Self::Faults => Box::<faults::Faults>::default(),
             Self::Logs => Box::<logs::Logs>::default(),
+            Self::Payments => Box::<payments::PaymentsPage>::default(),
         }
     }
 
-    /// The view that is `by` places further; after the last one comes the first.
-    pub fn step(self, by: usize) -> Self {
-        Self::ALL[(self as usize + by) % Self::ALL.len()]
+    /// Whether the run has anything for it to show.
+    pub fn applies_to(self, snapshot: &Snapshot) -> bool {
+        !matches!(self, Self::Cluster | Self::Faults) || !snapshot.is_single()
+    }
+
+    /// The next view that applies, in steps of `by` places; after the last one comes the first.
+    pub fn step(self, by: usize, snapshot: &Snapshot) -> Self {
+        let next = Self::ALL[(self as usize + by) % Self::ALL.len()];
+        if next.applies_to(snapshot) { next } else { next.step(by, snapshot) }
     }
 }

@@ -28,6 +28,12 @@ const PROBLEMS: Panel = 5;
 const LABEL: usize = 12;
 /// Rows of the details, with the border.
 const DETAIL_ROWS: u16 = 9;
+/// Rows of a block's card.
+const CARD_ROWS: u16 = 3;
+/// Rows below which the chart of the traffic is not worth drawing, with the border.
+const CHART_ROWS: u16 = 7;
+/// Problems that are shown without the focus.
+const MAX_PROBLEMS: usize = 2;
 
 #[derive(Default)]
 pub(crate) struct NodePage {
@@ -109,9 +115,16 @@ impl View for NodePage {
 
     fn draw_head(&mut self, ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
         let Some(node) = ctx.ui.selected_node() else { return area };
-        let (head, rest) = layout::top(area, if Size::of(ctx.buf.area) == Size::Tiny { 1 } else { 2 });
+        let rows = match Size::of(ctx.buf.area) {
+            Size::Tiny => 1,
+            // There is no room for the chart of the traffic.
+            Size::Compact if ctx.snapshot.is_single() => 3,
+            _ => 2,
+        };
+        let (head, rest) = layout::top(area, rows);
         draw_identity(ctx, head, node);
         draw_progress(ctx, layout::row(head, 1), node);
+        bandwidth::sparklines(ctx, layout::row(head, 2), &node.traffic);
         rest
     }
 
@@ -121,14 +134,17 @@ impl View for NodePage {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let Some(node) = ctx.ui.selected_node() else { return Vec::new() };
+        if ctx.snapshot.is_single() {
+            return areas_of_single_node(ctx, area, node);
+        }
         if Size::of(ctx.buf.area) != Size::Full {
             let third = area.height / 3;
-            let (peers, rest) = layout::top(area, rows(node.peers.len().max(1), 2).clamp(3, third.max(3)));
+            let (peers, rest) = layout::top(area, rows(peer_rows(node), 2).clamp(3, third.max(3)));
             let (relays, chain) = layout::top(rest, rest.height.div_ceil(2));
             return vec![(PEERS, peers), (RELAYS, relays), (CHAIN, chain)];
         }
         let (upper, lower) = layout::bottom(area, DETAIL_ROWS);
-        let (peers, middle) = layout::top(upper, rows(node.peers.len().max(1), 3).clamp(5, upper.height / 2));
+        let (peers, middle) = layout::top(upper, rows(peer_rows(node), 3).clamp(5, upper.height / 2));
         let (relays, chain) = layout::left(middle, layout::share(middle.width, 56));
         let (traffic, rest) = layout::left(lower, layout::share(lower.width, 38));
         let (details, problems) = layout::left(rest, layout::share(rest.width, 50));
@@ -140,6 +156,7 @@ impl View for NodePage {
         match panel {
             PEERS => self.peers.draw(ctx, area, node),
             RELAYS => self.relays.draw(ctx, area),
+            CHAIN if ctx.snapshot.is_single() && area.height <= CARD_ROWS + 2 => self.blocks.draw_cards(ctx, area, node),
             CHAIN => self.blocks.draw(ctx, area, node),
             DETAILS => draw_details(ctx, area, node),
             TRAFFIC => bandwidth::draw(ctx, area, "Traffic", &node.traffic),
@@ -148,15 +165,39 @@ impl View for NodePage {
     }
 }
 
+fn peer_rows(node: &model::Node) -> usize {
+    node.peers.len().max(1) + node.absent_peers.len()
+}
+
+/// Peers at the top and the chain at the bottom. Problems take room only while there are any.
+fn areas_of_single_node(ctx: &RenderContext<'_>, area: Rect, node: &model::Node) -> Vec<(Panel, Rect)> {
+    let size = Size::of(ctx.buf.area);
+    let border = size.border_rows();
+    let problem_rows = match ctx.snapshot.problems.len() {
+        0 => 0,
+        count => rows(2 * count.min(MAX_PROBLEMS), border).min(area.height / 4),
+    };
+    let (problems, rest) = layout::top(area, problem_rows);
+    let (rest, chain) = layout::bottom(rest, border + if size == Size::Full { CARD_ROWS } else { CARD_ROWS - 1 });
+    let (peers, middle) = layout::top(rest, rows(peer_rows(node), border + 1).min(rest.height / 2));
+    let (relays, side) = layout::left(middle, if size == Size::Full { layout::share(middle.width, 64) } else { middle.width });
+    let (traffic, details) = layout::bottom(side, if side.height >= DETAIL_ROWS + CHART_ROWS { DETAIL_ROWS } else { 0 });
+    vec![(PEERS, peers), (RELAYS, relays), (CHAIN, chain), (TRAFFIC, traffic), (DETAILS, details), (PROBLEMS, problems)]
+}
+
 /// Name, state, and the address that other nodes can dial.
 fn draw_identity(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let (symbol, word, style) = ctx.node_state(node);
     let since = format::duration(snapshot.clock.elapsed.saturating_sub(ctx.state_since(node)));
-    let position = ctx.node_position(node);
+    let position =
+        if snapshot.is_single() { format!("balance {}", format::coins(node.balance)) } else { ctx.node_position(node) };
     let mut writer = ctx.line(area);
     writer.skip(1).put(&node.name, theme.title).skip(2).put(symbol, style).put(" ", theme.text).put(word, style);
-    writer.put(" for ", theme.label).put(&since, theme.text);
+    // For a node that was never anything else, it would be the uptime.
+    if node.state != NodeState::Ok || node.peers.is_empty() || !snapshot.is_single() {
+        writer.put(" for ", theme.label).put(&since, theme.text);
+    }
     if let Some(reason) = node.reason.as_deref().filter(|_| node.state == NodeState::Down) {
         writer.put(": ", theme.label).put(reason, theme.bad);
     } else {
@@ -208,24 +249,25 @@ fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     let mining = node.mining.filter(|_| node.state != NodeState::Down);
     let tries = mining.map_or_else(|| "off".to_owned(), |mining| format!("{} tries/s", format::count(mining.tries_per_second)));
     let mining = mining.filter(|mining| mining.tries_per_second > 0);
-    let block_time = match mining.map(|mining| mining.difficulty as f64 / mining.tries_per_second as f64) {
-        Some(seconds) if seconds < 60.0 => format::millis(Duration::from_secs_f64(seconds)),
-        Some(seconds) => format::duration(Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)),
+    let own_block = match mining.map(|mining| mining.difficulty as f64 / mining.tries_per_second as f64) {
+        Some(seconds) if seconds < 60.0 => format!("about every {}", format::millis(Duration::from_secs_f64(seconds))),
+        Some(seconds) => {
+            format!("about every {}", format::duration(Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)))
+        }
         None => "--".to_owned(),
     };
     let reorgs = match node.reorgs {
         (0, _) => "none".to_owned(),
         (count, deepest) => format!("{} (deepest {deepest})", format::count(count)),
     };
-    let blocks = format::count(node.blocks_mined.saturating_add(node.blocks_received));
     let rows = [
         ("mining", tries),
-        ("block time", block_time),
+        ("own block", own_block),
         ("mempool", format!("{} txs, {}", format::count(count), format::bytes(bytes))),
-        ("blocks", format!("{} of {blocks} mined", format::count(node.blocks_mined))),
+        ("this run", format!("mined {}, received {}", format::count(node.blocks_mined), format::count(node.blocks_received))),
         ("balance", format!("{}.{:02}", format::exact(node.balance / 100), node.balance % 100)),
         ("reorgs", reorgs),
-        ("addresses", format!("{} of {} tried", node.tried_addresses, node.known_addresses)),
+        ("addresses", format!("{} known", node.known_addresses)),
     ];
     for (row, (label, value)) in rows.iter().enumerate() {
         ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(value, theme.text);

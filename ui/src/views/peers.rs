@@ -148,10 +148,10 @@ impl View for Peers {
         let bans_height = if is_full { rows(node.bans.len(), 2).clamp(6, 7) } else { rows(node.bans.len().max(1), 1).min(3) };
         let (area, bans) = layout::bottom(area, bans_height);
         let table_height = if is_full {
-            area.height.saturating_sub(DETAIL_ROWS).max(rows(node.peers.len(), 3).min(area.height / 2))
+            area.height.saturating_sub(DETAIL_ROWS).max(rows(node.peers.len() + node.absent_peers.len(), 3).min(area.height / 2))
         } else {
             // Rows that the table does not need go to the details.
-            rows(node.peers.len(), 2).min(area.height - area.height * 2 / 5).max(3)
+            rows(node.peers.len() + node.absent_peers.len(), 2).min(area.height - area.height * 2 / 5).max(3)
         };
         let (table, details) = layout::top(area, table_height);
         // The reason of a ban needs more room than the counters.

@@ -1,18 +1,11 @@
 //! The members of a class: their names, and what the dashboard wants of each.
 
 use crate::class::{MAX_MEMBERS, Orders};
+pub use crate::state::{MAX_NAME, is_in_name};
 use rumormill_node::chain::NodeId;
 use rumormill_node::util::lock;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
-
-/// Longest name of a node, in characters: what a table's column holds.
-pub const MAX_NAME: usize = 16;
-
-/// Whether the name of a node can contain a character.
-pub fn is_in_name(character: char) -> bool {
-    character.is_ascii_alphanumeric() || matches!(character, '-' | '_' | '.')
-}
 
 #[derive(Clone, Debug, Default)]
 struct Member {

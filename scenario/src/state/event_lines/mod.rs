@@ -100,10 +100,16 @@ fn to_milliseconds(value: &Value) -> Option<Value> {
 
 /// Whether plain lines up to this level depend on an event.
 pub fn affects_lines(event: &Event, highest: LogLevel) -> bool {
-    use Event::{BlockReceived, Connected, Connecting, Disconnected, Started, Sync};
+    use Event::{BlockReceived, Connected, Connecting, Disconnected, NewPeer, Started, Sync};
     matches!(
         event,
-        BlockReceived { .. } | Connected { .. } | Connecting { .. } | Disconnected { .. } | Started { .. } | Sync { .. }
+        BlockReceived { .. }
+            | Connected { .. }
+            | Connecting { .. }
+            | Disconnected { .. }
+            | NewPeer { .. }
+            | Started { .. }
+            | Sync { .. }
     ) || level(event, 0).is_some_and(|(level, _)| level <= highest)
 }
 
@@ -333,6 +339,9 @@ impl<W: Write> Lines<W> {
             }
             Event::Connected { connection, peer, .. } => {
                 self.peers.insert((node, *connection), *peer);
+            }
+            Event::NewPeer { peer, agent, address, .. } => {
+                self.names.learn(*peer, agent, *address);
             }
             Event::BlockReceived { height, .. } => {
                 let is_new = |sync: &SyncProgress| sync.phase == SyncPhase::Synced || !is_history(*height, sync.target);

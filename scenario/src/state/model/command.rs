@@ -59,6 +59,8 @@ pub enum UserCommand {
         name: String,
         /// In hundredths of a coin.
         amount: u64,
+        /// What the miner gets, in hundredths of a coin.
+        fee: u64,
     },
     Connect {
         node: u32,

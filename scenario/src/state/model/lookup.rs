@@ -59,6 +59,11 @@ impl Snapshot {
         total_work(blocks)
     }
 
+    /// Whether the run is one node in a network of others, and not a cluster or a class.
+    pub fn is_single(&self) -> bool {
+        self.nodes.len() == 1 && self.seed.is_none() && self.ranking.is_none() && !self.controls.faults && !self.controls.joining
+    }
+
     /// Position of the node with this index.
     pub fn position(&self, index: u32) -> Option<usize> {
         self.nodes.binary_search_by_key(&index, |node| node.index).ok()
@@ -77,7 +82,10 @@ impl Snapshot {
         let id = NodeId(account.0).to_string();
         let node = self.nodes.iter().find(|node| node.id == id).map(|node| &node.name);
         let peer = || self.nodes.iter().flat_map(|node| &node.peers).find(|peer| peer.id == id).map(|peer| &peer.name);
-        node.or_else(peer).map_or_else(|| account.short().into(), |name| name.as_str().into())
+        let absent = || self.nodes.iter().flat_map(|node| &node.absent_peers).find(|peer| peer.id.as_ref() == Some(&id));
+        let other = || self.others.iter().find(|(_, other)| *other == id).map(|(name, _)| name);
+        let name = node.or_else(other).or_else(peer).or_else(|| absent().map(|peer| &peer.name));
+        name.map_or_else(|| account.short().into(), |name| name.as_str().into())
     }
 
     /// The blocks from that of a payment to the tip of the node that reported it; 0 if it is in no block.

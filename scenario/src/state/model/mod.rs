@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use strum::{EnumString, IntoStaticStr, VariantArray};
 
+mod absent_peer;
 mod blocks;
 mod class;
 mod command;
@@ -18,6 +19,7 @@ mod lookup;
 mod payment;
 mod problem;
 
+pub use absent_peer::{Absence, AbsentPeer};
 pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, Reorg, branch_letter};
 pub use class::{ClassTopology, Standing};
 pub use command::{Abilities, UserCommand};
@@ -25,7 +27,7 @@ pub use link::{Link, LinkEnd};
 pub use lookup::{Fork, total_work};
 pub use payment::{Payment, PaymentStep};
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
-pub use rumormill_node::chain::{AccountId, PaymentStatus, Rival, Transfer, TxId};
+pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{Direction, SyncPhase};
 
@@ -155,6 +157,8 @@ pub struct Node {
     /// Number of reorgs, and the depth of the deepest.
     pub reorgs: (u64, u64),
     pub peers: Vec<Peer>,
+    /// Peers that it dials or that have left, the latest first. Snapshots share those that have not changed.
+    pub absent_peers: Vec<Arc<AbsentPeer>>,
     /// Limit of inbound and outbound connections together.
     pub max_peers: u32,
     /// Blocks that the node could not store.

@@ -137,7 +137,7 @@ fn synchronization_has_a_rate_and_an_eta() {
     let sync = &snapshot.nodes[0].sync;
     assert_eq!(snapshot.nodes[0].state, NodeState::Syncing);
     assert_eq!((sync.phase, sync.validated, sync.target), (model::SyncPhase::Blocks, 400, 1_000));
-    assert_eq!(sync.from.as_deref(), Some(id(9).short().as_str()));
+    assert_eq!(sync.from.as_deref(), Some(":8009"));
     assert!((sync.blocks_per_second - 100.0).abs() < 1.0, "{}", sync.blocks_per_second);
     let eta = sync.eta.unwrap().as_secs_f64();
     assert!((eta - 6.0).abs() < 0.3, "{eta}");

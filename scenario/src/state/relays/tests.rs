@@ -151,9 +151,8 @@ fn path_starts_at_an_external_peer() {
     let from = Some(ConnectionId(1));
     run.event(1_100, 0, Event::TransactionAccepted { id: transaction(3), from });
     let snapshot = run.snapshot(2_000);
-    let external_peer = id(70).short();
-    assert_eq!(snapshot.relays[0].path, [external_peer.as_str(), "n0"]);
-    assert_eq!(snapshot.relays[1].path, [external_peer.as_str(), "n0"]);
+    assert_eq!(snapshot.relays[0].path, [":8070", "n0"]);
+    assert_eq!(snapshot.relays[1].path, [":8070", "n0"]);
     assert_eq!(snapshot.relays[1].seen, (1, 1));
     assert_eq!(snapshot.nodes[0].peers[0].last_received, Some(format!("transaction {}", transaction(3).short())));
     // Its name is learned later.

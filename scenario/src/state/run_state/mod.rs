@@ -93,6 +93,11 @@ impl RunState {
         if let Event::Started { id, .. } = event {
             self.set_id(*index, *id);
         }
+        if let Event::NewPeer { peer, agent, address, .. } = event
+            && self.names.learn(*peer, agent, *address)
+        {
+            self.rename(&[*peer]);
+        }
         let Some(node) = self.node_mut(*index) else { return };
         let is_down = node.node.state == NodeState::Down;
         if let Some((level, target)) = labels::level(event, node.node.sync.target).filter(|(level, _)| *level <= self.log_level) {

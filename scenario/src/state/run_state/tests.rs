@@ -200,7 +200,7 @@ fn connection_between_nodes_is_listed_once() {
     run.disconnect(4_000, 0, 77, 9);
     let snapshot = run.snapshot(5_000);
     let lines: Vec<_> = snapshot.relays.iter().map(|relay| (relay.kind, relay.path.join(">"))).collect();
-    let external_peer = id(77).short();
+    let external_peer = ":8077";
     assert_eq!(
         lines,
         [
@@ -286,7 +286,7 @@ fn external_peers_are_sorted_and_linked() {
     run.connect_end(100, 1, id(80), 1, Direction::Outbound);
     let snapshot = run.snapshot(200);
     let names: Vec<_> = snapshot.external_peers.iter().map(|external_peer| external_peer.name.clone()).collect();
-    assert_eq!(names, [id(80).short(), id(85).short(), id(90).short()]);
+    assert_eq!(names, [":8080", ":8085", ":8090"]);
     let links: Vec<_> = snapshot.links.iter().map(|link| (link.from, link.to)).collect();
     use LinkEnd::ExternalPeer;
     assert_eq!(links, [(0, ExternalPeer(0)), (0, ExternalPeer(1)), (0, ExternalPeer(2)), (1, ExternalPeer(0))]);

@@ -31,7 +31,7 @@ fn check_key(action: Action) {
         }
         Action::NextView | Action::PreviousView => {
             act(&mut app, action);
-            assert_eq!(app.current, if action == Action::NextView { ViewId::Node } else { ViewId::Logs });
+            assert_eq!(app.current, if action == Action::NextView { ViewId::Node } else { ViewId::Payments });
         }
         Action::Show(view) => {
             act(&mut app, action);
@@ -377,6 +377,11 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(matches!(act(app, action), Some(UserCommand::Unban { node: 3, id, .. }) if id.len() == 64));
             act(app, Action::Up);
             assert_eq!(act(app, action), None, "a peer is selected again");
+        }
+        Action::Pay => {
+            act(app, Action::Show(ViewId::Payments));
+            assert_eq!(act(app, action), None);
+            assert!(page(app).contains("Pay from n0"));
         }
         Action::Pause => assert_eq!(act(app, action), Some(UserCommand::TogglePause)),
         Action::Step => assert_eq!(act(app, action), Some(UserCommand::Step)),

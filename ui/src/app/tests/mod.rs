@@ -81,8 +81,10 @@ fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
 
 mod details;
 mod keys;
+mod payments;
 mod properties;
 mod selection;
+mod single_node;
 
 const SIZES: [(u16, u16); 4] = [(120, 36), (80, 24), (60, 15), (10, 3)];
 

@@ -82,7 +82,11 @@ const NODE_VIEWS: &[ViewId] = &[ViewId::Node, ViewId::Peers, ViewId::Messages, V
 
 pub(super) static KEY_BINDINGS: LazyLock<Vec<KeyBinding>> = LazyLock::new(|| {
     let views = || ViewId::ALL.iter().zip(&VIEW_KEYS);
-    let views = || views().map(|(view, key)| bind(Action::Show(*view), view.name(), std::slice::from_ref(key)).help(view.help()));
+    let show = |(view, key): (&ViewId, &'static Key)| KeyBinding {
+        gives_way: *view == ViewId::Payments,
+        ..bind(Action::Show(*view), view.name(), std::slice::from_ref(key)).help(view.help())
+    };
+    let views = || views().map(show);
     TABLE
         .iter()
         .flat_map(|binding| if let Action::Show(_) = binding.action { views().collect() } else { vec![*binding] })
@@ -125,6 +129,11 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Publish, "publish", &[ch('M')]).requires(Peers).help(
         "Publishes a test message from the selected node; the Messages view shows its path and the time to reach all nodes",
     ),
+    hint(Action::Pay, "pay", &[ch('$')])
+        .views(&[ViewId::Node, ViewId::Peers, ViewId::Payments])
+        .requires(Peers)
+        .gives_way()
+        .help("Opens a form to pay from the account of the selected node"),
     peer(Action::Connect, "connect", &[ch('a')]).help("Connects the selected node to an address; asks for the address"),
     peer(Action::Disconnect, "disconnect", &[ch('X')]).help("Closes the connection with the selected peer, which may reconnect"),
     peer(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer; asks for the duration"),

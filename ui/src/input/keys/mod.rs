@@ -35,6 +35,8 @@ pub(crate) enum Action {
     Right,
     Enter,
     Back,
+    /// Opens the form for a payment.
+    Pay,
     Topology,
     Ranking,
     Metric,

@@ -522,7 +522,10 @@ proptest::proptest! {
 #[test]
 fn unknown_preset_lists_names_and_suggests_one() {
     let error = Preset::find("ring-9").unwrap_err().to_string();
-    assert!(error.contains("ring-9") && error.contains("did you mean \"ring-8\"?") && error.contains("hello, ring-8"), "{error}");
+    assert!(error.contains("ring-9") && error.contains("did you mean \"ring-8\"?") && error.contains("preset list"), "{error}");
+    let error = Preset::find("partition").unwrap_err().to_string();
+    assert!(error.contains("did you mean \"partition-heal\"?") && !error.contains("hello"), "{error}");
+    assert!(Preset::find("mining").unwrap_err().to_string().contains("\"selfish-mining\" or \"optimal-mining\"?"));
     let error = Preset::find("./nowhere/ring-9.toml").unwrap_err().to_string();
     assert!(error.contains("cannot read") && error.contains("nowhere"), "{error}");
 }

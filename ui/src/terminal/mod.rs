@@ -1,5 +1,7 @@
 //! Runs the dashboard on a terminal, and restores the terminal however it ends.
 
+mod sequences;
+
 use crate::app::App;
 use crate::app::options::Options;
 use crate::input::keys::{Input, Key, KeyCode};
@@ -54,12 +56,12 @@ pub fn restore_terminal() {
         return;
     }
     let mut out = io::stdout();
-    // If one step fails, the others are still needed.
+    // If one step fails, the others are still needed. The first one writes nothing, so it works on a frozen terminal too.
+    let _ = terminal::disable_raw_mode();
     let _ = execute!(out, terminal::EndSynchronizedUpdate);
     let _ = execute!(out, DisableBracketedPaste);
     let _ = execute!(out, DisableMouseCapture);
     let _ = execute!(out, terminal::LeaveAlternateScreen, cursor::Show);
-    let _ = terminal::disable_raw_mode();
     let _ = out.flush();
 }
 
@@ -213,17 +215,16 @@ fn run_until_quit(
         }
         last_activity = Instant::now();
         needs_redraw = true;
-        for _ in 0..MAX_EVENTS {
-            let input = input_of(event::read()?);
-            if input.as_ref().is_some_and(|input| app.is_suspend(input)) {
+        for input in read_inputs()? {
+            if app.is_suspend(&input) {
                 restore_terminal();
                 on_suspend();
                 RESUMED.store(false, Ordering::SeqCst);
                 enter(has_mouse)?;
                 size = CLEAR;
-                break;
+                continue;
             }
-            if let Some(command) = input.and_then(|input| app.handle(&input)) {
+            if let Some(command) = app.handle(&input) {
                 let quit = command == UserCommand::Quit;
                 on_command(command);
                 if quit {
@@ -233,12 +234,22 @@ fn run_until_quit(
             if let Some(text) = app.copied.take() {
                 copy_to_clipboard(text)?;
             }
-            if !event::poll(NEXT_EVENT)? {
-                break;
-            }
         }
     }
     Ok(())
+}
+
+/// Reads the events that are waiting, at least one.
+fn read_inputs() -> io::Result<Vec<Input>> {
+    let mut next = || event::poll(sequences::REST_TIMEOUT)?.then(event::read).transpose();
+    let mut inputs = Vec::new();
+    for _ in 0..MAX_EVENTS {
+        inputs.extend(sequences::complete(event::read()?, &mut next)?.into_iter().filter_map(input_of));
+        if !event::poll(NEXT_EVENT)? {
+            break;
+        }
+    }
+    Ok(inputs)
 }
 
 /// Translates an event of the terminal, if the dashboard uses it.

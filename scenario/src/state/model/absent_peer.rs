@@ -1,0 +1,28 @@
+//! Peers that are not connected.
+
+use std::time::Duration;
+
+/// A peer that a node dials, or that has left.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AbsentPeer {
+    pub name: String,
+    /// 64 hex digits; `None` if the node was never connected to it.
+    pub id: Option<String>,
+    pub address: String,
+    pub absence: Absence,
+    /// When it left, or when the node first dialed it.
+    pub since: Duration,
+    /// When the node dials it again, if that is known.
+    pub next_attempt: Option<Duration>,
+}
+
+/// Why a peer is not connected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Absence {
+    /// The first attempt has no result yet.
+    Dialing,
+    /// The last attempt failed for this reason.
+    Refused(String),
+    /// The connection ended for this reason.
+    Left(String),
+}

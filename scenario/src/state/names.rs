@@ -1,0 +1,144 @@
+//! What nodes, peers and accounts are called.
+
+use super::limits::{LEARNED_NAMES, NODES};
+use rumormill_node::chain::{AccountId, NodeId};
+use std::borrow::Cow;
+use std::collections::{HashMap, VecDeque};
+use std::net::SocketAddr;
+
+/// Longest name of a node, in characters: what a table's column holds.
+pub const MAX_NAME: usize = 16;
+
+/// Whether the name of a node can contain a character.
+pub fn is_in_name(character: char) -> bool {
+    character.is_ascii_alphanumeric() || matches!(character, '-' | '_' | '.')
+}
+
+/// The user agent of a node with a name: `rumormill/0.1.1 (alice)`. Older nodes show it as it is.
+pub fn agent_with_name(agent: &str, name: &str) -> String {
+    format!("{agent} ({name})")
+}
+
+/// The program in a user agent, and the name if it has a valid one.
+pub(super) fn split_agent(agent: &str) -> (&str, Option<&str>) {
+    let parts = agent.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
+    let valid = parts.filter(|(_, name)| (1..=MAX_NAME).contains(&name.len()) && name.chars().all(is_in_name));
+    valid.map_or((agent, None), |(program, name)| (program, Some(name)))
+}
+
+/// `:8081` on this machine, and the whole address elsewhere.
+pub(super) fn address_name(address: SocketAddr) -> String {
+    if address.ip().is_loopback() { format!(":{}", address.port()) } else { address.to_string() }
+}
+
+/// The names of the observed nodes, and of their peers.
+#[derive(Clone, Debug, Default)]
+pub struct Names {
+    nodes: Vec<String>,
+    // The random order of the maps has no effect on any result.
+    ids: HashMap<NodeId, u32>,
+    /// Names of other nodes.
+    peers: HashMap<NodeId, String>,
+    /// What peers are called after their handshakes, the oldest first.
+    learned: VecDeque<(NodeId, String)>,
+}
+
+impl Names {
+    /// Takes the names of the nodes, by index.
+    pub fn new(nodes: &[String]) -> Self {
+        Self { nodes: nodes.to_vec(), ..Self::default() }
+    }
+
+    /// Sets the name of a node that is unknown so far, or has another name.
+    pub fn set_name(&mut self, index: u32, name: &str) {
+        while self.nodes.len() <= index as usize && self.nodes.len() < NODES {
+            self.nodes.push(format!("n{}", self.nodes.len()));
+        }
+        if let Some(known) = self.nodes.get_mut(index as usize) {
+            name.clone_into(known);
+        }
+    }
+
+    /// Sets the names of nodes that are not observed, in place of the ones before.
+    pub fn set_peers(&mut self, names: &[(NodeId, String)]) {
+        self.peers = names.iter().cloned().collect();
+    }
+
+    /// Sets the id of a node. Returns whether it is new.
+    pub fn set_id(&mut self, index: u32, id: NodeId) -> bool {
+        self.ids.insert(id, index) != Some(index)
+    }
+
+    /// Calls a peer by the name in its user agent, or else by its address, which is only the port on this machine. A name is a
+    /// claim: if another node has it, the start of the id is added. Returns whether the peer is neither observed nor in a class.
+    pub fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {
+        if self.ids.contains_key(&id) || self.peers.contains_key(&id) {
+            return false;
+        }
+        self.learned.retain(|(known, _)| *known != id);
+        let name = match split_agent(agent) {
+            (_, Some(name)) if self.is_taken(name) => format!("{name}#{}", &id.to_string()[..4]),
+            (_, Some(name)) => name.to_owned(),
+            (_, None) => address_name(address),
+        };
+        if self.learned.len() >= LEARNED_NAMES {
+            self.learned.pop_front();
+        }
+        self.learned.push_back((id, name));
+        true
+    }
+
+    fn is_taken(&self, name: &str) -> bool {
+        let learned = self.learned.iter().map(|(_, name)| name);
+        self.nodes.iter().chain(self.peers.values()).chain(learned).any(|known| known.eq_ignore_ascii_case(name))
+    }
+
+    /// The name of an observed node, or `n` and its index.
+    pub fn node(&self, index: u32) -> Cow<'_, str> {
+        self.nodes.get(index as usize).map_or_else(|| format!("n{index}").into(), |name| name.as_str().into())
+    }
+
+    pub fn index_of(&self, id: &NodeId) -> Option<u32> {
+        self.ids.get(id).copied()
+    }
+
+    /// The name of a node if it is known, or else the short id.
+    pub fn peer(&self, id: &NodeId) -> String {
+        let learned = || self.learned.iter().rev().find(|(known, _)| known == id).map(|(_, name)| name);
+        let other = || self.peers.get(id).or_else(learned).cloned().unwrap_or_else(|| id.short());
+        self.index_of(id).map_or_else(other, |index| self.node(index).into_owned())
+    }
+
+    /// The same for the node that an account belongs to.
+    pub fn account(&self, account: &AccountId) -> String {
+        self.peer(&NodeId(account.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn learn(names: &mut Names, number: u8, agent: &str, address: &str) -> String {
+        let id = NodeId([number; 32]);
+        names.learn(id, agent, address.parse().unwrap());
+        names.peer(&id)
+    }
+
+    #[test]
+    fn peer_is_called_by_its_name_or_its_address() {
+        let mut names = Names::default();
+        assert_eq!(learn(&mut names, 1, &agent_with_name("rumormill/1", "alice"), "127.0.0.1:8081"), "alice");
+        assert_eq!(learn(&mut names, 2, "rumormill/1", "127.0.0.1:8082"), ":8082");
+        assert_eq!(learn(&mut names, 3, "other/1 (not a name)", "192.0.2.1:8080"), "192.0.2.1:8080");
+    }
+
+    #[test]
+    fn peer_cannot_take_the_name_of_another() {
+        let mut names = Names::new(&["alice".to_owned()]);
+        assert_eq!(learn(&mut names, 1, "x (Alice)", "127.0.0.1:1"), "Alice#0101");
+        assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob");
+        assert_eq!(learn(&mut names, 3, "x (bob)", "127.0.0.1:3"), "bob#0303");
+        assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob", "it keeps its name when it returns");
+    }
+}

@@ -1,0 +1,42 @@
+//! The order of the help pages: what most users need comes first.
+
+use clap::{Arg, Command};
+use std::fmt::Write;
+
+/// The subcommands by what users want to do.
+pub const GROUPS: [(&str, &[&str]); 4] = [
+    ("Run", &["node", "cluster", "watch", "status", "web"]),
+    ("Pay", &["wallet", "faucet", "pay", "bump", "cancel", "balance", "history"]),
+    ("Experiment", &["lesson", "preset", "sweep", "compare", "replay"]),
+    ("Tools", &["store", "plot", "completions"]),
+];
+
+/// Columns of the name of a subcommand, with the gap behind it.
+const NAME_COLUMNS: usize = 13;
+
+/// Lists the subcommands in groups. Clap has only one heading for them.
+pub fn group_commands(program: Command) -> Command {
+    let (heading, literal) = (*program.get_styles().get_header(), *program.get_styles().get_literal());
+    let mut template = "{about-with-newline}\n{usage-heading} {usage}\n\n".to_owned();
+    for (title, names) in GROUPS {
+        let mut rows = String::new();
+        // A build without a feature lacks some of them.
+        for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
+            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+            let _ = writeln!(rows, "  {literal}{:NAME_COLUMNS$}{literal:#}{about}", command.get_name());
+        }
+        if !rows.is_empty() {
+            let _ = writeln!(template, "{heading}{title}:{heading:#}\n{rows}");
+        }
+    }
+    program.help_template(format!("{template}{heading}Options:{heading:#}\n{{options}}{{after-help}}"))
+}
+
+/// Shows an argument in `-h` only if it has one of these short texts. `--help` keeps all arguments with their whole texts.
+pub fn shorten(argument: Arg, texts: &[(&str, &'static str)]) -> Arg {
+    let text = texts.iter().find(|(id, _)| argument.get_id() == id).map(|(_, text)| *text);
+    match text.zip(argument.get_help().cloned()) {
+        Some((short, whole)) => argument.long_help(whole).help(short),
+        None => argument.hide_short_help(true),
+    }
+}

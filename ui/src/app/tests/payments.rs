@@ -1,0 +1,90 @@
+//! The Payments view, and the form to pay.
+
+use super::*;
+use rumormill_scenario::state::model::{AccountId, ChainId, Payment, PaymentStatus, PaymentStep, Rival, Transfer, TxId};
+
+/// A single node with a peer that calls itself alice.
+fn node_with_alice() -> Snapshot {
+    let mut snapshot = snapshots::single_node(snapshots::TICK);
+    snapshot.controls.peers = true;
+    let alice = &mut snapshot.nodes[0].peers[0];
+    (alice.name, alice.id) = ("alice".to_owned(), "ab".repeat(32));
+    snapshot
+}
+
+fn payment(number: u8, fee: u64, status: PaymentStatus) -> Payment {
+    let (from, to, at) = (AccountId([0xab; 32]), AccountId([0xcd; 32]), Duration::from_secs(number.into()));
+    Payment {
+        id: TxId([number; 32]),
+        transfer: Transfer { chain: ChainId(1), from, to, amount: 1_250, fee, nonce: number.into() },
+        at,
+        sent_by: None,
+        is_kept: false,
+        is_received: false,
+        reached: (1, Duration::ZERO),
+        status,
+        node: 0,
+        steps: vec![PaymentStep { at, status: PaymentStatus::Pending }, PaymentStep { at, status }],
+        warns_until: None,
+    }
+}
+
+#[test]
+fn own_payments_come_first_and_waiting_ones_by_fee() {
+    let mut snapshot = node_with_alice();
+    let own = Payment { is_kept: true, ..payment(0x11, 1, PaymentStatus::Returned) };
+    let payments = [
+        payment(0x44, 9, PaymentStatus::Dropped),
+        payment(0x33, 1, PaymentStatus::Pending),
+        payment(0x22, 5, PaymentStatus::Pending),
+        own,
+    ];
+    snapshot.payments = payments.map(Arc::new).into();
+    assert_pages("payments", &snapshot, "9");
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "9");
+    let page = text(&drawn(&mut app, 80, 24));
+    let rows = ["11111111", "22222222", "33333333", "44444444"].map(|id| page.find(id).unwrap());
+    assert!(rows.is_sorted() && page.contains("lost its block in a reorg"), "{page}");
+}
+
+#[test]
+fn name_of_a_peer_is_paid_after_its_account_is_confirmed() {
+    let paid = UserCommand::Pay { node: 0, to: "ab".repeat(32), name: "alice".to_owned(), amount: 1_250, fee: 5 };
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());
+    press(&mut app, ":pay al");
+    press_code(&mut app, KeyCode::Tab);
+    assert_eq!(press(&mut app, " 12.50 0.05\n"), None);
+    assert!(text(&drawn(&mut app, 80, 24)).contains("Pay 12.50 to alice, account abababababababab"));
+    assert_eq!(press(&mut app, "\n"), Some(paid));
+    assert!(press(&mut app, ":pay abababab 1\n").is_some(), "an id is no claim");
+}
+
+#[test]
+fn form_stays_open_until_it_is_right() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());
+    press(&mut app, "$abababab");
+    press_code(&mut app, KeyCode::Tab);
+    assert_eq!(press(&mut app, "2x\n"), None);
+    assert!(text(&drawn(&mut app, 80, 24)).contains("the amount is a number of coins"));
+    press_code(&mut app, KeyCode::Backspace);
+    assert!(matches!(press(&mut app, "\n"), Some(UserCommand::Pay { amount: 200, fee: 1, .. })));
+}
+
+#[test]
+fn reorg_names_a_reversed_payment_and_its_rival() {
+    let mut snapshot = snapshots::cluster(8, snapshots::TICK);
+    let to = AccountId([0xef; 32]);
+    let reversed = payment(0x11, 1, PaymentStatus::Reversed { by: Some(Rival { id: TxId([0x22; 32]), to }) });
+    let reorg = Arc::make_mut(&mut snapshot.reorgs[0]);
+    reorg.old.blocks.truncate(1);
+    (reorg.old.blocks[0].transactions, reorg.old.blocks[0].transfers) = (1, Some([reversed.transfer].into()));
+    reorg.new.blocks[0].transfers = Some([Transfer { to, ..reversed.transfer }].into());
+    snapshot.payments = vec![Arc::new(reversed)];
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "6ww\n");
+    let page = text(&drawn(&mut app, 200, 40));
+    for part in ["1 dropped: 1 reversed", "payment 11111111 of 12.50", "22222222 pays efefefef instead"] {
+        assert!(page.contains(part), "{part}:\n{page}");
+    }
+}

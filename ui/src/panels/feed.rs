@@ -1,0 +1,78 @@
+//! The rows of relayed messages for a single node. It does not know their paths, so they say what a message is and who sent it.
+
+use super::payments;
+use crate::app::state::RenderContext;
+use crate::widgets::line_writer::width;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{Payment, PaymentStatus, Relay, RelayKind, Snapshot};
+use rumormill_scenario::values::format;
+
+/// Columns of the time and the kind.
+const START: usize = 17;
+/// Columns of the sender and of the number of duplicates.
+const FROM: usize = 11;
+const DUPLICATES: usize = 5;
+
+fn text_columns(row: Rect) -> usize {
+    usize::from(row.width).saturating_sub(START + FROM + DUPLICATES + 1)
+}
+
+pub(super) fn draw_header(ctx: &mut RenderContext<'_>, row: Rect) {
+    let style = ctx.theme.label;
+    let mut writer = ctx.line(row);
+    writer.skip(1).right(8, "time", style).skip(1).left(7, "kind", style).left(text_columns(row), "what", style);
+    writer.left(FROM, "from", style).right(DUPLICATES, "dups", style);
+}
+
+pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, kind_style: Style) {
+    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let payment = (relay.kind == RelayKind::Transaction).then(|| find_payment(snapshot, relay)).flatten();
+    let state = payment.map(|payment| (payments::state(snapshot, payment), payments::status_style(ctx, &payment.status)));
+    let text = payment.map_or_else(|| describe(snapshot, relay), |payment| describe_payment(snapshot, payment));
+    let mut writer = ctx.line(row);
+    writer.skip(1).right(8, &format::moment(relay.at), theme.label).skip(1).left(7, relay.kind.into_str(), kind_style);
+    if !matches!(relay.kind, RelayKind::Block | RelayKind::Transaction | RelayKind::Message) {
+        writer.put(&text, theme.text);
+        return;
+    }
+    match state.filter(|(state, _)| width(&text) + width(state) + 3 <= text_columns(row)) {
+        Some((state, style)) => writer.put(&text, theme.text).skip(2).put(&state, style).column(START + text_columns(row)),
+        None => writer.left(text_columns(row), &text, theme.text),
+    };
+    let from = relay.path.iter().rev().nth(1).map_or("this node", String::as_str);
+    let duplicates = relay.drops.iter().find(|(reason, _)| reason == "duplicate").map_or(0, |(_, count)| *count);
+    writer.left(FROM, from, theme.label).right(DUPLICATES, &format::count(duplicates), theme.label);
+}
+
+fn find_payment<'a>(snapshot: &'a Snapshot, relay: &Relay) -> Option<&'a Payment> {
+    snapshot.payments.iter().map(|payment| &**payment).find(|payment| payment.id.short() == relay.id)
+}
+
+fn describe_payment(snapshot: &Snapshot, payment: &Payment) -> String {
+    let transfer = &payment.transfer;
+    let (amount, from) = (format::coins(transfer.amount), snapshot.account_name(&transfer.from));
+    match payment.status {
+        PaymentStatus::Confirmed { .. } if payment.is_received => format!("received {amount} from {from}"),
+        _ => format!("{from} pays {} {amount}", snapshot.account_name(&transfer.to)),
+    }
+}
+
+fn describe(snapshot: &Snapshot, relay: &Relay) -> String {
+    let own = snapshot.nodes.first().map(|node| &node.name);
+    let peer = relay.path.iter().find(|name| Some(*name) != own).map_or("", String::as_str);
+    let note = &relay.note;
+    match relay.kind {
+        RelayKind::Block => {
+            let height = relay.height.unwrap_or_default();
+            let block = snapshot.chain.iter().rev().find(|block| block.id == relay.id);
+            block.map_or_else(|| format!("block {height}"), |block| format!("block {height} mined by {}", block.miner))
+        }
+        RelayKind::Transaction => format!("payment {}", relay.id),
+        RelayKind::Message | RelayKind::Reorg => note.clone(),
+        RelayKind::Peers => format!("{peer} sent {note}"),
+        RelayKind::Connect => format!("{peer} joined"),
+        RelayKind::Disconnect => format!("{peer} left: {note}"),
+        RelayKind::Ban => format!("banned {peer}: {note}"),
+    }
+}

@@ -1,0 +1,188 @@
+//! The list of payments, the life of one, and the balances of the nodes.
+
+use super::relays::contains;
+use crate::app::state::{Hit, RenderContext, UiState};
+use crate::input::keys::Requires;
+use crate::widgets::frame::filter_note;
+use crate::widgets::layout;
+use crate::widgets::line_writer::wrap;
+use crate::widgets::list::{Cursor, Scroll};
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::describe_status;
+use rumormill_scenario::state::model::{AccountId, Payment, PaymentStatus, Snapshot, TxId};
+use rumormill_scenario::values::format;
+use std::cmp::Reverse;
+
+/// Columns of a time.
+const TIME: usize = 8;
+/// Columns of an amount.
+const AMOUNT: usize = 9;
+/// Columns of a row apart from the two names.
+const OTHER_COLUMNS: usize = 60;
+
+#[derive(Default)]
+pub(crate) struct Payments {
+    pub filter: String,
+    cursor: Cursor<TxId>,
+}
+
+impl Payments {
+    /// First those that a user waits for or was warned of, then those that wait, by fee, and then the others, the newest first.
+    fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Payment> {
+        let snapshot = &*ui.snapshot;
+        let matches = |payment: &&Payment| {
+            let name = |account| contains(&snapshot.account_name(account), &self.filter);
+            let text = || contains(&payment.id.short(), &self.filter) || contains(&state(snapshot, payment), &self.filter);
+            self.filter.is_empty() || text() || name(&payment.transfer.from) || name(&payment.transfer.to)
+        };
+        let mut payments: Vec<&Payment> = snapshot.payments.iter().map(|payment| &**payment).filter(matches).collect();
+        payments.sort_by_key(|payment| {
+            let fee = payment.status.is_waiting().then_some(payment.transfer.fee);
+            Reverse((payment.needs_attention(snapshot.clock.elapsed), fee))
+        });
+        payments
+    }
+
+    pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Payment> {
+        let payments = self.matching(ui);
+        payments.get(self.cursor.position(&payments, |payment| payment.id)).copied()
+    }
+
+    pub fn step(&mut self, ui: &UiState, by: isize) {
+        self.cursor.step(by, &self.matching(ui), |payment| payment.id);
+    }
+
+    pub fn select(&mut self, ui: &UiState, row: usize) {
+        self.cursor.select(row, &self.matching(ui), |payment| payment.id);
+    }
+
+    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+        let payments = self.matching(ctx.ui);
+        let waiting = payments.iter().filter(|payment| payment.status.is_waiting()).count();
+        let note = ctx.join([Some(format!("{waiting} waiting")), filter_note(&self.filter)]);
+        let inside = ctx.frame(area, "Payments", &note);
+        if payments.is_empty() {
+            let text = match self.filter.is_empty() {
+                false => "no match; Esc clears the filter",
+                true if Requires::Peers.is_met(snapshot) => "none yet; $ opens a form to pay",
+                true => "none yet",
+            };
+            return ctx.placeholder(inside, text);
+        }
+        let names = (usize::from(inside.width).saturating_sub(OTHER_COLUMNS) / 2).clamp(6, 17);
+        let draw_row = |ctx: &mut RenderContext<'_>, at: Rect, cells: [&str; 7], styles: [Style; 7]| {
+            let mut writer = ctx.line(at);
+            writer.skip(1).right(TIME, cells[0], styles[0]).skip(1).left(9, cells[1], styles[1]);
+            writer.left(names, cells[2], styles[2]).left(names, cells[3], styles[3]).right(AMOUNT, cells[4], styles[4]);
+            writer.right(6, cells[5], styles[5]).skip(2).put(cells[6], styles[6]);
+        };
+        let (header, list) = layout::top(inside, u16::from(inside.height > 1));
+        draw_row(ctx, header, ["time", "id", "from", "to", "amount", "fee", "state"], [theme.label; 7]);
+        let (selected, visible) = self.cursor.visible(list.height.into(), &payments, |payment| payment.id);
+        for (at, position) in layout::rows(list, visible) {
+            let (payment, transfer) = (payments[position], &payments[position].transfer);
+            let cells = [
+                &*format::moment(payment.at),
+                &payment.id.short(),
+                &snapshot.account_name(&transfer.from),
+                &snapshot.account_name(&transfer.to),
+                &format::coins(transfer.amount),
+                &format::coins(transfer.fee),
+                &state(snapshot, payment),
+            ];
+            let status = status_style(ctx, &payment.status);
+            draw_row(ctx, at, cells, [theme.label, theme.accent, theme.text, theme.text, theme.title, theme.label, status]);
+            ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
+        }
+    }
+}
+
+/// The status of a payment in a few words: `block 8, 3 deep`.
+pub(crate) fn state(snapshot: &Snapshot, payment: &Payment) -> String {
+    match payment.status {
+        PaymentStatus::Confirmed { height, .. } => return format!("block {height}, {} deep", snapshot.confirmations(payment)),
+        PaymentStatus::Pending => "waiting",
+        PaymentStatus::Queued => "queued",
+        PaymentStatus::Returned => "waiting again",
+        PaymentStatus::Unaffordable => "not affordable",
+        PaymentStatus::Replaced { .. } => "replaced",
+        PaymentStatus::Conflict { .. } => "in conflict",
+        PaymentStatus::Reversed { .. } => "reversed",
+        PaymentStatus::Dropped => "dropped",
+        PaymentStatus::Unknown => "unknown",
+    }
+    .to_owned()
+}
+
+pub(crate) fn status_style(ctx: &RenderContext<'_>, status: &PaymentStatus) -> Style {
+    match status {
+        PaymentStatus::Confirmed { .. } => ctx.theme.ok,
+        PaymentStatus::Pending | PaymentStatus::Queued => ctx.theme.busy,
+        PaymentStatus::Reversed { .. } | PaymentStatus::Conflict { .. } => ctx.theme.bad,
+        _ => ctx.theme.warn,
+    }
+}
+
+/// Draws each status that a payment has had. If they do not all fit, the latest ones are shown.
+pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option<&Payment>) {
+    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let Some(payment) = payment else {
+        let inside = ctx.frame(area, "Life of a payment", "");
+        return ctx.placeholder(inside, "none is selected");
+    };
+    let name = |account: &AccountId| snapshot.account_name(account).into_owned();
+    let transfer = &payment.transfer;
+    let note = format!("{} from {} to {}", format::coins(transfer.amount), name(&transfer.from), name(&transfer.to));
+    let inside = ctx.frame(area, &format!("Life of {}", payment.id.short()), &note);
+    let mut steps = Vec::new();
+    steps.extend(payment.sent_by.map(|node| (Some(payment.at), format!("sent by {}", snapshot.node_name(node)), theme.text)));
+    steps.extend(
+        payment
+            .steps
+            .iter()
+            .map(|step| (Some(step.at), describe_status(transfer, &step.status, &name), status_style(ctx, &step.status))),
+    );
+    let confirmations = snapshot.confirmations(payment);
+    if confirmations > 0 {
+        steps.push((None, format!("has {}", format::plural(confirmations, "confirmation", "confirmations")), theme.text));
+    }
+    let columns = usize::from(inside.width).saturating_sub(TIME + 4).max(1);
+    let lines: Vec<_> = steps
+        .iter()
+        .flat_map(|(at, text, style)| {
+            wrap(text, columns).into_iter().enumerate().map(move |(row, line)| (at.filter(|_| row == 0), line, *style))
+        })
+        .collect();
+    for (row, (at, line, style)) in lines[lines.len().saturating_sub(inside.height.into())..].iter().enumerate() {
+        let time = at.map(format::moment).unwrap_or_default();
+        ctx.line(layout::row(inside, row)).skip(1).right(TIME, &time, theme.label).skip(2).put(line, *style);
+    }
+}
+
+/// The balances of the observed nodes. The selected node is the one that pays.
+#[derive(Default)]
+pub(crate) struct Balances(Scroll);
+
+impl Balances {
+    pub fn step(ui: &mut UiState, by: isize) {
+        let nodes = &ui.snapshot.nodes;
+        let position = ui.snapshot.position(ui.node).unwrap_or(0).saturating_add_signed(by);
+        if let Some(index) = nodes.get(position).or(nodes.last()).map(|node| node.index) {
+            ui.select_node(index);
+        }
+    }
+
+    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+        let inside = ctx.frame(area, "Balances", "");
+        let selected = snapshot.position(ctx.ui.node).unwrap_or(0);
+        let visible = self.0.visible_with(selected, inside.height.into(), snapshot.nodes.len());
+        for (at, position) in layout::rows(inside, visible) {
+            let node = &snapshot.nodes[position];
+            ctx.line(at).skip(2).left(16, &node.name, theme.text).right(13, &format::coins(node.balance), theme.title);
+            ctx.finish_row(at, ctx.active && position == selected, Hit::Node(node.index));
+        }
+    }
+}

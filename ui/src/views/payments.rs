@@ -1,0 +1,68 @@
+//! Payments: those that wait and recent ones, the life of one, and the balances.
+
+use super::{Panel, View};
+use crate::app::state::{RenderContext, UiState};
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::Action;
+use crate::panels::payments::{Balances, Payments, draw_life};
+use crate::widgets::layout::{self, Size};
+use ratatui::layout::Rect;
+
+const PAYMENTS: Panel = 0;
+const LIFE: Panel = 1;
+const BALANCES: Panel = 2;
+
+/// Rows of the lower panels, without their frames.
+const LOWER_ROWS: u16 = 7;
+/// Columns of the balances.
+const BALANCES_WIDTH: u16 = 34;
+
+#[derive(Default)]
+pub(crate) struct PaymentsPage {
+    payments: Payments,
+    balances: Balances,
+}
+
+impl View for PaymentsPage {
+    fn step(&mut self, ui: &mut UiState, by: isize) {
+        if ui.focus == BALANCES { Balances::step(ui, by) } else { self.payments.step(ui, by) }
+    }
+
+    fn perform(&mut self, action: Action, _ui: &mut UiState) -> Outcome {
+        if action == Action::Back { Outcome::Back } else { Outcome::Nothing }
+    }
+
+    fn select(&mut self, ui: &mut UiState, row: usize) {
+        self.payments.select(ui, row);
+    }
+
+    fn filter(&mut self, _ui: &UiState) -> Option<&mut String> {
+        Some(&mut self.payments.filter)
+    }
+
+    fn selection_text(&self, ui: &UiState) -> Option<String> {
+        match ui.focus {
+            BALANCES => ui.selected_node().map(|node| node.id.clone()),
+            _ => self.payments.selected(ui).map(|payment| payment.id.to_string()),
+        }
+    }
+
+    fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+        let size = Size::of(ctx.buf.area);
+        let (payments, lower) = layout::bottom(area, (LOWER_ROWS + size.border_rows()).min(area.height / 2));
+        if size != Size::Full {
+            let (life, balances) = layout::bottom(lower, 2);
+            return vec![(PAYMENTS, payments), (LIFE, life), (BALANCES, balances)];
+        }
+        let (life, balances) = layout::left(lower, lower.width.saturating_sub(BALANCES_WIDTH));
+        vec![(PAYMENTS, payments), (LIFE, life), (BALANCES, balances)]
+    }
+
+    fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
+        match panel {
+            PAYMENTS => self.payments.draw(ctx, area),
+            LIFE => draw_life(ctx, area, self.payments.selected(ctx.ui)),
+            _ => self.balances.draw(ctx, area),
+        }
+    }
+}
