@@ -30,7 +30,7 @@ Examples, each in its own terminal:
   rumormill node 8082 8080 --headless    a third one, with plain lines";
 
 /// The arguments that `-h` shows, so that it fits on a screen of 80x24.
-const SHORT_HELP: [(&str, &str); 7] = [
+const SHORT_HELP: [(&str, &str); 8] = [
     ("port", "Port to listen on"),
     ("peers", "Peers to dial, as host:port or as a port of this machine"),
     ("listen", "0.0.0.0 accepts other machines"),
@@ -38,6 +38,7 @@ const SHORT_HELP: [(&str, &str); 7] = [
     ("network", "Keep an experiment apart from the others"),
     ("ephemeral", "Keep everything in memory"),
     ("name", "Name on the dashboards of this node and its peers"),
+    ("traffic", "Send small payments to the peers, this many a second"),
 ];
 
 const DETAILS: &str = "\

@@ -73,6 +73,9 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
         },
     );
     line("peers", format!("{} of {}", status.peers, status.max_peers));
+    if !status.peer_labels.is_empty() {
+        line("", status.peer_labels.join(", "));
+    }
     line("bans", status.bans.to_string());
     line("mempool", format::plural(status.mempool, "transaction", "transactions"));
     line("mining", status.mining.map_or_else(|| "no".to_owned(), |tries| format!("{tries} tries per second")));

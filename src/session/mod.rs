@@ -13,6 +13,7 @@ pub(crate) mod rpc;
 mod runtime;
 pub(crate) mod shutdown;
 pub(crate) mod signals;
+mod traffic;
 
 pub use live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
 pub(crate) use runtime::{start_runtime, thread_count};

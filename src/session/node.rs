@@ -4,6 +4,7 @@ use super::display::DisplayArguments;
 use super::log::{self, LogGuard};
 use super::rpc::{free_address, start_for_node};
 use super::shutdown::{Reason, Shutdown};
+use super::traffic::{Traffic, parse_rate};
 use super::{RunClock, Session, signals, start_runtime, thread_count};
 use crate::config::values::ChainName;
 use crate::config::{Configuration, Settings, chain_spec, data_directories};
@@ -38,12 +39,15 @@ const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
 /// The part of the node that fails if records of the log are lost.
 const LOG: &str = "log";
 
-/// Where a node's events go.
+/// What concerns only this run of a node, and is no part of its configuration.
 #[derive(Debug, clap::Args)]
 pub struct OutputArguments {
     /// Record the run to a new file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
+    /// Send small payments to the peers, this many a second, while the node has more than 10 coins. The key T starts and stops them
+    #[arg(long, value_name = "RATE", value_parser = parse_rate, allow_negative_numbers = true)]
+    traffic: Option<f64>,
     #[command(flatten)]
     display: DisplayArguments,
 }
@@ -118,18 +122,28 @@ async fn run_node(
     let (sender, mut commands) = mpsc::unbounded_channel();
     // The node may have stopped already.
     let on_command = move |command| drop(sender.send(command));
-    session.show(&arguments.display, Abilities { peers: true, ..Abilities::default() }, on_command, shutdown.clone())?;
+    session.show(
+        &arguments.display,
+        Abilities { peers: true, traffic: true, ..Abilities::default() },
+        on_command,
+        shutdown.clone(),
+    )?;
     let (name, reads_traffic) = (session.info.title.clone(), session.reads_traffic());
 
     let mut shut_down = pin!(shutdown.wait());
     let mut traffic = timer::every(TRAFFIC_INTERVAL, Instant::now());
     let mut statistics = timer::every(STATISTICS_INTERVAL, Instant::now() + STATISTICS_INTERVAL);
+    let mut payments = Traffic::new(arguments.traffic);
     let reason = loop {
         tokio::select! {
             biased;
             reason = &mut shut_down => break reason,
             Some(command) = commands.recv() => {
-                if let Some(text) = handle_command(&node, &name, &command) {
+                let text = match command {
+                    UserCommand::ToggleTraffic => Some(format!("{name} {}", payments.toggle())),
+                    _ => handle_command(&node, &name, &command),
+                };
+                if let Some(text) = text {
                     session.outputs.control(RunEvent::Notice { text });
                 }
             }
@@ -139,6 +153,7 @@ async fn run_node(
             },
             _ = traffic.tick(), if reads_traffic => node.command(Command::Read(Counters::Traffic)),
             _ = statistics.tick() => node.command(Command::Read(Counters::Statistics)),
+            () = payments.due() => drop(unless_shut_down(&shutdown, payments.pay(&node)).await),
         }
     };
     if let Some(rpc) = rpc {

@@ -119,7 +119,8 @@ pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliE
     for name in watch.nodes {
         tokio::spawn(follow(name.clone(), watch.token.clone(), aggregator.clone(), remote.clone()));
     }
-    let controls = Abilities { peers: true, joining: true, faults: is_class, ..Abilities::default() };
+    let controls =
+        Abilities { peers: true, joining: is_class || watch.nodes.len() > 1, faults: is_class, ..Abilities::default() };
     session.show(watch.display, controls, on_command, shutdown.clone())?;
 
     let mut shut_down = pin!(shutdown.wait());

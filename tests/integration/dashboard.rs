@@ -329,6 +329,20 @@ fn payment_to_a_new_account_needs_an_answer() {
 }
 
 #[test]
+fn key_starts_payments_to_a_named_peer() {
+    let mut nodes = TestNodes::new();
+    nodes.start(&["0", "--name", "bob", "--ephemeral", "--no-mine"]);
+    let mut terminal =
+        Terminal::run(&["node", "0", &nodes.known[0].address, "--name", "alice", "--ephemeral", "--tries", "50000"]);
+    terminal.wait(TIMEOUT, "the peer and a block", |screen| screen.contains("bob") && screen.contains("mined by alice"));
+    terminal.expect("9", "T starts small payments");
+    terminal.expect("T", "from alice to bob");
+    terminal.press("4/TX\r");
+    terminal.wait(TIMEOUT, "the receiver of a relayed payment", |screen| screen.contains("this node bob"));
+    nodes.wait("a payment", |known| known[0].count("transaction-accepted") > 0);
+}
+
+#[test]
 fn commands_reach_a_watched_node() {
     let directory = tempfile::tempdir().unwrap();
     let directory = directory.path().to_str().unwrap();
@@ -338,12 +352,13 @@ fn commands_reach_a_watched_node() {
     nodes.wait("some coins", |known| known[0].height() >= 2);
     let id = nodes.known[1].id.parse::<NodeId>().unwrap().short();
     let mut terminal = Terminal::run(&["watch", directory]);
-    terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.contains("alice") && screen.contains("1/40"));
+    terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.contains("Peers of alice") && screen.contains("> bob"));
     terminal.expect(":publish\r", "alice publishes a message");
     terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, account {id}"));
     terminal.expect("\r", "alice pays 1.50 coins to bob");
     terminal.expect(&format!(":ban {id} 5m\r"), "alice bans bob");
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);
+    terminal.wait(TIMEOUT, "the ban as a notice", |screen| screen.contains("◦ bob banned by alice"));
     terminal.expect(":kill\r", "not available in this run");
     terminal.press("q");
     terminal.assert_ends_with_terminal_restored();

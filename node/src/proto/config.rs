@@ -54,8 +54,9 @@ pub struct Config {
     /// Of two branches with equal work, the node continues on one that ends with a block of these miners, sorted by account. For
     /// experiments: normally it continues on the first one.
     pub preferred_miners: Arc<[AccountId]>,
-    /// Whether the node emits [`Event::Transfers`](super::Event::Transfers) for received blocks too, and
-    /// [`Event::Payment`](super::Event::Payment) for the payments of others. For a node whose peers are not observed.
+    /// Whether the node emits [`Event::Transfers`](super::Event::Transfers) for received blocks too,
+    /// [`Event::Payment`](super::Event::Payment) for the payments of others, and [`Event::Relayed`](super::Event::Relayed). For a
+    /// node whose peers are not observed.
     pub reports_transfers: bool,
     /// Intervals and deadlines.
     pub timing: Timing,

@@ -234,6 +234,14 @@ pub enum Event {
         /// Its transfers, in the order of the block.
         transfers: Vec<Transfer>,
     },
+    /// The node passed on a block or a transaction, in full or as an announcement. Emitted only with
+    /// [`Config::reports_transfers`](super::Config).
+    Relayed {
+        /// The block or the transaction.
+        id: Hash256,
+        /// The connections with the peers that did not have it.
+        to: Vec<ConnectionId>,
+    },
     /// A peer added a block of this node to its main chain. Emitted once for each of them.
     BlockAccepted {
         /// The block.

@@ -232,6 +232,7 @@ mod tests {
                     nonce: 3,
                 }],
             },
+            Event::Relayed { id: rumormill_node::chain::Hash256([9; 32]), to: vec![connection] },
             Event::TipChanged { id: block, height: 1, balance: 5, transactions: 6 },
             Event::Reorg { depth: 2, fork_height: 3, old_tip: block, new_tip: block },
             Event::BlockInvalid {

@@ -44,6 +44,7 @@ pub fn supported_controls(engine: EngineKind, readonly: bool) -> Abilities {
         step: is_simulation,
         speed: is_simulation,
         joining: false,
+        traffic: false,
     }
 }
 

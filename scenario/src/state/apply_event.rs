@@ -11,7 +11,7 @@ use super::relays::{Arrival, Item, Source, add_reorg, count_drop};
 use super::run_state::RunState;
 use crate::values::format::plural;
 use rumormill_node::chain::{Hash256, NodeId};
-use rumormill_node::proto::{DropReason, Event, OutboxStats, PeerTraffic, host_name};
+use rumormill_node::proto::{BanReason, DropReason, Event, OutboxStats, PeerTraffic, host_name};
 use rumormill_node::util::sanitize;
 use std::time::Duration;
 
@@ -99,11 +99,11 @@ impl RunState {
                     format!(", reputation {} -> {}", text(change.value - change.delta), text(change.value))
                 });
                 let (name, id) = (self.names.peer(peer), peer.to_string());
-                self.add_ban(at, index, Ban { name, id, reason: reason.to_string(), until: at.saturating_add(*time) }, &note);
+                self.add_ban(at, index, ban(name, id, reason, at.saturating_add(*time)), &note);
             }
             Event::AddressBanned { address, reason, time } => {
                 let (name, id) = (host_name(*address), address.to_string());
-                self.add_ban(at, index, Ban { name, id, reason: reason.to_string(), until: at.saturating_add(*time) }, "");
+                self.add_ban(at, index, ban(name, id, reason, at.saturating_add(*time)), "");
             }
             Event::Unbanned { peer } => {
                 // The node forgets the reputation too.
@@ -142,6 +142,10 @@ impl RunState {
                 view.node.transactions = *transactions;
             }
             Event::Transfers { id, transfers } => self.tree.set_transfers(id, transfers),
+            Event::Relayed { id, to } => {
+                let receivers = to.iter().filter_map(|connection| view.connections.get(*connection));
+                self.relays.add_receivers(id, receivers.map(|connection| &connection.peer.name));
+            }
             Event::Reorg { depth, fork_height, old_tip, new_tip } => {
                 self.base.totals.reorgs += 1;
                 let (count, deepest) = view.node.reorgs;
@@ -286,6 +290,10 @@ impl RunState {
             _ => {}
         }
     }
+}
+
+fn ban(name: String, id: String, reason: &BanReason, until: Duration) -> Ban {
+    Ban { name, id, reason: reason.to_string(), until, is_by_user: *reason == BanReason::UserRequest }
 }
 
 fn block_line(at: Duration, id: String, height: u64, transactions: usize, size: usize, difficulty: u64) -> BlockLine {

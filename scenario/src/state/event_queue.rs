@@ -165,6 +165,7 @@ fn is_low_priority(event: &Event) -> bool {
             | Event::TransactionAccepted { .. }
             | Event::Payment { status: PaymentStatus::Pending, is_kept: false, .. }
             | Event::Transfers { .. }
+            | Event::Relayed { .. }
             | Event::Dropped { .. }
             | Event::RequestSent { .. }
             | Event::Mining { .. }

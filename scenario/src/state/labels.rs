@@ -54,6 +54,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
         Event::StoredBlocks { .. }
         | Event::Transfers { .. }
+        | Event::Relayed { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }
@@ -193,6 +194,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::Stopped => "stopped".to_owned(),
         Event::StoredBlocks { .. }
         | Event::Transfers { .. }
+        | Event::Relayed { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }

@@ -91,6 +91,9 @@ pub struct NodeStatus {
     pub sync: SyncStatus,
     /// Connected peers.
     pub peers: usize,
+    /// What they are called: the names that they claim, or else their addresses.
+    #[serde(default)]
+    pub peer_labels: Vec<String>,
     /// Limit of connected peers.
     pub max_peers: u32,
     /// Banned peers and IP addresses.
@@ -170,6 +173,7 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
         tip_age: snapshot.clock.elapsed.saturating_sub(node.tip_since).as_secs(),
         sync: SyncStatus::of(node),
         peers: ready_peers(node),
+        peer_labels: node.peers.iter().filter(|peer| peer.is_ready).map(|peer| peer.name.clone()).collect(),
         max_peers: node.max_peers,
         bans: node.bans.len(),
         mempool: node.mempool.0,

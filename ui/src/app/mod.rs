@@ -298,6 +298,7 @@ impl App {
                 }
             }
             Action::Publish => return Some(UserCommand::Publish(self.ui.node)),
+            Action::Traffic => return Some(UserCommand::ToggleTraffic),
             Action::Pay => self.popup = Some(payment::form(&self.ui)),
             Action::NextView => self.open(self.current.step(1, &self.ui.snapshot), false),
             Action::PreviousView => self.open(self.current.step(ViewId::ALL.len() - 1, &self.ui.snapshot), false),

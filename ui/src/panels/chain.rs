@@ -189,7 +189,7 @@ fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainB
         };
         let transactions = known(block.size, || format::count(block.transactions.into()));
         let size = known(block.size, || format::bytes(block.size));
-        let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(block.at));
+        let age = known(block.size, || format::duration(ctx.snapshot.clock.elapsed.saturating_sub(block.at)));
         [
             Column::number(0, "height", heights).cell(block.height.to_string(), title),
             Column::text(0, " id", 10).cell(format!(" {}", block.id), marker(theme, ctx.glyphs.set, block.place).1),
@@ -198,7 +198,7 @@ fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainB
             Column::number(5, "txs", format::COUNT_WIDTH + 1).cell(transactions, text),
             Column::number(6, "size", format::BYTES_WIDTH + 1).cell(size, theme.label),
             Column::number(4, "age", format::DURATION_WIDTH + 1).cell(age, theme.label),
-            Column::text(1, "  tip of", 15).cell(format!("  {tips}"), text),
+            Column::text(1, "  tip of", if ctx.snapshot.is_single() { 0 } else { 15 }).cell(format!("  {tips}"), text),
         ]
     }
 }

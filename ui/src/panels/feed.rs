@@ -1,4 +1,5 @@
-//! The rows of relayed messages for a single node. It does not know their paths, so they say what a message is and who sent it.
+//! The rows of relayed messages for a single node. It does not know their paths, so they say what a message is, who
+//! sent it, and who got it next.
 
 use super::payments;
 use crate::app::state::RenderContext;
@@ -11,18 +12,23 @@ use rumormill_scenario::values::format;
 /// Columns of the time and the kind.
 const START: usize = 17;
 /// Columns of the sender and of the number of duplicates.
-const FROM: usize = 11;
+const FROM: usize = 10;
 const DUPLICATES: usize = 5;
 
+/// Columns of the receivers. Wide panels have room for several names.
+fn to_columns(row: Rect) -> usize {
+    if row.width >= 100 { 24 } else { 9 }
+}
+
 fn text_columns(row: Rect) -> usize {
-    usize::from(row.width).saturating_sub(START + FROM + DUPLICATES + 1)
+    usize::from(row.width).saturating_sub(START + FROM + to_columns(row) + DUPLICATES + 1)
 }
 
 pub(super) fn draw_header(ctx: &mut RenderContext<'_>, row: Rect) {
     let style = ctx.theme.label;
     let mut writer = ctx.line(row);
     writer.skip(1).right(8, "time", style).skip(1).left(7, "kind", style).left(text_columns(row), "what", style);
-    writer.left(FROM, "from", style).right(DUPLICATES, "dups", style);
+    writer.left(FROM, "from", style).left(to_columns(row), "to", style).right(DUPLICATES, "dups", style);
 }
 
 pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, kind_style: Style) {
@@ -42,7 +48,23 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, ki
     };
     let from = relay.path.iter().rev().nth(1).map_or("this node", String::as_str);
     let duplicates = relay.drops.iter().find(|(reason, _)| reason == "duplicate").map_or(0, |(_, count)| *count);
-    writer.left(FROM, from, theme.label).right(DUPLICATES, &format::count(duplicates), theme.label);
+    let to = match relay.sent_to.join(", ") {
+        names if names.is_empty() => "--".to_owned(),
+        names if width(&names) < to_columns(row) => names,
+        _ => format::plural(relay.sent_to.len() as u64, "peer", "peers"),
+    };
+    writer.left(FROM, from, theme.label).left(to_columns(row), &to, theme.label).right(
+        DUPLICATES,
+        &format::count(duplicates),
+        theme.label,
+    );
+}
+
+/// Moves the payments that a user waits for, or was warned of, to the top.
+pub(super) fn pin_payments(snapshot: &Snapshot, relays: &mut [&Relay]) {
+    let pinned = snapshot.payments.iter().filter(|payment| payment.needs_attention(snapshot.clock.elapsed));
+    let pinned: Vec<String> = pinned.map(|payment| payment.id.short()).collect();
+    relays.sort_by_key(|relay| !pinned.contains(&relay.id));
 }
 
 fn find_payment<'a>(snapshot: &'a Snapshot, relay: &Relay) -> Option<&'a Payment> {

@@ -38,7 +38,7 @@ const MIN_BAR: usize = 5;
 const MAX_BAR: usize = 13;
 
 /// Returns a function for the cells of a peer. Their columns have room for those of all peers. Its last argument is the free width.
-fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> [Cell<'a>; 14] {
+fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> [Cell<'a>; 15] {
     let longest = |text: fn(&Peer) -> &str| node.peers.iter().map(|peer| width(text(peer))).max().unwrap_or(0);
     let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 17 } else { 23 };
     let heights = node.peers.iter().map(|peer| peer.height).max().unwrap_or(0).to_string().len().max(6) + 1;
@@ -77,6 +77,8 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
                 .cell(format!("{:.0}", peer.reputation), if free >= MIN_BAR { reputation_style } else { theme.text }),
             Column::number(7, "", 0).bar(peer.reputation + 100.0, 200.0, reputation_style),
             Column::text(2, " last change", LAST_CHANGE + 1).cell(last_change, change_style),
+            Column::number(3, "up", format::DURATION_WIDTH + 1)
+                .cell(format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at)), theme.label),
             Column::text(4, " address", addresses).cell(format!(" {}", peer.address), theme.text),
             Column::text(8, "version", 16).cell(if peer.agent.is_empty() { "--" } else { &peer.agent }, theme.label),
         ]
@@ -84,7 +86,7 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
 }
 
 /// Gives the free width to the bar for the reputation, and then to its last change.
-fn stretch(columns: &mut [Column; 14], free: usize) {
+fn stretch(columns: &mut [Column; 15], free: usize) {
     let bar = if free >= MIN_BAR { free.min(MAX_BAR) } else { 0 };
     columns[10].width = bar;
     if columns[11].width > 0 {
@@ -93,7 +95,8 @@ fn stretch(columns: &mut [Column; 14], free: usize) {
 }
 
 /// The titles of the columns that can be hidden.
-const TITLES: &[&str] = &["id", "dir", "state", "height", "RTT", "in/s", "out/s", "rep", "last change", "address", "version"];
+const TITLES: &[&str] =
+    &["id", "dir", "state", "height", "RTT", "in/s", "out/s", "rep", "last change", "up", "address", "version"];
 
 pub(crate) struct Peers {
     pub table: Table,

@@ -81,6 +81,9 @@ impl Relays {
         };
         let matches = |relay: &&Relay| is_kind(relay) && passed_node(relay) && matches(relay, &self.filter);
         let mut matching: Vec<&Relay> = ui.snapshot.relays.iter().map(|relay| &**relay).filter(matches).collect();
+        if ui.snapshot.is_single() {
+            feed::pin_payments(&ui.snapshot, &mut matching);
+        }
         if self.is_short && self.filter.is_empty() {
             // One row for a node that all its peers ban.
             let mut banned = BTreeSet::new();

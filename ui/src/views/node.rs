@@ -180,7 +180,7 @@ fn areas_of_single_node(ctx: &RenderContext<'_>, area: Rect, node: &model::Node)
     let (problems, rest) = layout::top(area, problem_rows);
     let (rest, chain) = layout::bottom(rest, border + if size == Size::Full { CARD_ROWS } else { CARD_ROWS - 1 });
     let (peers, middle) = layout::top(rest, rows(peer_rows(node), border + 1).min(rest.height / 2));
-    let (relays, side) = layout::left(middle, if size == Size::Full { layout::share(middle.width, 64) } else { middle.width });
+    let (relays, side) = layout::left(middle, if size == Size::Full { layout::share(middle.width, 65) } else { middle.width });
     let (traffic, details) = layout::bottom(side, if side.height >= DETAIL_ROWS + CHART_ROWS { DETAIL_ROWS } else { 0 });
     vec![(PEERS, peers), (RELAYS, relays), (CHAIN, chain), (TRAFFIC, traffic), (DETAILS, details), (PROBLEMS, problems)]
 }

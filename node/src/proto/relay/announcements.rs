@@ -5,7 +5,7 @@
 //! later, for nodes that missed it.
 
 use super::Relay;
-use crate::chain::{Mempool, Transaction, TxId};
+use crate::chain::{Hash256, Mempool, Transaction, TxId};
 use crate::proto::ConnectionId;
 use crate::proto::context::Context;
 use crate::proto::limits::{FULL_LINKS, LATE_ANNOUNCEMENT, SEEN_IDS, TRANSACTIONS_BYTES};
@@ -89,6 +89,9 @@ impl Relay {
                     batches.entry(std::mem::take(queue)).or_default().push(*connection);
                 }
             }
+        }
+        for (ids, to) in in_full.iter().chain(&announced) {
+            ids.iter().for_each(|id| cx.report_relayed(Hash256(id.0), to));
         }
         for (ids, to) in in_full {
             // Some may have been mined meanwhile.

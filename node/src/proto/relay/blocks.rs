@@ -27,6 +27,7 @@ impl Relay {
                 peer.sync.note_announcement(id, block.header.height);
             }
         }
+        cx.report_relayed(Hash256(id.0), &full);
         if is_own_proof {
             let accepts = |connection: &mut ConnectionId| {
                 peers.get(connection).is_some_and(|peer| peer.capabilities.has(Capabilities::ACCEPTANCE))

@@ -342,7 +342,8 @@ fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let unban = if snapshot.controls.faults { ", and n to end one" } else { "" };
         let text = format!("{} banned by {}{more} for {left}: {}", ban.name, node.name, ban.reason);
         let keys = format!("Press Enter, then 3 to see the bans{unban}");
-        report_with_keys(problems, ProblemKind::Banned(id.to_owned()), Severity::Warning, Subject::Node(node.index), text, &keys);
+        let severity = if banned_by.iter().all(|(_, ban)| ban.is_by_user) { Severity::Notice } else { Severity::Warning };
+        report_with_keys(problems, ProblemKind::Banned(id.to_owned()), severity, Subject::Node(node.index), text, &keys);
     }
 }
 

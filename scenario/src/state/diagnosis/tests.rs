@@ -368,7 +368,8 @@ fn node_without_peers_is_reported_once() {
 #[test]
 fn bans_of_the_same_peer_are_reported_once() {
     let mut snapshot = healthy();
-    let ban = Ban { name: "n1".into(), id: "1".into(), reason: "malformed frame".into(), until: seconds(NOW + 600) };
+    let ban =
+        Ban { name: "n1".into(), id: "1".into(), reason: "malformed frame".into(), until: seconds(NOW + 600), is_by_user: false };
     for position in [0, 2, 3] {
         snapshot.nodes[position].bans.push(ban.clone());
     }

@@ -19,6 +19,8 @@ pub struct Abilities {
     pub speed: bool,
     /// More nodes can join the run.
     pub joining: bool,
+    /// Start and stop small payments from a node to its peers.
+    pub traffic: bool,
 }
 
 /// A command from the user, by the dashboard or RPC.
@@ -50,6 +52,8 @@ pub enum UserCommand {
     Topology(ClassTopology),
     /// Publish a test message from a node.
     Publish(u32),
+    /// Start or stop small payments from a single node to its peers.
+    ToggleTraffic,
     /// Pay from the account of a node.
     Pay {
         node: u32,

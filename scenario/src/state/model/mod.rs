@@ -339,6 +339,8 @@ pub struct Ban {
     pub id: String,
     pub reason: String,
     pub until: Duration,
+    /// The user asked for it.
+    pub is_by_user: bool,
 }
 
 /// A peer that is not observed itself.
@@ -537,6 +539,8 @@ pub struct Relay {
     pub seen: (u32, u32),
     /// Arrivals in order; only for blocks and transactions.
     pub hops: Vec<Hop>,
+    /// Names of the peers that it was passed on to. Nodes of a cluster do not report them.
+    pub sent_to: Vec<String>,
     /// Copies that nodes did not relay, by reason.
     pub drops: Vec<(String, u64)>,
     /// Details such as `14 addresses` or `depth 2`.

@@ -116,6 +116,18 @@ impl Relays {
         }
     }
 
+    /// Records the peers that a node passed an item on to.
+    pub fn add_receivers<'a>(&mut self, id: &Hash256, names: impl Iterator<Item = &'a String>) {
+        let key = Some(id_prefix(&id.0));
+        let Some(trace) = self.lists.iter_mut().flatten().find(|trace| trace.key == key) else { return };
+        let sent_to = &mut trace.relay.sent_to;
+        for name in names {
+            if sent_to.len() < MAX_HOPS && !sent_to.contains(name) {
+                sent_to.push(name.clone());
+            }
+        }
+    }
+
     /// Adds an entry that is not traced.
     pub fn add_note(&mut self, at: Duration, kind: RelayKind, path: Vec<String>, note: String) {
         let is_about_peers = matches!(kind, RelayKind::Peers | RelayKind::Connect | RelayKind::Disconnect);

@@ -161,6 +161,17 @@ fn path_starts_at_an_external_peer() {
 }
 
 #[test]
+fn each_receiver_of_a_relayed_payment_is_listed_once() {
+    let mut run = Run::new(1);
+    run.connect_end(0, 0, id(71), 2, Direction::Inbound);
+    run.event(1_100, 0, Event::TransactionAccepted { id: transaction(3), from: None });
+    for _ in 0..2 {
+        run.event(1_300, 0, Event::Relayed { id: Hash256(transaction(3).0), to: vec![ConnectionId(2)] });
+    }
+    assert_eq!(run.snapshot(2_000).relays[0].sent_to, [":8071"]);
+}
+
+#[test]
 fn transactions_do_not_displace_blocks() {
     let mut run = row();
     run.mined(1, 0, 7, 1);

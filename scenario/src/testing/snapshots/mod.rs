@@ -198,6 +198,7 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
                         id: id(99),
                         reason: "reputation -52: malformed frame".into(),
                         until: seconds(tick + 588),
+                        is_by_user: false,
                     }]
                 } else {
                     Vec::new()
@@ -286,7 +287,7 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
         timeline: if has_problems { timeline(tick) } else { Vec::new() },
         expectations: if has_problems { expectations(tick) } else { Vec::new() },
         messages: messages(tick),
-        controls: Abilities { faults: has_problems, peers: true, pause: true, step: true, speed: true, joining: false },
+        controls: Abilities { faults: has_problems, peers: true, pause: true, step: true, speed: true, ..Abilities::default() },
         logs: logs(tick),
         load: Load { cpu_percent: Some(24.0), lag: Duration::ZERO },
         ..Snapshot::default()

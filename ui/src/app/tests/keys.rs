@@ -378,6 +378,12 @@ fn check_run_key(app: &mut App, action: Action) {
             act(app, Action::Up);
             assert_eq!(act(app, action), None, "a peer is selected again");
         }
+        Action::Traffic => {
+            let mut snapshot = snapshots::single_node(snapshots::TICK);
+            snapshot.controls.traffic = true;
+            app.set_snapshot(Arc::new(snapshot));
+            assert_eq!(act(app, action), Some(UserCommand::ToggleTraffic));
+        }
         Action::Pay => {
             act(app, Action::Show(ViewId::Payments));
             assert_eq!(act(app, action), None);

@@ -134,6 +134,10 @@ static TABLE: &[KeyBinding] = &[
         .requires(Peers)
         .gives_way()
         .help("Opens a form to pay from the account of the selected node"),
+    hint(Action::Traffic, "traffic", &[ch('T')])
+        .requires(Requires::Traffic)
+        .gives_way()
+        .help("Starts or stops small payments from a single node to its peers"),
     peer(Action::Connect, "connect", &[ch('a')]).help("Connects the selected node to an address; asks for the address"),
     peer(Action::Disconnect, "disconnect", &[ch('X')]).help("Closes the connection with the selected peer, which may reconnect"),
     peer(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer; asks for the duration"),

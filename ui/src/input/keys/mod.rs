@@ -37,6 +37,8 @@ pub(crate) enum Action {
     Back,
     /// Opens the form for a payment.
     Pay,
+    /// Starts or stops small payments to the peers.
+    Traffic,
     Topology,
     Ranking,
     Metric,
@@ -133,6 +135,7 @@ pub(crate) enum Requires {
     /// Faults of nodes on this machine.
     Cluster,
     Peers,
+    Traffic,
     Pause,
     Step,
     Speed,
@@ -152,6 +155,7 @@ impl Requires {
             Self::Faults => controls.faults && !is_replay,
             Self::Cluster => controls.faults && !is_replay && snapshot.ranking.is_none(),
             Self::Peers => controls.peers && !is_replay,
+            Self::Traffic => controls.traffic && !is_replay,
             Self::Pause => controls.pause,
             Self::Step => controls.step,
             Self::Speed => controls.speed,
@@ -172,6 +176,7 @@ impl Requires {
             Self::Faults | Self::Cluster if snapshot.controls.peers => "only in a cluster or a class (watch --listen)",
             Self::Faults | Self::Cluster | Self::Peers => "this run is read-only (--readonly)",
             Self::Pause | Self::Step | Self::Speed => "only with --engine simulation, or in a replay",
+            Self::Traffic => "only on the dashboard of `rumormill node`",
             Self::Replay => "only in a replay",
             Self::Class | Self::Members => "only in a class (watch --listen)",
             Self::Live => "not in a replay",
@@ -384,7 +389,8 @@ impl KeyMap {
 
     /// A key that triggers two actions in the same place, and the indices of their bindings.
     fn ambiguous_key(&self) -> Option<(Key, [usize; 2])> {
-        let controls = Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false };
+        let controls =
+            Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false, traffic: true };
         let run = Snapshot { controls, ..Snapshot::default() };
         let class = Snapshot { ranking: Some(Vec::new()), ..run.clone() };
         let replay = Snapshot { recording: Some(Recording::default()), ..class.clone() };

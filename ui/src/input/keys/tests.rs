@@ -6,7 +6,7 @@ fn modes() -> impl Iterator<Item = InputMode> {
 
 /// A run with all controls, and a replay.
 fn snapshots() -> [Snapshot; 2] {
-    let controls = Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false };
+    let controls = Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false, traffic: true };
     let run = Snapshot { controls, ..Snapshot::default() };
     [run.clone(), Snapshot { recording: Some(Recording::default()), ..run }]
 }
