@@ -20,7 +20,7 @@ browser = Browser(work)
 
 
 def events(kind):
-    lines = (line for line in open(f"{work}/class.log") if f'"event":"{kind}"' in line)
+    lines = (line for line in open(f"{work}/class.log") if line.endswith("\n") and f'"event":"{kind}"' in line)
     return [json.loads(line) for line in lines]
 
 
