@@ -46,7 +46,8 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
 
 /// `rpc` is the address of the server that answered.
 fn describe(status: &NodeStatus, rpc: &str) -> String {
-    let mut text = sanitize(&format!("{} · {}", status.name, status.health.to_lowercase())) + "\n\n";
+    let name = status.label.as_ref().unwrap_or(&status.name);
+    let mut text = sanitize(&format!("{name} · {}", status.health.to_lowercase())) + "\n\n";
     let mut line = |label: &str, value: String| {
         // Writing to a string cannot fail.
         let _ = writeln!(text, "{label:<10} {}", sanitize(&value));
@@ -57,8 +58,8 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
     line("id", status.id.clone());
     line("version", status.agent.clone());
     let tip = status.tip.parse::<BlockId>().map_or_else(|_| status.tip.clone(), |id| id.short());
-    let age = format::duration(Duration::from_secs(status.tip_age));
-    line("tip", format!("block {} {}, {age} ago", status.height, tip));
+    let age = status.block_age.map(|age| format!(", mined {} ago", format::duration(Duration::from_secs(age))));
+    line("tip", format!("block {} {tip}{}", status.height, age.unwrap_or_default()));
     line(
         "sync",
         match sync.phase.as_str() {

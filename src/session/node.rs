@@ -118,7 +118,7 @@ async fn run_node(
     let Some(started) = unless_shut_down(&shutdown, start(configuration, arguments, failures, protocols)).await else {
         return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code));
     };
-    let RunningNode { node, mut session, log, rpc, mut instructions, mut follower } = started?;
+    let RunningNode { node, name, mut session, log, rpc, mut instructions, mut follower } = started?;
     let (sender, mut commands) = mpsc::unbounded_channel();
     // The node may have stopped already.
     let on_command = move |command| drop(sender.send(command));
@@ -128,7 +128,7 @@ async fn run_node(
         on_command,
         shutdown.clone(),
     )?;
-    let (name, reads_traffic) = (session.info.title.clone(), session.reads_traffic());
+    let reads_traffic = session.reads_traffic();
 
     let mut shut_down = pin!(shutdown.wait());
     let mut traffic = timer::every(TRAFFIC_INTERVAL, Instant::now());
@@ -168,6 +168,8 @@ async fn run_node(
 
 struct RunningNode {
     node: Node,
+    /// What the dashboard calls it.
+    name: String,
     session: Session,
     log: Option<LogGuard>,
     rpc: Option<RpcServer>,
@@ -291,7 +293,9 @@ async fn start(
     for (part, error) in failures.0 {
         node.command(Command::Report { part: part.into(), error: Some(error) });
     }
-    Ok(RunningNode { node, session, log, rpc, instructions, follower })
+    let port = node.address().filter(|_| settings.name.is_none()).map(|address| format!(":{}", address.port()));
+    let name = port.unwrap_or_else(|| session.info.title.clone());
+    Ok(RunningNode { node, name, session, log, rpc, instructions, follower })
 }
 
 /// Opens the plot that is given or in the data directory, if there is one.

@@ -24,7 +24,8 @@ const HASH: &str = "preset_hash";
 /// Values of a report that a row does not have. The hash there is that of one setting. Several runs share the memory of the process.
 /// Without the commit, a study can be continued by another build of the same version. The files of version 0.1.0 must have all
 /// columns, so they include no count of a newer kind of event.
-const LEFT_OUT: [&str; 6] = [VERSION, "commit", HASH, "memory_bytes", "events_payment", "events_relayed"];
+const LEFT_OUT: [&str; 8] =
+    [VERSION, "commit", HASH, "memory_bytes", "events_payment", "events_relayed", "events_balances", "events_double_spend"];
 
 /// The version in new rows.
 pub const THIS_VERSION: &str = env!("CARGO_PKG_VERSION");

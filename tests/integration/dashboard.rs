@@ -338,7 +338,7 @@ fn key_starts_payments_to_a_named_peer() {
     terminal.expect("9", "T starts small payments");
     terminal.expect("T", "from alice to bob");
     terminal.press("4/TX\r");
-    terminal.wait(TIMEOUT, "the receiver of a relayed payment", |screen| screen.contains("this node bob"));
+    terminal.wait(TIMEOUT, "the receiver of a relayed payment", |screen| screen.contains("here     bob"));
     nodes.wait("a payment", |known| known[0].count("transaction-accepted") > 0);
 }
 
@@ -352,7 +352,7 @@ fn commands_reach_a_watched_node() {
     nodes.wait("some coins", |known| known[0].height() >= 2);
     let id = nodes.known[1].id.parse::<NodeId>().unwrap().short();
     let mut terminal = Terminal::run(&["watch", directory]);
-    terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.contains("Peers of alice") && screen.contains("> bob"));
+    terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.contains("rumormill alice") && screen.contains("> bob"));
     terminal.expect(":publish\r", "alice publishes a message");
     terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, account {id}"));
     terminal.expect("\r", "alice pays 1.50 coins to bob");
@@ -399,6 +399,7 @@ fn recording_is_shown_like_a_live_run() {
         size: 300,
         difficulty: 100,
         reward: 5_000,
+        stream: 0,
     };
     sink(NodeEvent { at: Time(1_000_000), node: 0, event });
     recorder.finish(Time(2_000_000)).unwrap();

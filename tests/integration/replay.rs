@@ -30,6 +30,7 @@ fn events() -> Vec<NodeEvent> {
                 size: 300,
                 difficulty: 100,
                 reward: 5_000,
+                stream: 0,
             },
         ),
         (0, Event::RequestSent { connection, request: Requested::Headers }),

@@ -13,7 +13,7 @@ use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
 use rumormill_scenario::state::model::{Abilities, Snapshot, UserCommand};
-use rumormill_scenario::state::{CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo};
+use rumormill_scenario::state::{CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name};
 use rumormill_scenario::{NodeCommand, node_command, system_time};
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
@@ -138,6 +138,7 @@ impl Member {
         // They are read for those who need them.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
         config.reports_transfers = true;
+        config.agent = agent_with_name(&config.agent, &name);
         let mut simulation =
             Simulation::new(Arc::new(ChainSpec::lab()), u64::from_le_bytes(*seed.first_chunk().unwrap_or(&[0; 8])));
         simulation.start_at(start);

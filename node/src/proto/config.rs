@@ -55,8 +55,8 @@ pub struct Config {
     /// experiments: normally it continues on the first one.
     pub preferred_miners: Arc<[AccountId]>,
     /// Whether the node emits [`Event::Transfers`](super::Event::Transfers) for received blocks too,
-    /// [`Event::Payment`](super::Event::Payment) for the payments of others, and [`Event::Relayed`](super::Event::Relayed). For a
-    /// node whose peers are not observed.
+    /// [`Event::Payment`](super::Event::Payment) for the payments of others, [`Event::Relayed`](super::Event::Relayed) and
+    /// [`Event::Balances`](super::Event::Balances). For a node whose peers are not observed.
     pub reports_transfers: bool,
     /// Intervals and deadlines.
     pub timing: Timing,

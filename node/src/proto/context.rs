@@ -3,7 +3,7 @@
 use super::counters::Metrics;
 use super::timers::{Timer, Timers};
 use super::{Config, ConnectionId, DropReason, Event, Output, Time};
-use crate::chain::{BlockId, ChainId, Hash256, KeyPair, NodeId};
+use crate::chain::{BlockId, ChainId, Hash256, Header, KeyPair, NodeId};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use std::borrow::Cow;
@@ -131,6 +131,11 @@ impl Context {
     /// The node's own clock, in Unix milliseconds. Intervals are not measured with it, because it may be wrong.
     pub(super) fn clock(&self) -> u64 {
         self.now.as_millis().saturating_add_signed(self.clock_skew)
+    }
+
+    /// How old a block is by this clock, in whole seconds.
+    pub(super) fn age(&self, header: &Header) -> Duration {
+        Duration::from_secs(self.clock().saturating_sub(header.time) / 1_000)
     }
 
     /// A number for a new request.

@@ -200,6 +200,9 @@ pub enum Event {
         /// Its difficulty: the work that it adds to the chain. Zero in old recordings.
         #[serde(default)]
         difficulty: u64,
+        /// Its stream.
+        #[serde(default, skip_serializing_if = "is_zero")]
+        stream: u8,
         /// Reward and fees, in the smallest unit.
         reward: u64,
     },
@@ -219,6 +222,12 @@ pub enum Event {
         /// Its difficulty: the work that it adds to the chain. Zero in old recordings.
         #[serde(default)]
         difficulty: u64,
+        /// Its stream.
+        #[serde(default, skip_serializing_if = "is_zero")]
+        stream: u8,
+        /// How old it is by its header, in whole seconds.
+        #[serde(default, skip_serializing_if = "is_zero")]
+        age: Duration,
         /// Its miner.
         miner: AccountId,
         /// The connection that it came from.
@@ -261,6 +270,12 @@ pub enum Event {
         balance: u64,
         /// Transactions on the main chain.
         transactions: u64,
+    },
+    /// The balances of the peers' accounts at the tip. Emitted after a new tip and after a handshake, only with
+    /// [`Config::reports_transfers`](super::Config).
+    Balances {
+        /// Each peer with its balance, in the smallest unit.
+        peers: Vec<(NodeId, u64)>,
     },
     /// The main chain switched to another branch.
     Reorg {
@@ -311,6 +326,21 @@ pub enum Event {
         /// How long it has had this status; zero unless the event is repeated.
         #[serde(default, skip_serializing_if = "Duration::is_zero")]
         age: Duration,
+    },
+    /// An attempt of this node to spend coins twice has reached a stage; see [`Command::DoubleSpend`](super::Command::DoubleSpend).
+    DoubleSpend {
+        /// The stage.
+        stage: DoubleSpendStage,
+        /// The payment to the victim.
+        payment: TxId,
+        /// The victim's account.
+        victim: AccountId,
+        /// The amount, in the smallest unit.
+        amount: u64,
+        /// Blocks of the secret branch.
+        secret: u64,
+        /// Blocks of the public branch since the fork.
+        public: u64,
     },
     /// A published message arrived for the first time, or this node published it.
     Published {
@@ -466,8 +496,8 @@ pub enum Event {
     Stopped,
 }
 
-fn is_zero(number: &u64) -> bool {
-    *number == 0
+fn is_zero<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 impl Event {
@@ -511,6 +541,18 @@ impl Event {
     }
 }
 
+/// How far an attempt to spend coins twice has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DoubleSpendStage {
+    /// The attacker has a secret block with the rival payment, and has paid the victim.
+    Paid,
+    /// It has published its branch, which is longer.
+    Published,
+    /// Its branch is too far behind, so the payment stays.
+    GaveUp,
+}
+
 /// A block that the node had when it started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct StoredBlock {
@@ -525,6 +567,9 @@ pub struct StoredBlock {
     /// Its difficulty; zero in old recordings.
     #[serde(default)]
     pub difficulty: u64,
+    /// How old it is by its header, in whole seconds; zero in old recordings.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub age: Duration,
 }
 
 /// Blocks requested from a peer.

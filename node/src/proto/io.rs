@@ -128,8 +128,26 @@ pub enum Command {
     },
     /// Reports counters as events. This has no effect on what the node does.
     Read(Counters),
+    /// Begins an attempt to spend coins twice. The state machine is honest and only warns: the attack is a
+    /// [`NodeBehavior`](super::NodeBehavior) around the nodes of a cluster.
+    DoubleSpend(DoubleSpend),
     /// Disconnects from all peers and stops. [`Event::Stopped`] is the last event.
     Shutdown,
+}
+
+/// The parameters of an attempt to spend coins twice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct DoubleSpend {
+    /// The account that is paid.
+    pub victim: AccountId,
+    /// The amount, in the smallest unit.
+    pub amount: u64,
+    /// The confirmations that the victim waits for.
+    pub confirmations: u64,
+    /// How long the attacker waits after the last of them.
+    pub wait: Duration,
+    /// The attacker gives up when its branch is this many blocks shorter than the public one.
+    pub give_up: u64,
 }
 
 /// Which inbound connections the listener accepts, decided before any cryptography. Until the first [`Output::Admit`] it accepts

@@ -205,6 +205,7 @@ impl Miner {
                 transactions: block.transactions.len(),
                 size: block.size(),
                 difficulty: block.header.difficulty,
+                stream: block.header.stream,
                 reward: reward.saturating_add(fees),
             });
         }

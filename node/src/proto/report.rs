@@ -8,7 +8,7 @@ use super::storage::Storage;
 use super::timers::Timer;
 use super::{Condition, Counters, Event, Failure, StoredBlock, Time};
 use crate::chain::limits::MAX_FUTURE_MS;
-use crate::chain::{Block, Ledger, Mempool, SealKind};
+use crate::chain::{Block, Ledger, Mempool, NodeId, SealKind};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ impl Report {
             id: cx.id,
             height: tip.height,
             tip: tip.id,
-            balance: balance(cx, ledger),
+            balance: balance(cx.id, ledger),
             max_peers: cx.config.max_outbound + cx.config.max_inbound,
             mining: cx.config.mining.map(|mining| mining.tries_per_second),
         });
@@ -51,6 +51,7 @@ impl Report {
                 height,
                 miner: header.miner,
                 difficulty: header.difficulty,
+                age: cx.age(header),
             })
         };
         let blocks: Vec<_> = (tip.height.saturating_sub(REPORTED_BLOCKS) + 1..=tip.height).filter_map(stored).collect();
@@ -73,7 +74,7 @@ impl Report {
         self.transactions = (self.transactions + count(connected)).saturating_sub(count(disconnected));
         (self.tip_since, self.stall) = (cx.now, None);
         let tip = ledger.tip();
-        let (balance, transactions) = (balance(cx, ledger), self.transactions);
+        let (balance, transactions) = (balance(cx.id, ledger), self.transactions);
         cx.event(Event::TipChanged { id: tip.id, height: tip.height, balance, transactions });
     }
 
@@ -115,7 +116,7 @@ impl Report {
         cx.event(Event::Statistics {
             blocks: ledger.tip().height,
             transactions: self.transactions,
-            balance: balance(cx, ledger),
+            balance: balance(cx.id, ledger),
             peers: peers.ready().count(),
             mempool: mempool.len(),
             unstored: self.unstored,
@@ -159,6 +160,17 @@ pub(super) fn report_transfers(cx: &mut Context, block: &Block) {
     }
 }
 
+/// Reports the balances of the peers, if the node has any and its user follows payments.
+pub(super) fn report_balances(cx: &mut Context, ledger: &Ledger, peers: &Peers) {
+    if !cx.config.reports_transfers {
+        return;
+    }
+    let peers: Vec<_> = peers.ready().map(|(_, peer)| (peer.id, balance(peer.id, ledger))).collect();
+    if !peers.is_empty() {
+        cx.event(Event::Balances { peers });
+    }
+}
+
 /// Reports counters by itself after the configured interval, if there is one.
 pub(super) fn set_report_timer(cx: &mut Context, counters: Counters) {
     let (traffic, statistics) = cx.config.timing.report;
@@ -190,7 +202,7 @@ fn count_transactions(ledger: &Ledger) -> u64 {
     }
 }
 
-/// Balance of the node's account at the tip.
-fn balance(cx: &Context, ledger: &Ledger) -> u64 {
-    ledger.state().get(&cx.id.account()).map_or(0, |account| account.balance)
+/// Balance of a node's account at the tip.
+fn balance(node: NodeId, ledger: &Ledger) -> u64 {
+    ledger.state().get(&node.account()).map_or(0, |account| account.balance)
 }

@@ -209,7 +209,16 @@ mod tests {
             Event::Connectivity { known: 3, tried: 2, counts: vec![NamedCount { name: "bootstrap dials".into(), count: 5 }] },
             Event::Loss { connection, sent: 9, lost: 1 },
             Event::AddressesReceived { connection, count: 2, known: 3 },
-            Event::BlockMined { id: block, parent, height: 1, transactions, size: 700, difficulty: 100, reward: 5_000 },
+            Event::BlockMined {
+                id: block,
+                parent,
+                height: 1,
+                transactions,
+                size: 700,
+                difficulty: 100,
+                reward: 5_000,
+                stream: 0,
+            },
             Event::BlockReceived {
                 id: block,
                 parent,
@@ -220,6 +229,8 @@ mod tests {
                 miner: id.account(),
                 connection,
                 peer: id,
+                stream: 0,
+                age: Duration::ZERO,
             },
             Event::Transfers {
                 id: block,
@@ -234,6 +245,15 @@ mod tests {
             },
             Event::Relayed { id: rumormill_node::chain::Hash256([9; 32]), to: vec![connection] },
             Event::TipChanged { id: block, height: 1, balance: 5, transactions: 6 },
+            Event::Balances { peers: vec![(NodeId([7; 32]), 7)] },
+            Event::DoubleSpend {
+                stage: rumormill_node::proto::DoubleSpendStage::GaveUp,
+                payment: TxId([8; 32]),
+                victim: NodeId([7; 32]).account(),
+                amount: 9,
+                secret: 1,
+                public: 4,
+            },
             Event::Reorg { depth: 2, fork_height: 3, old_tip: block, new_tip: block },
             Event::BlockInvalid {
                 id: block,

@@ -110,7 +110,16 @@ mod tests {
         let path = directory.path().join("run.jsonl");
         let id = |node: u32| NodeId([node as u8 + 1; 32]);
         let (block, tip) = (BlockId([9; 32]), BlockId::default());
-        let mined = Event::BlockMined { id: block, parent: tip, height: 1, transactions: 0, size: 0, difficulty: 100, reward: 0 };
+        let mined = Event::BlockMined {
+            id: block,
+            parent: tip,
+            height: 1,
+            transactions: 0,
+            size: 0,
+            difficulty: 100,
+            reward: 0,
+            stream: 0,
+        };
         let received = |from| Event::BlockReceived {
             id: block,
             parent: tip,
@@ -121,6 +130,8 @@ mod tests {
             miner: id(0).account(),
             connection: ConnectionId(1),
             peer: id(from),
+            stream: 0,
+            age: std::time::Duration::ZERO,
         };
         let started = |node| Event::Started { id: id(node), height: 0, tip, balance: 0, max_peers: 1, mining: None };
         let run = RunInfo { nodes: vec!["a".to_owned(), "b\u{1b} c".to_owned(), "d".to_owned()], ..RunInfo::default() };

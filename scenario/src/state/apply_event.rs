@@ -42,6 +42,7 @@ impl RunState {
                         miner,
                         miner_id,
                         from,
+                        age: block.age,
                         ..block_line(at, block.id.short(), block.height, 0, 0, block.difficulty)
                     };
                     self.relays.add_stored(&block.id);
@@ -111,21 +112,25 @@ impl RunState {
                 view.node.bans.retain(|ban| ban.id != peer.to_string());
             }
             Event::AddressUnbanned { address } => view.node.bans.retain(|ban| ban.id != address.to_string()),
-            Event::BlockMined { id, parent, height, transactions, size, difficulty, .. } => {
+            Event::BlockMined { id, parent, height, transactions, size, difficulty, stream, .. } => {
                 view.node.blocks_mined += 1;
                 let (miner, miner_id) = (view.node.name.clone(), view.id);
-                let line =
-                    BlockLine { miner, miner_id, ..block_line(at, id.short(), *height, *transactions, *size, *difficulty) };
+                let line = BlockLine {
+                    miner,
+                    miner_id,
+                    stream: *stream,
+                    ..block_line(at, id.short(), *height, *transactions, *size, *difficulty)
+                };
                 self.tree.add(*id, *parent, &line);
                 view.blocks.add(*id, *parent, line);
                 self.relays.add_arrival(Item::Block(*id, *height), arrival(Source::Local, false));
             }
-            Event::BlockReceived { id, parent, height, transactions, size, difficulty, miner, connection, peer } => {
+            Event::BlockReceived { id, parent, height, transactions, size, difficulty, stream, age, miner, connection, peer } => {
                 view.node.blocks_received += 1;
                 let miner_id = NodeId(miner.0);
                 let (miner, from) = (self.names.peer(&miner_id), Some(self.names.peer(peer)));
-                let line =
-                    BlockLine { miner, miner_id, from, ..block_line(at, id.short(), *height, *transactions, *size, *difficulty) };
+                let line = block_line(at, id.short(), *height, *transactions, *size, *difficulty);
+                let line = BlockLine { miner, miner_id, from, stream: *stream, age: *age, ..line };
                 self.tree.add(*id, *parent, &line);
                 view.blocks.add(*id, *parent, line);
                 if let Some(connection) = view.connections.get_mut(*connection) {
@@ -140,6 +145,11 @@ impl RunState {
                 self.tree.set_tip(index, *height, *id);
                 view.node.balance = *balance;
                 view.node.transactions = *transactions;
+            }
+            Event::Balances { peers } => {
+                for connection in &mut view.connections.list {
+                    connection.peer.balance = peers.iter().find(|(id, _)| *id == connection.id).map(|(_, balance)| *balance);
+                }
             }
             Event::Transfers { id, transfers } => self.tree.set_transfers(id, transfers),
             Event::Relayed { id, to } => {
@@ -223,6 +233,11 @@ impl RunState {
                     Direction::Inbound => return,
                 };
                 self.relays.add_note(at, RelayKind::Connect, path, peer.agent.clone());
+                // The node reports its address book only every ten seconds, but it has reached the addresses that it dialed.
+                let peers = view.connections.list.iter().map(|connection| &connection.peer);
+                let reached = peers.filter(|peer| peer.is_ready && peer.direction == Direction::Outbound).count();
+                view.node.tried_addresses = view.node.tried_addresses.max(saturating_u32(reached));
+                view.node.known_addresses = view.node.known_addresses.max(view.node.tried_addresses);
             }
             Event::Disconnected { connection, reason, traffic, .. } => {
                 let last = view.connections.update_traffic(&[PeerTraffic { connection: connection.0, ..*traffic }]);
@@ -241,6 +256,7 @@ impl RunState {
                     self.relays.add_note(at, RelayKind::Disconnect, path, reason.to_string());
                 }
             }
+            Event::Connecting { .. } => view.node.known_addresses = view.node.known_addresses.max(1),
             Event::Health { scores } => {
                 for (connection, score) in scores {
                     if let Some(connection) = view.connections.get_mut(*connection) {

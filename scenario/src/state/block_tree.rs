@@ -31,13 +31,24 @@ pub(super) struct BlockTree {
 impl BlockTree {
     /// Adds a block that a node mined or received.
     pub fn add(&mut self, id: BlockId, parent: BlockId, line: &BlockLine) {
-        let BlockLine { height, transactions, size, difficulty, at, .. } = *line;
+        let BlockLine { height, transactions, size, difficulty, stream, at, age, .. } = *line;
         if self.top.saturating_sub(height) >= TREE_HEIGHTS || self.position(height, &id).is_some() {
             return;
         }
         let (short_id, miner, miner_id) = (line.id.clone(), line.miner.clone(), line.miner_id);
-        let line =
-            ChainBlock { height, id: short_id, miner, miner_id, transactions, size, difficulty, at, ..ChainBlock::default() };
+        let line = ChainBlock {
+            height,
+            id: short_id,
+            miner,
+            miner_id,
+            transactions,
+            size,
+            difficulty,
+            stream,
+            at,
+            age,
+            ..ChainBlock::default()
+        };
         let position = self.blocks.partition_point(|block| block.line.height <= height);
         self.blocks.insert(position, Block { id, parent, line, branch: None });
         self.has_changed = true;

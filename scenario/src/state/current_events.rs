@@ -89,6 +89,7 @@ impl CurrentEvents {
                     | Event::Health { .. }
                     | Event::Connectivity { .. }
                     | Event::TipChanged { .. }
+                    | Event::Balances { .. }
                     | Event::Mining { .. }
                     | Event::MiningChanged { .. }
                     | Event::ChainStalled { .. }
@@ -197,8 +198,16 @@ mod tests {
         for number in 0..BLOCKS as u64 + 10 {
             let id = BlockId([number as u8; 32]);
             for _ in 0..2 {
-                let mined =
-                    Event::BlockMined { id, parent: id, height: number, transactions: 0, size: 0, difficulty: 100, reward: 0 };
+                let mined = Event::BlockMined {
+                    id,
+                    parent: id,
+                    height: number,
+                    transactions: 0,
+                    size: 0,
+                    difficulty: 100,
+                    reward: 0,
+                    stream: 0,
+                };
                 add(&mut events, number, mined);
             }
         }

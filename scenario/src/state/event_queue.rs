@@ -166,6 +166,7 @@ fn is_low_priority(event: &Event) -> bool {
             | Event::Payment { status: PaymentStatus::Pending, is_kept: false, .. }
             | Event::Transfers { .. }
             | Event::Relayed { .. }
+            | Event::Balances { .. }
             | Event::Dropped { .. }
             | Event::RequestSent { .. }
             | Event::Mining { .. }

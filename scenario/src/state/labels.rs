@@ -6,7 +6,7 @@ use super::names::{Names, split_agent};
 use super::payments::describe_payment;
 use crate::values::format::{coins, plural};
 use rumormill_node::chain::PaymentStatus;
-use rumormill_node::proto::{ConnectionId, Direction, Event, SyncPhase, host_name};
+use rumormill_node::proto::{ConnectionId, Direction, DoubleSpendStage, Event, SyncPhase, host_name};
 use rumormill_node::util::sanitize;
 use serde_json::Value;
 use std::time::Duration;
@@ -50,11 +50,13 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::TransactionRejected { .. } => (Warn, "pool"),
         Event::Payment { status, is_kept, is_received, .. } => (payment_level(status, *is_kept, *is_received), "payments"),
         Event::Published { .. } | Event::Dropped { .. } => (Debug, "relay"),
+        Event::DoubleSpend { .. } => (Warn, "attack"),
         Event::Custom { .. } => (Info, "protocol"),
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
         Event::StoredBlocks { .. }
         | Event::Transfers { .. }
         | Event::Relayed { .. }
+        | Event::Balances { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }
@@ -161,6 +163,17 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::BlockAccepted { id, height, connection } => {
             format!("{} accepted block {height} ({})", peer_name(*connection), id.short())
         }
+        Event::DoubleSpend { stage, victim, amount, secret, public, .. } => {
+            let (amount, victim, secret) =
+                (coins(*amount), names.account(victim), plural(*secret, "secret block", "secret blocks"));
+            match stage {
+                DoubleSpendStage::Paid => format!("pays {victim} {amount}, and has {secret} in which it keeps these coins"),
+                DoubleSpendStage::Published => {
+                    format!("publishes {secret} against {public}, to take {amount} back from {victim}")
+                }
+                DoubleSpendStage::GaveUp => format!("gives up with {secret} against {public}: {victim} keeps {amount}"),
+            }
+        }
         Event::Custom { protocol, text } => format!("{protocol}: {text}"),
         Event::RequestSent { connection, request } => format!("requested {request} from {}", peer_name(*connection)),
         Event::Mining { height, difficulty } => format!("working on block {height}, difficulty {difficulty}"),
@@ -195,6 +208,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::StoredBlocks { .. }
         | Event::Transfers { .. }
         | Event::Relayed { .. }
+        | Event::Balances { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }

@@ -96,7 +96,7 @@ pub const MIN_SPEED_TIME: Duration = Duration::from_millis(500);
 pub const SPEEDS: (u32, u32) = (10, 10_000);
 /// Interval between lines about the progress of a synchronization.
 pub const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
-/// Names of peers that are not observed. A stranger can connect with any number of keys.
+/// Names of peers that are not observed. Anyone can connect with any number of keys.
 pub(super) const LEARNED_NAMES: usize = 1_024;
 /// Peers of a node that are listed although they are not connected.
 pub(super) const ABSENT_PEERS: usize = 6;

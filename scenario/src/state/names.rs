@@ -69,6 +69,14 @@ impl Names {
         self.ids.insert(id, index) != Some(index)
     }
 
+    /// Calls the only observed node by its port, if its name is just its short id. Returns its id if so.
+    pub(super) fn name_by_port(&mut self, address: SocketAddr) -> Option<NodeId> {
+        let ([name], 1) = (&mut self.nodes[..], self.ids.len()) else { return None };
+        let id = *self.ids.keys().find(|id| id.short() == *name)?;
+        *name = format!(":{}", address.port());
+        Some(id)
+    }
+
     /// Calls a peer by the name in its user agent, or else by its address, which is only the port on this machine. A name is a
     /// claim: if another node has it, the start of the id is added. Returns whether the peer is neither observed nor in a class.
     pub fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {

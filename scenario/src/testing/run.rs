@@ -126,6 +126,7 @@ impl Run {
                 size: 700,
                 difficulty: 100,
                 reward: 5_000,
+                stream: 0,
             },
         );
         self.tip(millis, node, number, height);
@@ -146,6 +147,8 @@ impl Run {
                 miner: id(from.0).account(),
                 connection: ConnectionId(from.1),
                 peer: id(from.0),
+                stream: 0,
+                age: std::time::Duration::ZERO,
             },
         );
     }

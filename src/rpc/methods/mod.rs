@@ -132,7 +132,7 @@ impl<P> Call<P> {
         }
         // Without a name, this saves a snapshot.
         let (index, name) = match &self.node {
-            Some(_) => self.node().map(|node| (node.index, node.name))?,
+            Some(_) => self.node().map(|node| (node.index, node.stable_name().to_owned()))?,
             None => (0, "the node".to_owned()),
         };
         nodes.get(index).ok_or(RpcError::NodeDown(name))
@@ -140,8 +140,8 @@ impl<P> Call<P> {
 }
 
 fn find_node<'a>(snapshot: &'a Snapshot, name: &str) -> Result<&'a Node, RpcError> {
-    snapshot.nodes.iter().find(|node| node.name == name || node.id == name).ok_or_else(|| {
-        let names: Vec<_> = snapshot.nodes.iter().take(10).map(|node| &*node.name).collect();
+    snapshot.nodes.iter().find(|node| node.stable_name() == name || node.id == name).ok_or_else(|| {
+        let names: Vec<_> = snapshot.nodes.iter().take(10).map(|node| node.stable_name()).collect();
         RpcError::Parameters(format!("no node has the name {name:?}: there are {}", names.join(", ")))
     })
 }

@@ -53,7 +53,7 @@ struct NodeSummary {
 
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
     let line = |node: &Node| NodeSummary {
-        name: node.name.clone(),
+        name: node.stable_name().to_owned(),
         id: node.id.clone(),
         state: node.state.into(),
         height: node.height,
@@ -88,6 +88,12 @@ pub struct NodeStatus {
     pub tip: String,
     /// Seconds since the tip changed.
     pub tip_age: u64,
+    /// Age of the tip's block in seconds. It differs from `tip_age` after a start or a synchronization.
+    #[serde(default)]
+    pub block_age: Option<u64>,
+    /// What the dashboard calls the node: its name, or else its port.
+    #[serde(default)]
+    pub label: Option<String>,
     pub sync: SyncStatus,
     /// Connected peers.
     pub peers: usize,
@@ -161,7 +167,7 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
     let (severity, health) = diagnosis::health(snapshot);
     let state: &str = node.state.into();
     NodeStatus {
-        name: node.name.clone(),
+        name: node.stable_name().to_owned(),
         id: node.id.clone(),
         agent: concat!("rumormill/", env!("CARGO_PKG_VERSION")).to_owned(),
         address: node.address.clone(),
@@ -170,6 +176,8 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
         health,
         height: node.height,
         tip: node.tip.clone(),
+        block_age: node.blocks.first().map(|block| block.age_at(snapshot.clock.elapsed).as_secs()),
+        label: Some(node.name.clone()),
         tip_age: snapshot.clock.elapsed.saturating_sub(node.tip_since).as_secs(),
         sync: SyncStatus::of(node),
         peers: ready_peers(node),

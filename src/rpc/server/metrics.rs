@@ -34,7 +34,7 @@ impl Text {
 
     /// Adds a metric with one sample for each node.
     fn add_nodes(&mut self, snapshot: &Snapshot, name: &str, help: &str, value: impl Fn(&Node) -> f64) {
-        self.add(name, help, snapshot.nodes.iter().map(|node| (vec![("node", &*node.name)], value(node))));
+        self.add(name, help, snapshot.nodes.iter().map(|node| (vec![("node", node.stable_name())], value(node))));
     }
 }
 
@@ -87,14 +87,14 @@ pub fn text(snapshot: &Snapshot) -> String {
     let peers = snapshot.nodes.iter().flat_map(|node| {
         directions.map(|(label, direction)| {
             let count = node.peers.iter().filter(|peer| peer.is_ready && peer.direction == direction).count();
-            (vec![("node", &*node.name), ("direction", label)], count as f64)
+            (vec![("node", node.stable_name()), ("direction", label)], count as f64)
         })
     });
     text.add("rumormill_peers", "Connected peers.", peers);
     let failures = snapshot
         .nodes
         .iter()
-        .flat_map(|node| node.failures.iter().map(|(part, _)| (vec![("node", &*node.name), ("part", &**part)], 1.0)));
+        .flat_map(|node| node.failures.iter().map(|(part, _)| (vec![("node", node.stable_name()), ("part", &**part)], 1.0)));
     text.add("rumormill_failures", "Parts of the node that fail at the moment.", failures);
 
     let kinds = message_kinds(&snapshot.messages);

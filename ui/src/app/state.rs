@@ -85,7 +85,11 @@ impl Summary {
         // The height in a Hello is only a claim.
         let proven = nodes().map(|node| node.sync.target).max().unwrap_or(0);
         let heights = nodes().map(|node| node.height).chain(snapshot.external_peers.iter().map(|peer| peer.height.min(proven)));
-        let (health, health_text) = diagnosis::health(snapshot);
+        let (health, mut health_text) = diagnosis::health(snapshot);
+        if snapshot.is_single() && matches!(health, None | Some(Severity::Notice)) {
+            // The rest counts nodes.
+            health_text.truncate(health_text.find(' ').unwrap_or(health_text.len()));
+        }
         Self {
             reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
             best_height: heights.max().unwrap_or(0),
@@ -338,6 +342,11 @@ impl RenderContext<'_> {
             Condition::Branch(_) => "branch",
         };
         (format!("{} {}", node.name, self.describe(condition).1), explained)
+    }
+
+    /// `Peers of n3`, or just `Peers` for a single node.
+    pub fn title_of(&self, title: &str, node: &Node) -> String {
+        if self.snapshot.is_single() { title.to_owned() } else { format!("{title} of {}", node.name) }
     }
 
     /// `node 3 of 8`; empty for a single node.

@@ -7,4 +7,5 @@ pub(crate) mod command_line;
 pub(crate) mod fault_keys;
 pub(crate) mod keys;
 pub(crate) mod payment;
+pub(crate) mod peer_keys;
 pub(crate) mod popup;

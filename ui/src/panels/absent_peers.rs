@@ -6,6 +6,7 @@ use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Absence, Node};
 use rumormill_scenario::values::format;
+use std::time::Duration;
 
 /// Draws as many as fit.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
@@ -16,7 +17,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         let ban = node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref());
         let (state, reason, style) = match (ban, &peer.absence) {
             (Some(ban), _) => {
-                (format!("banned for {}", format::duration(ban.until.saturating_sub(now))), Some(&ban.reason), theme.bad)
+                (format!("banned, {} left", format::duration(ban.until.saturating_sub(now))), Some(&ban.reason), theme.bad)
             }
             (_, Absence::Dialing) => ("dialing".to_owned(), None, theme.busy),
             (_, Absence::Refused(reason)) => ("not reached".to_owned(), Some(reason), theme.warn),
@@ -26,11 +27,12 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         };
         let mut writer = ctx.line(layout::row(area, row));
         writer.skip(2).left(names, &peer.name, theme.label).put(&state, style);
+        // The reason comes last, because it may be too long for the row.
+        if let Some(at) = peer.next_attempt.filter(|at| *at > now && ban.is_none()) {
+            writer.put(&format!(", next attempt in {}", format::duration((at - now).max(Duration::from_secs(1)))), theme.label);
+        }
         if let Some(reason) = reason {
             writer.put(": ", theme.label).put(reason, theme.text);
-        }
-        if let Some(at) = peer.next_attempt.filter(|at| *at > now && ban.is_none()) {
-            writer.put(&format!("; next attempt in {}", format::duration(at - now)), theme.label);
         }
     }
 }

@@ -63,8 +63,9 @@ pub(crate) fn status(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age:
     let health = width(&summary.health_text) + 2;
 
     let separator = glyphs.separator;
-    let title = if snapshot.title.is_empty() { "rumormill" } else { snapshot.title.as_str() };
-    let long_title = if snapshot.title.is_empty() { title.to_owned() } else { format!("rumormill {title}") };
+    let name = snapshot.nodes.first().filter(|_| snapshot.is_single()).map_or(&snapshot.title, |node| &node.name);
+    let title = if name.is_empty() { "rumormill" } else { name.as_str() };
+    let long_title = if name.is_empty() { title.to_owned() } else { format!("rumormill {title}") };
     let nodes = match snapshot.nodes.len() {
         _ if snapshot.is_single() => String::new(),
         1 => format!(" {separator} 1 node"),
@@ -217,13 +218,15 @@ pub(crate) fn recording(ctx: &mut RenderContext<'_>, area: Rect, recording: &Rec
     writer.put(&text, if recording.truncated { theme.warn } else { theme.label });
 }
 
-/// As many key hints as fit. Help and quit, the last two, take precedence.
-pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode) {
+/// As many key hints as fit. Help and quit, the last two, take precedence. `is_text`: the user types a text.
+pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, is_text: bool) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_shown =
         |binding: &&KeyBinding| binding.in_footer && !binding.keys.is_empty() && binding.is_enabled(mode, ctx.snapshot);
-    let has_use = |binding: &&KeyBinding| {
-        !ctx.snapshot.is_single() || !matches!(binding.action, Action::Left | Action::Right | Action::AllNodes)
+    let has_use = |binding: &&KeyBinding| match binding.action {
+        Action::Left | Action::Right | Action::AllNodes => !ctx.snapshot.is_single(),
+        Action::Decrease | Action::Increase => !is_text,
+        _ => true,
     };
     let bindings: Vec<&KeyBinding> = ctx.keys.bindings().iter().filter(is_shown).filter(has_use).collect();
     let hints = bindings.chunk_by(|a, b| a.name == b.name).map(|group| {
@@ -258,7 +261,7 @@ pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, text:
     let mut writer = ctx.line(area);
     writer.skip(1).put(prompt, theme.accent).put(end, theme.title).put(" ", theme.selection);
     let used = area.width.saturating_sub(writer.room() as u16);
-    keys(ctx, layout::left(area, used + 2).1, mode);
+    keys(ctx, layout::left(area, used + 2).1, mode, true);
 }
 
 /// A message to the user or an explanation of the selection on the left, and the active faults on the right. If there is no room for

@@ -31,12 +31,14 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
     let children: Vec<_> =
         snapshot.chain.iter().filter(|child| position.is_some() && child.parent == position).map(label).collect();
     let place = match block.place {
+        BlockPlace::Shared if snapshot.is_single() => "on the main chain".to_owned(),
+        _ if block.is_secret => "secret: no honest node has seen it".to_owned(),
         BlockPlace::Shared => "on the main chain of all nodes that are this far".to_owned(),
         BlockPlace::Branch(number) => format!("on branch {}", theme.branch(number).0),
         BlockPlace::Stale => "stale: on no main chain".to_owned(),
     };
     let or_none = |text: String| if text.is_empty() { "none".to_owned() } else { text };
-    let age = format::duration(snapshot.clock.elapsed.saturating_sub(block.at));
+    let age = format::duration(block.age_at(snapshot.clock.elapsed));
     let branch_work = match block.place {
         BlockPlace::Shared => String::new(),
         _ => format!("; the branch up to here has {}", work(snapshot.branch_work(block))),
@@ -48,13 +50,14 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         ("tip of", or_none(names(snapshot, &block.tip_of, columns)), theme.text),
         ("work", format!("{}{branch_work}", known(block.difficulty, || work(Some(block.difficulty)))), theme.text),
         ("size", known(block.size, || format::bytes(block.size)), theme.text),
-        ("first seen", format!("{}, {age} ago", format::moment(block.at)), theme.text),
+        ("age", format!("{age}, first seen at {}", format::moment(block.at)), theme.text),
     ];
+    let rows: Vec<_> = rows.into_iter().filter(|(label, ..)| *label != "tip of" || !snapshot.is_single()).collect();
     for (row, (label, value, style)) in rows.iter().enumerate() {
         ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(value, *style);
     }
     let below = layout::top(inside, rows.len() as u16).1;
-    let (spread, below) = layout::top(below, 1);
+    let (spread, below) = layout::top(below, u16::from(!snapshot.is_single()));
     match relay(snapshot, block) {
         Some(relay) => trace::draw_spread(ctx, spread, relay, LABEL),
         None => drop(ctx.line(spread).skip(1).left(LABEL, "spread", theme.label).put("no longer recorded", theme.text)),

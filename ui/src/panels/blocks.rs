@@ -9,9 +9,6 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{BlockLine, Node};
 use rumormill_scenario::values::format;
 
-/// Columns of a card, with the gap behind it.
-const CARD: u16 = 13;
-
 /// A text about the content of a block, if its size is known.
 pub(crate) fn known(size: u64, text: impl FnOnce() -> String) -> String {
     if size == 0 { "--".to_owned() } else { text() }
@@ -43,41 +40,9 @@ impl Blocks {
         self.0.step(by, blocks(ui), id);
     }
 
-    /// Draws the blocks as a row of cards, the newest on the right. A card has as many lines as fit.
-    pub fn draw_cards(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-        let inside = ctx.frame(area, "Chain", &format!("height {}", node.height));
-        if node.blocks.is_empty() {
-            return ctx.placeholder(inside, "only the genesis block");
-        }
-        let theme = ctx.theme;
-        let [edge, link] = ctx.glyphs.set.choose(["▌", "─"], ["|", "-"]);
-        let fitting = (inside.width.saturating_sub(1) / CARD).max(1);
-        let (selected, visible) = self.0.visible(fitting.into(), &node.blocks, id);
-        let mut rest = layout::left(inside, 1).1;
-        for position in visible.rev() {
-            let (block, (card, right)) = (&node.blocks[position], layout::left(rest, CARD));
-            rest = right;
-            let color = if block.miner == node.name { theme.ok } else { theme.accent };
-            let payments = known(block.size, || format::plural(block.transactions.into(), "payment", "payments"));
-            let lines = [(format!("#{}", block.height), theme.title), (block.miner.clone(), color), (payments, theme.label)];
-            for (row, (text, style)) in lines.iter().enumerate() {
-                let mut writer = ctx.line(layout::row(Rect { width: card.width.saturating_sub(1), ..card }, row));
-                writer.put(edge, color).put(text, *style);
-                if row == 0 && position > 0 {
-                    let rest = writer.skip(1).room();
-                    writer.put(&link.repeat(rest), theme.border);
-                }
-            }
-            if ctx.active && position == selected {
-                ctx.highlight(layout::row(card, 0));
-            }
-            ctx.hit(card, Hit::Row(position));
-        }
-    }
-
     /// Draws the blocks, newest first.
     pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-        let inside = ctx.frame(area, &format!("Chain of {}", node.name), &format!("tip {}", node.height));
+        let inside = ctx.frame(area, &ctx.title_of("Chain", node), &format!("tip {}", node.height));
         if node.blocks.is_empty() {
             return ctx.placeholder(inside, "only the genesis block");
         }
@@ -112,7 +77,7 @@ impl Blocks {
                 &block.miner,
                 &known(block.size, || block.transactions.to_string()),
                 &known(block.size, || format::bytes(block.size)),
-                &known(block.size, || format::duration(elapsed.saturating_sub(block.at))),
+                &format::duration(block.age_at(elapsed)),
                 &from,
             ];
             let source = if block.from.is_none() { theme.ok } else { theme.text };

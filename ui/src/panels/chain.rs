@@ -189,7 +189,7 @@ fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainB
         };
         let transactions = known(block.size, || format::count(block.transactions.into()));
         let size = known(block.size, || format::bytes(block.size));
-        let age = known(block.size, || format::duration(ctx.snapshot.clock.elapsed.saturating_sub(block.at)));
+        let age = format::duration(block.age_at(ctx.snapshot.clock.elapsed));
         [
             Column::number(0, "height", heights).cell(block.height.to_string(), title),
             Column::text(0, " id", 10).cell(format!(" {}", block.id), marker(theme, ctx.glyphs.set, block.place).1),

@@ -2,7 +2,9 @@
 //! sent it, and who got it next.
 
 use super::payments;
+use super::peer_details::drops;
 use crate::app::state::RenderContext;
+use crate::widgets::layout;
 use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -12,12 +14,14 @@ use rumormill_scenario::values::format;
 /// Columns of the time and the kind.
 const START: usize = 17;
 /// Columns of the sender and of the number of duplicates.
-const FROM: usize = 10;
+const FROM: usize = 9;
 const DUPLICATES: usize = 5;
+/// Columns of a label in the details.
+const LABEL: usize = 13;
 
 /// Columns of the receivers. Wide panels have room for several names.
 fn to_columns(row: Rect) -> usize {
-    if row.width >= 100 { 24 } else { 9 }
+    if row.width >= 110 { 24 } else { 8 }
 }
 
 fn text_columns(row: Rect) -> usize {
@@ -34,7 +38,7 @@ pub(super) fn draw_header(ctx: &mut RenderContext<'_>, row: Rect) {
 pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, kind_style: Style) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let payment = (relay.kind == RelayKind::Transaction).then(|| find_payment(snapshot, relay)).flatten();
-    let state = payment.map(|payment| (payments::state(snapshot, payment), payments::status_style(ctx, &payment.status)));
+    let state = payment.map(|payment| (short_state(snapshot, payment), payments::status_style(ctx, &payment.status)));
     let text = payment.map_or_else(|| describe(snapshot, relay), |payment| describe_payment(snapshot, payment));
     let mut writer = ctx.line(row);
     writer.skip(1).right(8, &format::moment(relay.at), theme.label).skip(1).left(7, relay.kind.into_str(), kind_style);
@@ -42,22 +46,40 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, ki
         writer.put(&text, theme.text);
         return;
     }
-    match state.filter(|(state, _)| width(&text) + width(state) + 3 <= text_columns(row)) {
-        Some((state, style)) => writer.put(&text, theme.text).skip(2).put(&state, style).column(START + text_columns(row)),
-        None => writer.left(text_columns(row), &text, theme.text),
-    };
-    let from = relay.path.iter().rev().nth(1).map_or("this node", String::as_str);
-    let duplicates = relay.drops.iter().find(|(reason, _)| reason == "duplicate").map_or(0, |(_, count)| *count);
+    // The state matters most, so the text gives way to it.
+    let (state, style) = state.unwrap_or_default();
+    let columns = text_columns(row).saturating_sub(width(&state) + 3);
+    writer.left(columns, &text, theme.text).skip(1).put(&state, style).column(START + text_columns(row));
+    let from = sender(relay).unwrap_or("here");
     let to = match relay.sent_to.join(", ") {
         names if names.is_empty() => "--".to_owned(),
         names if width(&names) < to_columns(row) => names,
         _ => format::plural(relay.sent_to.len() as u64, "peer", "peers"),
     };
-    writer.left(FROM, from, theme.label).left(to_columns(row), &to, theme.label).right(
-        DUPLICATES,
-        &format::count(duplicates),
-        theme.label,
-    );
+    writer.left(FROM - 1, from, theme.label).skip(1).left(to_columns(row), &to, theme.label);
+    writer.right(DUPLICATES, &format::count(relay.duplicates()), theme.label);
+}
+
+/// The peer that a message came from; `None` if the node made it.
+fn sender(relay: &Relay) -> Option<&str> {
+    relay.path.iter().rev().nth(1).map(String::as_str)
+}
+
+/// Draws one message with all that its row has no room for.
+pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
+    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let payment = find_payment(snapshot, relay);
+    let text = payment.map_or_else(|| describe(snapshot, relay), |payment| describe_payment(snapshot, payment));
+    let mut rows = vec![("what", text), ("time", format::moment(relay.at))];
+    rows.extend(payment.map(|payment| ("state", payments::state(snapshot, payment))));
+    if !relay.hops.is_empty() {
+        rows.push(("came from", sender(relay).unwrap_or("this node").to_owned()));
+        rows.push(("went on to", if relay.sent_to.is_empty() { "no peer".to_owned() } else { relay.sent_to.join(", ") }));
+        rows.push(("not relayed", drops(&relay.drops)));
+    }
+    for (row, (label, value)) in rows.iter().enumerate() {
+        ctx.line(layout::row(area, row)).skip(1).left(LABEL, label, theme.label).put(value, theme.text);
+    }
 }
 
 /// Moves the payments that a user waits for, or was warned of, to the top.
@@ -69,6 +91,14 @@ pub(super) fn pin_payments(snapshot: &Snapshot, relays: &mut [&Relay]) {
 
 fn find_payment<'a>(snapshot: &'a Snapshot, relay: &Relay) -> Option<&'a Payment> {
     snapshot.payments.iter().map(|payment| &**payment).find(|payment| payment.id.short() == relay.id)
+}
+
+/// The state of a payment, without the confirmations, for which a row has no room.
+fn short_state(snapshot: &Snapshot, payment: &Payment) -> String {
+    match payment.status {
+        PaymentStatus::Confirmed { height, .. } => format!("block {height}"),
+        _ => payments::state(snapshot, payment),
+    }
 }
 
 fn describe_payment(snapshot: &Snapshot, payment: &Payment) -> String {
@@ -91,6 +121,13 @@ fn describe(snapshot: &Snapshot, relay: &Relay) -> String {
             block.map_or_else(|| format!("block {height}"), |block| format!("block {height} mined by {}", block.miner))
         }
         RelayKind::Transaction => format!("payment {}", relay.id),
+        RelayKind::Reorg if let Some(reorg) = snapshot.reorg_of(relay) => {
+            format!(
+                "dropped {} after block {} for a branch with more work",
+                format::plural(reorg.deepest, "block", "blocks"),
+                reorg.fork
+            )
+        }
         RelayKind::Message | RelayKind::Reorg => note.clone(),
         RelayKind::Peers => format!("{peer} sent {note}"),
         RelayKind::Connect => format!("{peer} joined"),

@@ -6,6 +6,7 @@ pub(crate) mod bandwidth;
 pub(crate) mod bars;
 pub(crate) mod block_details;
 pub(crate) mod blocks;
+pub(crate) mod cards;
 pub(crate) mod cells;
 pub(crate) mod chain;
 pub(crate) mod downloads;

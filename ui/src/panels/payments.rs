@@ -18,6 +18,8 @@ use std::cmp::Reverse;
 const TIME: usize = 8;
 /// Columns of an amount.
 const AMOUNT: usize = 9;
+/// Columns of a balance.
+const BALANCE: usize = 12;
 /// Columns of a row apart from the two names.
 const OTHER_COLUMNS: usize = 60;
 
@@ -162,7 +164,7 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
     }
 }
 
-/// The balances of the observed nodes. The selected node is the one that pays.
+/// The balances of the observed nodes, and those of the peers of a single one. The selected node is the one that pays.
 #[derive(Default)]
 pub(crate) struct Balances(Scroll);
 
@@ -178,12 +180,21 @@ impl Balances {
     pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let inside = ctx.frame(area, "Balances", "");
+        let names = usize::from(inside.width).saturating_sub(BALANCE + 3);
         let selected = snapshot.position(ctx.ui.node).unwrap_or(0);
         let visible = self.0.visible_with(selected, inside.height.into(), snapshot.nodes.len());
         for (at, position) in layout::rows(inside, visible) {
             let node = &snapshot.nodes[position];
-            ctx.line(at).skip(2).left(16, &node.name, theme.text).right(13, &format::coins(node.balance), theme.title);
+            ctx.line(at).skip(2).left(names, &node.name, theme.text).right(BALANCE, &format::coins(node.balance), theme.title);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Node(node.index));
+        }
+        let peers = snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|_| snapshot.is_single());
+        for (row, (name, balance)) in peers.filter_map(|peer| Some((&peer.name, peer.balance?))).enumerate() {
+            ctx.line(layout::row(inside, row + 1)).skip(2).left(names, name, theme.text).right(
+                BALANCE,
+                &format::coins(balance),
+                theme.text,
+            );
         }
     }
 }

@@ -59,7 +59,7 @@ fn round_trips(peer: &Peer) -> String {
 /// One peer: its properties on the left, the history of its reputation on the right.
 pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer: &Peer) {
     let theme = ctx.theme;
-    let title = format!("Peer {} of {}", peer.name, node.name);
+    let title = ctx.title_of(&format!("Peer {}", peer.name), node);
     let inside = ctx.frame(area, &title, &format!("connection {}", peer.connection));
     let (left, right) =
         layout::left(inside, if (96..120).contains(&inside.width) { 54 } else { layout::share(inside.width, 50) });
@@ -126,10 +126,8 @@ pub(crate) fn signed(delta: f64) -> String {
 pub(crate) fn bans(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, selected: Option<usize>) {
     let theme = ctx.theme;
     let note = if Requires::Peers.is_met(ctx.snapshot) && !node.bans.is_empty() { "n unbans" } else { "" };
-    let title = match node.bans.len() {
-        0 => format!("Banned by {}", node.name),
-        count => format!("Banned by {} {} {count}", node.name, ctx.glyphs.separator),
-    };
+    let title = if ctx.snapshot.is_single() { "Bans".to_owned() } else { format!("Banned by {}", node.name) };
+    let title = ctx.join([Some(title), (!node.bans.is_empty()).then(|| node.bans.len().to_string())]);
     let inside = ctx.frame(area, &title, note);
     if node.bans.is_empty() {
         return ctx.placeholder(inside, "none");
@@ -165,10 +163,10 @@ pub(crate) fn bans(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, selecte
     }
 }
 
-/// `120 addresses known, 40 tried`
+/// `120 known, 40 reached`
 fn known_addresses(node: &Node) -> String {
     let count = |addresses| format::exact(u64::from(addresses));
-    format!("{} known, {} tried", count(node.known_addresses), count(node.tried_addresses))
+    format!("{} known, {} reached", count(node.known_addresses), count(node.tried_addresses))
 }
 
 /// The size of a node's address book, and the counters of peer discovery that are not zero, in as many columns as fit.

@@ -34,7 +34,7 @@ const RTT_HISTORY: usize = 8;
 /// Columns of the last change of the reputation, which takes the rest of the row: `+2 first to send a valid block`.
 const LAST_CHANGE: usize = 31;
 /// Smallest and largest width of the bar for the reputation.
-const MIN_BAR: usize = 5;
+const MIN_BAR: usize = 7;
 const MAX_BAR: usize = 13;
 
 /// Returns a function for the cells of a peer. Their columns have room for those of all peers. Its last argument is the free width.
@@ -44,9 +44,9 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
     let heights = node.peers.iter().map(|peer| peer.height).max().unwrap_or(0).to_string().len().max(6) + 1;
     // Before its handshake, the name of an external peer is its id.
     let has_names = node.peers.iter().any(|peer| peer.name != short_id(&peer.id));
-    let (names, id_priority) = if has_names { (longest(|peer| &peer.name).clamp(4, MAX_NAME) + 1, 5) } else { (0, 0) };
+    let (names, id_priority) = if has_names { (longest(|peer| &peer.name).clamp(4, MAX_NAME) + 1, 7) } else { (0, 0) };
     let rates = format::BYTES_WIDTH + 1;
-    move |ctx, peer, free| {
+    move |ctx, peer, _| {
         let (theme, glyphs) = (ctx.theme, ctx.glyphs);
         let adversary = peer.node.and_then(|index| ctx.snapshot.node(index)).and_then(|node| node.adversary.as_deref());
         let (symbol, word, state_style) = match adversary {
@@ -71,15 +71,14 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
             Column::number(0, "RTT", format::MILLIS_WIDTH + 1)
                 .cell(peer.rtt.map_or_else(|| "--".to_owned(), format::millis), theme.text),
             Column::number(6, "", RTT_HISTORY + 1).sparkline(&peer.rtt_history, theme.link),
-            Column::number(3, "in/s", rates).cell(format::bytes(peer.rate.0), theme.text),
-            Column::number(3, "out/s", rates).cell(format::bytes(peer.rate.1), theme.text),
-            Column::number(0, "rep", 5)
-                .cell(format!("{:.0}", peer.reputation), if free >= MIN_BAR { reputation_style } else { theme.text }),
-            Column::number(7, "", 0).bar(peer.reputation + 100.0, 200.0, reputation_style),
-            Column::text(2, " last change", LAST_CHANGE + 1).cell(last_change, change_style),
+            Column::number(2, "in/s", rates).cell(format::bytes(peer.rate.0), theme.text),
+            Column::number(2, "out/s", rates).cell(format::bytes(peer.rate.1), theme.text),
+            Column::number(0, "rep", 5).cell(format!("{:.0}", peer.reputation), reputation_style),
+            Column::number(1, "", MIN_BAR).bar(peer.reputation + 100.0, 200.0, reputation_style),
+            Column::text(4, " last change", LAST_CHANGE + 1).cell(last_change, change_style),
             Column::number(3, "up", format::DURATION_WIDTH + 1)
                 .cell(format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at)), theme.label),
-            Column::text(4, " address", addresses).cell(format!(" {}", peer.address), theme.text),
+            Column::text(5, " address", addresses).cell(format!(" {}", peer.address), theme.text),
             Column::text(8, "version", 16).cell(if peer.agent.is_empty() { "--" } else { &peer.agent }, theme.label),
         ]
     }
@@ -87,8 +86,8 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
 
 /// Gives the free width to the bar for the reputation, and then to its last change.
 fn stretch(columns: &mut [Column; 15], free: usize) {
-    let bar = if free >= MIN_BAR { free.min(MAX_BAR) } else { 0 };
-    columns[10].width = bar;
+    let bar = if columns[10].width > 0 { free.min(MAX_BAR - MIN_BAR) } else { 0 };
+    columns[10].width += bar;
     if columns[11].width > 0 {
         columns[11].width += free - bar;
     }
@@ -193,7 +192,7 @@ impl Peers {
             filter_note(&self.table.filter),
             Some(self.table.order(ctx.glyphs.set)),
         ]);
-        let inside = ctx.frame(area, &format!("Peers of {}", node.name), &note);
+        let inside = ctx.frame(area, &ctx.title_of("Peers", node), &note);
         let rows = self.rows(node);
         let Some(first) = rows.first() else {
             let text = match node.state {

@@ -1,9 +1,9 @@
 //! The problems of the network.
 
 use crate::app::state::{Hit, RenderContext};
-use crate::widgets::layout;
+use crate::widgets::layout::{self, Size};
 use crate::widgets::line_writer::wrap;
-use crate::widgets::list::{Cursor, Scroll};
+use crate::widgets::list::{self, Cursor, Scroll};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Problem, ProblemKind, Subject};
 
@@ -20,6 +20,26 @@ fn key(problem: &Problem) -> (ProblemKind, Subject) {
 /// The number of problems as a note; empty if there are none.
 fn count(problems: &[(usize, &Problem)]) -> String {
     if problems.is_empty() { String::new() } else { problems.len().to_string() }
+}
+
+/// Columns of a problem's symbol and the gaps around its text.
+const MARGINS: usize = 4;
+
+/// The rows of a panel with all problems in full; 0 if there are none.
+pub(crate) fn height(ctx: &RenderContext<'_>, width: u16) -> u16 {
+    let border = Size::of(ctx.buf.area).border_rows();
+    let columns = usize::from(width).saturating_sub(MARGINS + 2 * usize::from(border - 1));
+    match ctx
+        .snapshot
+        .problems
+        .iter()
+        .take(ctx.buf.area.height.into())
+        .map(|problem| wrap(&problem.text_with_keys(), columns).len())
+        .sum()
+    {
+        0 => 0,
+        lines => list::rows(lines, border),
+    }
 }
 
 impl Problems {
@@ -47,12 +67,13 @@ impl Problems {
 
     /// Draws the problems of one node.
     pub fn draw_node(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: u32) {
+        let is_single = ctx.snapshot.is_single();
         let is_about_node = |(_, problem): &(usize, &Problem)| match problem.subject {
-            Subject::Cluster => false,
+            Subject::Cluster => is_single,
             Subject::Node(index) | Subject::Peer { node: index, .. } => index == node,
         };
         let problems: Vec<_> = ctx.snapshot.problems.iter().enumerate().filter(is_about_node).collect();
-        let inside = ctx.frame(area, "Problems of this node", &count(&problems));
+        let inside = ctx.frame(area, if is_single { "Problems" } else { "Problems of this node" }, &count(&problems));
         self.draw_list(ctx, inside, &problems, None, "none");
     }
 
@@ -83,7 +104,7 @@ impl Problems {
         let mut rest = area;
         for position in visible {
             let (index, problem) = problems[position];
-            let columns = usize::from(area.width).saturating_sub(4);
+            let columns = usize::from(area.width).saturating_sub(MARGINS);
             let with_keys = problem.text_with_keys();
             let mut lines = wrap(&with_keys, columns);
             if lines.len() > spare_rows + 1 {

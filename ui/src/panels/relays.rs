@@ -3,6 +3,7 @@
 use super::feed;
 use super::reorgs::short_change;
 use crate::app::state::{Hit, RenderContext, UiState};
+use crate::input::keys::Requires;
 use crate::style::theme::Theme;
 use crate::widgets::frame::filter_note;
 use crate::widgets::layout::{self, Size};
@@ -139,7 +140,9 @@ impl Relays {
         let inside = ctx.frame(area, if self.is_short { "Blocks and events" } else { "Relayed messages" }, &note);
         if matching.is_empty() {
             let is_filtered = !self.filter.is_empty() || self.kind.is_some();
-            return ctx.placeholder(inside, if is_filtered { "no match; Esc clears the filter" } else { "none yet" });
+            let none =
+                if Requires::Traffic.is_met(snapshot) { "none yet; T starts small payments to the peers" } else { "none yet" };
+            return ctx.placeholder(inside, if is_filtered { "no match; Esc clears the filter" } else { none });
         }
         let (header, list) = layout::top(inside, header_height);
         let columns = Columns::new(&matching[visible.clone()], list.width);

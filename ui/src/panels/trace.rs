@@ -1,5 +1,6 @@
 //! The path of one message through the network: as a tree, and in the order of arrival.
 
+use super::feed;
 use super::peer_details::drops;
 use crate::app::state::RenderContext;
 use crate::widgets::layout;
@@ -75,6 +76,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
     let height = relay.height.map(|height| format!("{height} ")).unwrap_or_default();
     let title = format!("{} {height}{}", relay.kind.into_str(), relay.id);
     let inside = ctx.frame(area, title.trim_end(), "Esc goes back");
+    if ctx.snapshot.is_single() {
+        return feed::draw_details(ctx, inside, relay);
+    }
     let (head, rest) = layout::top(inside, if inside.height > 4 { 2 } else { 1 });
     draw_summary(ctx, head, relay);
     if !relay.drops.is_empty() {

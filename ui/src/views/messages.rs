@@ -112,7 +112,7 @@ impl View for Messages {
             LIST => self.relays.draw(ctx, area),
             KINDS => kinds::draw(ctx, area, &mut self.kinds),
             _ => match ctx.ui.selected_node().filter(|_| ctx.ui.one_node) {
-                Some(node) => bandwidth::draw(ctx, area, &format!("Traffic of {}", node.name), &node.traffic),
+                Some(node) => bandwidth::draw(ctx, area, &ctx.title_of("Traffic", node), &node.traffic),
                 None => bandwidth::draw(ctx, area, "Traffic", &ctx.snapshot.traffic),
             },
         }

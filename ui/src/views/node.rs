@@ -1,13 +1,15 @@
 //! One node: its address, synchronization, peers, relayed messages and chain.
 
 use super::{Panel, View, ViewId};
-use crate::app::state::{RenderContext, UiState};
+use crate::app::state::{Condition, RenderContext, UiState};
 use crate::input::fault_keys::{self, Outcome};
 use crate::input::keys::Action;
+use crate::input::peer_keys;
 use crate::panels::bandwidth;
 use crate::panels::blocks::Blocks;
+use crate::panels::cards;
 use crate::panels::peer_table::Peers;
-use crate::panels::problems::Problems;
+use crate::panels::problems::{self, Problems};
 use crate::panels::relays::Relays;
 use crate::widgets::layout::{self, Size};
 use crate::widgets::list::rows;
@@ -26,14 +28,14 @@ const PROBLEMS: Panel = 5;
 
 /// Columns of a label.
 const LABEL: usize = 12;
+/// Columns of the id with its label and the gaps.
+const ID_COLUMNS: usize = 16;
 /// Rows of the details, with the border.
 const DETAIL_ROWS: u16 = 9;
-/// Rows of a block's card.
-const CARD_ROWS: u16 = 3;
 /// Rows below which the chart of the traffic is not worth drawing, with the border.
 const CHART_ROWS: u16 = 7;
-/// Problems that are shown without the focus.
-const MAX_PROBLEMS: usize = 2;
+/// Columns of the screen below which the chart would cut off the messages.
+const CHART_WIDTH: u16 = 120;
 
 #[derive(Default)]
 pub(crate) struct NodePage {
@@ -61,6 +63,8 @@ impl View for NodePage {
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus {
             RELAYS => self.relays.step(by, ui),
+            // Its cards have no selection.
+            CHAIN if ui.snapshot.is_single() => {}
             CHAIN => self.blocks.step(by, ui),
             _ => drop(self.peers.step(ui, by)),
         }
@@ -79,6 +83,7 @@ impl View for NodePage {
                 return Outcome::Open(ViewId::Peers);
             }
             Action::Back => return Outcome::Back,
+            Action::Connect | Action::Ban => return peer_keys::outcome(action, ui, &self.peers, ui.focus == PEERS),
             _ => return fault_keys::outcome(action, ui, Ok(None)),
         }
         Outcome::Nothing
@@ -117,8 +122,7 @@ impl View for NodePage {
         let Some(node) = ctx.ui.selected_node() else { return area };
         let rows = match Size::of(ctx.buf.area) {
             Size::Tiny => 1,
-            // There is no room for the chart of the traffic.
-            Size::Compact if ctx.snapshot.is_single() => 3,
+            _ if ctx.snapshot.is_single() && !has_chart(ctx) => 3,
             _ => 2,
         };
         let (head, rest) = layout::top(area, rows);
@@ -156,7 +160,7 @@ impl View for NodePage {
         match panel {
             PEERS => self.peers.draw(ctx, area, node),
             RELAYS => self.relays.draw(ctx, area),
-            CHAIN if ctx.snapshot.is_single() && area.height <= CARD_ROWS + 2 => self.blocks.draw_cards(ctx, area, node),
+            CHAIN if ctx.snapshot.is_single() => cards::draw(ctx, area),
             CHAIN => self.blocks.draw(ctx, area, node),
             DETAILS => draw_details(ctx, area, node),
             TRAFFIC => bandwidth::draw(ctx, area, "Traffic", &node.traffic),
@@ -165,22 +169,23 @@ impl View for NodePage {
     }
 }
 
+/// Whether the page of a single node has room for a chart of the traffic beside the messages.
+fn has_chart(ctx: &RenderContext<'_>) -> bool {
+    Size::of(ctx.buf.area) == Size::Full && ctx.buf.area.width >= CHART_WIDTH
+}
+
 fn peer_rows(node: &model::Node) -> usize {
     node.peers.len().max(1) + node.absent_peers.len()
 }
 
 /// Peers at the top and the chain at the bottom. Problems take room only while there are any.
 fn areas_of_single_node(ctx: &RenderContext<'_>, area: Rect, node: &model::Node) -> Vec<(Panel, Rect)> {
-    let size = Size::of(ctx.buf.area);
-    let border = size.border_rows();
-    let problem_rows = match ctx.snapshot.problems.len() {
-        0 => 0,
-        count => rows(2 * count.min(MAX_PROBLEMS), border).min(area.height / 4),
-    };
-    let (problems, rest) = layout::top(area, problem_rows);
-    let (rest, chain) = layout::bottom(rest, border + if size == Size::Full { CARD_ROWS } else { CARD_ROWS - 1 });
-    let (peers, middle) = layout::top(rest, rows(peer_rows(node), border + 1).min(rest.height / 2));
-    let (relays, side) = layout::left(middle, if size == Size::Full { layout::share(middle.width, 65) } else { middle.width });
+    let border = Size::of(ctx.buf.area).border_rows();
+    let (rest, chain) = layout::bottom(area, cards::height(ctx, area.width, area.height / 4));
+    let (peers, middle) =
+        layout::top(rest, rows(peer_rows(node), border + u16::from(!node.peers.is_empty())).min(rest.height / 2));
+    let (problems, middle) = layout::top(middle, problems::height(ctx, area.width).min(area.height / 4));
+    let (relays, side) = layout::left(middle, if has_chart(ctx) { layout::share(middle.width, 65) } else { middle.width });
     let (traffic, details) = layout::bottom(side, if side.height >= DETAIL_ROWS + CHART_ROWS { DETAIL_ROWS } else { 0 });
     vec![(PEERS, peers), (RELAYS, relays), (CHAIN, chain), (TRAFFIC, traffic), (DETAILS, details), (PROBLEMS, problems)]
 }
@@ -189,13 +194,14 @@ fn areas_of_single_node(ctx: &RenderContext<'_>, area: Rect, node: &model::Node)
 fn draw_identity(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let (symbol, word, style) = ctx.node_state(node);
+    // A node is also ok while it has no peers, so that time would only be its uptime.
+    let has_duration = ctx.condition(node) != Condition::State(NodeState::Ok);
     let since = format::duration(snapshot.clock.elapsed.saturating_sub(ctx.state_since(node)));
     let position =
         if snapshot.is_single() { format!("balance {}", format::coins(node.balance)) } else { ctx.node_position(node) };
     let mut writer = ctx.line(area);
     writer.skip(1).put(&node.name, theme.title).skip(2).put(symbol, style).put(" ", theme.text).put(word, style);
-    // For a node that was never anything else, it would be the uptime.
-    if node.state != NodeState::Ok || node.peers.is_empty() || !snapshot.is_single() {
+    if has_duration {
         writer.put(" for ", theme.label).put(&since, theme.text);
     }
     if let Some(reason) = node.reason.as_deref().filter(|_| node.state == NodeState::Down) {
@@ -205,7 +211,7 @@ fn draw_identity(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         if !node.address.is_empty() {
             writer.skip(3).put("dial ", theme.label).put(&node.address, theme.accent);
         }
-        if !node.id.is_empty() {
+        if !node.id.is_empty() && writer.room() > position.len() + ID_COLUMNS {
             writer.skip(3).put("id ", theme.label).put(short_id(&node.id), theme.text);
         }
     }

@@ -14,7 +14,7 @@ const BALANCES: Panel = 2;
 
 /// Rows of the lower panels, without their frames.
 const LOWER_ROWS: u16 = 7;
-/// Columns of the balances.
+/// Most columns of the balances.
 const BALANCES_WIDTH: u16 = 34;
 
 #[derive(Default)]
@@ -50,11 +50,7 @@ impl View for PaymentsPage {
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
         let (payments, lower) = layout::bottom(area, (LOWER_ROWS + size.border_rows()).min(area.height / 2));
-        if size != Size::Full {
-            let (life, balances) = layout::bottom(lower, 2);
-            return vec![(PAYMENTS, payments), (LIFE, life), (BALANCES, balances)];
-        }
-        let (life, balances) = layout::left(lower, lower.width.saturating_sub(BALANCES_WIDTH));
+        let (life, balances) = layout::left(lower, lower.width - (lower.width / 3).min(BALANCES_WIDTH));
         vec![(PAYMENTS, payments), (LIFE, life), (BALANCES, balances)]
     }
 

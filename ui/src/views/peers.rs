@@ -4,7 +4,7 @@ use super::{Panel, View, ViewId};
 use crate::app::state::{RenderContext, UiState};
 use crate::input::fault_keys::{self, Outcome};
 use crate::input::keys::Action;
-use crate::input::popup::PopUp;
+use crate::input::peer_keys;
 use crate::panels::{peer_details, peer_table};
 use crate::widgets::layout::{self, Size};
 use crate::widgets::list::rows;
@@ -38,29 +38,12 @@ impl Peers {
     /// Handles an action on the selected peer or ban.
     fn manage_peer(&self, action: Action, ui: &UiState) -> Outcome {
         let Some(node) = ui.selected_node() else { return Outcome::Nothing };
-        let index = node.index;
-        if action == Action::Connect {
-            let command = UserCommand::Connect { node: index, address: String::new() };
-            return Outcome::Prompt(PopUp::new(format!("Connect {} to a peer", node.name), command));
-        }
-        let ban = self.selected_ban(ui, node).map(|ban| &node.bans[ban]);
-        if action == Action::Unban {
-            return match ban {
-                Some(ban) => Outcome::Send(UserCommand::Unban { node: index, id: ban.id.clone(), name: ban.name.clone() }),
-                None => Outcome::Rejected("select a ban first: bans are listed below the peers".to_owned()),
-            };
-        }
-        let Some(peer) = self.table.selected(ui).filter(|_| ban.is_none()) else {
-            return Outcome::Rejected("select a peer first".to_owned());
-        };
-        let (id, name) = (peer.id.clone(), peer.name.clone());
-        if self.table.has_disconnected(node) {
-            Outcome::Rejected("that peer has just disconnected: select another".to_owned())
-        } else if action == Action::Ban {
-            let title = format!("Ban {} on {}", peer.name, node.name);
-            Outcome::Prompt(PopUp::new(title, UserCommand::Ban { node: index, id, name, duration: None }))
-        } else {
-            Outcome::Send(UserCommand::Disconnect { node: index, id, name })
+        match (action, self.selected_ban(ui, node).map(|ban| &node.bans[ban])) {
+            (Action::Unban, Some(ban)) => {
+                Outcome::Send(UserCommand::Unban { node: node.index, id: ban.id.clone(), name: ban.name.clone() })
+            }
+            (Action::Unban, None) => Outcome::Rejected("select a ban first: bans are listed below the peers".to_owned()),
+            (_, ban) => peer_keys::outcome(action, ui, &self.table, ban.is_none()),
         }
     }
 
@@ -148,7 +131,7 @@ impl View for Peers {
         let bans_height = if is_full { rows(node.bans.len(), 2).clamp(6, 7) } else { rows(node.bans.len().max(1), 1).min(3) };
         let (area, bans) = layout::bottom(area, bans_height);
         let table_height = if is_full {
-            area.height.saturating_sub(DETAIL_ROWS).max(rows(node.peers.len() + node.absent_peers.len(), 3).min(area.height / 2))
+            rows(node.peers.len() + node.absent_peers.len(), 3).min(area.height.saturating_sub(DETAIL_ROWS).max(area.height / 2))
         } else {
             // Rows that the table does not need go to the details.
             rows(node.peers.len() + node.absent_peers.len(), 2).min(area.height - area.height * 2 / 5).max(3)
@@ -174,7 +157,7 @@ impl View for Peers {
                 Some(peer) => peer_details::detail(ctx, area, node, peer),
                 None => {
                     let inside = ctx.frame(area, "Peer", "");
-                    ctx.placeholder(inside, "select another node with left and right");
+                    ctx.placeholder(inside, "none is connected");
                 }
             },
             BANS => peer_details::bans(ctx, area, node, self.selected_ban(ctx.ui, node)),

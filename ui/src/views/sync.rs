@@ -163,7 +163,7 @@ impl View for Sync {
             }
             BLOCKS if is_syncing(node) && node.sync.target > node.height => downloads::map(ctx, area, node),
             BLOCKS => self.blocks.draw(ctx, area, node),
-            _ => bandwidth::draw(ctx, area, &format!("Traffic of {}", node.name), &node.traffic),
+            _ => bandwidth::draw(ctx, area, &ctx.title_of("Traffic", node), &node.traffic),
         }
     }
 }

@@ -5,6 +5,7 @@ use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::ANNOUNCE_TO_NEW;
 use crate::proto::peers::{Peer, Peers, Purpose, Stage};
+use crate::proto::report::report_balances;
 use crate::proto::timers::Timer;
 use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Event, Misbehavior, canonical};
 use crate::util::sanitize;
@@ -154,6 +155,7 @@ impl State {
         let agent = sanitize(&hello.agent);
         cx.event(Event::NewPeer { connection, peer: id, address, agent, version, height: hello.height });
 
+        report_balances(cx, &self.sync.ledger, peers);
         peers.start_pings(cx, connection);
         discovery.request_addresses(cx, peers, connection);
         if hello.capabilities.has(Capabilities::DHT) {

@@ -1,9 +1,11 @@
 //! Owns the components and routes each input to the ones that it concerns.
 //!
-//! `connections` handles new and ended connections, `messages` checks the rate of messages from peers and dispatches them,
-//! `payments` connects the payments with the relay and the store, and `behavior` is the interface through which drivers run a node.
+//! `commands` carries out commands, `connections` handles new and ended connections, `messages` checks the rate of messages from
+//! peers and dispatches them, `payments` connects the payments with the relay and the store, and `behavior` is the interface through
+//! which drivers run a node.
 
 mod behavior;
+mod commands;
 mod connections;
 mod messages;
 mod payments;
@@ -17,17 +19,16 @@ use super::limits::{
     USER_CONNECTIONS,
 };
 use super::miner::{Conditions, Miner};
-use super::payments::{Origin, Payments};
+use super::payments::Payments;
 use super::peers::Peers;
 use super::protocols::{Protocol, Protocols};
 use super::relay::Relay;
-use super::report::{Report, report_transfers, set_report_timer};
+use super::report::{Report, report_balances, report_transfers, set_report_timer};
 use super::storage::Storage;
 use super::sync::Sync;
 use super::timers::Timer;
 use super::{
-    BanReason, Command, Config, ConnectionId, Counters, DisconnectReason, DropReason, Event, Failure, Input, LookedUp, Output,
-    Time, VerifiedRecords,
+    Command, Config, ConnectionId, Counters, DropReason, Event, Failure, Input, LookedUp, Mining, Output, Time, VerifiedRecords,
 };
 use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{Block, Connected, KeyPair, Ledger, Mempool, NodeId, Reorg, Verdict};
@@ -96,6 +97,11 @@ impl State {
     /// The node's mempool.
     pub fn mempool(&self) -> &Mempool {
         &self.mempool
+    }
+
+    /// How fast the node mines; `None` if it does not.
+    pub fn mining(&self) -> Option<Mining> {
+        self.cx.config.mining
     }
 
     /// The node ids of all peers whose handshake completed, in order.
@@ -350,85 +356,6 @@ impl State {
         }
     }
 
-    fn on_command(&mut self, command: Command) {
-        let Self { cx, peers, .. } = self;
-        match command {
-            Command::Transfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::User),
-            Command::SampleTransfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::Traffic),
-            Command::ReplaceTransfer { to, amount, fee, nonce } => self.transfer(to, amount, fee, Some(nonce), Origin::User),
-            Command::Submit(transaction) => self.relay.submit(cx, peers, *transaction),
-            Command::Publish { topic, kind, data } => self.protocols.publish(cx, peers, topic, kind, data.into()),
-            Command::Send { to, protocol, kind, data } => self.protocols.send(cx, peers, to, (protocol, kind), data.into()),
-            Command::Mine(mining) => {
-                cx.config.mining = mining;
-                // The miner reports again what does not work.
-                cx.failures.remove(Failure::MINING);
-                cx.event(Event::MiningChanged { tries_per_second: mining.map(|mining| mining.tries_per_second) });
-                self.run_miner(Miner::update);
-            }
-            Command::MineBlock => self.run_miner(Miner::mine_block),
-            Command::PauseSync(paused) => self.sync.set_paused(cx, peers, paused),
-            Command::LookUp(node) => self.discovery.look_up(cx, peers, node),
-            Command::Pin(address, id) => cx.config.pin(address, id),
-            Command::Connect(address) => self.discovery.connect(cx, peers, address),
-            Command::ConnectHost(peer) => self.discovery.connect_host(cx, peers, peer),
-            Command::Neighbors(neighbors) => self.discovery.set_neighbors(cx, peers, neighbors),
-            Command::Ignore(peers) => cx.config.ignored = peers,
-            Command::Disconnect(peer) => peers.disconnect_all(cx, &DisconnectReason::UserRequest, |other| other.id == peer),
-            Command::Ban { peer, time } => {
-                peers.ban(cx, peer, None, BanReason::UserRequest, time);
-                self.discovery.save_bans(cx, peers);
-            }
-            Command::BanAddress { address, time } => {
-                peers.ban_address(cx, address, BanReason::UserRequest, time);
-                self.discovery.save_bans(cx, peers);
-            }
-            Command::Unban(peer) => {
-                self.unban(peer, true);
-                self.discovery.save_bans(&mut self.cx, &self.peers);
-            }
-            Command::UnbanAddress(address) => {
-                self.unban_address(address, true);
-                self.discovery.save_bans(&mut self.cx, &self.peers);
-            }
-            Command::Report { part, error } => cx.report(part, error),
-            Command::Read(counters) => self.report_counters(counters),
-            Command::SkewClock { millis } => {
-                cx.clock_skew = millis;
-                // The miner's template has the old time.
-                self.run_miner(Miner::update);
-            }
-            Command::Shutdown => self.shut_down(),
-        }
-    }
-
-    fn unban(&mut self, peer: NodeId, lift: bool) {
-        if self.peers.unban(&mut self.cx, peer, lift) {
-            self.discovery.dial_due(&mut self.cx, &mut self.peers);
-        }
-    }
-
-    fn unban_address(&mut self, address: std::net::IpAddr, lift: bool) {
-        if self.peers.unban_address(&mut self.cx, address, lift) {
-            self.discovery.dial_due(&mut self.cx, &mut self.peers);
-        }
-    }
-
-    fn shut_down(&mut self) {
-        let Self { cx, peers, .. } = self;
-        if std::mem::replace(&mut cx.stopping, true) {
-            return;
-        }
-        self.miner.stop(cx);
-        self.discovery.save(cx, peers);
-        peers.disconnect_all(cx, &DisconnectReason::ShuttingDown, |_| true);
-        self.payments.stop(&self.mempool);
-        self.storage.payments.extend(self.payments.take_changes());
-        self.storage.store_unconfirmed(cx, &self.sync.ledger);
-        self.report.report_traffic(cx, peers, &self.mempool);
-        cx.event(Event::Stopped);
-    }
-
     fn on_validated(&mut self, verdict: &Verdict) {
         let validated = self.sync.on_validated(&mut self.cx, &mut self.peers, verdict);
         self.release_closed();
@@ -487,6 +414,9 @@ impl State {
             cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: tip.id });
         }
         self.report.on_new_tip(cx, &self.sync.ledger, connected, disconnected);
+        if is_news {
+            report_balances(cx, &self.sync.ledger, &self.peers);
+        }
         let returned = self.payments.on_new_tip(cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_news);
         self.relay.forget_rejected(cx);
         if let Some(keep) = cx.config.sync.keep_blocks {

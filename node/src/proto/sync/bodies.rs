@@ -1,7 +1,7 @@
 //! Requests the bodies of blocks and adds them to the ledger.
 
 use super::Sync;
-use super::claims::Doubt;
+use super::claims::Distrust;
 use super::low_work::has_low_work;
 use crate::chain::{Block, BlockId, Branch, Hash256, HeaderError, Ledger};
 use crate::proto::context::Context;
@@ -53,7 +53,7 @@ impl Sync {
             if free.is_empty() {
                 break;
             }
-            let holders = holders(peers, &self.ledger, &branch, self.doubt, cx.now);
+            let holders = holders(peers, &self.ledger, &branch, self.distrust, cx.now);
             // More than can be requested now, because free peers may not have the first ones. But a branch that no peer sends is not
             // searched to its end.
             let most = self.requests.len() + requests.len() + free.values().sum::<usize>();
@@ -237,6 +237,8 @@ impl Sync {
                     transactions: block.transactions.len(),
                     size: block.size(),
                     difficulty: block.header.difficulty,
+                    stream: block.header.stream,
+                    age: cx.age(&block.header),
                     miner: block.header.miner,
                     connection: sender.connection,
                     peer: sender.id,
@@ -330,7 +332,7 @@ impl Sync {
         let waited = cx.now.since(if due == latest { request.due_since } else { silent_since });
         let height = self.ledger.header(&id).map_or(0, |header| header.height);
         let branch = self.ledger.branches().find(|branch| branch.shared_height(&id).is_some());
-        let holders = branch.map(|branch| holders(peers, &self.ledger, &branch, self.doubt, cx.now)).unwrap_or_default();
+        let holders = branch.map(|branch| holders(peers, &self.ledger, &branch, self.distrust, cx.now)).unwrap_or_default();
         let has_other_source = peers.ready().any(|(other, peer)| {
             let may_have = holders.get(other).is_some_and(|most| *most >= height) || peer.sync.knows_block(&id);
             *other != connection && may_have && peer.sync.free_requests(self.body_size) > 0
@@ -379,7 +381,7 @@ impl Sync {
             let next = self.ledger.branches().next().and_then(|branch| {
                 let (id, height) = branch.missing_bodies(1).next()?;
                 let request = self.requests.get(&id)?;
-                let holders = holders(peers, &self.ledger, &branch, self.doubt, cx.now);
+                let holders = holders(peers, &self.ledger, &branch, self.distrust, cx.now);
                 // How long the other peers that have it would take for all that this one has to send.
                 let others = peers.ready().filter(|(other, peer)| {
                     **other != request.from && !peer.sync.withholding && holders.get(other).is_some_and(|most| *most >= height)
@@ -434,11 +436,11 @@ impl Sync {
 }
 
 /// Up to which height each ready peer may have the blocks of a branch. A peer that claims more work than its known headers have
-/// may have all blocks up to its claimed height, unless it is doubted.
-fn holders(peers: &Peers, ledger: &Ledger, branch: &Branch<'_>, doubt: Doubt, now: Time) -> BTreeMap<ConnectionId, u64> {
+/// may have all blocks up to its claimed height, unless it is distrusted.
+fn holders(peers: &Peers, ledger: &Ledger, branch: &Branch<'_>, distrust: Distrust, now: Time) -> BTreeMap<ConnectionId, u64> {
     let heights = peers.ready().map(|(connection, peer)| {
         let shared = peer.sync.best_known.and_then(|best| branch.shared_height(&best)).unwrap_or(0);
-        let claimed = if Sync::claims_more_work(peer, ledger) && !doubt.applies_to(peer, now) { peer.sync.height } else { 0 };
+        let claimed = if Sync::claims_more_work(peer, ledger) && !distrust.applies_to(peer, now) { peer.sync.height } else { 0 };
         (*connection, shared.max(claimed))
     });
     heights.filter(|(_, height)| *height > 0).collect()

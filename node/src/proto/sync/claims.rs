@@ -1,7 +1,7 @@
 //! What peers claim about their chains, and how long the node waits for proof.
 //!
-//! A claim costs nothing, and neither does a new key, so penalties cannot keep a peer from repeating one. Instead, once a
-//! *stranger* (an inbound peer that has sent no new header) has left a claim unproven, the node *doubts* all strangers for a
+//! A claim costs nothing, and neither does a new key, so penalties cannot keep a peer from repeating one. Instead, once an
+//! *unproven peer* (an inbound peer that has sent no new header) has left a claim unproven, the node distrusts all unproven peers for a
 //! while: it still asks them for their headers, but does not wait for them.
 
 use super::Sync;
@@ -12,24 +12,24 @@ use crate::proto::peers::{Peer, Peers};
 use crate::proto::{Direction, Time};
 use std::time::Duration;
 
-fn is_stranger(peer: &Peer) -> bool {
+fn is_unproven(peer: &Peer) -> bool {
     peer.direction == Direction::Inbound && !peer.sync.has_proved
 }
 
-/// Until when the node doubts strangers.
+/// Until when the node distrusts unproven peers.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Doubt(Time);
+pub(super) struct Distrust(Time);
 
-impl Doubt {
+impl Distrust {
     /// A peer left a request for headers unanswered, or its answer did not prove its claim.
     pub(super) fn note_failure(&mut self, peer: &Peer, now: Time) {
-        if is_stranger(peer) {
+        if is_unproven(peer) {
             self.0 = now + CLAIM_TIMEOUT;
         }
     }
 
     pub(super) fn applies_to(self, peer: &Peer, now: Time) -> bool {
-        now < self.0 && is_stranger(peer)
+        now < self.0 && is_unproven(peer)
     }
 }
 
@@ -57,7 +57,7 @@ impl Sync {
         let is_sending = |peer: &Peer| peer.sync.headers_request.is_some() && peer.is_sending(cx.now);
         let until = |peer: &Peer| self.claims_until + if is_sending(peer) { CLAIM_TIMEOUT } else { Duration::ZERO };
         // A node whose peers all make claims knows nothing about the chain yet.
-        let is_ignored = |peer: &Peer| self.doubt.applies_to(peer, cx.now) && peers.ready().any(|(_, other)| !claims(other));
+        let is_ignored = |peer: &Peer| self.distrust.applies_to(peer, cx.now) && peers.ready().any(|(_, other)| !claims(other));
         peers.ready().any(|(_, peer)| claims(peer) && cx.now < until(peer) && !is_ignored(peer))
     }
 

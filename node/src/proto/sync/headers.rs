@@ -28,7 +28,7 @@ impl Sync {
             return;
         }
         self.headers_from = None;
-        // A request to a doubted peer leaves room for another one.
+        // A request to a distrusted peer leaves room for another one.
         while self.headers_from.is_none()
             && !self.is_paused
             && let Some(connection) = self.best_source_of_headers(peers)
@@ -78,7 +78,7 @@ impl Sync {
         }
         let request = cx.next_request();
         peer.sync.announced_more = false;
-        if !self.doubt.applies_to(peer, cx.now) {
+        if !self.distrust.applies_to(peer, cx.now) {
             self.headers_from.get_or_insert(connection);
         }
         peer.sync.headers_request =
@@ -210,7 +210,7 @@ impl Sync {
         if peer.sync.work > self.ledger.work(&best).unwrap_or(0) {
             peer.sync.work = self.ledger.work(&best).unwrap_or(0);
             peer.sync.has_boasted = true;
-            self.doubt.note_failure(peer, cx.now);
+            self.distrust.note_failure(peer, cx.now);
             if std::mem::replace(&mut peer.sync.height, height) != height {
                 cx.event(Event::PeerHeight { connection, height });
             }
@@ -327,7 +327,7 @@ impl Sync {
     /// The headers of a peer are late. They may still arrive, and meanwhile they are requested from another peer.
     fn ask_another_peer(&mut self, cx: &mut Context, peers: &mut Peers, late: ConnectionId) {
         if let Some(peer) = peers.get(&late) {
-            self.doubt.note_failure(peer, cx.now);
+            self.distrust.note_failure(peer, cx.now);
         }
         self.headers_from.take_if(|from| *from == late);
         self.schedule(cx, peers);

@@ -34,7 +34,7 @@ use crate::chain::{Block, BlockError, BlockId, Connected, Ledger, Need, Verdict}
 use crate::small_map::SmallMap;
 use crate::util::LogThrottle;
 use bodies::BodyRequest;
-use claims::Doubt;
+use claims::Distrust;
 use dropped::Gap;
 use snapshot::StateDownload;
 pub(crate) use snapshot::answer_state_part;
@@ -80,7 +80,7 @@ pub(crate) struct Sync {
     /// Whether a peer has proved something since the node began to wait. Only then does the wait end early, or begin again after a
     /// time without peers.
     checks_claims: bool,
-    doubt: Doubt,
+    distrust: Distrust,
     /// When an old block was last validated.
     last_progress: Time,
     future_headers: LogThrottle,
@@ -111,7 +111,7 @@ impl Sync {
             reported_downloads: None,
             claims_until: Time(0),
             checks_claims: true,
-            doubt: Doubt::default(),
+            distrust: Distrust::default(),
             last_progress: Time(0),
             future_headers: LogThrottle::default(),
         }
@@ -233,7 +233,7 @@ impl Sync {
         self.release_state_requests(connection);
         if let Some(peer) = peers.get_mut(&connection) {
             if peer.sync.headers_request.take().is_some() {
-                self.doubt.note_failure(peer, cx.now);
+                self.distrust.note_failure(peer, cx.now);
             }
             for id in std::mem::take(&mut peer.sync.bodies) {
                 self.remove_request(&id);

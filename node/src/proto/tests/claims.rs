@@ -243,7 +243,7 @@ fn blocks_of_a_short_chain_do_not_wait_for_a_claim_or_end_the_search_for_a_snaps
 }
 
 #[test]
-fn strangers_that_take_turns_delay_a_node_only_once() {
+fn unproven_peers_that_take_turns_delay_a_node_only_once() {
     for mut test in [TestNode::new(Config::default()), node_that_takes_a_snapshot()] {
         let blocks = chain_of(&test, 50);
         test.connect_with_claim(10);

@@ -162,6 +162,16 @@ fn report_with_keys(
     problems.push(Problem { kind, severity, text, keys: keys.to_owned(), subject });
 }
 
+/// The keys that show something about the node of a problem in the Peers view.
+fn in_peers(snapshot: &Snapshot, what: &str) -> String {
+    format!("Press {} to see {what}", if snapshot.is_single() { "3" } else { "Enter, then 3" })
+}
+
+/// The same for its log.
+fn in_log(snapshot: &Snapshot, what: &str) -> String {
+    format!("Press {} to see {what}", if snapshot.is_single() { "8" } else { "Enter, then 8 and →" })
+}
+
 /// `fault #2, 17 s left`
 fn fault_label(snapshot: &Snapshot, fault: &FaultLine) -> String {
     let left = fault.time_left(snapshot.clock.elapsed);
@@ -198,12 +208,12 @@ fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let back = back.map(|left| format!("; back in {}", format::duration(left))).unwrap_or_default();
         // Members of a class run on other machines.
         let keys = if snapshot.controls.faults && snapshot.ranking.is_none() {
-            "Press r to restart it"
+            "Press r to restart it".to_owned()
         } else {
-            "Press Enter, then 8 and → to see its last log lines"
+            in_log(snapshot, "its last log lines")
         };
         let text = format!("{} down {}: {reason}{back}", node.name, time_since(snapshot, node.state_since));
-        report_with_keys(problems, ProblemKind::NodeDown, Severity::Critical, Subject::Node(node.index), text, keys);
+        report_with_keys(problems, ProblemKind::NodeDown, Severity::Critical, Subject::Node(node.index), text, &keys);
     }
 }
 
@@ -231,13 +241,13 @@ fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
             if speed < MIN_PROGRESS && snapshot.clock.elapsed.saturating_sub(last_change) >= STALLED {
                 let stalled = format!("{name} sync stalled at {height} for {}", time_since(snapshot, last_change));
                 let text = format!("{stalled}: {missing} missing, nothing arrives{from}");
-                (ProblemKind::SyncStalled, Severity::Warning, text, "Press Enter, then 3 to see its peers")
+                (ProblemKind::SyncStalled, Severity::Warning, text, in_peers(snapshot, "its peers"))
             } else {
                 let eta = node.sync.eta.map_or_else(|| "no ETA yet".to_owned(), |eta| format!("ETA {}", format::duration(eta)));
                 let text = format!("{name} syncing{from}: {missing} missing, {}/s, {eta}", format::decimal(speed));
-                (ProblemKind::Syncing, Severity::Notice, text, "")
+                (ProblemKind::Syncing, Severity::Notice, text, String::new())
             };
-        report_with_keys(problems, kind, severity, Subject::Node(node.index), text, keys);
+        report_with_keys(problems, kind, severity, Subject::Node(node.index), text, &keys);
     }
 }
 
@@ -270,15 +280,15 @@ fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Pr
             continue;
         }
         let (cause, keys) = match (ahead, node.peers.len()) {
-            (0, 0) => ("it has no peers".to_owned(), ""),
-            (0, _) => ("its peers have nothing newer; it needs another peer".to_owned(), ""),
+            (0, 0) => ("it has no peers".to_owned(), String::new()),
+            (0, _) => ("its peers have nothing newer; it needs another peer".to_owned(), String::new()),
             (_, peers) => {
                 let cause = format!("{ahead} of its {peers} peers have newer blocks, but none arrive");
-                (cause, "Press Enter, then 3 to see them")
+                (cause, in_peers(snapshot, "them"))
             }
         };
         let text = format!("{} lagging, {} for {}: {cause}", node.name, behind(node.lag), time_since(snapshot, node.state_since));
-        report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, keys);
+        report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, &keys);
     }
 }
 
@@ -290,29 +300,34 @@ pub fn has_no_peers(snapshot: &Snapshot, node: &Node) -> bool {
 fn no_peers(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     for node in snapshot.nodes.iter().filter(|node| node.adversary.is_none() && has_no_peers(snapshot, node)) {
         let (cause, keys) = match (node.peers.len(), node.known_addresses) {
-            (0, 0) if node.is_first => {
-                ("it has no known addresses. Connect to it from another node, or start it with an address".to_owned(), "")
-            }
+            (0, 0) if node.is_first => (
+                "it has no known addresses. Connect to it from another node, or start it with an address".to_owned(),
+                String::new(),
+            ),
             _ if snapshot.has_cut_link(node.index)
-                && let Some(cause) = cut_cause(snapshot, Some(node)) =>
+                && let Some((cause, keys)) = cut_cause(snapshot, Some(node)) =>
             {
-                cause
+                (cause, keys.to_owned())
+            }
+            (0, _) if snapshot.is_single() && node.absent_peers.is_empty() => {
+                let keys = if snapshot.controls.peers { "Press a to connect to one" } else { "" };
+                ("it knows no address of another node".to_owned(), keys.to_owned())
             }
             (0, known) => {
                 let known = match known {
                     0 => "known addresses".to_owned(),
                     known => format::plural(known.into(), "known address", "known addresses"),
                 };
-                (format!("no connection to its {known}"), "Press Enter, then 8 and → to see what it tried")
+                (format!("no connection to its {known}"), in_log(snapshot, "what it tried"))
             }
-            (handshakes, _) => (format!("incomplete handshakes: {handshakes}"), "Press Enter, then 3 to see them"),
+            (handshakes, _) => (format!("incomplete handshakes: {handshakes}"), in_peers(snapshot, "them")),
         };
         // Its own branch may be complete, and still be behind the best one.
         let lag = node.lag.max(blocks_behind(snapshot, &[node]));
         let lag = if lag > 0 { format!(" and is {}", behind(lag)) } else { String::new() };
         let text = format!("{} has no peers{lag}: {cause}", node.name);
         let severity = if needs_peers(snapshot, node) { Severity::Warning } else { Severity::Notice };
-        report_with_keys(problems, ProblemKind::NoPeers, severity, Subject::Node(node.index), text, keys);
+        report_with_keys(problems, ProblemKind::NoPeers, severity, Subject::Node(node.index), text, &keys);
     }
 }
 
@@ -322,8 +337,8 @@ fn unstored(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     for node in snapshot.nodes.iter().filter(is_affected) {
         let blocks = format::plural(node.unstored_blocks, "block", "blocks");
         let text = format!("{} cannot store {blocks}, which stay in memory", node.name);
-        let keys = "Press Enter, then 8 and → to see the reason";
-        report_with_keys(problems, ProblemKind::Unstored, Severity::Warning, Subject::Node(node.index), text, keys);
+        let keys = in_log(snapshot, "the reason");
+        report_with_keys(problems, ProblemKind::Unstored, Severity::Warning, Subject::Node(node.index), text, &keys);
     }
 }
 
@@ -341,7 +356,7 @@ fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let left = format::duration(ban.until.saturating_sub(snapshot.clock.elapsed));
         let unban = if snapshot.controls.faults { ", and n to end one" } else { "" };
         let text = format!("{} banned by {}{more} for {left}: {}", ban.name, node.name, ban.reason);
-        let keys = format!("Press Enter, then 3 to see the bans{unban}");
+        let keys = in_peers(snapshot, &format!("the bans{unban}"));
         let severity = if banned_by.iter().all(|(_, ban)| ban.is_by_user) { Severity::Notice } else { Severity::Warning };
         report_with_keys(problems, ProblemKind::Banned(id.to_owned()), severity, Subject::Node(node.index), text, &keys);
     }

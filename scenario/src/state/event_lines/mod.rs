@@ -100,13 +100,14 @@ fn to_milliseconds(value: &Value) -> Option<Value> {
 
 /// Whether plain lines up to this level depend on an event.
 pub fn affects_lines(event: &Event, highest: LogLevel) -> bool {
-    use Event::{BlockReceived, Connected, Connecting, Disconnected, NewPeer, Started, Sync};
+    use Event::{BlockReceived, Connected, Connecting, Disconnected, Listening, NewPeer, Started, Sync};
     matches!(
         event,
         BlockReceived { .. }
             | Connected { .. }
             | Connecting { .. }
             | Disconnected { .. }
+            | Listening { .. }
             | NewPeer { .. }
             | Started { .. }
             | Sync { .. }
@@ -336,6 +337,9 @@ impl<W: Write> Lines<W> {
                 self.names.set_id(node, *id);
                 self.syncs.remove(&node);
                 self.peers.retain(|(of, _), _| *of != node);
+            }
+            Event::Listening { address } if self.format == Format::Plain => {
+                self.names.name_by_port(*address);
             }
             Event::Connected { connection, peer, .. } => {
                 self.peers.insert((node, *connection), *peer);

@@ -110,6 +110,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
                 size: 900,
                 difficulty: 100,
                 reward: 5_003,
+                stream: 0,
             },
             Some("mined block 12 (b0000005): 3 transactions, reward 50.03"),
             true,
@@ -125,6 +126,8 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
                 miner: peer.account(),
                 connection,
                 peer,
+                stream: 0,
+                age: Duration::ZERO,
             },
             Some("received block 12 (b0000005) from alice: 1 transaction"),
             true,
@@ -276,6 +279,8 @@ fn progress_is_printed_instead_of_blocks_during_synchronization() {
         miner: peer.account(),
         connection,
         peer,
+        stream: 0,
+        age: Duration::ZERO,
     };
     let mut events = vec![
         (0, Event::Connected { connection, address, direction: Direction::Outbound, peer }),

@@ -20,12 +20,22 @@ pub struct BlockLine {
     pub size: u64,
     /// The work that it adds to the chain; 0 if it is unknown.
     pub difficulty: u64,
+    pub stream: u8,
     /// When this node received it.
     pub at: Duration,
+    /// How old it was then.
+    pub age: Duration,
     /// Name of the peer that sent it; `None` if the node mined it.
     pub from: Option<String>,
     /// Peers that reported that they added the block to their main chain. They report only blocks of this node.
     pub accepted: u32,
+}
+
+impl BlockLine {
+    /// How old it is at a moment of the run.
+    pub fn age_at(&self, now: Duration) -> Duration {
+        now.saturating_sub(self.at).saturating_add(self.age)
+    }
 }
 
 /// A block on any branch.
@@ -45,13 +55,25 @@ pub struct ChainBlock {
     pub size: u64,
     /// The work that it adds to the chain; 0 if it is unknown.
     pub difficulty: u64,
+    pub stream: u8,
     /// When the first node had it.
     pub at: Duration,
+    /// How old it was then.
+    pub age: Duration,
+    /// An adversary has mined it, and no honest node has seen it.
+    pub is_secret: bool,
     /// The transfers in it, in order; `None` if they are unknown. Of very large blocks, the first ones.
     pub transfers: Option<Arc<[Transfer]>>,
     pub place: BlockPlace,
     /// Indexes of the running nodes whose tip it is, sorted.
     pub tip_of: Vec<u32>,
+}
+
+impl ChainBlock {
+    /// How old it is at a moment of the run.
+    pub fn age_at(&self, now: Duration) -> Duration {
+        now.saturating_sub(self.at).saturating_add(self.age)
+    }
 }
 
 /// Whose main chains a block is on.

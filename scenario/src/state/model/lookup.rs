@@ -7,7 +7,7 @@ use super::{
 use crate::state::diagnosis::{SETTLED, partitions};
 use crate::values::format;
 use rumormill_node::chain::{AccountId, NodeId};
-use rumormill_node::proto::Failure;
+use rumormill_node::proto::{DropReason, Failure};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -149,6 +149,14 @@ pub fn total_work<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> Optio
     blocks.into_iter().map(known).try_fold(0_u64, |sum, work| Some(sum.saturating_add(work?)))
 }
 
+impl Relay {
+    /// The copies that arrived after the first one.
+    pub fn duplicates(&self) -> u64 {
+        let duplicate = DropReason::Duplicate.to_string();
+        self.drops.iter().find(|(reason, _)| *reason == duplicate).map_or(0, |(_, count)| *count)
+    }
+}
+
 impl Totals {
     pub fn subtract(&mut self, other: &Self) {
         self.reorgs = self.reorgs.saturating_sub(other.reorgs);
@@ -164,6 +172,11 @@ impl Node {
     /// Its address, or its name in a simulation, where nodes have no address.
     pub fn address_or_name(&self) -> &str {
         if self.address.is_empty() { &self.name } else { &self.address }
+    }
+
+    /// What programs call it: its name, but the short id in place of a port, because a port can change.
+    pub fn stable_name(&self) -> &str {
+        if self.name.starts_with(':') { format::short_id(&self.id) } else { &self.name }
     }
 
     pub fn is_running(&self) -> bool {

@@ -111,7 +111,7 @@ pub enum ClockMode {
 pub struct Node {
     /// Its number in the cluster.
     pub index: u32,
-    /// `n0`, or a configured name.
+    /// `n0`, or a configured name. A single node without one is called by its port, such as `:8081`.
     pub name: String,
     /// 64 hex digits.
     pub id: String,
@@ -273,6 +273,8 @@ pub struct Peer {
     pub agent: String,
     /// Protocol version in use.
     pub version: u32,
+    /// Balance of its account at this node's tip, in hundredths of a coin. Nodes of a cluster do not report it.
+    pub balance: Option<u64>,
     /// Last known height of the peer's tip.
     pub height: u64,
     /// Last round-trip time.

@@ -76,7 +76,8 @@ fn node_that_restarts_later_does_not_prolong_the_spread() {
 #[test]
 fn stored_blocks_are_no_news() {
     let mut run = row();
-    let stored = StoredBlock { id: block(7), parent: block(6), height: 1, difficulty: 1, miner: AccountId([0; 32]) };
+    let stored =
+        StoredBlock { id: block(7), parent: block(6), height: 1, difficulty: 1, miner: AccountId([0; 32]), age: Duration::ZERO };
     run.event(10, 0, Event::StoredBlocks { blocks: vec![stored] });
     run.received(1_000, 1, 7, 1, (0, 0));
     assert!(blocks(&mut run, 2_000).is_empty());
@@ -247,7 +248,8 @@ fn percentiles_count_all_arrivals() {
 fn branch(run: &mut Run, node: u32, first: u64, count: u64) {
     for height in 1..=count {
         let (id, parent) = (block(first + height), block(if height == 1 { 0 } else { first + height - 1 }));
-        let mined = Event::BlockMined { id, parent, height, transactions: 1, size: 700, difficulty: 100, reward: 5_000 };
+        let mined =
+            Event::BlockMined { id, parent, height, transactions: 1, size: 700, difficulty: 100, reward: 5_000, stream: 0 };
         run.event(1_000 + height, node, mined);
         run.tip(1_000 + height, node, first + height, height);
     }

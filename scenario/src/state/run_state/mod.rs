@@ -93,6 +93,14 @@ impl RunState {
         if let Event::Started { id, .. } = event {
             self.set_id(*index, *id);
         }
+        if let Event::Listening { address } = event
+            && !self.base.controls.joining
+            && let Some(id) = self.names.name_by_port(*address)
+            && let Some(view) = self.nodes.get_mut(index)
+        {
+            view.node.name = self.names.peer(&id);
+            self.rename(&[id]);
+        }
         if let Event::NewPeer { peer, agent, address, .. } = event
             && self.names.learn(*peer, agent, *address)
         {

@@ -421,6 +421,7 @@ fn stored_blocks_are_shown() {
         height,
         miner: AccountId(id(1).0),
         difficulty: 100,
+        age: Duration::ZERO,
     };
     run.started(1_000, 0, 3);
     run.event(1_000, 0, Event::StoredBlocks { blocks: (1..=3).map(stored).collect() });
@@ -430,4 +431,31 @@ fn stored_blocks_are_shown() {
     let heights = |blocks: &[model::BlockLine]| blocks.iter().map(|block| block.height).collect::<Vec<_>>();
     assert_eq!(heights(&snapshot.nodes[0].blocks), [3, 2, 1]);
     assert_eq!(snapshot.chain.iter().map(|block| &*block.miner).collect::<Vec<_>>(), ["n1"; 3]);
+}
+
+#[test]
+fn single_node_is_called_by_its_port_and_its_stored_blocks_keep_their_age() {
+    use rumormill_node::chain::{AccountId, BlockId};
+    let (id, tip) = (NodeId([7; 32]), BlockId([1; 32]));
+    let mut state = RunState::new(&RunInfo { nodes: vec![id.short()], ..RunInfo::default() });
+    let age = Duration::from_secs(600);
+    let stored = rumormill_node::proto::StoredBlock {
+        id: tip,
+        parent: BlockId::default(),
+        height: 1,
+        miner: AccountId(id.0),
+        difficulty: 1,
+        age,
+    };
+    for event in [
+        Event::Started { id, height: 1, tip, balance: 0, max_peers: 8, mining: None },
+        Event::StoredBlocks { blocks: vec![stored] },
+        Event::Listening { address: "0.0.0.0:8081".parse().unwrap() },
+    ] {
+        state.observe(&NodeEvent { at: Time::default(), node: 0, event });
+    }
+    let snapshot = state.snapshot(Time::default() + Duration::from_secs(3));
+    let (node, block) = (&snapshot.nodes[0], &snapshot.chain[0]);
+    assert_eq!((&*node.name, node.stable_name(), &*block.miner), (":8081", &*id.short(), ":8081"));
+    assert_eq!(block.age_at(snapshot.clock.elapsed), Duration::from_secs(603));
 }

@@ -209,6 +209,8 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
                         let at = height - back;
                         let miner = at * 7 % u64::from(count);
                         BlockLine {
+                            stream: 0,
+                            age: Duration::ZERO,
                             height: at,
                             difficulty: 4_000 + at % 7 * 130,
                             id: short_id(&id(at)),

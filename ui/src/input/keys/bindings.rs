@@ -46,6 +46,11 @@ const fn peer(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
     hint(action, name, keys).views(&[ViewId::Peers]).requires(Peers)
 }
 
+/// A key of the Peers view that the first page of a single node has too.
+const fn single(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
+    hint(action, name, keys).views(&[ViewId::Node]).requires(Requires::SingleNode).gives_way()
+}
+
 impl KeyBinding {
     const fn scope(self, scope: Scope) -> Self {
         Self { scope, ..self }
@@ -141,6 +146,8 @@ static TABLE: &[KeyBinding] = &[
     peer(Action::Connect, "connect", &[ch('a')]).help("Connects the selected node to an address; asks for the address"),
     peer(Action::Disconnect, "disconnect", &[ch('X')]).help("Closes the connection with the selected peer, which may reconnect"),
     peer(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer; asks for the duration"),
+    single(Action::Connect, "connect", &[ch('a')]).help("Connects a single node to an address"),
+    single(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer of a single node"),
     peer(Action::Unban, "unban", &[ch('n')]).help("Lifts the selected ban; bans are listed below the peers"),
     fault(Action::Kill, "kill", &[ch('x')]).requires(Cluster).help("Kills the selected node, like kill -9"),
     fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node with its own store"),

@@ -135,6 +135,8 @@ pub(crate) enum Requires {
     /// Faults of nodes on this machine.
     Cluster,
     Peers,
+    /// The same on the dashboard of one node.
+    SingleNode,
     Traffic,
     Pause,
     Step,
@@ -155,6 +157,7 @@ impl Requires {
             Self::Faults => controls.faults && !is_replay,
             Self::Cluster => controls.faults && !is_replay && snapshot.ranking.is_none(),
             Self::Peers => controls.peers && !is_replay,
+            Self::SingleNode => controls.peers && !is_replay && !controls.faults && !controls.joining,
             Self::Traffic => controls.traffic && !is_replay,
             Self::Pause => controls.pause,
             Self::Step => controls.step,
@@ -177,6 +180,7 @@ impl Requires {
             Self::Faults | Self::Cluster | Self::Peers => "this run is read-only (--readonly)",
             Self::Pause | Self::Step | Self::Speed => "only with --engine simulation, or in a replay",
             Self::Traffic => "only on the dashboard of `rumormill node`",
+            Self::SingleNode => "only in Peers",
             Self::Replay => "only in a replay",
             Self::Class | Self::Members => "only in a class (watch --listen)",
             Self::Live => "not in a replay",
@@ -392,6 +396,7 @@ impl KeyMap {
         let controls =
             Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false, traffic: true };
         let run = Snapshot { controls, ..Snapshot::default() };
+        let single = Snapshot { controls: Abilities { faults: false, ..controls }, ..Snapshot::default() };
         let class = Snapshot { ranking: Some(Vec::new()), ..run.clone() };
         let replay = Snapshot { recording: Some(Recording::default()), ..class.clone() };
         let modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
@@ -400,7 +405,7 @@ impl KeyMap {
             InputMode::Command,
             InputMode::PopUp,
         ]);
-        for (mode, snapshot) in modes.flat_map(|mode| [(mode, &run), (mode, &class), (mode, &replay)]) {
+        for (mode, snapshot) in modes.flat_map(|mode| [(mode, &run), (mode, &single), (mode, &class), (mode, &replay)]) {
             let mut seen: Vec<(Key, usize)> = Vec::new();
             for (index, binding) in self.0.iter().enumerate().filter(|(_, binding)| binding.is_enabled(mode, snapshot)) {
                 for key in binding.keys {

@@ -42,7 +42,11 @@ fn shortened_run_has_too_few_blocks_to_judge_a_share() {
         let mut run = Run::of(&Plan { duration: Some(60 * S), ..plan(at_most(What::StaleRate, most, AT_END)) });
         for (node, id) in [(0, 1), (1, 2)] {
             let (id, parent) = (BlockId([id; 32]), BlockId::default());
-            run.event(S, node, Event::BlockMined { id, parent, height: 1, difficulty: 1, transactions: 0, size: 1, reward: 0 });
+            run.event(
+                S,
+                node,
+                Event::BlockMined { id, parent, height: 1, difficulty: 1, transactions: 0, size: 1, reward: 0, stream: 0 },
+            );
         }
         run.end(at)
     };

@@ -1,0 +1,90 @@
+//! Carries out the commands of users and programs.
+
+use super::{Miner, State};
+use crate::chain::NodeId;
+use crate::proto::payments::Origin;
+use crate::proto::{BanReason, Command, DisconnectReason, Event, Failure};
+
+impl State {
+    pub(super) fn on_command(&mut self, command: Command) {
+        let Self { cx, peers, .. } = self;
+        match command {
+            Command::Transfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::User),
+            Command::SampleTransfer { to, amount, fee } => self.transfer(to, amount, fee, None, Origin::Traffic),
+            Command::ReplaceTransfer { to, amount, fee, nonce } => self.transfer(to, amount, fee, Some(nonce), Origin::User),
+            Command::Submit(transaction) => self.relay.submit(cx, peers, *transaction),
+            Command::Publish { topic, kind, data } => self.protocols.publish(cx, peers, topic, kind, data.into()),
+            Command::Send { to, protocol, kind, data } => self.protocols.send(cx, peers, to, (protocol, kind), data.into()),
+            Command::Mine(mining) => {
+                cx.config.mining = mining;
+                // The miner reports again what does not work.
+                cx.failures.remove(Failure::MINING);
+                cx.event(Event::MiningChanged { tries_per_second: mining.map(|mining| mining.tries_per_second) });
+                self.run_miner(Miner::update);
+            }
+            Command::MineBlock => self.run_miner(Miner::mine_block),
+            Command::PauseSync(paused) => self.sync.set_paused(cx, peers, paused),
+            Command::LookUp(node) => self.discovery.look_up(cx, peers, node),
+            Command::Pin(address, id) => cx.config.pin(address, id),
+            Command::Connect(address) => self.discovery.connect(cx, peers, address),
+            Command::ConnectHost(peer) => self.discovery.connect_host(cx, peers, peer),
+            Command::Neighbors(neighbors) => self.discovery.set_neighbors(cx, peers, neighbors),
+            Command::Ignore(peers) => cx.config.ignored = peers,
+            Command::Disconnect(peer) => peers.disconnect_all(cx, &DisconnectReason::UserRequest, |other| other.id == peer),
+            Command::Ban { peer, time } => {
+                peers.ban(cx, peer, None, BanReason::UserRequest, time);
+                self.discovery.save_bans(cx, peers);
+            }
+            Command::BanAddress { address, time } => {
+                peers.ban_address(cx, address, BanReason::UserRequest, time);
+                self.discovery.save_bans(cx, peers);
+            }
+            Command::Unban(peer) => {
+                self.unban(peer, true);
+                self.discovery.save_bans(&mut self.cx, &self.peers);
+            }
+            Command::UnbanAddress(address) => {
+                self.unban_address(address, true);
+                self.discovery.save_bans(&mut self.cx, &self.peers);
+            }
+            Command::Report { part, error } => cx.report(part, error),
+            Command::Read(counters) => self.report_counters(counters),
+            Command::SkewClock { millis } => {
+                cx.clock_skew = millis;
+                // The miner's template has the old time.
+                self.run_miner(Miner::update);
+            }
+            Command::DoubleSpend(_) => {
+                cx.warn("this node cannot spend coins twice: only honest miners of a cluster can begin".to_owned())
+            }
+            Command::Shutdown => self.shut_down(),
+        }
+    }
+
+    pub(super) fn unban(&mut self, peer: NodeId, lift: bool) {
+        if self.peers.unban(&mut self.cx, peer, lift) {
+            self.discovery.dial_due(&mut self.cx, &mut self.peers);
+        }
+    }
+
+    pub(super) fn unban_address(&mut self, address: std::net::IpAddr, lift: bool) {
+        if self.peers.unban_address(&mut self.cx, address, lift) {
+            self.discovery.dial_due(&mut self.cx, &mut self.peers);
+        }
+    }
+
+    fn shut_down(&mut self) {
+        let Self { cx, peers, .. } = self;
+        if std::mem::replace(&mut cx.stopping, true) {
+            return;
+        }
+        self.miner.stop(cx);
+        self.discovery.save(cx, peers);
+        peers.disconnect_all(cx, &DisconnectReason::ShuttingDown, |_| true);
+        self.payments.stop(&self.mempool);
+        self.storage.payments.extend(self.payments.take_changes());
+        self.storage.store_unconfirmed(cx, &self.sync.ledger);
+        self.report.report_traffic(cx, peers, &self.mempool);
+        cx.event(Event::Stopped);
+    }
+}
