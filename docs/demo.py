@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Records demo.gif and docs/chain.png: a cluster splits, two branches grow, and one of them is dropped when it heals.
+"""Records demo.gif and docs/chain.png: a payment is confirmed, a cluster splits, two branches grow, and one of them is dropped when it heals.
 
 Run it in the repository after a change of the dashboard: python3 docs/demo.py
 It needs cargo, and on Debian and Ubuntu it installs what else is missing. The run has a fixed seed and repeats exactly; only the
@@ -30,12 +30,11 @@ COLORS = [
 ]  # fmt: skip
 # What the user types, and the seconds until the next keys. The preset tells its story and pauses twice, until P.
 SCRIPT = [
-    ("", 5),
-    ("+", 2),
-    ("P", 5),
-    ("+", 4),
-    # Until the story returns to the first page.
-    ("P", 4),
+    ("", 3),
+    (":pay n7 12.50\r", 5),
+    ("+", 3),
+    ("P+", 7),
+    ("--P", 6),
 ]
 
 
@@ -136,7 +135,7 @@ def main():
     painter, frames = Painter(), []
     terminal = Terminal(["target/release/rumormill", "cluster", "partition-heal", "--speed", "2x"], XDG_CONFIG_HOME="/nonexistent")
     # The first frame already shows blocks.
-    terminal.run(5)
+    terminal.run(3)
     for keys, seconds in SCRIPT:
         for key in keys:
             terminal.press(key)
@@ -146,8 +145,10 @@ def main():
             # Drawing takes time too, and the run goes on.
             terminal.run(start + (frame + 1) / FRAMES_PER_SECOND - time.monotonic())
             frames.append(painter.draw(terminal.screen))
+    terminal.press("6")
+    terminal.run(1)
+    painter.draw(terminal.screen).save("docs/chain.png", optimize=True)
     terminal.press("q")
-    frames[-1].save("docs/chain.png", optimize=True)
     # One palette for all frames, so that unchanged cells are equal: each color, and its mixtures with the background.
     steps = 4
     colors = [

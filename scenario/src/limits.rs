@@ -135,3 +135,17 @@ pub const REORG_BLOCKS: u64 = 50;
 
 /// How long a node may take to switch to a branch with [`REORG_BLOCKS`].
 pub const REORG_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Coins of a payment or a fee in a preset: a thousand times what a node has at the start.
+pub const MAX_COINS: u64 = 1_000_000;
+
+/// Confirmations that the victim of a double spend waits for, and blocks by which the attacker can fall behind. The race must end
+/// before its reorg is deeper than nodes accept.
+pub const MAX_RACE_BLOCKS: u32 = 50;
+
+/// The largest share of the hash power that a fault can give to a node, in parts per million. The others keep their speed, so
+/// all of it would take infinitely many hashes.
+pub const MAX_HASH_POWER: u32 = 990_000;
+
+/// Longest name of a node, in characters: what a table's column holds.
+pub const MAX_NODE_NAME: usize = 16;

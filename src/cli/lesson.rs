@@ -3,7 +3,7 @@
 use crate::error::CliError;
 use crate::output::write_stdout;
 use crate::study::compare::{Runs, figures_side_by_side};
-use rumormill_scenario::preset::lessons::{Lesson, PAGES, plain};
+use rumormill_scenario::preset::lessons::{self, Lesson, plain};
 use rumormill_ui::ThemeName;
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -35,13 +35,13 @@ A lesson takes a few minutes and needs no knowledge of blockchains.";
 
 pub fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
     let Some(number) = arguments.lesson else {
-        let lessons = (1..).zip(PAGES.iter().filter_map(Lesson::parse));
+        let lessons = (1..).zip(lessons::ALL.iter().filter_map(Lesson::parse));
         let lines = lessons.map(|(number, lesson)| format!("{number}  {}\n{}\n", lesson.title, text(lesson.question, "   ")));
         write_stdout(&format!("{}\nrumormill lesson 1 plays the first one.\n", lines.collect::<Vec<_>>().join("\n")));
         return Ok(ExitCode::SUCCESS);
     };
-    let page = number.checked_sub(1).and_then(|index| PAGES.get(index));
-    let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 1 to {}", PAGES.len()));
+    let page = number.checked_sub(1).and_then(|index| lessons::ALL.get(index));
+    let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 1 to {}", lessons::ALL.len()));
     let lesson = page.and_then(Lesson::parse).ok_or_else(unknown)?;
     let (title, introduction, question) = (lesson.title, text(lesson.introduction, ""), text(lesson.question, ""));
     write_stdout(&format!("Lesson {number}: {title}\n\n{introduction}\n\n{question}\n\n"));
@@ -130,7 +130,7 @@ mod tests {
 
     #[test]
     fn every_page_has_all_parts() {
-        for page in &PAGES {
+        for page in lessons::ALL {
             let lesson = Lesson::parse(page).expect("the page has all parts");
             assert!(lesson.commands.len() >= 2 && lesson.watched()[0] == "cluster", "{lesson:?}");
             assert!(!lesson.watched().iter().any(|word| word == "--seeds"), "{lesson:?}");

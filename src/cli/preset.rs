@@ -4,6 +4,7 @@ use crate::error::CliError;
 #[cfg(feature = "export")]
 use crate::export::{self, ExportError, Target};
 use crate::output::{align, write_document, write_stderr, write_stdout};
+use rumormill_scenario::preset::SUMMARIES;
 use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError, format_duration};
 #[cfg(feature = "export")]
 use std::path::{Path, PathBuf};
@@ -101,11 +102,11 @@ fn export(preset: &Preset, target: Target, out: Option<&Path>, force: bool) -> R
 
 /// The built-in presets as a table.
 fn list() -> Result<String, PresetError> {
-    let mut rows = vec![["NAME", "NODES", "ENGINE", "TITLE"].map(str::to_owned).to_vec()];
-    for (name, _) in BUILT_IN {
+    let mut rows = vec![["NAME", "NODES", "ENGINE", "SHOWS"].map(str::to_owned).to_vec()];
+    for ((name, _), summary) in BUILT_IN.iter().zip(SUMMARIES) {
         let preset = Preset::find(name)?;
-        let title = if *name == DEFAULT { format!("{} (the default)", preset.title) } else { preset.title };
-        rows.push(vec![(*name).to_owned(), preset.nodes.count.to_string(), preset.engine.into_str().to_owned(), title]);
+        let summary = if *name == DEFAULT { format!("{summary} (the default)") } else { (*summary).to_owned() };
+        rows.push(vec![(*name).to_owned(), preset.nodes.count.to_string(), preset.engine.into_str().to_owned(), summary]);
     }
     Ok(align(&rows, |column| column == 1))
 }
@@ -113,11 +114,7 @@ fn list() -> Result<String, PresetError> {
 /// Rejects stories that open a view which the dashboard does not have.
 pub fn check_story(preset: &Preset) -> Result<(), String> {
     let names = rumormill_ui::view_names();
-    let view = preset
-        .story
-        .iter()
-        .filter_map(|moment| moment.scene.view.as_deref())
-        .find(|view| names.clone().all(|name| name != *view));
+    let view = preset.scenes().filter_map(|scene| scene.view.as_deref()).find(|view| names.clone().all(|name| name != *view));
     let Some(view) = view else { return Ok(()) };
     let names = names.collect::<Vec<_>>().join(", ");
     Err(format!("the timeline opens the view {view:?}, which the dashboard does not have: choose one of {names}"))
@@ -165,7 +162,7 @@ mod tests {
     fn list_has_every_preset_and_marks_the_default() {
         let list = list().unwrap();
         assert_eq!(list.lines().count(), 1 + BUILT_IN.len());
-        assert!(list.contains("ring-8") && list.contains("Ring of eight (the default)"), "{list}");
+        assert!(list.contains("ring-8") && list.contains("in a ring. (the default)"), "{list}");
         let columns: Vec<_> = list.lines().map(|line| line.find("simulation").or(line.find("sockets"))).collect();
         assert!(columns[1..].iter().all(|column| *column == columns[1]), "{list}");
     }

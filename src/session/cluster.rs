@@ -1,6 +1,7 @@
 //! Runs the nodes of a preset in a session: in a simulation, in this process, or in one process each.
 
 use super::display::DisplayArguments;
+use super::invitation::Invitation;
 use super::rpc::start_for_cluster;
 use super::shutdown::{Reason, Shutdown};
 use super::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
@@ -57,8 +58,14 @@ impl Cluster<'_> {
         self.reports.prepare(&mut plan);
         let start = backend.start_time();
         let virtual_time = preset.engine == EngineKind::Simulation;
-        let speed = self.speed(self.display.format().is_some());
-        let info = RunInfo::new(preset, plan.count, start, if virtual_time { speed } else { Speed::REAL });
+        let speed = self.speed(preset, self.display.format().is_some());
+        let mut info = RunInfo::new(preset, plan.count, start, if virtual_time { speed } else { Speed::REAL });
+        let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms));
+        match invitation.as_ref().map(Invitation::text) {
+            Some(text) if self.display.format().is_none() => info.about = format!("{}\n{text}", info.about),
+            Some(text) if std::io::stderr().is_terminal() => write_stderr(format_args!("{text}")),
+            _ => {}
+        }
         let clock = RunClock::starting_at(start);
         let mut session = Session::new(info, clock, self.display, self.record, self.rpc.is_some(), |_| {})?;
         let format = session.format;
@@ -98,7 +105,9 @@ impl Cluster<'_> {
         let saved_preset = preset.clone();
         let directory = std::env::current_dir().unwrap_or_default();
         let save = Box::new(move |faults: &[TimelineEntry]| rumormill_scenario::save_preset(&saved_preset, faults, &directory));
-        let runner = ScenarioRunner::new(backend.as_mut(), &plan, settings, session.outputs.sinks(), listener, save);
+        let mut sinks = session.outputs.sinks();
+        sinks.extend(invitation.as_ref().map(Invitation::sink));
+        let runner = ScenarioRunner::new(backend.as_mut(), &plan, settings, sinks, listener, save);
         let (outcome, checker, _) = runner.run(&commands, &shutdown.flag);
         if outcome.has_verdict {
             shutdown.trigger(Reason::TimeUp);
@@ -138,8 +147,8 @@ impl Cluster<'_> {
         })
     }
 
-    fn speed(&self, headless: bool) -> Speed {
-        self.speed.unwrap_or(if headless { Speed::FULL } else { Speed::REAL })
+    fn speed(&self, preset: &Preset, headless: bool) -> Speed {
+        self.speed.unwrap_or(if headless { Speed::FULL } else { preset.dashboard_speed() })
     }
 
     pub fn run_settings(&self, preset: &Preset, plan: &Plan, headless: bool, readers: Readers) -> RunSettings {
@@ -149,7 +158,7 @@ impl Cluster<'_> {
             duration,
             end_after_verdict: self.duration.is_some() || headless,
             keep_if_failed: self.keep,
-            speed: self.speed(headless),
+            speed: self.speed(preset, headless),
             readonly: self.readonly,
             readers,
             pauses: !headless,

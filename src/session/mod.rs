@@ -5,6 +5,7 @@
 
 pub(crate) mod cluster;
 pub(crate) mod display;
+mod invitation;
 mod live_run;
 pub mod log;
 pub(crate) mod node;

@@ -5,7 +5,7 @@ use super::log::{self, LogGuard};
 use super::rpc::{free_address, start_for_node};
 use super::shutdown::{Reason, Shutdown};
 use super::traffic::{Traffic, parse_rate};
-use super::{RunClock, Session, signals, start_runtime, thread_count};
+use super::{RunClock, Session, invitation, signals, start_runtime, thread_count};
 use crate::config::values::ChainName;
 use crate::config::{Configuration, Settings, chain_spec, data_directories};
 use crate::error::CliError;
@@ -48,6 +48,9 @@ pub struct OutputArguments {
     /// Send small payments to the peers, this many a second, while the node has more than 10 coins. The key T starts and stops them
     #[arg(long, value_name = "RATE", value_parser = parse_rate, allow_negative_numbers = true)]
     traffic: Option<f64>,
+    /// Join the cluster that this process runs on sockets, and keep everything in memory. Its dashboard shows the number
+    #[arg(long, value_name = "PID")]
+    cluster: Option<u32>,
     #[command(flatten)]
     display: DisplayArguments,
 }
@@ -195,7 +198,9 @@ async fn start(
     protocols: &ProtocolFactories,
 ) -> Result<RunningNode, CliError> {
     let settings = &configuration.settings;
-    let directory = if settings.ephemeral { None } else { Some(open_directory(settings)?) };
+    let cluster = arguments.cluster.map(invitation::accept).transpose()?;
+    // The chain of a cluster ends with its run.
+    let directory = if settings.ephemeral || cluster.is_some() { None } else { Some(open_directory(settings)?) };
     let keys = match &directory {
         Some(directory) => identity::load_or_create(&directory.key_file())?,
         None => identity::generate()?,
@@ -236,7 +241,9 @@ async fn start(
     let follower = Follower::new(config.mining);
     let (listen, occupied) = free_address(settings.listen_address()).await;
     failures.extend("port", occupied);
-    let mut builder = Node::builder(chain_spec(settings.chain, settings.network.as_ref()))
+    config.bootstrap.extend(cluster.as_ref().map(|(_, address)| *address));
+    let spec = cluster.map_or_else(|| chain_spec(settings.chain, settings.network.as_ref()).into(), |(spec, _)| spec);
+    let mut builder = Node::builder(spec)
         .config(config)
         .miner_threads(miner_threads)
         .keys(keys.clone())

@@ -4,8 +4,10 @@ use super::vary::Vary;
 use crate::error::CliError;
 use rumormill_node::proto::Event;
 use rumormill_scenario::preset::EngineKind;
+use rumormill_scenario::preset::{AttackKind, Fault};
+use rumormill_scenario::report::Figures;
 use rumormill_scenario::report::{ABSENT_EVENTS, RunReport, csv_cells, preset_hash, text_cell};
-use rumormill_scenario::{Preset, PresetError, preset_change};
+use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::HashMap;
@@ -68,6 +70,7 @@ pub struct Study {
     /// The preset without varied values.
     pub base: Preset,
     pub hash: String,
+    is_built_in: bool,
     pub vary: Vec<Vary>,
     pub settings: Vec<Setting>,
     pub seeds: RangeInclusive<u64>,
@@ -90,7 +93,7 @@ impl Study {
         check_size(vary, &seeds)?;
 
         // Lists are no columns, but a missing one would be.
-        let report = RunReport { preset_file: Some(Vec::new()), ..RunReport::default() };
+        let report = RunReport { preset_file: Some(Vec::new()), figures: possible_figures(&base, vary), ..RunReport::default() };
         let figures = report_columns(&report.figures).collect();
         let others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
         for (index, Vary { key, .. }) in vary.iter().enumerate() {
@@ -104,8 +107,18 @@ impl Study {
         }
 
         let columns = vary.iter().flat_map(key_columns).chain(others).collect();
-        let mut study =
-            Self { base, hash, vary: vary.to_vec(), settings: Vec::new(), seeds, columns, figures, keys: HashMap::new() };
+        let is_built_in = BUILT_IN.iter().any(|(name, _)| *name == preset);
+        let mut study = Self {
+            base,
+            hash,
+            is_built_in,
+            vary: vary.to_vec(),
+            settings: Vec::new(),
+            seeds,
+            columns,
+            figures,
+            keys: HashMap::new(),
+        };
         for index in 0..vary.iter().map(|vary| vary.values.len()).product() {
             let values = study.values(index);
             let setting = read_setting(preset, set, vary, values)?;
@@ -200,10 +213,18 @@ impl Study {
         self.cell(row, VERSION)
     }
 
+    /// Whether another version wrote a row with the same command. Its built-in preset may have differed, and so may the hash.
+    fn has_earlier_built_in(&self, row: &[String]) -> bool {
+        let (set, changes) = (self.cell(row, "set"), &self.base.changes);
+        let has_same_changes = changes.iter().all(|change| set.contains(change))
+            && set.matches(" = ").count() == changes.concat().matches(" = ").count() + self.vary.len();
+        self.is_built_in && self.version(row) != THIS_VERSION && self.cell(row, "preset") == self.base.name && has_same_changes
+    }
+
     /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not from this study.
     pub fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
-        if self.cell(row, HASH) != self.hash {
+        if self.cell(row, HASH) != self.hash && !self.has_earlier_built_in(row) {
             return Err(match preset == name {
                 true => format!("it has results of the preset {name} with other values: the file or --set has changed since"),
                 false => format!("it has results of the preset {preset}, and this is {name}"),
@@ -276,6 +297,17 @@ fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>
         )));
     }
     Ok(Setting { values, preset })
+}
+
+/// Empty figures. Those about double spends and fees are columns only where a run can have them, so that other files of earlier
+/// releases can be continued.
+fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
+    let faults =
+        preset.timeline.iter().map(|entry| &entry.fault).chain(preset.triggers.iter().flat_map(|trigger| &trigger.fault));
+    let has_attack = preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
+        || faults.into_iter().any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }));
+    let has_fees = preset.traffic.own_fees().is_some() || vary.iter().any(|vary| vary.key.ends_with("_fee"));
+    Figures { double_spend: has_attack.then(Default::default), wait: has_fees.then(Default::default), ..Figures::default() }
 }
 
 /// The columns of an empty report or of its figures, and one for each kind of events that a run can count.

@@ -70,19 +70,19 @@ fn invalid_preset_is_shown_with_line_and_caret() {
     assert_usage_error(&["cluster", "./no/such.toml"], &["PRESET", "./no/such.toml", "cannot read"]);
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("mine.toml");
-    let text = "title = \"Mine\"\nabout = \"\"\nseed = 1\nspeed = 3\n\n[nodes]\ncount = 3\n\n[topology]\nkind = \"line\"\n";
+    let text = "title = \"Mine\"\nabout = \"\"\nseed = 1\nsead = 3\n\n[nodes]\ncount = 3\n\n[topology]\nkind = \"line\"\n";
     std::fs::write(&path, text).unwrap();
     assert_usage_error(
         &["cluster", path.to_str().unwrap()],
-        &["PRESET", "mine.toml:4:1", "speed = 3", "^^^^^", "unknown key `speed`", "did you mean `seed`?"],
+        &["PRESET", "mine.toml:4:1", "sead = 3", "^^^^", "unknown key `sead`", "did you mean `seed`?"],
     );
-    std::fs::write(&path, text.replace("speed = 3", "").replace("count = 3", "count = 0")).unwrap();
+    std::fs::write(&path, text.replace("sead = 3", "").replace("count = 3", "count = 0")).unwrap();
     assert_usage_error(&["cluster", path.to_str().unwrap()], &["mine.toml:7:9", "count = 0", "^", "at least 1"]);
 }
 
 #[test]
 fn presets_are_listed_shown_and_checked() {
-    rumormill(&["preset", "list"]).code(0).stdout(contains("ring-8").and(contains("Partition and heal")));
+    rumormill(&["preset", "list"]).code(0).stdout(contains("ring-8").and(contains("two chains grow")));
     rumormill(&["preset", "schema"]).code(0).stdout(contains("2020-12"));
     let directory = tempfile::tempdir().unwrap();
     let (good, bad) = (directory.path().join("good.toml"), directory.path().join("bad.toml"));

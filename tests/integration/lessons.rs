@@ -34,9 +34,9 @@ fn lessons_are_listed() {
     };
     let (code, list, _) = lesson(&[]);
     assert!(code == Some(0) && list.contains("6  Partition") && list.contains("10  Eclipse"), "{list}");
-    for number in ["0", "11"] {
+    for number in ["0", "12"] {
         let (code, _, errors) = lesson(&[number]);
-        assert!(code == Some(2) && errors.contains("choose 1 to 10"), "{errors}");
+        assert!(code == Some(2) && errors.contains("choose 1 to 11"), "{errors}");
     }
 }
 
@@ -73,4 +73,6 @@ lessons! {
     selfish_mining: "9-selfish-mining.md",
     #[ignore = "takes long: `.ci/run` plays it"]
     eclipse: "10-eclipse.md",
+    #[ignore = "takes long: `.ci/run` plays it"]
+    double_spend: "11-double-spend.md",
 }

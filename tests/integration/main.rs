@@ -25,4 +25,5 @@ mod remote;
 mod replay;
 mod results;
 mod stored_chain;
+mod stories;
 mod sweep;

@@ -93,6 +93,9 @@ presets! {
     space_time: "space-time", [];
     ring_8: "ring-8", [];
     hello: "hello", [];
+    double_spend: "double-spend", [];
+    majority_attack: "majority-attack", [];
+    fee_market: "fee-market", [];
 }
 
 #[test]

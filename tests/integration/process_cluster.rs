@@ -105,7 +105,8 @@ fn processes_end_with_a_killed_launcher_and_the_next_run_removes_their_data() {
     for _ in 0..3 {
         assert!(lines.any(|line| line.unwrap().contains("\"started\"")), "the launcher ended early");
     }
-    let run_directories = entries(directory.path());
+    // Another one tells nodes from other terminals how to join.
+    let run_directories: Vec<_> = entries(directory.path()).into_iter().filter(|path| path.join("n0").exists()).collect();
     assert_eq!(run_directories.len(), 1);
     let locks = lock_files(&run_directories[0]);
     assert!(locks.iter().all(|lock| lock.try_lock().is_err()), "the nodes hold no locks");

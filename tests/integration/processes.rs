@@ -2,7 +2,7 @@
 
 #![cfg(unix)]
 
-use crate::common::{EXIT_TIMEOUT, Known, TIMEOUT, TestNodes, rumormill, run};
+use crate::common::{EXIT_TIMEOUT, Known, TIMEOUT, TestNodes, background, rumormill, run};
 use rustix::process::Signal;
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
@@ -255,4 +255,19 @@ fn speed_of_a_miner_with_a_plot_is_the_size_of_the_plot() {
     node.kill().unwrap();
     node.wait().unwrap();
     assert!(line.contains("mining at 65536 tries a second"), "{line}");
+}
+
+#[test]
+fn node_joins_a_cluster_by_the_number_of_its_process() {
+    let home = tempfile::tempdir().unwrap();
+    let cluster = background::start(home.path(), &["cluster", "hello", "--headless", "--rpc", "--duration", "5m"]);
+    background::wait_for(home.path(), &["status"], "n2");
+    let mut nodes = TestNodes::new();
+    let node = nodes.start_by(background::program(home.path()), &["0", "--no-mine", "--cluster", &cluster.0.id().to_string()]);
+    nodes.wait("the chain of the cluster", |known| known[node].height() >= 1);
+
+    let mut command = background::program(home.path());
+    command.args(["node", "0", "--cluster", &std::process::id().to_string()]);
+    let (code, _, errors) = run(command);
+    assert!(code == Some(2) && errors.contains("runs no cluster on sockets"), "{errors}");
 }

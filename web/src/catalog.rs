@@ -35,5 +35,5 @@ pub fn lessons() -> String {
             "speed": lesson.speed,
         }))
     };
-    lessons::PAGES.iter().filter_map(lesson).collect::<serde_json::Value>().to_string()
+    lessons::ALL.iter().filter_map(lesson).collect::<serde_json::Value>().to_string()
 }

@@ -39,7 +39,7 @@ impl Settings {
         if !seed.is_empty() {
             preset.seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed: write a whole number"))?;
         }
-        let speed = if speed.is_empty() { Speed::REAL } else { speed.parse()? };
+        let speed = if speed.is_empty() { preset.dashboard_speed() } else { speed.parse()? };
         let moment = || parse_moment(at).ok_or_else(|| format!("{at:?} is not a moment: write 1:10 or 70s"));
         let at = if at.is_empty() { None } else { Some(moment()?) };
         Ok(Self { preset, speed, at })

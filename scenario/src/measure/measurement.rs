@@ -103,13 +103,18 @@ impl Measurement {
         }
     }
 
+    /// An honest node was added to the run.
+    pub(super) fn add_node(&mut self) {
+        self.members.push(self.expectation.nodes.contains(self.members.len() as u32));
+    }
+
     pub(super) fn includes(&self, node: u32) -> bool {
         self.members.get(node as usize).copied().unwrap_or(false)
     }
 
     /// Whether it counts events or keeps a maximum.
     fn is_total(&self) -> bool {
-        matches!(self.expectation.what, What::Bans | What::BansOf | What::Events { .. } | What::ReorgDepth)
+        matches!(self.expectation.what, What::Bans | What::BansOf | What::Events { .. } | What::ReorgDepth | What::DoubleSpends)
     }
 
     /// Whether the value stays within its bounds once it is: a count without an upper bound.
@@ -160,6 +165,8 @@ impl Measurement {
             (What::BansOf, Event::Banned { .. }) if is_about_member => self.total += 1,
             (What::Events { kind }, event) if is_member && event.name() == kind => self.total += 1,
             (What::ReorgDepth, Event::Reorg { depth, .. }) if is_member => self.total = self.total.max(*depth),
+            (What::DoubleSpends, Event::Payment { .. }) => self.total = facts.double_spends.successes,
+            (What::HighFeeWait | What::LowFeeWait, Event::Payment { .. }) => {}
             (What::Reputation, Event::Reputation { peer, value, .. }) if is_about_member => {
                 return self.numbers.set((node, *peer), Some((*value).into()));
             }
@@ -248,6 +255,8 @@ impl Measurement {
             What::BytesPerBlock => ratio(self.traffic.bytes, facts.chain_growth()),
             What::MainChainShare => facts.miners.share(|node| self.includes(node)).map(|share| share * f64::from(MILLION)),
             What::StaleRate => facts.miners.stale_rate().map(|rate| rate * f64::from(MILLION)),
+            What::HighFeeWait => facts.fee_waits.of_high_fees().map(|time| time.as_secs_f64()),
+            What::LowFeeWait => facts.fee_waits.of_low_fees().map(|time| time.as_secs_f64()),
             What::Memory => (facts.memory > 0).then_some(facts.memory as f64),
             what => match self.propagation(facts) {
                 Some((times, _)) => times.median(what.percentile()).map(|time| time.as_secs_f64()),

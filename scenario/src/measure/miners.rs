@@ -79,6 +79,15 @@ impl Miners {
         }
     }
 
+    /// The height of the last block that two chains have in common, each given by the height and id of its tip.
+    pub(crate) fn common_height(&self, mut first: (u64, BlockId), mut second: (u64, BlockId)) -> Option<u64> {
+        while first != second {
+            let higher = if first.0 >= second.0 { &mut first } else { &mut second };
+            *higher = (higher.0.checked_sub(1)?, self.blocks.get(higher)?.parent);
+        }
+        Some(first.0)
+    }
+
     /// The number of blocks of the main chain.
     pub fn chain_length(&self) -> u64 {
         self.counts.values().map(|count| count.on_main_chain).sum()

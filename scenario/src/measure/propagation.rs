@@ -64,6 +64,12 @@ impl Propagation {
         Self { nodes: regions.len(), arrivals, regions, ..Self::default() }
     }
 
+    /// A node without a region was added. It counts for the items from now on.
+    pub(super) fn add_node(&mut self) {
+        self.nodes += 1;
+        self.regions.push(0);
+    }
+
     /// Forgets what was measured. Items created before do not count.
     pub(super) fn restart(&mut self) {
         let heights = std::mem::take(&mut self.heights);

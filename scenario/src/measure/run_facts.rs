@@ -3,10 +3,11 @@
 use super::TipStatus;
 use super::block_history::BlockHistory;
 use super::miners::Miners;
+use super::payments::{DoubleSpends, FeeWaits};
 use super::propagation::Propagation;
 use super::series::{ChartPoint, Charts, Series, Spread};
 use super::tallies::{RoundTrips, Tallies};
-use crate::preset::Plan;
+use crate::preset::{Moment, Plan};
 use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
 use rumormill_node::chain::{BlockId, NodeId, PoolError};
 use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, SubmitError, SyncPhase, Time};
@@ -39,6 +40,8 @@ pub(super) struct NodeFacts {
     pub(super) tip: BlockId,
     pub(super) height: u64,
     pub(super) phase: SyncPhase,
+    /// Hashes per second.
+    tries: u64,
     /// Transactions on its main chain.
     pub(super) transactions: u64,
     connections: BTreeMap<ConnectionId, OpenConnection>,
@@ -119,6 +122,10 @@ pub struct RunFacts {
     pub series: Series,
     pub miners: Miners,
     pub block_history: BlockHistory,
+    pub double_spends: DoubleSpends,
+    pub fee_waits: FeeWaits,
+    /// The scenes that the run has reached, with the values of their notes. Known at its end.
+    pub story: Vec<Moment>,
     /// Known at the end of the run.
     pub faults: Vec<PastFault>,
 }
@@ -135,9 +142,18 @@ impl RunFacts {
             transactions: Propagation::new(regions()),
             published: Propagation::new(regions()),
             tallies: Arc::new(Tallies::new(plan.count)),
+            fee_waits: plan.traffic.own_fees().map(FeeWaits::new).unwrap_or_default(),
             block_history: BlockHistory::new(plan.keeps_tree, plan.keeps_arrivals),
             ..Self::default()
         }
+    }
+
+    /// An honest node was added to the run.
+    pub(super) fn add_node(&mut self) {
+        self.nodes.push(NodeFacts::default());
+        self.groups.push(0);
+        self.adversaries.push(false);
+        [&mut self.blocks, &mut self.transactions, &mut self.published].into_iter().for_each(Propagation::add_node);
     }
 
     /// The index of the node with this id.
@@ -195,6 +211,8 @@ impl RunFacts {
             items.restart();
         }
         self.miners.restart();
+        self.fee_waits.restart();
+        self.double_spends = DoubleSpends::default();
         self.series.restart();
         self.planned_transfers = PlannedTransfers::default();
         self.planned_messages = (0, 0);
@@ -223,6 +241,33 @@ impl RunFacts {
         self.adversaries.contains(&true).then(|| self.miners.share(|node| !self.is_honest(node))).flatten()
     }
 
+    /// The part of the hash power of the running nodes that adversaries have.
+    pub(crate) fn adversary_power(&self) -> Option<f64> {
+        let running = || (0..).zip(&self.nodes).filter(|(_, node)| node.is_running);
+        let all: u64 = running().map(|(_, node)| node.tries).sum();
+        let theirs: u64 = running().filter(|(index, _)| !self.is_honest(*index)).map(|(_, node)| node.tries).sum();
+        (all > 0).then(|| theirs as f64 / all as f64)
+    }
+
+    /// For each running honest node, whether each of its peers is an adversary.
+    pub(crate) fn adversary_peers(&self) -> impl Iterator<Item = Vec<bool>> {
+        let is_adversary = |connection: &OpenConnection| self.index(&connection.peer).is_some_and(|peer| !self.is_honest(peer));
+        self.honest_nodes()
+            .filter(|(_, node)| node.is_running)
+            .map(move |(_, node)| node.ready_peers().map(is_adversary).collect())
+    }
+
+    /// Index, height and tip of each running node, and whether it considers itself synchronized.
+    pub(crate) fn running_tips(&self) -> impl Iterator<Item = (u32, u64, BlockId, bool)> {
+        let running = (0..).zip(&self.nodes).filter(|(_, node)| node.is_running);
+        running.map(|(index, node)| (index, node.height, node.tip, node.phase == SyncPhase::Synced))
+    }
+
+    /// Whether two nodes can reach each other.
+    pub(crate) fn are_connected(&self, first: u32, second: u32) -> bool {
+        self.groups.get(first as usize) == self.groups.get(second as usize)
+    }
+
     /// The height of each node's tip.
     pub fn heights(&self) -> impl Iterator<Item = u64> {
         self.nodes.iter().map(|node| node.height)
@@ -239,7 +284,7 @@ impl RunFacts {
         self.series.charts(&self.honest_nodes().map(|(node, _)| node).collect())
     }
 
-    pub(super) fn is_honest(&self, node: u32) -> bool {
+    pub(crate) fn is_honest(&self, node: u32) -> bool {
         self.adversaries.get(node as usize) == Some(&false)
     }
 
@@ -260,15 +305,21 @@ impl RunFacts {
         let Some(node) = self.nodes.get_mut(index as usize) else { return Traffic::default() };
         let mut traffic = Traffic::default();
         match &event.event {
-            Event::Started { id, height, tip, .. } => {
+            Event::Started { id, height, tip, mining, .. } => {
                 if !node.has_started {
                     self.first_height = self.first_height.max(Some(*height));
                 }
                 *node = NodeFacts { has_started: true, is_running: true, tip: *tip, height: *height, ..NodeFacts::default() };
+                node.tries = mining.unwrap_or(0);
                 self.indices.insert(*id, index);
                 self.count_running();
             }
             Event::Stopped => self.set_down(index),
+            Event::MiningChanged { tries_per_second } => node.tries = tries_per_second.unwrap_or(0),
+            Event::Payment { .. } | Event::DoubleSpend { .. } => {
+                self.double_spends.on_event(&event.event);
+                self.fee_waits.on_event(event.at, index, &event.event);
+            }
             Event::Connected { connection, peer, direction, .. } => {
                 let is_outbound = *direction == Direction::Outbound;
                 let new = OpenConnection { peer: *peer, is_outbound, is_ready: false, traffic: PeerTraffic::default() };

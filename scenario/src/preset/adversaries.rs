@@ -1,5 +1,6 @@
 //! The adversaries of a preset: which nodes misbehave, and how.
 
+use super::DoubleSpend;
 use crate::limits::{MAX_LATENCY, MAX_SPAM};
 use crate::values::Selection;
 use crate::values::units::{duration, share};
@@ -48,6 +49,19 @@ pub enum AttackKind {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         strategy: Vec<String>,
     },
+    /// Mines a block in secret in which it keeps some coins, and then pays them to a victim. After the victim's confirmations, it
+    /// publishes its branch as soon as that is longer, which takes the payment back.
+    DoubleSpend {
+        #[serde(flatten)]
+        attempt: DoubleSpend,
+        /// The number of attempts, one after the other. Default: no limit.
+        #[schemars(range(min = 1))]
+        attempts: Option<u32>,
+        /// The time between two attempts, in which the node is honest.
+        #[serde(default)]
+        #[schemars(schema_with = "duration", extend("default" = "0s"))]
+        pause: Duration,
+    },
     /// Mines two blocks on one parent and sends one to each half of its peers.
     Equivocation,
     /// Announces blocks and transactions and never delivers them.
@@ -66,6 +80,16 @@ pub enum AttackKind {
         /// Who runs the nodes. Nodes collude if this and all other keys are the same. Default: one operator runs all of them.
         operator: Option<String>,
     },
+}
+
+impl AttackKind {
+    /// What a [`NodeRole`] calls an adversary that spends coins twice.
+    pub(crate) const DOUBLE_SPEND: &str = "double-spend";
+
+    /// Whether an adversary with this name keeps blocks secret.
+    pub(crate) fn hides_blocks(name: &str) -> bool {
+        name == Self::DOUBLE_SPEND || name == "selfish-mining"
+    }
 }
 
 /// Nodes that misbehave in the same way.

@@ -1,18 +1,17 @@
 //! Checks that a schema cannot express. Each mistake is reported where its value is written.
 
-use super::document::{SpannedValue, keys};
+use super::document::SpannedValue;
 use super::expectation::{Expectation, What};
 use super::file_format::{Chain, Group, LinkRule, Links, Nodes, Seal};
 use super::read::{Reader, items, key_span, value_span};
-use super::schema::{Variant, fault_schema};
 use super::strategy;
 use super::traffic::TrafficRate;
 use super::tuning::Tuning;
-use super::{Adversaries, AttackKind, Fault, FaultRate, Objection, Preset, RandomFault, TimedFault, TimelineEntry};
-use crate::limits::{MAX_LATENCY, MAX_LINK_LATENCY, MAX_LINKS, MAX_MESHED};
+use super::{Adversaries, AttackKind, Preset};
+use crate::limits::{MAX_LATENCY, MAX_LINK_LATENCY, MAX_LINKS};
 use crate::topology::{AdditionalLinks, REGIONS, Region, RegionLatency, Topology, components, is_defined, latency};
 use crate::values::toml_errors::{Diagnostic, Span};
-use crate::values::{LinkChange, Selection, connects, exact};
+use crate::values::{LinkChange, Selection, connects, exact, format};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::limits::PUBLISH_RATE;
 use rumormill_node::util::derived_seed;
@@ -33,7 +32,7 @@ impl Reader<'_, '_> {
         self.report.add(Diagnostic::new(span, what).label(label).follows());
     }
 
-    fn check_within_run(&self, table: &SpannedValue<'_>, key: &str, time: Duration) {
+    pub fn check_within_run(&self, table: &SpannedValue<'_>, key: &str, time: Duration) {
         if let Some(end) = self.duration.filter(|end| time > *end) {
             let label = format!("the run ends at {}", exact::duration(end));
             self.mistake(value_span(table, key), format!("`{key}` is after the end of the run"), label);
@@ -289,80 +288,6 @@ impl Reader<'_, '_> {
         self.mistake(value_span(table, "degree"), format!("a `degree` of {degree} is impossible with {count} nodes"), label);
     }
 
-    pub fn check_timeline(&self, entries: &[(TimelineEntry, &SpannedValue<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
-        for (TimelineEntry { at, fault }, table) in entries {
-            self.check_within_run(table, "at", *at);
-            let Some(table) = table.get_ref().get("fault") else { continue };
-            self.check_fault(fault, table, nodes, edges);
-            if fault.kind.can_be_undone()
-                && let (Some(duration), Some(end)) = (fault.duration, self.duration)
-                && *at <= end
-                && at.saturating_add(duration) > end
-            {
-                let label = format!("the run ends {} after it begins", exact::duration(end - *at));
-                self.mistake(value_span(table, "for"), "this fault is undone after the end of the run", label);
-            }
-        }
-    }
-
-    pub fn check_random_faults(&self, faults: &[(RandomFault, &SpannedValue<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
-        for (RandomFault { at, rate, until, fault }, table) in faults {
-            self.check_within_run(table, "at", *at);
-            until.iter().for_each(|until| self.check_within_run(table, "until", *until));
-            if until.is_some_and(|until| until <= *at) {
-                self.mistake(
-                    value_span(table, "until"),
-                    "this fault never occurs",
-                    format!("wanted: after {}", exact::duration(*at)),
-                );
-            }
-            if let (FaultRate::Session { .. }, Fault::Partition { .. }) = (rate, &fault.kind) {
-                let label = "use `every`: a partition is not a fault of one node";
-                self.mistake(key_span(table, "session"), "`session` cannot be used with `partition`", label);
-            }
-            if let Some(table) = table.get_ref().get("fault") {
-                self.check_fault(fault, table, nodes, edges);
-            }
-        }
-    }
-
-    fn check_fault(&self, fault: &TimedFault, table: &SpannedValue<'_>, nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
-        for objection in fault.objections(nodes, edges) {
-            match objection {
-                Objection::CannotBeUndone => {
-                    let label = "remove `for`, and add a `kill` or a `leave`";
-                    self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
-                }
-                Objection::RunsFromStart(node) => {
-                    let label = "leave it out of `starts` in [nodes], or use `restart`";
-                    self.mistake(value_span(table, "join"), format!("n{node} runs from the start and cannot join"), label);
-                }
-                Objection::ChangesNothing => {
-                    let label = format!("wanted: one of {}", keys(&Variant::all(fault_schema())).join(", "));
-                    self.mistake(table.span(), "this entry has no fault", label);
-                }
-                Objection::NoLink { from, to } => {
-                    let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
-                    let label = "wanted: nodes that the topology links";
-                    self.mistake(value_span(table, key), format!("no link goes from {from} to {to}"), label);
-                }
-                Objection::CanBeBypassed => {
-                    let what = "nodes that look for peers would connect around this partition";
-                    let label = format!("remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes");
-                    self.mistake(key_span(table, "partition"), what, label);
-                }
-                Objection::InTwoGroups { node, group } => {
-                    let span = items(Some(table), "partition").nth(group).map_or(table.span(), |group| group.span());
-                    self.mistake(span, format!("n{node} is in two groups of the partition"), "a node can be in one group");
-                }
-                Objection::SeparatesNothing => {
-                    let label = "wanted: two groups, or one without all nodes";
-                    self.mistake(value_span(table, "partition"), "this partition separates no nodes", label);
-                }
-            }
-        }
-    }
-
     pub fn check_traffic(&self, traffic: Option<&TrafficRate>) {
         let (Some(traffic), Some(table)) = (traffic, self.node("traffic")) else { return };
         let has = |key: &str| table.get_ref().get(key).is_some();
@@ -372,6 +297,10 @@ impl Reader<'_, '_> {
         } else if has("message_size") && !has("messages_per_second") {
             let label = "`messages_per_second` is missing";
             self.mistake(key_span(table, "message_size"), "no message is published", label);
+        }
+        if traffic.min_fee > traffic.max_fee {
+            let label = format!("`max_fee` is {}", format::coins(traffic.max_fee));
+            self.mistake(value_span(table, "min_fee"), "`min_fee` is more than `max_fee`", label);
         }
         let most = PUBLISH_RATE as f64 / (1 + traffic.message_size / 1_024) as f64;
         if traffic.messages_per_second > most {
@@ -401,6 +330,11 @@ impl Reader<'_, '_> {
             if let Some((node, _)) = self.overlap(&some.nodes, &selections[..position]) {
                 let what = format!("n{node} misbehaves in two ways");
                 self.mistake(value_span(table, "nodes"), what, "a node has one behavior");
+            }
+            if let AttackKind::DoubleSpend { attempt, .. } = &some.attack
+                && some.nodes.contains(attempt.victim)
+            {
+                self.mistake(value_span(table, "victim"), "the attacker is its own victim", "choose another node");
             }
             let AttackKind::SelfishMining { strategy, .. } = &some.attack else { continue };
             for (private, (row, text)) in items(Some(table), "strategy").zip(strategy).enumerate() {

@@ -48,6 +48,12 @@ pub enum What {
     MainChainShare,
     /// Share of all mined blocks that are not on the main chain.
     StaleRate,
+    /// Payments of double spends that their victims saw confirmed and then lost.
+    DoubleSpends,
+    /// Median time to the first confirmation of transfers in the highest quarter of the fees that `[traffic]` sets.
+    HighFeeWait,
+    /// The same for the lowest quarter.
+    LowFeeWait,
     /// Redundant messages for each message with new content.
     DuplicatesPerDelivery,
     /// Messages sent for each block of the main chain.
@@ -75,12 +81,15 @@ impl What {
             | Self::Bans
             | Self::BansOf
             | Self::ReorgDepth
+            | Self::DoubleSpends
             | Self::Events { .. } => Some(Unit::Count),
             Self::Reputation | Self::DuplicatesPerDelivery | Self::MessagesPerBlock => Some(Unit::Number),
             Self::BlockPropagationP50
             | Self::BlockPropagationP95
             | Self::TransactionPropagationP50
-            | Self::TransactionPropagationP95 => Some(Unit::Seconds),
+            | Self::TransactionPropagationP95
+            | Self::HighFeeWait
+            | Self::LowFeeWait => Some(Unit::Seconds),
             Self::BytesPerBlock | Self::Memory => Some(Unit::Size),
             Self::MainChainShare | Self::StaleRate => Some(Unit::Share),
         }
@@ -88,7 +97,7 @@ impl What {
 
     /// Whether it leaves out what happened before `measure_from` of the preset.
     pub fn has_warm_up(&self) -> bool {
-        let is_counted = matches!(self, Self::ReorgDepth | Self::MainChainShare | Self::StaleRate);
+        let is_counted = matches!(self, Self::ReorgDepth | Self::MainChainShare | Self::StaleRate | Self::DoubleSpends);
         is_counted || self.unit() == Some(Unit::Seconds) || (self.counts_traffic() && !matches!(self, Self::Events { .. }))
     }
 
@@ -108,7 +117,8 @@ impl What {
 
     /// Whether it is measured over the whole network, so that no nodes can be selected.
     pub fn is_global(&self) -> bool {
-        self.unit() == Some(Unit::Seconds) || matches!(self, Self::Memory | Self::TransactionsMined | Self::StaleRate)
+        self.unit() == Some(Unit::Seconds)
+            || matches!(self, Self::Memory | Self::TransactionsMined | Self::StaleRate | Self::DoubleSpends)
     }
 }
 
@@ -172,6 +182,9 @@ impl fmt::Display for Expectation {
             What::ReorgDepth => write!(f, "the deepest reorg on {nodes} is {bounds}"),
             What::MainChainShare => write!(f, "the share of the main chain mined by {nodes} is {bounds}"),
             What::StaleRate => write!(f, "{bounds} of all blocks are not on the main chain"),
+            What::DoubleSpends => write!(f, "successful double spends: {bounds}"),
+            What::HighFeeWait => write!(f, "transfers with high fees wait {bounds}"),
+            What::LowFeeWait => write!(f, "transfers with low fees wait {bounds}"),
             What::DuplicatesPerDelivery => write!(f, "duplicates per delivery to {nodes}: {bounds}"),
             What::MessagesPerBlock => write!(f, "messages sent by {nodes} per block: {bounds}"),
             What::BytesPerBlock => write!(f, "bytes sent by {nodes} per block: {bounds}"),

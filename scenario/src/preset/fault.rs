@@ -1,7 +1,9 @@
 //! The faults that can be injected into a run.
 
-use crate::values::units::clock_skew;
-use crate::values::{LinkChange, NameTable, Selection, format_duration};
+use super::DoubleSpend;
+use crate::limits::MAX_HASH_POWER;
+use crate::values::units::{clock_skew, coins, node, share};
+use crate::values::{LinkChange, NameTable, Selection, exact, format, format_duration};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -23,6 +25,79 @@ pub enum Fault {
     Leave(Selection),
     /// The nodes cannot store anything.
     DiskFull(Selection),
+    /// The nodes stop, and are no longer a part of the run. Cannot be undone.
+    Remove(Selection),
+    /// A new node starts, without coins. Cannot be undone.
+    #[serde(untagged)]
+    Add {
+        /// A new node starts, without coins. It has the next free number, or that of a removed node. Cannot be undone.
+        #[serde(rename = "add")]
+        #[schemars(schema_with = "node")]
+        node: u32,
+        /// The nodes that it is linked to.
+        to: Selection,
+    },
+    /// Two nodes get a link. Cannot be undone.
+    #[serde(untagged)]
+    Connect {
+        /// This node gets a link to another one. Cannot be undone.
+        #[serde(rename = "link")]
+        #[schemars(schema_with = "node")]
+        from: u32,
+        /// The other node.
+        #[schemars(schema_with = "node")]
+        to: u32,
+    },
+    /// The link between two nodes is removed. Cannot be undone.
+    #[serde(untagged)]
+    Unlink {
+        /// This node loses its link to another one. Cannot be undone.
+        #[serde(rename = "unlink")]
+        #[schemars(schema_with = "node")]
+        from: u32,
+        /// The other node.
+        #[schemars(schema_with = "node")]
+        to: u32,
+    },
+    /// A node mines at another speed. Cannot be undone.
+    #[serde(untagged)]
+    HashPower {
+        /// `node` gets this share of all hash power, while the others keep their speed. Only with proof of work; cannot be undone.
+        #[serde(rename = "hash_power")]
+        #[schemars(schema_with = "share", extend("maximum" = f64::from(MAX_HASH_POWER) / 1e6))]
+        share: u32,
+        /// The miner.
+        #[schemars(schema_with = "node")]
+        node: u32,
+    },
+    /// A node pays another one.
+    #[serde(untagged)]
+    Pay {
+        /// A single payment of this amount.
+        #[serde(rename = "pay")]
+        #[schemars(schema_with = "coins")]
+        amount: u64,
+        /// The node that pays.
+        #[schemars(schema_with = "node")]
+        from: u32,
+        /// The node that is paid.
+        #[schemars(schema_with = "node")]
+        to: u32,
+        /// What the miner gets.
+        #[serde(default = "smallest_fee")]
+        #[schemars(schema_with = "coins")]
+        fee: u64,
+    },
+    /// A miner makes one attempt to spend coins twice.
+    #[serde(untagged)]
+    DoubleSpend {
+        /// This miner makes one attempt to spend coins twice, as the adversary "double-spend" does.
+        #[serde(rename = "double_spend")]
+        #[schemars(schema_with = "node")]
+        attacker: u32,
+        #[serde(flatten)]
+        attempt: DoubleSpend,
+    },
     /// Links between nodes of different groups are cut. Nodes without a group form one more group.
     #[serde(untagged)]
     Partition {
@@ -56,6 +131,10 @@ pub enum Fault {
     },
 }
 
+fn smallest_fee() -> u64 {
+    1
+}
+
 impl Fault {
     /// Cuts all links between these nodes and the others.
     pub fn separate(nodes: impl IntoIterator<Item = u32>) -> Self {
@@ -69,7 +148,32 @@ impl Fault {
 
     /// Whether it changes conditions of links, and not nodes.
     pub(crate) fn changes_links(&self) -> bool {
-        matches!(self, Self::Link { .. } | Self::Partition { .. })
+        matches!(self, Self::Link { .. } | Self::Partition { .. } | Self::Add { .. } | Self::Connect { .. } | Self::Unlink { .. })
+    }
+
+    /// The two nodes of a fault between single nodes.
+    pub(crate) fn pair(&self) -> Option<(u32, u32)> {
+        match *self {
+            Self::Connect { from, to } | Self::Unlink { from, to } | Self::Pay { from, to, .. } => Some((from, to)),
+            Self::DoubleSpend { attacker, attempt } => Some((attacker, attempt.victim)),
+            _ => None,
+        }
+    }
+
+    /// The highest index among the nodes that must exist for it.
+    pub(crate) fn highest_node(&self) -> Option<u32> {
+        let miner = if let Self::HashPower { node, .. } = self { Some(*node) } else { None };
+        let selected = self.clone().selections_mut().into_iter().filter_map(|nodes| nodes.highest()).max();
+        selected.max(miner).max(self.pair().map(|(first, second)| first.max(second)))
+    }
+
+    /// The links that it adds to a run of this many nodes, each with the node that dials first.
+    pub(crate) fn new_links(&self, count: u32) -> Vec<(u32, u32)> {
+        match self {
+            Self::Add { node, to } => to.iter(count).filter(|peer| peer != node).map(|peer| (*node, peer)).collect(),
+            Self::Connect { from, to } => vec![(*from, *to)],
+            _ => Vec::new(),
+        }
     }
 
     /// All selections of nodes in the fault.
@@ -81,7 +185,12 @@ impl Fault {
             | Self::Join(nodes)
             | Self::Leave(nodes)
             | Self::DiskFull(nodes)
+            | Self::Remove(nodes)
+            | Self::Add { to: nodes, .. }
             | Self::ClockSkew { nodes, .. } => vec![nodes],
+            Self::Connect { .. } | Self::Unlink { .. } | Self::HashPower { .. } | Self::Pay { .. } | Self::DoubleSpend { .. } => {
+                Vec::new()
+            }
             Self::Partition { groups } => groups.iter_mut().collect(),
             Self::Link { from, to, .. } => vec![from, to],
         }
@@ -112,6 +221,17 @@ impl Fault {
                 format!("clock of {} {skew} {}", nodes.named(names), if *millis < 0 { "behind" } else { "ahead" })
             }
             Self::DiskFull(nodes) => format!("disk full on {}", nodes.named(names)),
+            Self::Remove(nodes) => format!("remove {}", nodes.named(names)),
+            Self::Add { node, to } => format!("add {}, linked to {}", names.of(*node), to.named(names)),
+            Self::Connect { from, to } => format!("link {} and {}", names.of(*from), names.of(*to)),
+            Self::Unlink { from, to } => format!("unlink {} and {}", names.of(*from), names.of(*to)),
+            Self::HashPower { share, node } => format!("{} gets {} of the hash power", names.of(*node), exact::share(*share)),
+            Self::Pay { amount, from, to, fee } => {
+                format!("{} pays {} {}, fee {}", names.of(*from), names.of(*to), format::coins(*amount), format::coins(*fee))
+            }
+            Self::DoubleSpend { attacker, attempt } => {
+                format!("double spend of {} against {}", names.of(*attacker), names.of(attempt.victim))
+            }
         }
     }
 }

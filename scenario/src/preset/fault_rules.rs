@@ -3,9 +3,10 @@
 //! A file with a value beyond a limit is rejected by the schema, which has the same constants. A run caps such a value instead, so
 //! that it can save every fault as a preset.
 
-use super::{Fault, Nodes, TimedFault};
+use super::{Fault, Nodes, Seal, TimedFault};
 use crate::limits::{
-    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_LATENCY, MAX_MESHED, MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
+    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MESHED, MAX_RACE_BLOCKS, MIN_BANDWIDTH,
+    MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
 };
 use crate::values::{LinkChange, Selection, connects, exact};
 use rumormill_node::link::MILLION;
@@ -32,6 +33,8 @@ pub(crate) enum Objection<'f> {
         group: usize,
     },
     SeparatesNothing,
+    /// A value is wrong: its key, what is wrong, and what helps.
+    Value(&'static str, String, &'static str),
 }
 
 /// The limits that values were capped at: `latency is at most 1m`.
@@ -51,7 +54,12 @@ impl Caps {
 impl Fault {
     /// Whether a preset can give it a duration.
     pub(crate) fn can_be_undone(&self) -> bool {
-        !matches!(self, Self::Restart(_) | Self::Join(_))
+        !matches!(self, Self::Restart(_) | Self::Join(_)) && !self.is_edit()
+    }
+
+    /// Whether it changes the run for good, as a change of its preset would, or is a single act of a node.
+    pub fn is_edit(&self) -> bool {
+        matches!(self, Self::Remove(_) | Self::Add { .. } | Self::HashPower { .. }) || self.pair().is_some()
     }
 }
 
@@ -75,6 +83,12 @@ impl TimedFault {
                 let skew = caps.apply("clock skew", skew, MIN_CLOCK_SKEW..=MAX_CLOCK_SKEW, exact::duration).as_millis() as i64;
                 *millis = if *millis < 0 { -skew } else { skew };
             }
+            Fault::HashPower { share, .. } => *share = caps.apply("hash power", *share, 0..=MAX_HASH_POWER, exact::share),
+            Fault::DoubleSpend { attempt, .. } => {
+                for (name, blocks) in [("confirmations", &mut attempt.confirmations), ("give_up", &mut attempt.give_up)] {
+                    *blocks = caps.apply(name, *blocks, 1..=MAX_RACE_BLOCKS, |blocks| blocks.to_string());
+                }
+            }
             _ => {}
         }
         let allowed = MIN_FAULT_DURATION..=MAX_DURATION;
@@ -88,7 +102,18 @@ impl TimedFault {
         if self.duration.is_some() && !self.kind.can_be_undone() {
             objections.push(Objection::CannotBeUndone);
         }
+        if let Some((node, _)) = self.kind.pair().filter(|(first, second)| first == second) {
+            let key = if matches!(self.kind, Fault::DoubleSpend { .. }) { "victim" } else { "to" };
+            objections.push(Objection::Value(key, format!("n{node} is named twice"), "wanted: two different nodes"));
+        }
         match &self.kind {
+            Fault::HashPower { .. } if nodes.mining.as_ref().is_none_or(|mining| mining.seal != Seal::Work) => {
+                let what = "only miners with proof of work can change their speed".to_owned();
+                objections.push(Objection::Value("hash_power", what, "use seal = \"work\" in `mining` of [nodes]"));
+            }
+            Fault::DoubleSpend { .. } if nodes.mining.is_none() => {
+                objections.push(Objection::Value("double_spend", "no node mines".to_owned(), "add `mining` to [nodes]"));
+            }
             Fault::Join(joining) => {
                 let running = joining.iter(nodes.count).find(|node| nodes.starts.contains(*node));
                 objections.extend(running.map(Objection::RunsFromStart));

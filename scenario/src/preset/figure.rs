@@ -33,6 +33,16 @@ pub enum Figure {
     TransactionTimeToMost,
     /// The same for all nodes.
     TransactionTimeToAll,
+    /// The median time to the first confirmation of transfers with high fees.
+    HighFeeWait,
+    /// The same for low fees.
+    LowFeeWait,
+    /// Attempts to spend coins twice that have ended.
+    DoubleSpendAttempts,
+    /// Those in which the victim lost a confirmed payment.
+    DoubleSpends,
+    /// Their share of the attempts.
+    DoubleSpendRate,
     /// Messages of all nodes.
     MessagesSent,
     /// The size of these messages.

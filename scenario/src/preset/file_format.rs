@@ -6,11 +6,13 @@ use super::link_table::LinkTable;
 use super::timeline::TimelineItem;
 use super::traffic::TrafficRate;
 use super::tuning::{self, SyncMode, Tuning};
-use super::{Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, TimedFault, TimelineEntry};
+use super::{
+    Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, Scene, TimedFault, TimelineEntry, Trigger,
+};
 use crate::limits::*;
 use crate::topology::{AdditionalLinks, NetworkFile, Topology, TopologyTable};
 use crate::values::units::{UNLIMITED, bandwidth_limit, duration, share, size};
-use crate::values::{LinkChange, Selection};
+use crate::values::{LinkChange, Selection, Speed};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use rumormill_node::chain::SealKind;
@@ -39,6 +41,11 @@ pub struct Preset {
     pub title: String,
     /// What to look at, in a sentence or two. Shown when a run starts.
     pub about: String,
+    /// A line that the dashboard shows during the whole run, with values such as `{stale}`.
+    pub headline: Option<String>,
+    /// How many times faster than real time a simulation runs on the dashboard, unless `--speed` is given. Default: 1.
+    #[schemars(range(min = 0.01, max = 10_000.0))]
+    pub speed: Option<f64>,
     /// Seed of keys, nodes, links and traffic. In simulation the same seed gives the same run.
     pub seed: u64,
     /// What runs the nodes.
@@ -94,6 +101,9 @@ pub struct Preset {
     /// The scenes, which a file has in its timeline.
     #[serde(skip)]
     pub story: Vec<Moment>,
+    /// The entries with `when`, which a file has in its timeline.
+    #[serde(skip)]
+    pub triggers: Vec<Trigger>,
     /// Misbehaving nodes.
     #[serde(default, rename = "adversary")]
     pub adversaries: Vec<Adversaries>,
@@ -224,6 +234,9 @@ pub struct Group {
     /// Number of nodes.
     #[schemars(range(min = 1, max = MAX_SIMULATED_NODES))]
     pub count: u32,
+    /// What the dashboard calls these nodes, in order. Default: n0 and following.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub names: Vec<String>,
     /// Index of the first node.
     #[serde(skip)]
     pub first: u32,
@@ -428,6 +441,16 @@ impl Preset {
     pub fn tuning(&self) -> Tuning {
         let Self { relay, sync, reputation, discovery, timing, .. } = *self;
         Tuning { relay, sync, reputation, discovery, timing }
+    }
+
+    /// The speed of a simulation on the dashboard.
+    pub fn dashboard_speed(&self) -> Speed {
+        self.speed.map_or(Speed::REAL, |times| Speed::new((times * 100.0).round() as u32))
+    }
+
+    /// The scenes of all entries of the timeline.
+    pub fn scenes(&self) -> impl Iterator<Item = &Scene> {
+        self.story.iter().map(|moment| &moment.scene).chain(self.triggers.iter().map(|trigger| &trigger.scene))
     }
 
     /// The links of the topology, and the additional ones.

@@ -4,6 +4,7 @@
 use super::Figure;
 
 /// A page of the documentation.
+#[derive(Clone, Copy)]
 pub struct Page {
     text: &'static str,
     /// The speed on the dashboard, at which one can follow the blocks.
@@ -23,7 +24,7 @@ macro_rules! pages {
 }
 
 /// All lessons in their order.
-pub const PAGES: [Page; 10] = pages! {
+pub const ALL: &[Page] = &pages! {
     "1-shortcuts" "4x" [BlockTimeToHalf, BlockTimeToMost],
     "2-latency" "4x" [Blocks, ChainGrowth, StaleBlocks, BlockTimeToMost],
     "3-block-time" "1x" [Blocks, StaleBlocks, StaleRate, BlockTimeToMost],
@@ -34,7 +35,12 @@ pub const PAGES: [Page; 10] = pages! {
     "8-random-variation" "4x" [Blocks, ChainGrowth, StaleBlocks],
     "9-selfish-mining" "2x" [ChainGrowth, AdversaryShare, StaleRate],
     "10-eclipse" "20x" [ChainGrowth, LowestHeight],
+    "11-double-spend" "4x" [DoubleSpendAttempts, DoubleSpends, DoubleSpendRate],
 };
+
+/// The first ten lessons.
+#[deprecated(note = "use `ALL`")]
+pub const PAGES: [Page; 10] = *ALL.first_chunk().unwrap();
 
 /// The parts of a page.
 #[derive(Debug)]
@@ -113,7 +119,7 @@ mod tests {
 
     #[test]
     fn lessons_are_the_same_with_any_line_endings() {
-        for page in PAGES {
+        for &page in ALL {
             let [unix, windows] = ["\n", "\r\n"].map(|ending| {
                 let text = page.text.lines().flat_map(|line| [line, ending]).collect::<String>().leak();
                 let lesson = Lesson::parse(&Page { text, ..page }).expect("the page has all parts");

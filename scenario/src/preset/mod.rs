@@ -4,9 +4,11 @@
 //! before serde sees it, so that one run reports all mistakes with their lines. A [`Plan`] is what a run needs of a [`Preset`].
 
 mod adversaries;
+mod built_in;
 mod changes;
 mod checks;
 mod document;
+mod double_spend;
 mod engine;
 pub(crate) mod expectation;
 mod fault;
@@ -24,11 +26,15 @@ pub(crate) mod schema;
 mod shared_keys;
 pub(crate) mod strategy;
 mod timeline;
+mod timeline_checks;
 pub(crate) mod traffic;
+pub(crate) mod trigger;
 mod tuning;
 mod write;
 
 pub use adversaries::{Adversaries, AttackKind, NodeRole};
+pub use built_in::{BUILT_IN, SUMMARIES};
+pub use double_spend::DoubleSpend;
 pub use engine::EngineKind;
 pub use expectation::{Expectation, What};
 pub use fault::Fault;
@@ -42,46 +48,13 @@ pub use schema::schema;
 pub use shared_keys::{SHARED_TABLES, SharedKey};
 pub use timeline::{FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry};
 pub use traffic::{Payment, TrafficRate};
+pub use trigger::{Trigger, When};
 pub use tuning::{Relay, SyncMode, TransactionRelay, Tuning};
 
 use crate::limits::MAX_FILE;
 use crate::values::toml_errors::nearest;
 use rumormill_node::store::text_file::read_text;
 use std::path::Path;
-
-macro_rules! built_in {
-    ($($name:literal),* $(,)?) => {
-        &[$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), env!("PRESETS"), "/", $name, ".toml")))),*]
-    };
-}
-
-/// Names and text of the built-in presets.
-pub const BUILT_IN: &[(&str, &str)] = built_in!(
-    "hello",
-    "ring-8",
-    "mesh-16",
-    "small-world-50",
-    "world",
-    "partition-heal",
-    "churn",
-    "late-joiner",
-    "snapshot-join",
-    "slow-reader",
-    "spam",
-    "invalid-blocks",
-    "withheld-bodies",
-    "selfish-mining",
-    "optimal-mining",
-    "stale-blocks",
-    "tristream",
-    "space-time",
-    "broadcast-25-grid",
-    "broadcast-25-tree",
-    "broadcast-25-mesh",
-    "eclipse",
-    "sybil",
-    "thousand",
-);
 
 /// The preset that runs by default.
 pub const DEFAULT: &str = "ring-8";

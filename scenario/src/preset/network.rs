@@ -5,7 +5,7 @@ use super::document::SpannedValue;
 use super::link_table::LinkTable;
 use super::read::{Reader, key_span};
 use crate::topology::formats::{self, Conditions, Link, Network};
-use crate::topology::{NetworkFile, components};
+use crate::topology::{Layout, NetworkFile, components};
 use crate::values::toml_errors::Diagnostic;
 use crate::values::units::UNLIMITED;
 use rumormill_node::link::{LinkConditions, MILLION};
@@ -14,7 +14,20 @@ use std::collections::HashMap;
 impl Preset {
     /// The name of a node on the dashboard.
     pub fn node_name(&self, node: u32) -> String {
-        self.topology.file().and_then(|file| file.name(node)).unwrap_or_else(|| format!("n{node}"))
+        let in_group = self.group(node).and_then(|group| group.names.get((node - group.first) as usize).cloned());
+        in_group.or_else(|| self.topology.file()?.name(node)).unwrap_or_else(|| format!("n{node}"))
+    }
+
+    /// Where the dashboard draws the nodes.
+    pub fn layout(&self) -> Layout {
+        let count = self.nodes.count;
+        let regions = self.topology.regions().iter().map(|region| (&*region.name, region.nodes.iter(count).collect()));
+        let mut groups: Vec<(&str, Vec<u32>)> = regions.collect();
+        // The links of nodes that look for peers are not known yet, but who they are is.
+        if groups.is_empty() && self.nodes.seek_peers() {
+            groups.extend(self.nodes.groups.iter().map(|group| (&*group.name, group.nodes().collect())));
+        }
+        Layout::new(&self.topology, count, || self.edges(), &groups)
     }
 
     /// The nodes and links of this preset, with the conditions that they have while no fault is active.

@@ -2,7 +2,7 @@
 
 use super::expectation::Expectation;
 use super::link_table::LinkTable;
-use super::{Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate};
+use super::{Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate, Trigger};
 use crate::limits::{AGREEMENT_GRACE, MAX_MESHED, SETTLING_BLOCKS};
 use rumormill_node::link::LinkConditions;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +25,10 @@ pub struct Plan {
     pub random_faults: Vec<RandomFault>,
     /// Sorted by time.
     pub story: Vec<Moment>,
+    pub triggers: Vec<Trigger>,
+    pub headline: Option<String>,
+    /// The name of each node.
+    pub names: Vec<String>,
     pub expectations: Vec<Expectation>,
     /// Length of the run; `None` until it is stopped.
     pub duration: Option<Duration>,
@@ -34,6 +38,11 @@ pub struct Plan {
     pub seed: u64,
     pub traffic: TrafficRate,
     pub mines: bool,
+    /// Hashes per second of each node, which can be changed if they are a proof of work.
+    pub hash_rates: Vec<u64>,
+    pub has_proof_of_work: bool,
+    /// Conditions of the links of nodes that are added.
+    pub added_links: LinkConditions,
     /// Zero if no node mines.
     pub block_time: Duration,
     /// The honest node that can mine the first block at once, if the chain permits that.
@@ -71,8 +80,16 @@ impl Plan {
         let can_mine = |node: &u32| {
             preset.nodes.starts.contains(*node) && preset.hash_rate(*node).is_some() && preset.attack(*node).is_none()
         };
+        // Regions and files give their latencies to single links.
+        let (common, lowest) = (preset.links.conditions(), links.values().map(|link| link.latency).min());
         Self {
             count,
+            triggers: preset.triggers.clone(),
+            headline: preset.headline.clone(),
+            names: (0..count).map(|node| preset.node_name(node)).collect(),
+            hash_rates: (0..count).map(|node| preset.hash_rate(node).unwrap_or(0)).collect(),
+            has_proof_of_work: mining.is_some_and(|mining| mining.seal == Seal::Work),
+            added_links: LinkConditions { latency: common.latency.max(lowest.unwrap_or_default()), ..common },
             late: (0..count).filter(|node| !preset.nodes.starts.contains(*node)).collect(),
             adversaries: (0..count).filter(|node| preset.attack(*node).is_some()).collect(),
             links,
@@ -116,7 +133,7 @@ impl Plan {
         let deadlines = self.expectations.iter().filter_map(Expectation::time);
         let faults = self.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at));
         let random = self.random_faults.iter().map(|fault| fault.until.unwrap_or(fault.at));
-        let moments = self.story.iter().map(|moment| moment.at);
+        let moments = self.story.iter().map(|moment| moment.at).chain(self.triggers.iter().map(|trigger| trigger.delay));
         let times = deadlines.chain(faults).chain(random).chain(moments);
         let warm_up = self.measure_from.unwrap_or_default();
         self.duration.unwrap_or_else(|| times.max().unwrap_or_default().max(warm_up.saturating_add(DEFAULT_DURATION)))

@@ -8,7 +8,8 @@ use super::renamed::rename_keys;
 use super::schema::{Variant, fault_schema, schema};
 use super::timeline::TimelineItem;
 use super::tuning::Tuning;
-use super::{Adversaries, EngineKind, Fault, Moment, PresetError, RandomFault, Scene, TimedFault, TimelineEntry};
+use super::{Adversaries, EngineKind, Fault, Moment, PresetError, RandomFault, Scene, TimedFault, TimelineEntry, Trigger};
+use crate::limits::MAX_NODE_NAME;
 use crate::topology::{NetworkFile, Region, Topology, TopologyTable, is_defined};
 use crate::values::toml_errors::{Diagnostic, Report, Span};
 use crate::values::{LinkChange, Selection};
@@ -70,13 +71,15 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
     } else {
         let pair = |word: &str| {
             let (key, value) = word.split_once('=').ok_or_else(|| format!("{word:?}: write KEY=VALUE, as in kill=n3 for=20s"))?;
-            Ok(format!("{key} = {}", toml::Value::from(value)))
+            let is_plain = matches!(key, "confirmations" | "give_up" | "one_way" | "cut");
+            Ok(format!("{key} = {}", if is_plain { value.to_owned() } else { toml::Value::from(value).to_string() }))
         };
         let pairs = text.split_whitespace().map(pair).collect::<Result<Vec<_>, String>>()?;
         format!("fault = {{ {} }}", pairs.join(", "))
     };
     let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
-    let (report, names) = (Report::default(), NodeNames::of_run(nodes));
+    let is_added = document.get_ref().get("fault").is_some_and(|fault| fault.get_ref().get("add").is_some());
+    let (report, names) = (Report::default(), NodeNames::of_run(nodes.saturating_add(is_added.into())));
     let fault =
         document.get_ref().get("fault").and_then(|fault| Checker::new(&report, &names).value(fault_schema(), "fault", "", fault));
     let fault: TimedFault = match fault {
@@ -97,6 +100,7 @@ struct TimelineParts<'d, 'i> {
     faults: Vec<(TimelineEntry, &'d SpannedValue<'i>)>,
     random: Vec<(RandomFault, &'d SpannedValue<'i>)>,
     story: Vec<Moment>,
+    triggers: Vec<(Trigger, &'d SpannedValue<'i>)>,
 }
 
 /// The document, and what the checks of one table need to know of others.
@@ -149,19 +153,20 @@ impl<'d, 'i> Reader<'d, 'i> {
         let (chain, links) = (self.read("chain"), self.read("links"));
         let traffic = self.read("traffic");
         let Tuning { relay, sync, reputation, discovery, timing } = self.tuning();
-        let (items, expectations) = (self.read_list("timeline"), self.read_list("expect"));
+        let (items, expectations) = self.with_added_nodes(|reader| (reader.read_list("timeline"), reader.read_list("expect")));
 
         let seek_peers = nodes.as_ref().is_some_and(Nodes::seek_peers);
         let edges = topology.as_ref().and_then(|topology| self.check_topology(topology, &additional_links, seed, seek_peers));
-        let TimelineParts { faults: entries, random, mut story } = self.split_timeline(items);
+        let TimelineParts { faults: entries, random, mut story, triggers } = self.split_timeline(items);
+        let (headline, speed) = (self.read("headline"), self.read("speed"));
+        self.check_story(&triggers, headline.as_ref());
         let mut timeline = Vec::new();
         if let Some(nodes) = &mut nodes {
             nodes.count = self.network.as_ref().map_or(nodes.count, NetworkFile::count);
             self.check_groups(nodes);
             timeline = nodes.expand(self.engine);
             self.check_mining(nodes);
-            self.check_timeline(&entries, nodes, edges.as_deref());
-            self.check_random_faults(&random, nodes, edges.as_deref());
+            self.check_faults(&entries, &random, &triggers, nodes, edges.clone());
         }
         self.check_traffic(traffic.as_ref());
         self.check_measure_from(measure_from, &expectations);
@@ -179,6 +184,8 @@ impl<'d, 'i> Reader<'d, 'i> {
             warnings: Vec::new(),
             title: title?,
             about: about?,
+            headline,
+            speed,
             seed: seed?,
             engine: self.engine,
             duration: self.duration,
@@ -197,6 +204,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             timeline,
             random_faults: random.into_iter().map(|(fault, _)| fault).collect(),
             story,
+            triggers: triggers.into_iter().map(|(trigger, _)| trigger).collect(),
             adversaries: adversaries.into_iter().map(|(some, _)| some).collect(),
             expectations: expectations.into_iter().map(|(expectation, _)| expectation).collect(),
         };
@@ -204,18 +212,36 @@ impl<'d, 'i> Reader<'d, 'i> {
         Some(preset)
     }
 
+    /// Reads tables that can also name the nodes which the timeline adds.
+    fn with_added_nodes<T>(&mut self, read: impl FnOnce(&Self) -> T) -> T {
+        let entries = self.node("timeline").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter());
+        let added =
+            entries.filter(|entry| entry.get_ref().get("fault").is_some_and(|fault| fault.get_ref().get("add").is_some()));
+        let count = self.names.count;
+        self.names.count = count.map(|count| count.saturating_add(added.count() as u32));
+        let result = read(self);
+        self.names.count = count;
+        result
+    }
+
     /// Separates the faults, the random ones, and the scenes of the story.
     fn split_timeline(&self, items: Vec<(TimelineItem, &'d SpannedValue<'i>)>) -> TimelineParts<'d, 'i> {
         let mut parts = TimelineParts::default();
         for (item, table) in items {
-            let (at, fault, scene) = match item {
+            let (at, fault, name, scene) = match item {
                 TimelineItem::Random(fault) => {
                     parts.random.push((fault, table));
                     continue;
                 }
-                TimelineItem::Once { at, fault, scene } => (at, fault, scene),
+                TimelineItem::When(trigger) => {
+                    parts.triggers.push((trigger, table));
+                    continue;
+                }
+                TimelineItem::Once { at, fault, name, scene } => (at, fault, name, scene),
             };
-            if fault.is_none() && scene == Scene::default() {
+            let is_named = name.is_some();
+            parts.triggers.extend(name.map(|name| (Trigger::named_time(name, at), table)));
+            if fault.is_none() && !is_named && scene == Scene::default() {
                 self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
             }
             parts.faults.extend(fault.map(|fault| (TimelineEntry { at, fault }, table)));
@@ -321,6 +347,7 @@ impl<'d, 'i> Reader<'d, 'i> {
                 self.mistake(value_span(table, "name"), format!("a group cannot be named {name:?}"), label);
             }
         }
+        self.name_nodes(groups, node, total);
         let (maximum, reason) = self.engine.max_nodes();
         if total == 0 {
             self.mistake(value_span(node, "count"), "there are no nodes", "`count` must be at least 1");
@@ -330,6 +357,28 @@ impl<'d, 'i> Reader<'d, 'i> {
         }
         // Later checks take time and memory for each node.
         self.names.count = Some(total).filter(|total| (1..=maximum).contains(total));
+    }
+
+    /// Defines the names that groups give to their nodes, which are the last ones of `total`.
+    fn name_nodes(&mut self, groups: &[Value], nodes: &SpannedValue<'_>, total: u32) {
+        let count = |group: &Value| group["count"].as_u64().unwrap_or_default() as u32;
+        let mut first = total.saturating_sub(groups.iter().map(count).fold(0, u32::saturating_add));
+        for (group, table) in groups.iter().zip(items(Some(nodes), "group")) {
+            for (position, written) in (0..).zip(items(Some(table), "names")) {
+                let name = written.get_ref().as_str().unwrap_or_default();
+                let is_group = count(group) == 1 && group["name"] == name;
+                if position >= count(group) {
+                    self.mistake(written.span(), "the group has more names than nodes", "remove this name, or raise `count`");
+                } else if name.len() > MAX_NODE_NAME || !is_group && !self.names.add(name, first.saturating_add(position).into())
+                {
+                    let label = format!(
+                        "wanted: up to {MAX_NODE_NAME} letters, digits, - and _; not the name of another node or a group"
+                    );
+                    self.mistake(written.span(), format!("a node cannot be named {name:?}"), label);
+                }
+            }
+            first = first.saturating_add(count(group));
+        }
     }
 
     /// Defines the names of regions.

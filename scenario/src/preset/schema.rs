@@ -262,9 +262,9 @@ pub(super) mod tests {
         let good = BUILT_IN.iter().find(|(name, _)| *name == "partition-heal").unwrap().1;
         assert_eq!(check_text(good), Vec::<String>::new());
         for (from, to) in [
-            ("seed = 7", "seed = -1"),
-            ("seed = 7", ""),
-            ("seed = 7", "seed = 7\nspeed = 3"),
+            ("seed = 26", "seed = -1"),
+            ("seed = 26", ""),
+            ("seed = 26", "seed = 26\nsead = 3"),
             ("\"simulation\"", "\"sim\""),
             ("\"3m\"", "\"3\""),
             ("count = 12", "count = 12.5"),

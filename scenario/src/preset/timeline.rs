@@ -1,6 +1,6 @@
 //! The timeline of a preset: faults at fixed and at random times, and the scenes of its story.
 
-use super::Fault;
+use super::{Fault, Trigger};
 use crate::limits::{MIN_FAULT_DURATION, MIN_FAULT_INTERVAL, MIN_SESSION};
 use crate::values::format::{format_duration, truncate};
 use crate::values::units::{duration, node};
@@ -101,7 +101,7 @@ impl TimelineEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Scene {
-    /// Explains what happens now. The dashboard shows it until the next note.
+    /// Explains what happens now, and can name values such as `{height}`. The dashboard shows it until the next note.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// Pauses a simulation on the dashboard, until a key continues it.
@@ -141,6 +141,7 @@ pub struct Moment {
 #[serde(untagged)]
 #[schemars(transform = once_first)]
 pub(crate) enum TimelineItem {
+    When(Trigger),
     Random(RandomFault),
     /// A fault, a scene, or both.
     Once {
@@ -149,6 +150,8 @@ pub(crate) enum TimelineItem {
         at: Duration,
         /// The fault. Faults at the same time have an entry each.
         fault: Option<TimedFault>,
+        /// What `after` of other entries calls this one.
+        name: Option<String>,
         #[serde(flatten)]
         scene: Scene,
     },

@@ -2,7 +2,7 @@
 
 use crate::limits::{MAX_FEE, MAX_PAYMENT, MAX_TRANSACTIONS_PER_SECOND, MESSAGE_SIZE};
 use crate::values::Selection;
-use crate::values::units::size;
+use crate::values::units::{coins, size};
 use rand::{Rng, RngExt, SeedableRng, rngs::ChaCha8Rng};
 use rumormill_node::proto::limits::PUBLISH_RATE;
 use rumormill_node::wire::limits::MAX_DATA;
@@ -16,6 +16,12 @@ pub struct TrafficRate {
     /// Transfers per second to random nodes, of all nodes together.
     #[schemars(range(min = 0.0, max = MAX_TRANSACTIONS_PER_SECOND))]
     pub transactions_per_second: f64,
+    /// The lowest fee of a transfer. Fees are spread evenly up to `max_fee`.
+    #[schemars(schema_with = "coins")]
+    pub min_fee: u64,
+    /// The highest fee. With other fees than the default ones, reports have the waiting time by fee.
+    #[schemars(schema_with = "coins")]
+    pub max_fee: u64,
     /// Messages that the nodes publish per second, all nodes together. Every node gets them.
     #[schemars(range(min = 0.0, max = PUBLISH_RATE))]
     pub messages_per_second: f64,
@@ -28,11 +34,23 @@ pub struct TrafficRate {
 
 impl Default for TrafficRate {
     fn default() -> Self {
-        Self { transactions_per_second: 0.0, messages_per_second: 0.0, message_size: MESSAGE_SIZE, nodes: Selection::All }
+        Self {
+            transactions_per_second: 0.0,
+            min_fee: 1,
+            max_fee: MAX_FEE,
+            messages_per_second: 0.0,
+            message_size: MESSAGE_SIZE,
+            nodes: Selection::All,
+        }
     }
 }
 
 impl TrafficRate {
+    /// The lowest and the highest fee, if they are not the default ones.
+    pub fn own_fees(&self) -> Option<(u64, u64)> {
+        Some((self.min_fee, self.max_fee)).filter(|fees| *fees != (1, MAX_FEE))
+    }
+
     pub fn is_zero(&self) -> bool {
         self.transactions_per_second == 0.0 && self.messages_per_second == 0.0
     }
@@ -76,6 +94,7 @@ pub fn payments(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterato
     if nodes < 2 || payers.is_empty() || per_second <= 0.0 {
         return Box::new(std::iter::empty());
     }
+    let fees = traffic.min_fee.min(traffic.max_fee)..=traffic.max_fee;
     // Other users of the same seed get other numbers.
     let mut random = ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"payments"));
     Box::new(std::iter::repeat_with(move || {
@@ -87,7 +106,7 @@ pub fn payments(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterato
             from,
             to: (from + step) % nodes,
             amount: random.random_range(1..=MAX_PAYMENT),
-            fee: random.random_range(1..=MAX_FEE),
+            fee: random.random_range(fees.clone()),
         }
     }))
 }
@@ -115,7 +134,14 @@ mod tests {
 
     /// The nodes 2 and 5 to 7.
     fn traffic(transactions_per_second: f64, messages_per_second: f64) -> TrafficRate {
-        TrafficRate { transactions_per_second, messages_per_second, message_size: 40, nodes: "n2, n5..n7".parse().unwrap() }
+        TrafficRate {
+            min_fee: 1,
+            max_fee: MAX_FEE,
+            transactions_per_second,
+            messages_per_second,
+            message_size: 40,
+            nodes: "n2, n5..n7".parse().unwrap(),
+        }
     }
 
     fn all(transactions_per_second: f64) -> TrafficRate {

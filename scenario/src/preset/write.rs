@@ -19,6 +19,7 @@ impl Preset {
                 timeline.extend(preset.random_faults.iter().map(|fault| json!(fault)));
                 timeline.extend(preset.story.iter().map(|moment| json!(moment)));
                 timeline.sort_by_key(|item| Duration::deserialize(&item["at"]).unwrap_or_default());
+                timeline.extend(preset.triggers.iter().map(|trigger| json!(trigger)));
             }
             table["topology"]["link"] = json!(preset.additional_links);
             write_table(&mut text, "", schema(), &table);
@@ -77,7 +78,10 @@ fn write_table(text: &mut String, path: &str, schema: &Value, table: &Map<String
 fn property<'s>(schema: &'s Value, table: &Map<String, Value>, key: &str) -> &'s Value {
     let is_variant =
         |variant: &Variant<'_>| variant.tag().is_none_or(|(tag, name)| table.get(tag).is_some_and(|value| value == name));
-    Variant::all(schema).into_iter().filter(is_variant).find_map(|variant| variant.property(key)).unwrap_or(&Value::Null)
+    let unknown =
+        |variant: &Variant<'_>| table.iter().filter(|(key, value)| !value.is_null() && variant.property(key).is_none()).count();
+    let variants = Variant::all(schema).into_iter().filter(|variant| is_variant(variant) && variant.property(key).is_some());
+    variants.min_by_key(unknown).and_then(|variant| variant.property(key)).unwrap_or(&Value::Null)
 }
 
 /// A value as TOML; `None` if it can be omitted.
@@ -269,7 +273,8 @@ mod tests {
                 let has_traffic = transactions_per_second + messages_per_second > 0.0;
                 let message_size = if messages_per_second > 0.0 { message_size } else { TrafficRate::default().message_size };
                 let nodes = if has_traffic { nodes } else { Selection::All };
-                TrafficRate { transactions_per_second, messages_per_second, message_size, nodes }
+                let (min_fee, max_fee) = if transactions_per_second > 0.0 { (5, 1_250) } else { (1, 10) };
+                TrafficRate { min_fee, max_fee, transactions_per_second, messages_per_second, message_size, nodes }
             },
         )
     }
@@ -354,7 +359,7 @@ mod tests {
                 mining: mining.map(|(nodes, tries_per_second, block_time)| Mining { nodes, seal: Seal::Work, tries_per_second, block_time }),
                 starts,
                 settings,
-                groups: vec![Group { name, count: GROUPED, first: PLAIN, mining: None, hash_power: None, joins: None, settings: own }],
+                groups: vec![Group { names: Vec::new(), name, count: GROUPED, first: PLAIN, mining: None, hash_power: None, joins: None, settings: own }],
             }
         }
     }
@@ -394,7 +399,7 @@ mod tests {
                         reward: blocks,
                     }).collect(),
                 };
-            let mut preset = Preset {
+            let mut preset = Preset { headline: None, speed: Some(0.25), triggers: Vec::new(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
                 name: "mine".to_owned(),
@@ -483,17 +488,24 @@ mod tests {
             Fault::Partition { groups: vec![nodes()] },
             Fault::ClockSkew { millis: -90_000, nodes: nodes() },
             Fault::Link { change, from: nodes(), to: Selection::All, one_way: true },
+            Fault::Remove(nodes()),
+            Fault::Add { node: 12, to: nodes() },
+            Fault::Connect { from: 1, to: 2 },
+            Fault::Unlink { from: 1, to: 2 },
+            Fault::HashPower { share: 125_000, node: 3 },
+            Fault::Pay { amount: 1_250, from: 1, to: 2, fee: 5 },
+            Fault::DoubleSpend { attacker: 1, attempt: crate::preset::DoubleSpend::against(2) },
         ];
         let variants = Variant::all(crate::preset::schema::fault_schema());
         assert_eq!(faults.len(), variants.len(), "a fault is missing in the list above");
         for fault in faults {
-            let duration = (!matches!(fault, Fault::Restart(_) | Fault::Join(_))).then_some(Duration::from_millis(2_500));
+            let duration = fault.can_be_undone().then_some(Duration::from_millis(2_500));
             let entry = TimelineEntry { at: Duration::from_secs(65), fault: TimedFault { kind: fault, duration } };
             let line = entry.to_toml();
             assert!(!line.contains('\n'), "{line}");
             let text = format!(
                 "title = \"\"\nabout = \"\"\nseed = 1\ntimeline = [{line}]\ntopology = {{ kind = \"mesh\" }}\n\
-                 nodes = {{ count = 12, starts = \"n0..n10\" }}\n"
+                 nodes = {{ count = 12, starts = \"n0..n10\", mining = {{ nodes = \"all\", block_time = \"5s\" }} }}\n"
             );
             let preset = Preset::parse("fault", &text).unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(preset.timeline, [entry], "{line}");
@@ -504,13 +516,13 @@ mod tests {
     fn written_preset_is_readable() {
         let wanted = r#"title = "Partition and heal"
 about = "Two halves of the network mine separately for a minute and then reconnect. The lighter branch is dropped, all nodes agree on one tip, and no node is banned."
-seed = 7
+seed = 26
 engine = "simulation"
 duration = "3m"
 
 [nodes]
 count = 12
-mining = { nodes = "n0..n3, n6..n8", block_time = "5s", tries_per_second = 50 }
+mining = { nodes = "n0..n3, n6..n9", block_time = "4s", tries_per_second = 50 }
 
 [topology]
 kind = "small-world"
@@ -528,7 +540,7 @@ latency = "80ms"
 transactions_per_second = 5.0
 
 [[timeline]]
-at = "2s"
+at = "0s"
 note = ""#;
         let text = Preset::find("partition-heal").unwrap().to_toml();
         assert!(text.starts_with(wanted), "{text}");

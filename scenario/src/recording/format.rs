@@ -372,6 +372,8 @@ mod tests {
             RunEvent::Clock { mode: ClockMode::Paused, speed_percent: 250 },
             RunEvent::Links { links: vec![LinkLine { from: 1, to: 2, ..Default::default() }] },
             RunEvent::Down { node: 3, reason: text.clone() },
+            RunEvent::Removed { node: 3 },
+            RunEvent::Headline { text: text.clone() },
             RunEvent::Paused { node: 3, paused: true },
             RunEvent::Log { level: LogLevel::Warn, node: None, target: "net".to_owned(), text: text.clone() },
             RunEvent::Notice { text },
@@ -419,6 +421,7 @@ mod tests {
     #[test]
     fn header_is_read_as_written() {
         let run = RunInfo {
+            layout: crate::topology::Layout { places: vec![(0, 1_000)], is_grouped: false },
             title: "ring \"8\"".to_owned(),
             about: "Eight nodes.".to_owned(),
             preset: Some("ring-8".to_owned()),

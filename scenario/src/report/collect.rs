@@ -1,11 +1,11 @@
 //! Collects the [`RunReport`] from the facts of a run.
 
 use super::{
-    ArrivalTimes, COMMIT, ExpectationResult, FaultPeriod, Figures, Heading, LinkTimes, MessageTotals, MinerTotals,
-    PropagationTimes, Report, RoundTripTimes, RunReport, VerdictCounts, load_limits,
+    ArrivalTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes,
+    MessageTotals, MinerTotals, PropagationTimes, Report, RoundTripTimes, RunReport, VerdictCounts, WaitingTimes, load_limits,
 };
-use crate::measure::{Histogram, Outcome, PastFault, Propagation, RunFacts};
-use crate::preset::{Plan, Preset};
+use crate::measure::{DoubleSpends, FeeBand, FeeWaits, Histogram, Outcome, PastFault, Propagation, RunFacts};
+use crate::preset::{Moment, Plan, Preset};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::topology::Topology;
 use rumormill_node::chain::Hash256;
@@ -26,7 +26,7 @@ impl Report<'_> {
             preset_hash: Some(preset_hash(preset)),
             measure_from_us: micros(preset.measure_from.unwrap_or_default()),
             load_limits: load_limits(preset, facts),
-            headings: headings(preset, outcome.elapsed),
+            headings: facts.story.iter().filter_map(heading).collect(),
             preset_file: Some(portable_text(preset).lines().map(str::to_owned).collect()),
             ..RunReport::measured(plan, outcome, facts)
         }
@@ -66,6 +66,7 @@ impl RunReport {
 
 fn figures(facts: &RunFacts) -> Figures {
     let (submitted, mined) = facts.measured_transfers();
+    let DoubleSpends { attempts, successes, .. } = facts.double_spends;
     // Readings are not counted, because their number depends on who reads them. Programs that read reports still expect their keys.
     let events = Event::READINGS.iter().map(|kind| (*kind, 0)).chain(facts.event_counts());
     Figures {
@@ -86,8 +87,22 @@ fn figures(facts: &RunFacts) -> Figures {
         duplicates: Some(facts.traffic.duplicates),
         deliveries: Some(facts.traffic.deliveries),
         memory_bytes: Some(facts.memory),
+        double_spend: (attempts > 0).then(|| DoubleSpendTotals { attempts, successes, rate: facts.double_spends.rate() }),
+        wait: (!facts.fee_waits.bands.is_empty()).then(|| waiting_times(&facts.fee_waits)),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
     }
+}
+
+fn waiting_times(waits: &FeeWaits) -> WaitingTimes {
+    let times = |FeeBand { fees, waits, waiting }: &FeeBand| FeeTimes {
+        min_fee: fees.0,
+        max_fee: fees.1,
+        confirmed: waits.count,
+        waiting: *waiting,
+        median_us: waits.median().map(micros),
+    };
+    let by_fee = waits.bands.iter().map(times).collect();
+    WaitingTimes { high_fee_us: waits.of_high_fees().map(micros), low_fee_us: waits.of_low_fees().map(micros), by_fee }
 }
 
 fn propagation(items: &Propagation) -> PropagationTimes {
@@ -173,10 +188,8 @@ fn links(plan: &Plan, facts: &RunFacts) -> Vec<LinkTimes> {
     links.collect()
 }
 
-/// The notes of the story that a run has reached.
-fn headings(preset: &Preset, elapsed: Duration) -> Vec<Heading> {
-    let reached = preset.story.iter().filter(|moment| moment.at <= elapsed);
-    reached.filter_map(|moment| Some(Heading { at_ms: millis(moment.at), text: moment.scene.note.clone()? })).collect()
+fn heading(moment: &Moment) -> Option<Heading> {
+    Some(Heading { at_ms: millis(moment.at), text: moment.scene.note.clone()? })
 }
 
 fn fault(fault: &PastFault) -> FaultPeriod {

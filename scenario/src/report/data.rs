@@ -123,6 +123,12 @@ pub struct Figures {
     /// Blocks and transactions that were new to their receiver.
     pub deliveries: Option<u64>,
     pub memory_bytes: Option<u64>,
+    /// Only if a node has tried to spend coins twice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub double_spend: Option<DoubleSpendTotals>,
+    /// Only if the preset sets the fees of its traffic.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait: Option<WaitingTimes>,
     /// The number of events of each kind that occurred.
     pub events: BTreeMap<String, u64>,
 }
@@ -133,6 +139,11 @@ impl Figures {
         let count = match figure {
             Figure::AdversaryShare => return self.adversary_share,
             Figure::StaleRate => return self.stale_rate,
+            Figure::DoubleSpendRate => return self.double_spend?.rate,
+            Figure::DoubleSpendAttempts => Some(self.double_spend?.attempts),
+            Figure::DoubleSpends => Some(self.double_spend?.successes),
+            Figure::HighFeeWait => self.wait.as_ref()?.high_fee_us,
+            Figure::LowFeeWait => self.wait.as_ref()?.low_fee_us,
             Figure::Blocks => self.blocks.count,
             Figure::ChainGrowth => self.chain_growth,
             Figure::StaleBlocks => self.stale,
@@ -171,6 +182,39 @@ pub struct PropagationTimes {
     pub worst_us: Option<u64>,
     /// The median number of hops to the most distant node.
     pub hops: Option<u8>,
+}
+
+/// Attempts to spend coins twice.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct DoubleSpendTotals {
+    /// Those that have ended.
+    pub attempts: u64,
+    /// Those whose victim saw the payment confirmed, and then lost it.
+    pub successes: u64,
+    pub rate: Option<f64>,
+}
+
+/// The median times from the submission of a payment to its first confirmation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WaitingTimes {
+    /// In the highest quarter of the range of fees.
+    pub high_fee_us: Option<u64>,
+    /// In the lowest quarter.
+    pub low_fee_us: Option<u64>,
+    /// All quarters, the lowest first.
+    pub by_fee: Vec<FeeTimes>,
+}
+
+/// The payments with fees in a range.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FeeTimes {
+    /// In hundredths of a coin.
+    pub min_fee: u64,
+    pub max_fee: u64,
+    pub confirmed: u64,
+    /// Those that still waited at the end. They have no time.
+    pub waiting: u64,
+    pub median_us: Option<u64>,
 }
 
 /// The blocks of a miner.

@@ -22,8 +22,8 @@ pub use crate::compat::moved_from_report::*;
 pub use arrivals_csv::ARRIVAL_COLUMNS;
 pub use collect::preset_hash;
 pub use data::{
-    ArrivalTimes, ExpectationResult, FaultPeriod, Figures, Heading, LinkTimes, MessageTotals, MinerTotals, PropagationTimes,
-    RankedMember, RoundTripTimes, RunReport, VerdictCounts,
+    ArrivalTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes, MessageTotals,
+    MinerTotals, PropagationTimes, RankedMember, RoundTripTimes, RunReport, VerdictCounts, WaitingTimes,
 };
 pub use dot::to_dot;
 pub(crate) use html::html_page;

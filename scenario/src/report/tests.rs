@@ -156,11 +156,13 @@ fn page_has_one_script_whatever_texts_contain() {
 
 #[test]
 fn headings_are_part_of_a_report_once_they_are_reached() {
-    let notes = [(0, "All is well"), (3, "The network splits"), (9, "It heals")];
+    let notes = [(0, "All is well"), (3, "The network splits"), (59, "It heals")];
     let story: String = notes.iter().map(|(at, note)| format!("[[timeline]]\nat = \"{at}s\"\nnote = \"{note}\"\n")).collect();
-    let preset = Preset::parse("busy", &(BUSY.replace("4s", "10s") + &story)).unwrap();
-    let outcome = Outcome { elapsed: Duration::from_secs(6), ..outcome(Vec::new()) };
-    let headings = with_report(&outcome, |report| Report { preset: &preset, ..*report }.data().headings);
+    let preset = Preset::parse("busy", &(BUSY.replace("4s", "60s") + &story)).unwrap();
+    let plan = Plan { duration: Some(Duration::from_secs(6)), ..Plan::new(&preset) };
+    let run =
+        crate::run::tests::run(&mut SimulationBackend::new(&NodeFactory::new(&preset, None)), &plan, Speed::FULL, Vec::new());
+    let headings = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.data().headings;
     assert_eq!(json!(headings), json!([{ "at_ms": 0, "text": "All is well" }, { "at_ms": 3_000, "text": "The network splits" }]));
 }
 

@@ -2,9 +2,9 @@
 
 use super::collect::{arrival_times, configured_round_trip};
 use super::{COMMIT, Report, load_limits};
-use crate::measure::{Histogram, Propagation, Traffic};
+use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, Traffic};
 use crate::state::model::{ExpectationLine, Verdict};
-use crate::values::format_duration;
+use crate::values::{format, format_duration};
 use std::fmt::Write;
 
 /// Links listed in a text report. A JSON report has all.
@@ -52,6 +52,14 @@ impl Report<'_> {
             let _ = writeln!(text, "{}", format_arrivals(name, arrivals));
         }
         let _ = writeln!(text, "transactions: {}", format_propagation(&self.facts.transactions));
+        for FeeBand { fees, waits, waiting } in &self.facts.fee_waits.bands {
+            let (lowest, highest) = (format::coins(fees.0), format::coins(fees.1));
+            let median = waits.median().map(|time| format!(" after a median of {}", format::millis(time))).unwrap_or_default();
+            let _ = writeln!(text, "fees of {lowest} to {highest}: {} confirmed{median}, {waiting} still wait", waits.count);
+        }
+        if let DoubleSpends { attempts: attempts @ 1.., successes, .. } = self.facts.double_spends {
+            let _ = writeln!(text, "double spends: {successes} of {} succeeded", format::plural(attempts, "attempt", "attempts"));
+        }
         if self.facts.published.created > 0 {
             let _ = writeln!(text, "published messages: {}", format_propagation(&self.facts.published));
         }

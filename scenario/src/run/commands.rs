@@ -78,7 +78,8 @@ impl ScenarioRunner<'_> {
             count => format!("there is no snapshot {number}: choose 1 to {count}"),
         })?;
         self.inject(Fault::Kill(Selection::All), None)?;
-        for (store, chain) in self.backend.stores().iter().zip(&chains) {
+        // Nodes that were added since then start without blocks.
+        for (store, chain) in self.backend.stores().iter().zip(chains.iter().chain(std::iter::repeat(&None))) {
             let mut restored = MemoryStore::new();
             // A store in memory cannot fail.
             chain.iter().for_each(|chain| drop(restored.commit(chain)));
@@ -148,7 +149,7 @@ impl ScenarioRunner<'_> {
         self.faults.check_running(node)?;
         self.has_node_commands = true;
         self.backend.control(node, NodeAction::Command(command))?;
-        Ok(format!("n{node} {description}"))
+        Ok(format!("{} {description}", self.faults.names.of(node)))
     }
 
     fn save_preset(&self) -> Result<String, String> {

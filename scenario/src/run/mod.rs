@@ -15,6 +15,7 @@ mod reorg;
 mod runner;
 mod save;
 mod settings;
+mod story;
 
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]

@@ -1,7 +1,8 @@
 //! Builds the keys, the chain and the configuration of a preset's nodes, the same for every backend.
 
+use super::adversary::double_spend::{self, Series};
 use super::adversary::{self, ColluderIds};
-use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_FEE, MAX_PAYMENT, SETTLING_BLOCKS};
+use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_PAYMENT, SETTLING_BLOCKS};
 use crate::preset::link_table::LinkTable;
 use crate::preset::{AttackKind, NetworkProfile, Preset, Seal};
 use crate::topology::components;
@@ -82,7 +83,7 @@ fn initial_balance(preset: &Preset) -> u64 {
     let time = AGREEMENT_GRACE.max(block_time.saturating_mul(SETTLING_BLOCKS));
     let payers = preset.traffic.nodes.size(preset.nodes.count).max(1);
     let transfers = preset.traffic.transactions_per_second / f64::from(payers) * time.as_secs_f64();
-    ALLOCATION.max((transfers as u64).saturating_mul(MAX_PAYMENT + MAX_FEE))
+    ALLOCATION.max((transfers as u64).saturating_mul(MAX_PAYMENT + preset.traffic.max_fee))
 }
 
 /// Hashes per second of all miners that run from the start, or of all miners if none of them does.
@@ -120,17 +121,23 @@ pub fn mine_block(ledger: &mut Ledger, job: &MiningJob, now: u64) -> Option<Arc<
     let template = job.build(now);
     let sealed = if template.needs_work() { template.search(0, u64::MAX) } else { None };
     let block = Arc::new(sealed?);
+    connect_block(ledger, &block, now).map(|()| block)
+}
+
+/// Validates a block on the tip of a ledger, and adds it. `now` is Unix milliseconds.
+pub(super) fn connect_block(ledger: &mut Ledger, block: &Arc<Block>, now: u64) -> Option<()> {
     let id = block.id();
     let _ = ledger.insert_header(&block.header, now);
-    ledger.insert_body(id, Arc::clone(&block));
+    ledger.insert_body(id, Arc::clone(block));
     let Need::Validate(job) = ledger.next_need() else { return None };
     ledger.connect(&job.run());
     // Its body may leave the ledger's memory.
     ledger.stored(&id);
-    Some(block)
+    Some(())
 }
 
-/// Builds the nodes of a preset.
+/// Builds the nodes of a preset, and those that are added to its run.
+#[derive(Clone)]
 pub struct NodeFactory {
     pub spec: Arc<ChainSpec>,
     /// How long before the run the preloaded chain begins.
@@ -213,6 +220,11 @@ impl NodeFactory {
         store
     }
 
+    /// The id of a node, also of one that is added.
+    pub fn id(&self, node: u32) -> NodeId {
+        self.ids.get(node as usize).copied().unwrap_or_else(|| node_keys(self.preset.seed, node).node_id())
+    }
+
     /// The nodes that the topology links to `node`.
     pub fn neighbors(&self, node: u32) -> &[u32] {
         self.neighbors.get(node as usize).map_or(&[], Vec::as_slice)
@@ -229,11 +241,19 @@ impl NodeFactory {
     pub fn node(&self, node: u32, bootstrap: Vec<SocketAddr>) -> NodePlan {
         let attack = self.preset.attack(node);
         let seed = node_seed(self.preset.seed, node);
-        let adversary = attack.map(|attack| adversary::wrapper(attack.clone(), seed, self.colluders(attack)));
+        let keys = self.keys.get(node as usize).cloned().unwrap_or_else(|| node_keys(self.preset.seed, node));
+        let wrapper = match attack {
+            None => double_spend::wrapper(keys.clone(), None),
+            Some(AttackKind::DoubleSpend { attempt, attempts, pause }) => {
+                let series = Series { attempt: attempt.for_node(self.id(attempt.victim)), count: *attempts, pause: *pause };
+                double_spend::wrapper(keys.clone(), Some(series))
+            }
+            Some(attack) => adversary::wrapper(attack.clone(), seed, self.colluders(attack)),
+        };
         NodePlan {
             config: self.config(node, bootstrap),
-            keys: self.keys[node as usize].clone(),
-            behavior: self.protocols.behavior(adversary),
+            keys,
+            behavior: self.protocols.behavior(Some(wrapper)),
             slow_writes: attack == Some(&AttackKind::SlowLoris),
             seed,
         }

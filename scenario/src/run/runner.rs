@@ -8,15 +8,15 @@ use super::commands::CommandRequest;
 use super::faults::FaultScheduler;
 use super::pace::Pace;
 use super::settings::{Readers, RunSettings};
+use super::story::{Stage, Story};
 use crate::limits::AGREEMENT_GRACE;
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
-use crate::preset::{EngineKind, Moment, Plan, TimelineEntry};
+use crate::preset::{EngineKind, Plan, Scene, TimelineEntry};
 use crate::state::model::{ClockMode, LogLevel};
 use crate::state::{RunEvent, tee};
 use crate::values::Speed;
 use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
 use rumormill_node::store::Batch;
-use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
@@ -94,8 +94,7 @@ pub type SavePreset = Box<dyn Fn(&[TimelineEntry]) -> String>;
 pub struct ScenarioRunner<'a> {
     pub(super) backend: &'a mut dyn Backend,
     pub(super) faults: FaultScheduler,
-    /// What is left of it.
-    story: VecDeque<Moment>,
+    story: Story,
     checker: ExpectationChecker,
     min_height: u64,
     /// Mines a block at the start, so that users see one soon. In simulation, which measures, all blocks take their time.
@@ -158,7 +157,7 @@ impl<'a> ScenarioRunner<'a> {
         let statistics = (observers || lines).then_some(STATISTICS_INTERVAL);
         Self {
             faults: FaultScheduler::new(plan),
-            story: plan.story.iter().cloned().collect(),
+            story: Story::new(plan),
             checker,
             min_height: u64::from(plan.mines),
             first_miner: plan.first_miner.filter(|_| backend.kind() == EngineKind::Sockets),
@@ -251,6 +250,7 @@ impl<'a> ScenarioRunner<'a> {
             self.read_last(self.backend.elapsed());
             self.create_outcome(false)
         });
+        self.checker.set_story(self.story.told);
         self.checker.set_faults(self.faults.history().to_vec());
         (outcome, self.checker, self.faults)
     }
@@ -265,9 +265,9 @@ impl<'a> ScenarioRunner<'a> {
         if is_simulation {
             until = self.pace.target(now, start).map_or(next, |target| target.clamp(start, next));
         }
-        let Self { backend, events, checker, faults, has_new_links, .. } = self;
+        let Self { backend, events, checker, faults, story, has_new_links, .. } = self;
         let is_reached = backend.run_until(until, &mut || {
-            *has_new_links |= process_events(events, checker, faults);
+            *has_new_links |= process_events(events, checker, faults, story);
             now.elapsed() < SIMULATION_SLICE
         });
         self.process_events();
@@ -303,6 +303,12 @@ impl<'a> ScenarioRunner<'a> {
             self.checker.set_groups(now, self.faults.groups());
             self.publish_faults();
         }
+        self.tell_story(now);
+        if self.listener.follows_expectations()
+            && let Some(text) = self.story.new_headline(stage(&self.checker, &self.faults))
+        {
+            self.listener.control(self.now(), RunEvent::Headline { text });
+        }
         self.publish_expectations();
     }
 
@@ -321,8 +327,7 @@ impl<'a> ScenarioRunner<'a> {
     /// When the fault scheduler acts, the story goes on, or the run ends.
     fn next_due(&self) -> Option<Duration> {
         let end = self.end.filter(|_| self.outcome.is_none());
-        let story = self.story.front().map(|moment| moment.at);
-        [self.faults.next_due(), story, self.checker.measure_from(), end].into_iter().flatten().min()
+        [self.faults.next_due(), self.story.next_due(), self.checker.measure_from(), end].into_iter().flatten().min()
     }
 
     /// Acts at a time of [`Self::next_due`], after everything before it has happened.
@@ -332,6 +337,15 @@ impl<'a> ScenarioRunner<'a> {
         }
         self.checker.close_deadlines(elapsed);
         self.faults.advance(elapsed);
+        self.apply_scheduled();
+        self.tell_story(elapsed);
+        if let Some(end) = self.end.filter(|end| self.outcome.is_none() && elapsed >= *end) {
+            self.on_end(end, elapsed);
+        }
+    }
+
+    /// Performs and reports what the fault scheduler has begun or ended by itself.
+    fn apply_scheduled(&mut self) {
         self.apply_actions();
         // A fault without effect on the network is listed as well.
         let messages = std::mem::take(&mut self.faults.messages);
@@ -342,15 +356,22 @@ impl<'a> ScenarioRunner<'a> {
             self.listener.control(self.now(), RunEvent::Notice { text: latest.clone() });
             self.publish_faults();
         }
-        while let Some(Moment { scene, .. }) = self.story.pop_front_if(|moment| moment.at <= elapsed) {
+    }
+
+    /// Plays the entries of the story that occur now.
+    fn tell_story(&mut self, elapsed: Duration) {
+        while let Some((fault, scene)) = self.story.next(elapsed, stage(&self.checker, &self.faults)) {
+            if let Some(fault) = fault {
+                self.faults.trigger(elapsed, fault);
+                self.apply_scheduled();
+            }
             let pauses = scene.pause && self.settings.pauses && self.backend.kind() == EngineKind::Simulation;
-            self.listener.control(self.now(), RunEvent::Scene(scene));
+            if scene != Scene::default() {
+                self.listener.control(self.now(), RunEvent::Scene(scene));
+            }
             if pauses {
                 self.set_pace(self.pace.speed, true);
             }
-        }
-        if let Some(end) = self.end.filter(|end| self.outcome.is_none() && elapsed >= *end) {
-            self.on_end(end, elapsed);
         }
     }
 
@@ -450,6 +471,11 @@ impl<'a> ScenarioRunner<'a> {
                     self.checker.on_node_down(self.backend.elapsed(), node);
                     self.listener.control(now, RunEvent::Down { node, reason: self.faults.kill_reason(node) });
                 }
+                Action::AddNode => {
+                    self.count += 1;
+                    self.checker.add_node();
+                }
+                Action::Removed(node) => self.listener.control(now, RunEvent::Removed { node }),
                 Action::Transfer(payment) => self.checker.on_transfer_due(self.faults.is_running(payment.from)),
                 Action::Control(node, NodeAction::Command(Command::Publish { .. })) => {
                     self.checker.on_message_due(self.faults.is_running(node));
@@ -480,7 +506,7 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     fn process_events(&mut self) {
-        self.has_new_links |= process_events(&self.events, &mut self.checker, &mut self.faults);
+        self.has_new_links |= process_events(&self.events, &mut self.checker, &mut self.faults, &mut self.story);
     }
 
     fn update_observers(&mut self) {
@@ -550,11 +576,21 @@ impl<'a> ScenarioRunner<'a> {
     }
 }
 
+fn stage<'a>(checker: &'a ExpectationChecker, faults: &'a FaultScheduler) -> Stage<'a> {
+    Stage { facts: checker.facts(), names: &faults.names, has_faults: faults.has_active_faults() }
+}
+
 /// Returns whether nodes have connected that were not linked before.
-fn process_events(events: &Receiver<NodeEvent>, checker: &mut ExpectationChecker, faults: &mut FaultScheduler) -> bool {
+fn process_events(
+    events: &Receiver<NodeEvent>,
+    checker: &mut ExpectationChecker,
+    faults: &mut FaultScheduler,
+    story: &mut Story,
+) -> bool {
     let mut has_new_links = false;
     while let Ok(event) = events.try_recv() {
         checker.on_event(&event);
+        story.on_event(&event, stage(checker, faults));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)
         {

@@ -15,13 +15,17 @@ const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
 
 /// A preset with the manual faults on its timeline, as TOML, and a remark for the user about those that it cannot contain.
 pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String, String) {
-    let edges = preset.edges();
+    let added =
+        manual.iter().filter_map(|entry| if let Fault::Add { node, .. } = entry.fault.kind { Some(node + 1) } else { None });
+    let count = added.fold(preset.nodes.count, u32::max);
+    let mut edges = preset.edges();
+    edges.extend(manual.iter().flat_map(|entry| entry.fault.kind.new_links(count)));
     let mut saved = preset.clone();
     saved.title.push_str(", with manual faults");
     let (mut without_link, mut not_allowed) = (0, Vec::new());
     for entry in manual {
         let (mut entry, end) = as_in_preset(entry);
-        let selects_none = entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(preset.nodes.count) == 0);
+        let selects_none = entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(count) == 0);
         match entry.fault.objections(&preset.nodes, Some(&edges))[..] {
             [] if entry.at <= MAX_DURATION && !selects_none => saved.timeline.extend([entry].into_iter().chain(end)),
             // A fault on a manually connected link has no effect in a new run.

@@ -2,13 +2,14 @@
 
 use super::absent_peers;
 use super::connections::{PeerConnection, push_bounded};
-use super::labels::{duration, hundredths, is_history};
+use super::labels::{describe, duration, hundredths, is_history};
 use super::limits::{COUNTERS, RTT_SAMPLES};
 use super::model::{Ban, BlockLine, Direction, Mining, Outbox, Peer, RelayKind, Stall};
 use super::names::split_agent;
 use super::node_view::is_downloading;
 use super::relays::{Arrival, Item, Source, add_reorg, count_drop};
 use super::run_state::RunState;
+use crate::preset::AttackKind;
 use crate::values::format::plural;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{BanReason, DropReason, Event, OutboxStats, PeerTraffic, host_name};
@@ -122,6 +123,7 @@ impl RunState {
                     ..block_line(at, id.short(), *height, *transactions, *size, *difficulty)
                 };
                 self.tree.add(*id, *parent, &line);
+                self.tree.set_secret(*height, id, view.node.hides_blocks());
                 view.blocks.add(*id, *parent, line);
                 self.relays.add_arrival(Item::Block(*id, *height), arrival(Source::Local, false));
             }
@@ -132,6 +134,9 @@ impl RunState {
                 let line = block_line(at, id.short(), *height, *transactions, *size, *difficulty);
                 let line = BlockLine { miner, miner_id, from, stream: *stream, age: *age, ..line };
                 self.tree.add(*id, *parent, &line);
+                if !view.node.hides_blocks() {
+                    self.tree.set_secret(*height, id, false);
+                }
                 view.blocks.add(*id, *parent, line);
                 if let Some(connection) = view.connections.get_mut(*connection) {
                     connection.peer.last_received = Some(format!("block {height}"));
@@ -150,6 +155,12 @@ impl RunState {
                 for connection in &mut view.connections.list {
                     connection.peer.balance = peers.iter().find(|(id, _)| *id == connection.id).map(|(_, balance)| *balance);
                 }
+            }
+            Event::DoubleSpend { .. } => {
+                // Any miner can begin one.
+                view.node.adversary.get_or_insert_with(|| AttackKind::DOUBLE_SPEND.to_owned());
+                let note = describe(event, &self.names, &|_| String::new());
+                self.relays.add_note(at, RelayKind::Attack, vec![view.node.name.clone()], note);
             }
             Event::Transfers { id, transfers } => self.tree.set_transfers(id, transfers),
             Event::Relayed { id, to } => {

@@ -57,6 +57,17 @@ impl BlockTree {
         }
     }
 
+    /// Marks a block that an adversary has just mined as secret, or one that an honest node has as public, with all before it.
+    pub fn set_secret(&mut self, height: u64, id: &BlockId, is_secret: bool) {
+        let mut next = self.position(height, id);
+        while let Some(block) = next.map(|position| &mut self.blocks[position]).filter(|block| block.line.is_secret != is_secret)
+        {
+            block.line.is_secret = is_secret;
+            let (height, parent) = (block.line.height.saturating_sub(1), block.parent);
+            next = self.position(height, &parent).filter(|_| !is_secret);
+        }
+    }
+
     /// Adds what a block transfers, if it is still here.
     pub fn set_transfers(&mut self, id: &BlockId, transfers: &[Transfer]) {
         if let Some(block) = self.blocks.iter_mut().rev().find(|block| block.id == *id) {
@@ -133,11 +144,11 @@ impl BlockTree {
     }
 
     /// For each running node, the highest tip that descends from its own, where its branch ends, and whether other nodes follow that
-    /// branch too. Nodes whose tip is not here are omitted.
+    /// branch too. Nodes whose tip is secret or not here are omitted.
     pub fn branch_ends(&self) -> BTreeMap<u32, (u64, bool)> {
         let parents = self.parents();
-        let tips: Vec<_> =
-            self.tips.iter().filter_map(|(node, (height, id))| Some((*node, self.position(*height, id)?))).collect();
+        let tips = self.tips.iter().filter_map(|(node, (height, id))| Some((*node, self.position(*height, id)?)));
+        let tips: Vec<_> = tips.filter(|(_, tip)| !self.blocks[*tip].line.is_secret).collect();
         let mut ends = vec![None; self.blocks.len()];
         // The highest first, so that each block keeps the first end.
         for tip in tips.iter().map(|(_, tip)| *tip).collect::<BTreeSet<_>>().into_iter().rev() {

@@ -7,7 +7,7 @@ use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
 
 /// Longest name of a node, in characters: what a table's column holds.
-pub const MAX_NAME: usize = 16;
+pub const MAX_NAME: usize = crate::limits::MAX_NODE_NAME;
 
 /// Whether the name of a node can contain a character.
 pub fn is_in_name(character: char) -> bool {

@@ -2,6 +2,7 @@
 
 use super::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, Standing, TimelineLine};
 use crate::preset::{NodeRole, Preset, Scene};
+use crate::topology::Layout;
 use crate::values::Speed;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{NodeEvent, Time};
@@ -33,6 +34,9 @@ pub struct RunInfo {
     /// Nodes that are in a group or misbehave.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub roles: Vec<NodeRole>,
+    /// Where to draw the nodes.
+    #[serde(default, skip_serializing_if = "Layout::is_empty")]
+    pub layout: Layout,
 }
 
 fn real_time() -> u32 {
@@ -52,6 +56,7 @@ impl RunInfo {
             speed_percent: speed.percent(),
             nodes: (0..nodes).map(|index| preset.node_name(index)).collect(),
             roles: preset.roles(),
+            layout: preset.layout(),
         }
     }
 }
@@ -96,6 +101,10 @@ pub enum RunEvent {
     Down { node: u32, reason: String },
     /// A node joined the run, or has another name than before.
     Named { node: u32, name: String },
+    /// A node is no longer a part of the run, until it starts again.
+    Removed { node: u32 },
+    /// The line that the preset shows during the whole run, with its current values.
+    Headline { text: String },
     /// A node was paused or resumed.
     Paused { node: u32, paused: bool },
     /// A log line that does not come from an event.
@@ -115,20 +124,22 @@ impl RunEvent {
     pub fn is_state(&self) -> bool {
         match self {
             Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => true,
-            Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } => true,
+            Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::Headline { .. } => true,
             Self::Down { .. } | Self::Named { .. } | Self::Paused { .. } | Self::Log { .. } | Self::Scene(_) => false,
-            Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::End => false,
+            Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::Removed { .. } | Self::End => false,
         }
     }
 
     /// The node that it is about.
     pub fn node(&self) -> Option<u32> {
         match self {
-            Self::Down { node, .. } | Self::Named { node, .. } | Self::Paused { node, .. } => Some(*node),
+            Self::Down { node, .. } | Self::Named { node, .. } | Self::Paused { node, .. } | Self::Removed { node } => {
+                Some(*node)
+            }
             Self::Log { node, .. } => *node,
             Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => None,
             Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::PeerNames { .. } | Self::Scene(_) => None,
-            Self::Notice { .. } | Self::Lost { .. } | Self::End => None,
+            Self::Notice { .. } | Self::Lost { .. } | Self::Headline { .. } | Self::End => None,
         }
     }
 }

@@ -6,10 +6,12 @@
 
 pub mod formats;
 mod from_file;
+mod layout;
 mod random;
 mod regions;
 
 pub use from_file::NetworkFile;
+pub use layout::Layout;
 pub(crate) use regions::{REGIONS, is_defined, latency};
 pub use regions::{Region, RegionLatency};
 
@@ -275,8 +277,7 @@ pub fn tree(count: u32, arity: u32) -> Vec<(u32, u32)> {
 
 /// Rows of `width` nodes, of which the last may be shorter.
 pub fn grid(count: u32, width: Option<u32>) -> Vec<(u32, u32)> {
-    let square = count.isqrt() + u32::from(count.isqrt().pow(2) < count);
-    let width = width.unwrap_or(square).max(1);
+    let width = grid_width(count, width);
     let mut edges = Vec::new();
     for node in 0..count {
         if node % width > 0 {
@@ -287,6 +288,11 @@ pub fn grid(count: u32, width: Option<u32>) -> Vec<(u32, u32)> {
         }
     }
     edges
+}
+
+/// The nodes in a row of a grid, which by default is square.
+fn grid_width(count: u32, width: Option<u32>) -> u32 {
+    width.unwrap_or(count.isqrt() + u32::from(count.isqrt().pow(2) < count)).max(1)
 }
 
 /// The table `topology` of a file.

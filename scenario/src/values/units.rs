@@ -8,8 +8,8 @@ use std::time::Duration;
 use toml::de::DeValue;
 
 use super::toml_errors::number;
-use super::{exact, parse_bandwidth, parse_duration, parse_share, parse_size};
-use crate::limits::{MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MIN_BANDWIDTH, MIN_CLOCK_SKEW};
+use super::{exact, parse_bandwidth, parse_coins, parse_duration, parse_share, parse_size};
+use crate::limits::{MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_COINS, MAX_DURATION, MIN_BANDWIDTH, MIN_CLOCK_SKEW};
 
 /// The unit of a value, in the schema under [`Unit::KEY`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,6 +31,8 @@ pub enum Unit {
     BandwidthLimit,
     /// Bytes.
     Size,
+    /// Hundredths of a coin.
+    Coins,
     /// A selection of nodes.
     Nodes,
     /// The index of one node.
@@ -58,6 +60,9 @@ impl Unit {
             }
             Self::Size => json_schema!({ "type": "string", "pattern": "^[0-9.]+ *([kMG]?B|KB|[KMG]iB|[kMG]?bit)$" }),
             Self::Share => json_schema!({ "type": ["string", "number"], "pattern": "^[0-9.]+ *%?$", "minimum": 0, "maximum": 1 }),
+            Self::Coins => {
+                json_schema!({ "type": ["string", "number"], "pattern": "^[0-9]+(\\.[0-9]{0,2})?$", "minimum": 0.01, "maximum": MAX_COINS })
+            }
             Self::Nodes => {
                 json_schema!({ "type": ["string", "array"], "minLength": 1, "minItems": 1, "items": { "type": "string" } })
             }
@@ -83,6 +88,7 @@ impl Unit {
             Self::Bandwidth => "a bandwidth such as \"10 MB/s\" or \"1 Mbit/s\"",
             Self::BandwidthLimit => "a bandwidth such as \"10 MB/s\" or \"1 Mbit/s\", or \"unlimited\"",
             Self::Size => "a size such as \"10 kB\" or \"1.5 MiB\"",
+            Self::Coins => "coins such as 12.50",
             Self::Nodes => "nodes such as \"all\", \"n2\", \"n0..n3\" or \"n0, n4\"",
             Self::Node => "a node such as \"n2\"",
         }
@@ -107,6 +113,10 @@ impl Unit {
             Self::BandwidthLimit if text()? == "unlimited" => (json!(UNLIMITED), MAX_BANDWIDTH as f64),
             Self::Bandwidth | Self::BandwidthLimit => parse_bandwidth(text()?).map(|rate| (json!(rate), rate as f64))?,
             Self::Size => parse_size(text()?).map(|bytes| (json!(bytes), bytes as f64))?,
+            Self::Coins => {
+                let hundredths = parse_coins(&text().map(str::to_owned).or_else(|| Some(number(written)?.to_string()))?).ok()?;
+                (json!(hundredths), hundredths as f64 / 100.0)
+            }
             Self::Count | Self::Number | Self::Nodes | Self::Node => return None,
         })
     }
@@ -125,6 +135,7 @@ impl Unit {
             Self::BandwidthLimit if value.as_u64() == Some(UNLIMITED) => "unlimited".to_owned(),
             Self::Bandwidth | Self::BandwidthLimit => exact::bandwidth(whole),
             Self::Size => exact::size(whole),
+            Self::Coins => format!("{}.{:02}", whole / 100, whole % 100),
             Self::Node => format!("n{whole}"),
             Self::Nodes | Self::Count | Self::Number => value.as_str().map_or_else(|| value.to_string(), str::to_owned),
         }
@@ -135,6 +146,7 @@ impl Unit {
         match self {
             Self::Duration | Self::ClockSkew => Self::Seconds.text(&json!(magnitude)),
             Self::Share => self.text(&json!(magnitude * f64::from(MILLION))),
+            Self::Coins => magnitude.to_string(),
             // Limits of sizes are powers of two.
             Self::Size if magnitude >= 1024.0 && magnitude % 1024.0 == 0.0 => match magnitude / 1024.0 {
                 kib if kib % 1024.0 == 0.0 => format!("{} MiB", kib / 1024.0),
@@ -164,6 +176,10 @@ pub fn bandwidth(_: &mut SchemaGenerator) -> Schema {
 
 pub fn bandwidth_limit(_: &mut SchemaGenerator) -> Schema {
     Unit::BandwidthLimit.schema()
+}
+
+pub fn coins(_: &mut SchemaGenerator) -> Schema {
+    Unit::Coins.schema()
 }
 
 pub fn node(_: &mut SchemaGenerator) -> Schema {

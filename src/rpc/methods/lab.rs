@@ -16,7 +16,7 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add("lab_partition", Write, "Cuts all links between some nodes and the others.", partition);
     methods.add("lab_kill", Write, "Ends a node like `kill -9`.", kill);
     methods.add("lab_restart", Write, "Starts a node that is down, or restarts a running one.", restart);
-    methods.add("lab_fault", Write, "Injects any fault that the timeline of a preset can have.", fault);
+    methods.add("lab_fault", Write, "Injects any fault that the timeline of a preset can have. That includes adding and removing nodes and links, changing hash power, and double spends.", fault);
     methods.add("lab_undo", Write, "Undoes a fault, or the last one.", undo);
     methods.add_direct(
         "lab_reorg",
@@ -157,7 +157,7 @@ struct AnyFault {
 }
 
 async fn fault(call: Call<AnyFault>) -> Result<String, RpcError> {
-    let nodes = call.server.run.snapshot().nodes.len() as u32;
+    let nodes = call.server.run.snapshot().next_index();
     let fault = rumormill_scenario::read_fault(&call.parameters.fault, nodes).map_err(RpcError::Parameters)?;
     call.run(UserCommand::Inject(fault)).await
 }

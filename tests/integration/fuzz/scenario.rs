@@ -93,6 +93,9 @@ impl Scenario {
         let honest = Selection::of_nodes(self.honest_nodes());
         let end = self.duration + GRACE;
         Preset {
+            headline: None,
+            speed: None,
+            triggers: Vec::new(),
             changes: Vec::new(),
             warnings: Vec::new(),
             name: format!("scenario-{}", self.seed),

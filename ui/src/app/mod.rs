@@ -147,17 +147,18 @@ impl App {
         self.follow_story();
     }
 
-    /// Does what the last new scene of the story asks for.
+    /// Does what the new scenes of the story ask for.
     fn follow_story(&mut self) {
-        let story = &self.ui.snapshot.story;
-        let seen = std::mem::replace(&mut self.scenes, story.len());
-        let Some(Moment { scene, .. }) = story.last().filter(|_| story.len() > seen).cloned() else { return };
+        let snapshot = Arc::clone(&self.ui.snapshot);
+        let seen = std::mem::replace(&mut self.scenes, snapshot.story.len());
         if self.has_own_view {
             return;
         }
-        scene.select.into_iter().for_each(|node| self.ui.select_node(node));
-        if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
-            self.open(view, true);
+        for Moment { scene, .. } in snapshot.story.iter().skip(seen) {
+            scene.select.into_iter().for_each(|node| self.ui.select_node(node));
+            if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
+                self.open(view, true);
+            }
         }
     }
 
@@ -541,7 +542,7 @@ impl App {
         if size != Size::Tiny {
             let (tabs, below) = layout::top(rest, 1);
             bars::tabs(ctx, tabs, self.current);
-            rest = below;
+            rest = story::headline(ctx, below);
             if let Some(recording) = &snapshot.recording {
                 let (position, below) = layout::top(rest, 1);
                 bars::recording(ctx, position, recording);
@@ -556,9 +557,10 @@ impl App {
             Some(help) => help.draw(ctx, page, self.current),
             None => {
                 self.views[self.current as usize].draw(ctx, page);
-                if self.about > 0 && size != Size::Tiny {
-                    // At the start, the first note is below the page already.
-                    story::description(ctx, page, self.about > ABOUT_SNAPSHOTS);
+                // A story introduces its run itself, and its notes do not cover a panel.
+                let is_asked = self.about > ABOUT_SNAPSHOTS;
+                if (is_asked || self.about > 0 && snapshot.story.is_empty()) && size != Size::Tiny {
+                    story::description(ctx, page, is_asked);
                 }
             }
         }

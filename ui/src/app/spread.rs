@@ -15,8 +15,8 @@ const PAUSE: Duration = Duration::from_millis(500);
 pub(crate) struct Spread {
     /// The block, while its spread is shown.
     block: Option<Arc<Relay>>,
-    /// When each node got the block, since the first one did.
-    arrivals: BTreeMap<u32, Duration>,
+    /// When each node got the block, since the first one did, and over how many hops.
+    arrivals: BTreeMap<u32, (Duration, u8)>,
     /// Time on the screen.
     shown: Duration,
     /// The id of the last block that was shown.
@@ -26,11 +26,6 @@ pub(crate) struct Spread {
 impl Spread {
     /// Lets time pass on the screen. Shows the newest block next, and skips those that are older. Returns whether the picture changes.
     pub fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
-        // In very large networks, not all arrivals are known.
-        let is_complete = |relay: &Relay| relay.hops.len() == relay.seen.0 as usize;
-        let has_spread = |relay: &&Arc<Relay>| {
-            relay.kind == RelayKind::Block && relay.hops.len() > 1 && !relay.took.is_zero() && is_complete(relay)
-        };
         if let Some(block) = &mut self.block {
             self.shown += by;
             // It may still be spreading.
@@ -45,8 +40,16 @@ impl Spread {
         }
         self.shown = Duration::ZERO;
         self.block = snapshot.relays.iter().find(has_spread).filter(|block| block.id != self.last).cloned();
-        self.arrivals = self.block.as_deref().map(arrivals).unwrap_or_default();
+        if let Some(block) = &self.block {
+            self.arrivals = arrivals(block);
+        }
         self.block.is_some()
+    }
+
+    /// Ends the spread, and skips all blocks so far, because they are no longer the present.
+    pub fn skip(&mut self, snapshot: &Snapshot) {
+        let newest = snapshot.relays.iter().find(has_spread).map(|block| block.id.clone());
+        *self = Self { last: newest.unwrap_or_default(), ..Self::default() };
     }
 
     pub fn is_running(&self) -> bool {
@@ -61,12 +64,17 @@ impl Spread {
     /// Whether a node has the block already; `None` if no spread is shown, or it does not get the block, as in another partition.
     pub fn has_arrived(&self, node: u32) -> Option<bool> {
         let block = self.block.as_ref()?;
-        self.arrivals.get(&node).map(|after| *after <= self.now(block))
+        self.arrivals.get(&node).map(|(after, _)| *after <= self.now(block))
     }
 
-    /// The id of the block.
-    pub fn id(&self) -> &str {
-        self.block.as_ref().map_or("", |block| &block.id)
+    /// The hops from the miner to a node that has the block already. They stay until the next block spreads.
+    pub fn hops(&self, node: u32) -> Option<u8> {
+        self.arrivals.get(&node).filter(|_| self.has_arrived(node) != Some(false)).map(|(_, hops)| *hops)
+    }
+
+    /// Sorts nodes by their hops from the miner, and then by when they get the block.
+    pub fn order(&self, node: u32) -> (u8, Duration) {
+        self.arrivals.get(&node).map_or((u8::MAX, Duration::MAX), |(after, hops)| (*hops, *after))
     }
 
     /// The copies on their way: sender, receiver, and the share of the way.
@@ -76,7 +84,7 @@ impl Spread {
         let copy = |hop: &Hop| {
             let from = hop.from?;
             // A node relays a block as soon as it has it.
-            let sent = *self.arrivals.get(&from)?;
+            let (sent, _) = *self.arrivals.get(&from)?;
             let way = hop.after.saturating_sub(sent).as_secs_f64();
             (sent <= now && now < hop.after).then(|| (from, hop.node, (now - sent).as_secs_f64() / way))
         };
@@ -95,8 +103,19 @@ impl Spread {
     }
 }
 
-fn arrivals(block: &Relay) -> BTreeMap<u32, Duration> {
-    block.hops.iter().map(|hop| (hop.node, hop.after)).collect()
+fn has_spread(relay: &&Arc<Relay>) -> bool {
+    // In very large networks, not all arrivals are known.
+    relay.kind == RelayKind::Block && relay.hops.len() > 1 && !relay.took.is_zero() && relay.hops.len() == relay.seen.0 as usize
+}
+
+fn arrivals(block: &Relay) -> BTreeMap<u32, (Duration, u8)> {
+    let mut arrivals: BTreeMap<u32, (Duration, u8)> = BTreeMap::new();
+    // A sender has the block before its receivers.
+    for hop in &block.hops {
+        let hops = hop.from.and_then(|from| arrivals.get(&from)).map_or(0, |(_, hops)| hops.saturating_add(1));
+        arrivals.insert(hop.node, (hop.after, hops));
+    }
+    arrivals
 }
 
 #[cfg(test)]
@@ -145,6 +164,15 @@ mod tests {
         assert_eq!(pictures, expected);
         spread.advance(&snapshot, PAUSE);
         assert_eq!((spread.has_arrived(0), spread.advance(&snapshot, LENGTH)), (None, false), "each block is shown once");
+    }
+
+    #[test]
+    fn blocks_from_before_a_change_of_view_are_not_shown() {
+        let mut spread = Spread::default();
+        spread.advance(&snapshot("a"), Duration::ZERO);
+        spread.skip(&snapshot("b"));
+        assert!(!spread.is_running() && !spread.advance(&snapshot("b"), LENGTH));
+        assert!(spread.advance(&snapshot("c"), LENGTH));
     }
 
     #[test]

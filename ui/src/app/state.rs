@@ -70,6 +70,8 @@ pub(crate) struct Summary {
     pub has_fork: bool,
     /// Nodes whose links are all cut.
     pub cut_off: BTreeSet<u32>,
+    /// The nodes of each side while the network is split.
+    pub sides: Vec<Vec<u32>>,
 }
 
 impl Summary {
@@ -83,8 +85,11 @@ impl Summary {
         }
         let nodes = || snapshot.nodes.iter();
         // The height in a Hello is only a claim.
-        let proven = nodes().map(|node| node.sync.target).max().unwrap_or(0);
-        let heights = nodes().map(|node| node.height).chain(snapshot.external_peers.iter().map(|peer| peer.height.min(proven)));
+        let proven = nodes().filter(|node| !node.hides_blocks()).map(|node| node.sync.target).max().unwrap_or(0);
+        let heights = nodes()
+            .filter(|node| !node.hides_blocks())
+            .map(|node| node.height)
+            .chain(snapshot.external_peers.iter().map(|peer| peer.height.min(proven)));
         let (health, mut health_text) = diagnosis::health(snapshot);
         if snapshot.is_single() && matches!(health, None | Some(Severity::Notice)) {
             // The rest counts nodes.
@@ -93,12 +98,17 @@ impl Summary {
         Self {
             reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
             best_height: heights.max().unwrap_or(0),
-            max_lag: nodes().filter(|node| node.state != NodeState::Starting).map(|node| node.lag).max().unwrap_or(0),
+            max_lag: nodes()
+                .filter(|node| node.state != NodeState::Starting && !node.hides_blocks())
+                .map(|node| node.lag)
+                .max()
+                .unwrap_or(0),
             peak_rate: nodes().map(Node::rate).map(|(inbound, outbound)| inbound.max(outbound)).max().unwrap_or(0),
             health,
             health_text,
             has_fork: snapshot.fork().is_some(),
             cut_off: snapshot.cut_off_nodes(),
+            sides: snapshot.sides(),
         }
     }
 }
@@ -228,6 +238,8 @@ pub(crate) enum Condition<'a> {
     NoPeers,
     /// Faults cut all its links.
     CutOff,
+    /// All its peers are adversaries.
+    Eclipsed,
     /// How it misbehaves.
     Adversary(&'a str),
     Branch(u8),
@@ -305,6 +317,7 @@ impl RenderContext<'_> {
             _ if node.is_paused => Condition::Paused,
             Some(behavior) => Condition::Adversary(behavior),
             None if self.ui.summary.cut_off.contains(&node.index) => Condition::CutOff,
+            None if !node.peers.is_empty() && self.snapshot.adversary_peers(node) == node.peers.len() => Condition::Eclipsed,
             None if node.state != NodeState::Ok => Condition::State(node.state),
             None if diagnosis::has_no_peers(self.snapshot, node) => Condition::NoPeers,
             None => match node.branch.filter(|_| self.ui.summary.has_fork) {
@@ -321,6 +334,7 @@ impl RenderContext<'_> {
             Condition::Paused => (self.glyphs.paused, "paused", self.theme.warn),
             Condition::NoPeers => (self.glyphs.lagging, "no peers", self.theme.warn),
             Condition::CutOff => (self.glyphs.lagging, "cut off", self.theme.warn),
+            Condition::Eclipsed => (self.glyphs.lagging, "eclipsed", self.theme.warn),
             Condition::Adversary(behavior) => (self.glyphs.adversary, behavior, self.theme.bad),
             Condition::Branch(branch) => (self.glyphs.ok, branch_name(branch), self.theme.branch(branch).1),
         }
@@ -338,6 +352,7 @@ impl RenderContext<'_> {
             Condition::Paused => "paused",
             Condition::NoPeers => "no peers",
             Condition::CutOff => "cut off",
+            Condition::Eclipsed => "eclipse",
             Condition::Adversary(_) => "adversary",
             Condition::Branch(_) => "branch",
         };

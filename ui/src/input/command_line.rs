@@ -1,5 +1,6 @@
 //! The command line: goes to a node, peer, block or view, and runs commands.
 
+use super::edit_keys;
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT, Outcome};
 use super::keys::{Action, Requires};
 use super::payment::{self, DEFAULT_FEE, find_receiver, parse_coins};
@@ -8,7 +9,7 @@ use crate::views::ViewId;
 use crate::widgets::layout;
 use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::Fault;
+use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
 use rumormill_scenario::state::model::{ChainBlock, ClassTopology, Peer, UserCommand};
 use rumormill_scenario::values::{self, LinkChange};
@@ -88,7 +89,39 @@ const COMMANDS: &[Command] = &[
         "injects any fault of a preset, as in fault disk_full=n3 for=20s",
         |arguments| {
             let text = std::mem::take(&mut arguments.words).join(" ");
-            send(UserCommand::Inject(read_fault(&text, arguments.ui.snapshot.nodes.len() as u32)?))
+            send(UserCommand::Inject(read_fault(&text, arguments.ui.snapshot.next_index())?))
+        },
+    ),
+    command("add", "[NODE...]", Requires::Cluster, "adds a node with links to these nodes", |arguments| {
+        let peers = Some(arguments.nodes()).filter(|peers| !peers.is_empty()).unwrap_or_else(|| vec![arguments.ui.node]);
+        send(UserCommand::inject(edit_keys::add_node(arguments.ui, peers), None))
+    }),
+    command("remove", "[NODE]", Requires::Cluster, "removes a node from the run", |arguments| {
+        send(UserCommand::inject(Fault::Remove(arguments.node().into()), None))
+    }),
+    command("link", "[NODE] NODE", Requires::Cluster, "links two nodes", |arguments| {
+        let (from, to) = arguments.pair().ok_or("link needs another node, as in link n0 n5")?;
+        send(UserCommand::inject(Fault::Connect { from, to }, None))
+    }),
+    command("unlink", "[NODE] NODE", Requires::Cluster, "removes the link between two nodes", |arguments| {
+        let (from, to) = arguments.pair().ok_or("unlink needs another node, as in unlink n0 n1")?;
+        send(UserCommand::inject(Fault::Unlink { from, to }, None))
+    }),
+    command("power", "[NODE] PERCENT", Requires::Cluster, "gives a node a share of the hash power", |arguments| {
+        let node = arguments.node();
+        let share = arguments.take(|text, _| values::parse_share(text).filter(|_| text.ends_with('%')));
+        send(UserCommand::inject(Fault::HashPower { share: share.ok_or("power needs a share, as in power n3 40%")?, node }, None))
+    }),
+    command(
+        "double-spend",
+        "[NODE] VICTIM [CONFIRMATIONS]",
+        Requires::Cluster,
+        "has a miner pay and take it back",
+        |arguments| {
+            let (attacker, victim) = arguments.pair().ok_or("double-spend needs a victim, as in double-spend n3 n0 2")?;
+            let mut attempt = DoubleSpend::against(victim);
+            attempt.confirmations = arguments.take(|text, _| text.parse().ok()).unwrap_or(attempt.confirmations);
+            send(UserCommand::inject(Fault::DoubleSpend { attacker, attempt }, None))
         },
     ),
     command("undo", "[FAULT]", Requires::Faults, "undoes the last fault, or the one with a number", |arguments| {
@@ -164,6 +197,12 @@ impl Arguments<'_> {
 
     fn node(&mut self) -> u32 {
         self.take(find_node).unwrap_or(self.ui.node)
+    }
+
+    /// Two nodes, or the selected one and another.
+    fn pair(&mut self) -> Option<(u32, u32)> {
+        let first = self.take(find_node)?;
+        Some(self.take(find_node).map_or((self.ui.node, first), |second| (first, second)))
     }
 
     fn nodes(&mut self) -> Vec<u32> {

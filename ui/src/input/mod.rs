@@ -4,6 +4,7 @@
 //! the selected node or link, or opens a pop-up that asks for the details. The command line takes the same commands as text.
 
 pub(crate) mod command_line;
+pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;
 pub(crate) mod keys;
 pub(crate) mod payment;

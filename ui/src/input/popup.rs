@@ -2,7 +2,7 @@
 
 use super::keys::Action;
 use crate::widgets::table::Table;
-use rumormill_scenario::limits::MAX_LATENCY;
+use rumormill_scenario::limits::{MAX_LATENCY, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{Fault, TimedFault};
 use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::values::{LinkChange, format};
@@ -13,6 +13,7 @@ use std::time::Duration;
 enum Unit {
     Milliseconds,
     Percent,
+    Blocks,
     /// Thousands of bytes per second.
     Kilobytes,
     /// Run time, with the label of an unlimited duration.
@@ -30,6 +31,7 @@ impl Unit {
         match self {
             Self::Milliseconds => (&[5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000], MAX_LATENCY.as_millis() as u64),
             Self::Percent => (&[1, 2, 5, 10, 20, 30, 50, 75, 90, 100], 100),
+            Self::Blocks => (&[1, 2, 3, 4, 5, 6, 10, 20], MAX_RACE_BLOCKS as u64),
             Self::Kilobytes => (&[1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000], 1_000_000),
             Self::Seconds(_) => (&[5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600], 86_400),
             Self::Column => (&[0, 1], 1),
@@ -79,6 +81,7 @@ impl Field {
         match self.unit {
             Unit::Milliseconds => format!("{value} ms"),
             Unit::Percent => format!("{value}%"),
+            Unit::Blocks => format::plural(value, "block", "blocks"),
             Unit::Kilobytes if self.typed => format!("{value} KB/s"),
             Unit::Kilobytes => format::rate(value.saturating_mul(1000)),
             Unit::Seconds(_) if !self.typed && value >= 3_600 => format!("{} h", value / 3_600),
@@ -142,6 +145,15 @@ fn details(fault: &Fault) -> (&'static str, Option<Field>) {
             ("The bandwidth limit in each direction", Some(Field::new("limit", Unit::Kilobytes, Some(limit / 1000))))
         }
         Fault::Link { .. } => ("Drops everything in both directions", None),
+        Fault::Remove(_) => ("It disconnects from its peers, and leaves the run", None),
+        Fault::HashPower { share, .. } => (
+            "Its share of all hashes; the others keep their speed",
+            Some(Field::new("share", Unit::Percent, Some((share / PARTS_PER_PERCENT).into()))),
+        ),
+        Fault::DoubleSpend { attempt, .. } => {
+            let confirmations = Field::new("victim waits", Unit::Blocks, Some(attempt.confirmations.into()));
+            ("It pays, and mines a secret branch that takes the coins back", Some(confirmations))
+        }
         _ => ("", None),
     }
 }
@@ -258,6 +270,13 @@ impl PopUp {
                 // At most 100%, so it fits.
                 change.loss = number("loss").map(|percent| percent as u32 * PARTS_PER_PERCENT).or(change.loss);
                 change.bandwidth = number("limit").map(|kilobytes| kilobytes * 1000).or(change.bandwidth);
+            }
+            // The units of the fields keep both values small.
+            UserCommand::Inject(TimedFault { kind: Fault::HashPower { share, .. }, .. }) => {
+                *share = self.number("share")? as u32 * PARTS_PER_PERCENT
+            }
+            UserCommand::Inject(TimedFault { kind: Fault::DoubleSpend { attempt, .. }, .. }) => {
+                attempt.confirmations = self.number("victim waits")? as u32;
             }
             UserCommand::Connect { address, .. } => *address = self.fields.first().map(Field::text).unwrap_or_default(),
             _ => {}

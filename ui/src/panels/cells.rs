@@ -1,7 +1,7 @@
 //! The nodes as cells of a grid, for clusters with too many nodes to draw their links.
 
 use super::topology::draw_states;
-use crate::app::state::{Hit, RenderContext};
+use crate::app::state::{Condition, Hit, RenderContext};
 use crate::widgets::layout;
 use crate::widgets::line_writer::width as columns;
 use ratatui::layout::Rect;
@@ -20,6 +20,10 @@ pub(crate) enum CellContent {
     Branch,
 }
 
+/// While the network is split, the cells are grouped by these.
+const SIDES: [&str; 4] = ["side 1", "side 2", "side 3", "side 4+"];
+const DIGITS: [&str; 10] = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"];
+
 /// The arrangement of the cells.
 struct Grid<'a> {
     /// With more than one group, their names are before the cells.
@@ -33,11 +37,13 @@ struct Grid<'a> {
 
 impl<'a> Grid<'a> {
     /// Finds the largest cells with which all nodes fit.
-    fn new(nodes: &'a [Node], area: Rect) -> Self {
+    fn new(nodes: &'a [Node], sides: &[Vec<u32>], area: Rect) -> Self {
         let (width, height) = (usize::from(area.width), usize::from(area.height));
         let mut groups: BTreeMap<&str, Vec<&Node>> = BTreeMap::new();
         for node in nodes {
-            groups.entry(node.group.as_deref().unwrap_or_default()).or_default().push(node);
+            let side = sides.iter().position(|side| side.binary_search(&node.index).is_ok());
+            let group = if sides.is_empty() { node.group.as_deref() } else { side.map(|side| SIDES[side.min(SIDES.len() - 1)]) };
+            groups.entry(group.unwrap_or_default()).or_default().push(node);
         }
         let mut names = groups.keys().map(|name| columns(name)).max().unwrap_or(0) + 1;
         if groups.len() < 2 || groups.len() > height || names > width / 2 {
@@ -72,7 +78,11 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent
     if area.is_empty() {
         return;
     }
-    let grid = Grid::new(&snapshot.nodes, layout::left(area, 1).1);
+    let mut grid = Grid::new(&snapshot.nodes, &ctx.ui.summary.sides, layout::left(area, 1).1);
+    if content == CellContent::State && grid.cell_width == 1 {
+        // Such cells are too small to tell nodes apart. In this order, a block runs through them as a wave.
+        grid.groups.values_mut().for_each(|nodes| nodes.sort_by_cached_key(|node| ctx.ui.spread.order(node.index)));
+    }
     let linked = snapshot.linked_nodes(ctx.ui.node);
     let mut row = 0;
     for (name, nodes) in &grid.groups {
@@ -113,17 +123,20 @@ fn draw_cell(ctx: &mut RenderContext<'_>, area: Rect, nodes: &[&Node], content: 
 }
 
 fn cell(ctx: &RenderContext<'_>, node: &Node, content: CellContent) -> (&'static str, Style) {
-    const DIGITS: [&str; 10] = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"];
     let theme = ctx.theme;
     match content {
         _ if node.state == NodeState::Down => (ctx.glyphs.down, theme.bad),
-        CellContent::State => match ctx.ui.spread.has_arrived(node.index) {
-            Some(false) => (ctx.glyphs.starting, theme.label),
-            _ => {
-                let (symbol, _, style) = ctx.node_state(node);
-                (symbol, style)
+        CellContent::State => {
+            match (ctx.ui.spread.has_arrived(node.index), ctx.ui.spread.hops(node.index), ctx.condition(node)) {
+                (Some(false), ..) => (ctx.glyphs.separator, theme.label),
+                (_, _, Condition::Branch(branch)) => theme.branch(branch),
+                (_, Some(hops), Condition::State(NodeState::Ok)) => wave(ctx, hops),
+                (.., condition) => {
+                    let (symbol, _, style) = ctx.describe(condition);
+                    (symbol, style)
+                }
             }
-        },
+        }
         CellContent::Lag if node.lag == 0 => (ctx.glyphs.ok, theme.ok),
         CellContent::Lag => match DIGITS.get(node.lag as usize) {
             Some(digit) => (digit, theme.warn),
@@ -136,12 +149,30 @@ fn cell(ctx: &RenderContext<'_>, node: &Node, content: CellContent) -> (&'static
     }
 }
 
+/// The symbol of the nodes that a block has reached over this many hops.
+fn wave(ctx: &RenderContext<'_>, hops: u8) -> (&'static str, Style) {
+    let theme = ctx.theme;
+    (
+        DIGITS.get(usize::from(hops)).unwrap_or(&"+"),
+        [theme.title, theme.warn, theme.busy, theme.ok, theme.inbound][usize::from(hops) % 5],
+    )
+}
+
 fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent, nodes_per_cell: usize) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let selected = snapshot.node_name(ctx.ui.node);
+    let mut waves: BTreeMap<u8, u64> = BTreeMap::new();
+    snapshot.nodes.iter().filter_map(|node| ctx.ui.spread.hops(node.index)).for_each(|hops| *waves.entry(hops).or_default() += 1);
+    let waves: Vec<_> = waves.into_iter().skip(1).map(|(hops, count)| (wave(ctx, hops), count)).collect();
     let mut writer = ctx.line(area);
     writer.skip(1);
     match content {
+        CellContent::State if !waves.is_empty() => {
+            writer.put("nodes by hops", theme.label);
+            for ((digit, style), count) in waves {
+                writer.skip(2).put(digit, style).put(&format!(":{}", format::exact(count)), theme.label);
+            }
+        }
         CellContent::State => {
             writer.put("peers", theme.label.add_modifier(Modifier::UNDERLINED)).put(&format!(" of {selected}  "), theme.label);
         }

@@ -1,5 +1,5 @@
-//! The rows of relayed messages for a single node. It does not know their paths, so they say what a message is, who
-//! sent it, and who got it next.
+//! Relayed messages in words. A single node does not know their paths, so its rows say what a message is, who sent it, and who
+//! got it next.
 
 use super::payments;
 use super::peer_details::drops;
@@ -8,7 +8,7 @@ use crate::widgets::layout;
 use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Payment, PaymentStatus, Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{Node, Payment, PaymentStatus, Relay, RelayKind, Snapshot};
 use rumormill_scenario::values::format;
 
 /// Columns of the time and the kind.
@@ -60,6 +60,24 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, ki
     writer.right(DUPLICATES, &format::count(relay.duplicates()), theme.label);
 }
 
+/// Draws a payment or a stage of an attack as a sentence, among the rows of a cluster.
+pub(super) fn draw_sentence(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, kind_style: Style) {
+    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    let payment = find_payment(snapshot, relay);
+    let state = payment.map(|payment| (payments::state(snapshot, payment), payments::status_style(ctx, &payment.status)));
+    let (state, style) = state.unwrap_or_default();
+    let text = payment.map_or_else(|| describe(snapshot, relay), |payment| describe_payment(snapshot, payment));
+    let mut writer = ctx.line(row);
+    writer.skip(1).right(8, &format::moment(relay.at), theme.label).skip(1).left(7, relay.kind.into_str(), kind_style);
+    writer.put(&text, theme.text).skip(2).put(&state, style);
+}
+
+/// The short ids of the payments that are no generated traffic: those of users, of a timeline, and of attackers.
+pub(super) fn notable_payments(snapshot: &Snapshot) -> Vec<String> {
+    let is_attacker = |payment: &Payment| payment.sent_by.and_then(|node| snapshot.node(node)).is_some_and(Node::hides_blocks);
+    snapshot.payments.iter().filter(|payment| payment.is_kept || is_attacker(payment)).map(|payment| payment.id.short()).collect()
+}
+
 /// The peer that a message came from; `None` if the node made it.
 fn sender(relay: &Relay) -> Option<&str> {
     relay.path.iter().rev().nth(1).map(String::as_str)
@@ -105,7 +123,9 @@ fn describe_payment(snapshot: &Snapshot, payment: &Payment) -> String {
     let transfer = &payment.transfer;
     let (amount, from) = (format::coins(transfer.amount), snapshot.account_name(&transfer.from));
     match payment.status {
-        PaymentStatus::Confirmed { .. } if payment.is_received => format!("received {amount} from {from}"),
+        PaymentStatus::Confirmed { .. } if payment.is_received && snapshot.is_single() => {
+            format!("received {amount} from {from}")
+        }
         _ => format!("{from} pays {} {amount}", snapshot.account_name(&transfer.to)),
     }
 }
@@ -129,6 +149,7 @@ fn describe(snapshot: &Snapshot, relay: &Relay) -> String {
             )
         }
         RelayKind::Message | RelayKind::Reorg => note.clone(),
+        RelayKind::Attack => format!("{} {note}", relay.path.concat()),
         RelayKind::Peers => format!("{peer} sent {note}"),
         RelayKind::Connect => format!("{peer} joined"),
         RelayKind::Disconnect => format!("{peer} left: {note}"),

@@ -1,4 +1,4 @@
-//! Panels: each draws one part of a snapshot into an area, such as the table of nodes, the topology on an ellipse, or the block tree
+//! Panels: each draws one part of a snapshot into an area, such as the table of nodes, the topology, or the block tree
 //! with a lane for each branch. Several views can show the same panel.
 
 pub(crate) mod absent_peers;

@@ -10,6 +10,7 @@ use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Node, NodeState};
 use rumormill_scenario::values::format::{self, short_id};
+use std::collections::BTreeSet;
 
 /// A node and its mean reputation.
 type Row<'a> = (&'a Node, Option<f64>);
@@ -27,7 +28,8 @@ const SORT_KEYS: [SortKey<SortValue>; 8] = [
 ];
 
 /// The titles of the columns that can be hidden.
-const TITLES: &[&str] = &["state", "tip", "block", "lag", "peers", "adv", "rep", "in/s", "out/s", "sync", "group"];
+const TITLES: &[&str] =
+    &["state", "tip", "block", "lag", "peers", "adv", "rep", "in/s", "out/s", "sync", "group", "power", "balance"];
 
 /// Columns for the signs of selected and marked nodes.
 const SIGNS: usize = 2;
@@ -43,13 +45,18 @@ pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] 
 }
 
 /// Returns a function for the cells of a node. Their columns have room for those of all nodes.
-fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 14] {
+fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
     let [name, state] = name_and_state(nodes, 0);
     let heights = nodes.iter().map(|node| node.height).max().unwrap_or(0).to_string().len().max(5) + 1;
     let adversaries = if nodes.iter().any(|node| node.adversary.is_some()) { 4 } else { 0 };
     let groups = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max().map_or(0, |group| group.clamp(5, 12) + 2);
     let peers = |node: &Node| format!("{}/{}", node.peers.len(), node.max_peers);
     let peers_width = nodes.iter().map(|node| peers(node).len()).max().unwrap_or(0).max(5) + 1;
+    let tries = |node: &Node| node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second);
+    let all_tries = nodes.iter().map(tries).fold(0, u64::saturating_add);
+    // The shares matter where they differ.
+    let speeds: BTreeSet<u64> = nodes.iter().map(tries).filter(|tries| *tries > 0).collect();
+    let is_syncing = nodes.iter().any(|node| node.state == NodeState::Syncing);
     let rates = format::BYTES_WIDTH + 1;
     move |ctx, (node, reputation)| {
         let theme = ctx.theme;
@@ -68,23 +75,29 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
         let reputation = reputation.map_or_else(|| "-".to_owned(), |value| format!("{value:.0}"));
         // It has not started yet.
         let lag = if node.state == NodeState::Starting { "-".to_owned() } else { format::count(node.lag) };
+        let power =
+            if tries(node) == 0 { "-".to_owned() } else { format!("{:.0}%", tries(node) as f64 * 100.0 / all_tries as f64) };
         let synced = node.synced_percent().map_or_else(|| "--".to_owned(), |percent| format!("{percent}%"));
         [
             name.cell(&node.name, theme.text),
             state.cell(format!("{symbol} {word}"), state_style),
             Column::number(0, "tip", heights).cell(node.height.to_string(), numbers),
-            Column::text(1, " block", 8)
+            Column::text(if adversaries > 0 { 3 } else { 1 }, " block", 8)
                 .cell(if branch.is_empty() { format!(" {tip}") } else { format!(" {branch} {tip}") }, tip_style),
-            Column::number(1, "lag", format::COUNT_WIDTH + 1).cell(lag, if node.lag > 0 { theme.text } else { theme.label }),
+            Column::number(if adversaries > 0 { 3 } else { 1 }, "lag", format::COUNT_WIDTH + 1)
+                .cell(lag, if node.lag > 0 { theme.text } else { theme.label }),
             Column::number(2, "peers", peers_width).cell(peers(node), numbers),
             Column::number(2, "adv", adversaries).cell(adversary_peers, adversary_style),
-            Column::number(4, "rep", 5).cell(reputation, reputation_style),
+            Column::number(if adversaries > 0 { 1 } else { 4 }, "rep", 5).cell(reputation, reputation_style),
             Column::number(3, "in/s", rates).cell(format::bytes(inbound), numbers),
             Column::number(3, "", 0).bar(inbound as f64, peak, theme.inbound),
             Column::number(3, "out/s", rates).cell(format::bytes(outbound), numbers),
             Column::number(3, "", 0).bar(outbound as f64, peak, theme.outbound),
-            Column::number(5, "sync", 5).cell(synced, if node.state == NodeState::Syncing { theme.busy } else { numbers }),
+            Column::number(if is_syncing { 1 } else { 5 }, "sync", 5)
+                .cell(synced, if node.state == NodeState::Syncing { theme.busy } else { numbers }),
             Column::text(6, " group", groups).cell(format!(" {}", node.group.as_deref().unwrap_or_default()), theme.label),
+            Column::number(if speeds.len() > 1 { 0 } else { 7 }, "power", 6).cell(power, numbers),
+            Column::number(8, "balance", 10).cell(format::coins(node.balance), numbers),
         ]
     }
 }

@@ -54,7 +54,7 @@ pub(crate) struct Relays {
     /// Show only messages of this kind. Without it and a filter, addresses of peers and the connections of a cluster are omitted,
     /// because they would displace blocks.
     pub kind: Option<RelayKind>,
-    /// Without a filter, also omit transactions: a short list would show nothing else.
+    /// Without a filter, also omit generated traffic: a short list would show nothing else.
     pub is_short: bool,
     pub cursor: Cursor<Key>,
 }
@@ -76,9 +76,10 @@ impl Relays {
             RelayKind::Transaction => self.is_short,
             _ => false,
         };
+        let notable = feed::notable_payments(&ui.snapshot);
         let is_kind = |relay: &Relay| match self.kind {
             Some(kind) => kind == relay.kind,
-            None => !self.filter.is_empty() || !is_omitted(relay.kind),
+            None => !self.filter.is_empty() || !is_omitted(relay.kind) || notable.contains(&relay.id),
         };
         let matches = |relay: &&Relay| is_kind(relay) && passed_node(relay) && matches(relay, &self.filter);
         let mut matching: Vec<&Relay> = ui.snapshot.relays.iter().map(|relay| &**relay).filter(matches).collect();
@@ -155,6 +156,8 @@ impl Relays {
             let relay = matching[index];
             if snapshot.is_single() {
                 feed::draw_row(ctx, at, relay, kind_style(theme, relay.kind));
+            } else if relay.kind == RelayKind::Attack || self.is_short && relay.kind == RelayKind::Transaction {
+                feed::draw_sentence(ctx, at, relay, kind_style(theme, relay.kind));
             } else {
                 columns.draw(&mut ctx.line(at), theme, relay, snapshot.reorg_of(relay).map(|reorg| &**reorg));
             }
@@ -169,7 +172,7 @@ fn kind_style(theme: &Theme, kind: RelayKind) -> Style {
         RelayKind::Transaction | RelayKind::Message => theme.accent,
         RelayKind::Peers | RelayKind::Connect => theme.text,
         RelayKind::Reorg | RelayKind::Disconnect => theme.warn,
-        RelayKind::Ban => theme.bad,
+        RelayKind::Ban | RelayKind::Attack => theme.bad,
     }
 }
 

@@ -22,8 +22,8 @@ const TIME: usize = 8;
 /// Draws the last note at the lower edge of an area, and returns the rest.
 pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_past: bool) -> Rect {
     let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
-    let Some(note) = snapshot.story.iter().rev().find_map(|moment| moment.scene.note.as_ref()).filter(|note| !note.is_empty())
-    else {
+    let last = snapshot.story.iter().rev().find_map(|moment| Some((moment.at, moment.scene.note.as_ref()?)));
+    let Some((at, note)) = last.filter(|(_, note)| !note.is_empty()) else {
         return area;
     };
     // The user may have paused it later.
@@ -37,19 +37,34 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_
         Some(view) => format!("press {}", view.digit()),
         None => String::new(),
     };
-    let columns = usize::from(area.width).saturating_sub(4);
+    // A note tells of its moment, and stays while the run goes on.
+    let time = format::minutes(at);
+    let columns = usize::from(area.width).saturating_sub(time.len() + 5);
     let mut lines = wrap(note, columns.saturating_sub(if hint.is_empty() { 0 } else { width(&hint) + 2 }));
     lines.truncate(NOTE_LINES.min(usize::from(area.height / 4)));
     let (rest, area) = layout::bottom(area, lines.len() as u16);
     for (row, line) in lines.iter().enumerate() {
         let mut writer = ctx.line(layout::row(area, row));
-        writer.skip(1).put(glyphs.set.choose("▌", "|"), theme.accent).skip(1).put(line, theme.title);
+        writer
+            .skip(1)
+            .left(time.len() + 1, if row == 0 { &time } else { "" }, theme.label)
+            .put(glyphs.set.choose("▌", "|"), theme.accent)
+            .skip(1)
+            .put(line, theme.title);
         if row + 1 == lines.len() && !hint.is_empty() {
             // The run waits, so this must not be overlooked.
             let style = if is_waiting { theme.accent.reversed() } else { theme.warn };
             writer.end_at(width(&hint) + 1).put(&hint, style);
         }
     }
+    rest
+}
+
+/// Draws the headline of the preset at the upper edge of an area, and returns the rest.
+pub(crate) fn headline(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
+    let (text, style) = (&ctx.snapshot.headline, ctx.theme.accent.bold());
+    let (row, rest) = layout::top(area, (!text.is_empty()).into());
+    ctx.line(row).skip(1).put(text, style);
     rest
 }
 

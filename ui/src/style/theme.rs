@@ -86,13 +86,13 @@ impl Theme {
             outbound: plain.fg(Color::Green),
             link: plain.fg(Color::Blue),
             hot: bold.fg(Color::Cyan),
-            // Not the colors of warnings.
+            // Not the colors of warnings. The first two, which most forks have, differ most.
             branches: [
-                bold.fg(Color::Cyan),
                 bold.fg(Color::Blue),
                 bold.fg(Color::Green),
-                bold.fg(Color::Cyan).add_modifier(Modifier::UNDERLINED),
+                bold.fg(Color::Cyan),
                 bold.fg(Color::Blue).add_modifier(Modifier::UNDERLINED),
+                bold.fg(Color::Green).add_modifier(Modifier::UNDERLINED),
             ],
             selection,
         };

@@ -2,14 +2,15 @@
 
 use super::{Panel, View, ViewId};
 use crate::app::state::{RenderContext, UiState};
+use crate::input::edit_keys;
 use crate::input::fault_keys::{self, Outcome};
 use crate::input::keys::Action;
-use crate::panels::bandwidth;
 use crate::panels::nodes::Nodes;
-use crate::panels::problems::Problems;
+use crate::panels::problems::{self, Problems};
 use crate::panels::ranking::Ranking;
 use crate::panels::relays::Relays;
 use crate::panels::topology::Topology;
+use crate::panels::{bandwidth, cards};
 use crate::widgets::layout::{self, Size};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
@@ -22,6 +23,12 @@ const RELAYS: Panel = 2;
 const TOPOLOGY: Panel = 3;
 /// In a class, the ranking.
 const TRAFFIC: Panel = 4;
+const CHAIN: Panel = 5;
+/// Rows of a list with one item, and of the smallest chart, with their borders.
+const MIN_EVENTS: u16 = 3;
+const MIN_CHART: u16 = 7;
+/// With more nodes, their cells get more rows.
+const MANY_NODES: usize = 500;
 
 /// Below this height, small screens omit the relayed messages.
 const ROOM_FOR_RELAYS: u16 = 13;
@@ -54,6 +61,7 @@ impl Cluster {
         match self.selected_subject(ui) {
             None if ui.focus == RELAYS => return ui.trace(self.relays.selected(ui).cloned()),
             None if ui.focus == PROBLEMS => {}
+            None if ui.focus == CHAIN => return Outcome::Open(ViewId::Chain),
             None => return Outcome::Open(ViewId::Node),
             Some(Subject::Cluster) => (ui.focus, ui.enlarged) = (TOPOLOGY, true),
             Some(Subject::Node(index)) => {
@@ -69,47 +77,58 @@ impl Cluster {
         Outcome::Nothing
     }
 
-    /// Topology beside nodes and problems, traffic beside messages.
+    /// Topology beside nodes, the chain below them, and then problems beside events. The traffic takes room that is left over.
     fn full_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        let snapshot = ctx.snapshot;
-        let lower = layout::share(area.height, if area.height < 40 { 32 } else { 36 }).clamp(9, 24);
-        let (upper, lower) = layout::bottom(area, lower);
-        let cells = Topology::cells_width(snapshot.nodes.len(), upper.height).min(layout::share(upper.width, 55));
-        let (topology, right) = layout::left(upper, layout::share(upper.width, 38).clamp(44, 90).max(cells));
+        let (snapshot, screen) = (ctx.snapshot, ctx.buf.area.height);
+        // It depends on the screen and not on the page, so that the topology keeps still when a note gets another line.
         let node_rows = Nodes::height(snapshot.nodes.len(), Size::Full);
-        // With rows to wrap the first ones, if the nodes do not need them.
-        let spare = if node_rows + rows(snapshot.problems.len(), 4) <= right.height { 2 } else { 1 };
-        let problem_rows = if snapshot.problems.is_empty() { 1 } else { snapshot.problems.len() + spare };
-        let problems_height = rows(problem_rows, 2).clamp(3, right.height / 2);
-        let max_nodes = right.height - problems_height;
-        // Without problems, their panel has a single line.
-        let is_healthy = snapshot.problems.is_empty();
-        let nodes_height = if is_healthy { max_nodes } else { node_rows.min(max_nodes) };
-        let (nodes, problems) = layout::top(right, nodes_height);
-        let (traffic, relays) = layout::left(lower, layout::share(lower.width, 36).clamp(45, 80));
-        vec![(TOPOLOGY, topology), (NODES, nodes), (PROBLEMS, problems), (TRAFFIC, traffic), (RELAYS, relays)]
+        let most = if snapshot.nodes.len() > MANY_NODES { 52 } else { 42 };
+        let (upper, rest) = layout::top(area, node_rows.clamp(layout::share(screen, 38), layout::share(screen, most)));
+        let cells = Topology::cells_width(snapshot.nodes.len(), upper.height).min(layout::share(upper.width, 66));
+        let (topology, right) = layout::left(upper, layout::share(upper.width, 46).min(100).max(cells));
+        let (chain, lower) = layout::top(rest, cards::height(ctx, area.width, rest.height.saturating_sub(MIN_EVENTS)));
+
+        let has_chart_above = right.height >= node_rows.saturating_add(MIN_CHART);
+        let (nodes, chart_above) = layout::top(right, if has_chart_above { node_rows } else { right.height });
+        let (side, relays) = layout::left(lower, layout::share(lower.width, 40).min(80));
+        let problem_rows = problems::height(ctx, side.width).max(if ctx.ui.focus == PROBLEMS { MIN_EVENTS } else { 0 });
+        let has_chart_below = !has_chart_above && side.height >= problem_rows.saturating_add(MIN_CHART);
+        let (problems, traffic, relays) = if has_chart_below {
+            let (problems, traffic) = layout::top(side, problem_rows);
+            (problems, traffic, relays)
+        } else {
+            let rows = problems::height(ctx, lower.width).max(problem_rows.min(MIN_EVENTS));
+            let (problems, relays) =
+                layout::top(lower, if rows + MIN_EVENTS > lower.height && rows > 0 { lower.height } else { rows });
+            (problems, if has_chart_above { chart_above } else { Rect::ZERO }, relays)
+        };
+        vec![(TOPOLOGY, topology), (NODES, nodes), (CHAIN, chain), (PROBLEMS, problems), (TRAFFIC, traffic), (RELAYS, relays)]
     }
 
     /// One list below the other, and the traffic in one line.
     fn compact_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let snapshot = ctx.snapshot;
         let (area, traffic) = layout::bottom(area, 1);
+        let (area, chain) =
+            layout::bottom(area, if area.height > ROOM_FOR_RELAYS { cards::height(ctx, area.width, 3) } else { 0 });
         let has_relays = area.height >= ROOM_FOR_RELAYS;
         // With a row to wrap the first one.
-        let problem_rows = rows(snapshot.problems.len(), if snapshot.problems.is_empty() { 1 } else { 2 });
-        let max_nodes = if has_relays {
-            (area.height / 2).max(area.height - 9)
-        } else {
-            area.height.saturating_sub(problem_rows.clamp(2, 4))
-        };
+        let problem_rows =
+            if snapshot.problems.is_empty() && ctx.ui.focus != PROBLEMS { 0 } else { rows(snapshot.problems.len(), 2) };
+        let max_nodes =
+            if has_relays { (area.height / 2).max(area.height - 9) } else { area.height.saturating_sub(problem_rows.min(4)) };
         let (nodes, rest) = layout::top(area, Nodes::height(snapshot.nodes.len(), Size::Compact).min(max_nodes));
-        let problems_height = problem_rows.clamp(2, (rest.height * 3 / 5).max(2));
-        let (problems, relays) = layout::top(rest, if has_relays { problems_height } else { rest.height });
-        vec![(NODES, nodes), (PROBLEMS, problems), (RELAYS, relays), (TRAFFIC, traffic)]
+        let problems_height = problem_rows.min((rest.height * 3 / 5).max(2));
+        let (problems, relays) = layout::top(rest, if has_relays || problem_rows == 0 { problems_height } else { rest.height });
+        vec![(NODES, nodes), (PROBLEMS, problems), (RELAYS, relays), (CHAIN, chain), (TRAFFIC, traffic)]
     }
 }
 
 impl View for Cluster {
+    fn opened(&mut self, ui: &mut UiState) {
+        ui.spread.skip(&ui.snapshot);
+    }
+
     /// Selects the node that the selected problem is about, or a visible one, so that keys apply to it.
     fn focused(&mut self, ui: &mut UiState) {
         if let Some(Subject::Node(node) | Subject::Peer { node, .. }) = self.selected_subject(ui) {
@@ -144,6 +163,9 @@ impl View for Cluster {
             Action::Back => return Outcome::Back,
             Action::NextLink => ui.next_link(),
             Action::Mark => ui.toggle_mark(),
+            Action::AddNode | Action::RemoveNode | Action::ToggleLink | Action::HashPower | Action::DoubleSpend => {
+                return edit_keys::outcome(action, ui);
+            }
             _ => return fault_keys::outcome(action, ui, Ok(ui.link_to)),
         }
         Outcome::Nothing
@@ -195,6 +217,7 @@ impl View for Cluster {
             PROBLEMS => self.problems.draw(ctx, area),
             RELAYS => self.relays.draw(ctx, area),
             TOPOLOGY => self.topology.draw(ctx, area),
+            CHAIN => cards::draw(ctx, area),
             _ if ctx.snapshot.ranking.is_some() && area.height > 1 => self.ranking.draw(ctx, area),
             _ if area.height == 1 => bandwidth::short(ctx, area),
             _ => bandwidth::draw(ctx, area, "Traffic", &ctx.snapshot.traffic),

@@ -105,7 +105,7 @@ impl ViewId {
     /// What it shows, for the list of keys.
     pub const fn help(self) -> &'static str {
         match self {
-            Self::Cluster => "All nodes: topology, problems, traffic, messages, faults",
+            Self::Cluster => "All nodes: topology, the chain, problems, traffic, events",
             Self::Node => "The selected node: chain, sync, mempool, mining, peers",
             Self::Peers => "The selected node's connections, reputations with reasons, bans",
             Self::Messages => "Relayed messages by kind and node, and the path of each",
@@ -125,8 +125,7 @@ impl ViewId {
     /// The number of its panels.
     pub const fn panels(self) -> Panel {
         match self {
-            Self::Cluster => 5,
-            Self::Node => 6,
+            Self::Cluster | Self::Node => 6,
             Self::Messages | Self::Faults => 4,
             Self::Peers | Self::Sync | Self::Chain | Self::Payments => 3,
             Self::Logs => 1,

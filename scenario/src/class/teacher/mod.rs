@@ -148,10 +148,10 @@ impl Class {
             Fault::Kill(_) | Fault::Restart(_) | Fault::Join(_) | Fault::Leave(_) => {
                 return Err("members run on other machines: only their users can end or start them".to_owned());
             }
-            Fault::DiskFull(_) | Fault::ClockSkew { .. } => return Err("only a cluster has this fault".to_owned()),
             Fault::Pause(nodes) => vec![nodes],
             Fault::Partition { groups } => groups.iter().collect(),
             Fault::Link { from, to, .. } => vec![from, to],
+            _ => return Err("only a cluster has this fault".to_owned()),
         };
         let connected = self.members.connected();
         let count = snapshot.nodes.last().map_or(0, |node| node.index + 1);

@@ -5,8 +5,8 @@
 
 use super::measurement::Measurement;
 use super::{PastFault, RunFacts, Tallies};
-use crate::preset::Plan;
 use crate::preset::expectation::{Expectation, What};
+use crate::preset::{Moment, Plan};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::format_duration;
 use rumormill_node::proto::{Event, NodeEvent, Time};
@@ -100,6 +100,17 @@ impl ExpectationChecker {
         if let Some(node) = self.facts.nodes.get_mut(node as usize) {
             node.is_expected = true;
         }
+    }
+
+    /// An honest node was added to the run, with the next index.
+    pub fn add_node(&mut self) {
+        self.facts.add_node();
+        self.expectations.iter_mut().for_each(|tracked| tracked.measurement.add_node());
+    }
+
+    /// Records the scenes of the run, for its report, when it has ended.
+    pub fn set_story(&mut self, story: Vec<Moment>) {
+        self.facts.story = story;
     }
 
     /// A transfer of the preset's traffic is due.

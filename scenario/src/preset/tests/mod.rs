@@ -168,6 +168,7 @@ fn attacks_and_expectations_are_parsed() {
         let more = match behavior {
             "slow" => "delay = \"2s\"\n",
             "spam" => "messages_per_second = 7\n",
+            "double-spend" => "victim = \"n5\"\n",
             _ => "",
         };
         let preset = with(&format!("[[adversary]]\nnodes = \"n4\"\nbehavior = \"{behavior}\"\n{more}"));
@@ -180,7 +181,7 @@ fn attacks_and_expectations_are_parsed() {
             "events" => "kind = \"reorg\"\nat_most = 4\n",
             "main-chain-share" | "stale-rate" => "at_most = \"40%\"\n",
             "memory" | "bytes-per-block" => "at_most = \"1.5 MiB\"\n",
-            what if what.contains("propagation") => "at_most = \"300ms\"\n",
+            what if what.contains("propagation") || what.ends_with("wait") => "at_most = \"300ms\"\n",
             _ => "at_least = 1\nat_most = 2\n",
         };
         let preset = with(&format!("[[expect]]\nwhat = \"{what}\"\n{more}by = \"1m\"\n"));

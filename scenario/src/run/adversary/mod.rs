@@ -5,6 +5,7 @@
 
 mod adversarial_node;
 mod colluders;
+pub(super) mod double_spend;
 mod equivocation;
 mod headers;
 mod invalid_data;
@@ -33,6 +34,11 @@ pub fn wrapper(kind: AttackKind, seed: u64, colluders: ColluderIds) -> BehaviorW
     Arc::new(move |node| -> Box<dyn NodeBehavior> { Box::new(AdversarialNode::new(node, attack(&kind, &colluders), seed)) })
 }
 
+/// Changes nothing.
+struct Honest;
+
+impl Attack for Honest {}
+
 fn attack(kind: &AttackKind, colluders: &ColluderIds) -> Box<dyn Attack> {
     match kind {
         AttackKind::Silent => Box::new(slow::Silent),
@@ -44,6 +50,8 @@ fn attack(kind: &AttackKind, colluders: &ColluderIds) -> Box<dyn Attack> {
         AttackKind::HeaderFlood => Box::new(headers::HeaderFlood::default()),
         AttackKind::WithheldBodies => Box::new(headers::WithheldBodies::default()),
         AttackKind::SelfishMining { strategy, .. } => Box::new(selfish_mining::SelfishMining::new(colluders, strategy.clone())),
+        // It has a wrapper of its own.
+        AttackKind::DoubleSpend { .. } => Box::new(Honest),
         AttackKind::Equivocation => Box::new(equivocation::Equivocation::default()),
         AttackKind::StaleAnnouncer => Box::new(spam::StaleAnnouncer),
         AttackKind::BanBaiting => Box::new(invalid_data::BanBaiting::default()),

@@ -2,16 +2,18 @@
 
 use super::NodeAction;
 use super::sockets::{Launcher, NodeStart, RunningNode};
-use crate::run::node_factory::{NodeFactory, NodePlan};
+use crate::run::node_factory::{NodeFactory, NodePlan, node_keys};
 use rumormill_node::Node;
 use rumormill_node::chain::NodeId;
 use rumormill_node::net::{NodeClient, StartError, Workers};
 use rumormill_node::proto::{Command, EventSink};
 use rumormill_node::store::{AddressFile, DiskSwitch, SharedStore, Store};
 use rumormill_node::util::lock;
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
+use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 use tokio::runtime::Handle;
@@ -41,6 +43,8 @@ pub(super) struct LocalNode {
     pub handle: Node,
     runtime: Handle,
     ids: Arc<[NodeId]>,
+    /// The seed of the run, from which the ids of added nodes follow.
+    seed: u64,
     disk: DiskSwitch,
 }
 
@@ -69,7 +73,7 @@ impl LocalNode {
         }
         let handle = builder.spawn().await?;
         handle.set_slow_writes(slow_writes);
-        let node = Self { handle, runtime: Handle::current(), ids: factory.ids.clone(), disk };
+        let node = Self { handle, runtime: Handle::current(), ids: factory.ids.clone(), seed: factory.preset.seed, disk };
         for (to, conditions) in &start.links {
             node.control(NodeAction::SetLink { to: *to, conditions: *conditions });
         }
@@ -81,9 +85,8 @@ impl RunningNode for LocalNode {
     fn control(&self, control: NodeAction) {
         match control {
             NodeAction::SetLink { to, conditions } => {
-                if let Some(peer) = self.ids.get(to as usize) {
-                    self.handle.set_link(*peer, conditions);
-                }
+                let peer = self.ids.get(to as usize).copied().unwrap_or_else(|| node_keys(self.seed, to).node_id());
+                self.handle.set_link(peer, conditions);
             }
             // The backend does that.
             NodeAction::Start | NodeAction::Kill => {}
@@ -133,17 +136,19 @@ impl NodeClients {
     }
 }
 
-/// Creates the data of all nodes in memory.
-pub(super) fn storage(factory: &NodeFactory) -> Vec<Storage> {
-    let create = |node| Storage::new(Box::new(factory.store(node)), AddressFile::in_memory(), PathBuf::from(format!("n{node}")));
-    (0..factory.preset.nodes.count).map(create).collect()
+/// The data of all nodes, by index. Nodes are added while the launcher has it.
+pub(super) type AllStorage = Rc<RefCell<Vec<Storage>>>;
+
+/// Creates the data of a node in memory.
+pub(super) fn storage(factory: &NodeFactory, node: u32) -> Storage {
+    Storage::new(Box::new(factory.store(node)), AddressFile::in_memory(), PathBuf::from(format!("n{node}")))
 }
 
 /// Starts nodes in this process.
-pub(super) fn launcher(storage: Vec<Storage>, clients: NodeClients, workers: Workers, runtime: Handle) -> Launcher {
+pub(super) fn launcher(storage: AllStorage, clients: NodeClients, workers: Workers, runtime: Handle) -> Launcher {
     Box::new(move |factory, start, events| {
-        let storage = storage.get(start.node as usize).ok_or("the node does not exist")?;
-        let node = LocalNode::start(factory, start, events, storage.clone(), workers.clone());
+        let storage = storage.borrow().get(start.node as usize).cloned().ok_or("the node does not exist")?;
+        let node = LocalNode::start(factory, start, events, storage, workers.clone());
         let node = runtime.block_on(node).map_err(|error| error.to_string())?;
         let address = node.handle.address().ok_or("the node does not listen")?;
         clients.insert(start.node, NodeClient::clone(&node.handle));

@@ -16,8 +16,8 @@ pub use simulation::SimulationBackend;
 #[cfg(feature = "tcp")]
 pub use sockets::SocketBackend;
 
-use crate::preset::EngineKind;
 use crate::preset::traffic::Payment;
+use crate::preset::{DoubleSpend, EngineKind};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
@@ -49,13 +49,26 @@ pub(crate) fn clock_time() -> Time {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     Control(u32, NodeAction),
+    /// A transfer of the generated traffic.
     Transfer(Payment),
+    /// A single payment, which its node keeps.
+    Pay(Payment),
+    /// The first node dials the second one, now and whenever it has to.
+    Connect(u32, u32),
+    /// The first node closes its connections with the second one.
+    Disconnect(u32, u32),
+    /// A node begins an attempt to spend coins twice.
+    DoubleSpend(u32, DoubleSpend),
+    /// The run gets another node, with the next index. It does not run yet.
+    AddNode,
+    /// A node that has stopped is no longer a part of the run.
+    Removed(u32),
 }
 
 impl Action {
     /// Whether nodes may reach other ones afterwards than before.
     pub(super) fn changes_network(&self) -> bool {
-        !matches!(self, Self::Transfer(_) | Self::Control(_, NodeAction::Command(Command::Publish { .. })))
+        !matches!(self, Self::Transfer(_) | Self::Pay(_) | Self::Control(_, NodeAction::Command(Command::Publish { .. })))
     }
 }
 
@@ -92,6 +105,11 @@ pub trait Backend {
     /// When the run began, by the clock of its events.
     fn start_time(&self) -> Time;
 
+    /// The time from which the genesis block of a run on sockets follows, in Unix milliseconds; see [`NodeFactory::new`](super::NodeFactory::new).
+    fn start_ms(&self) -> Option<u64> {
+        None
+    }
+
     /// How long the run has lasted; virtual time in a simulation.
     fn elapsed(&self) -> Duration;
 
@@ -118,6 +136,9 @@ pub trait Backend {
     /// # Errors
     /// Why the node could not start.
     fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String>;
+
+    /// Creates a node with the next index. It does not run yet.
+    fn add_node(&mut self) {}
 
     /// Has a node report counters. In a simulation, their events follow at once.
     fn read(&mut self, node: u32, counters: Counters) {
@@ -168,13 +189,25 @@ pub trait Backend {
     /// # Errors
     /// Those of [`Backend::control`].
     fn apply(&mut self, action: &Action) -> Result<(), String> {
-        match action {
-            Action::Control(node, control) => self.control(*node, control.clone()),
-            Action::Transfer(Payment { from, to, amount, fee, .. }) => {
-                let Some(to) = self.id(*to) else { return Ok(()) };
-                let transfer = Command::SampleTransfer { to: to.account(), amount: *amount, fee: *fee };
-                self.control(*from, NodeAction::Command(transfer))
+        let (node, command) = match *action {
+            Action::Control(node, ref control) => return self.control(node, control.clone()),
+            Action::AddNode => {
+                self.add_node();
+                return Ok(());
             }
-        }
+            Action::Removed(_) => return Ok(()),
+            Action::Transfer(Payment { from, to, amount, fee, .. }) => {
+                (from, self.id(to).map(|to| Command::SampleTransfer { to: to.account(), amount, fee }))
+            }
+            Action::Pay(Payment { from, to, amount, fee, .. }) => {
+                (from, self.id(to).map(|to| Command::Transfer { to: to.account(), amount, fee }))
+            }
+            Action::Connect(from, to) => (from, self.address(to).map(Command::Connect)),
+            Action::Disconnect(from, to) => (from, self.id(to).map(Command::Disconnect)),
+            Action::DoubleSpend(node, attempt) => {
+                (node, self.id(attempt.victim).map(|victim| Command::DoubleSpend(attempt.for_node(victim))))
+            }
+        };
+        command.map_or(Ok(()), |command| self.control(node, NodeAction::Command(command)))
     }
 }

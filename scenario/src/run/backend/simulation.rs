@@ -11,17 +11,18 @@ use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
 use rumormill_node::sim::Simulation;
 use rumormill_node::store::SharedStore;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// Nodes in virtual time: the same seed gives the same history.
 pub struct SimulationBackend {
     simulation: Simulation,
-    ids: Arc<[NodeId]>,
+    factory: NodeFactory,
     stores: Vec<SharedStore>,
     start: Time,
     #[cfg(feature = "tcp")]
-    clients: rumormill_node::net::SimulatedClients,
+    requests: rumormill_node::net::SimulatedClients,
+    #[cfg(feature = "tcp")]
+    clients: super::NodeClients,
 }
 
 impl SimulationBackend {
@@ -37,31 +38,18 @@ impl SimulationBackend {
         simulation.set_validation_time(factory.preset.chain.validation_time.unwrap_or_default());
         // The preloaded chain lies in the simulation's past.
         simulation.run_for(factory.history);
-        let mut stores = Vec::new();
-        for index in 0..factory.preset.nodes.count {
-            // Of two linked nodes the one with the higher index dials.
-            let dialed = factory.neighbors(index).iter().filter(|peer| **peer < index);
-            let bootstrap = dialed.map(|peer| simulation.address_of(*peer as usize)).collect();
-            let NodePlan { config, keys, behavior, .. } = factory.node(index, bootstrap);
-            let store = SharedStore::new(Box::new(factory.store(index)));
-            stores.push(store.clone());
-            let place = simulation.add_stopped(config, keys, Box::new(store));
-            if let Some(network) = factory.preset.network(index) {
-                simulation.set_network(place, network);
-            }
-            let Settings { uploads, download, .. } = factory.preset.settings(index);
-            simulation.set_sequential_uploads(place, uploads == Some(Uploads::Sequential));
-            simulation.set_download_bandwidth(place, download.filter(|rate| *rate != UNLIMITED));
-            simulation.set_behavior(place, behavior);
-        }
-        Self {
+        let mut backend = Self {
             start: simulation.now(),
             simulation,
-            ids: factory.ids.clone(),
-            stores,
+            factory: factory.clone(),
+            stores: Vec::new(),
+            #[cfg(feature = "tcp")]
+            requests: Default::default(),
             #[cfg(feature = "tcp")]
             clients: Default::default(),
-        }
+        };
+        (0..factory.preset.nodes.count).for_each(|_| backend.add_node());
+        backend
     }
 
     /// Sets the number of threads, which does not change the results.
@@ -129,16 +117,37 @@ impl Backend for SimulationBackend {
         Ok(())
     }
 
+    fn add_node(&mut self) {
+        let Self { simulation, factory, stores, .. } = self;
+        let index = stores.len() as u32;
+        // Of two linked nodes the one with the higher index dials.
+        let dialed = factory.neighbors(index).iter().filter(|peer| **peer < index);
+        let bootstrap = dialed.map(|peer| simulation.address_of(*peer as usize)).collect();
+        let NodePlan { config, keys, behavior, .. } = factory.node(index, bootstrap);
+        let store = SharedStore::new(Box::new(factory.store(index)));
+        stores.push(store.clone());
+        let place = simulation.add_stopped(config, keys, Box::new(store));
+        if let Some(network) = factory.preset.network(index) {
+            simulation.set_network(place, network);
+        }
+        let Settings { uploads, download, .. } = factory.preset.settings(index);
+        simulation.set_sequential_uploads(place, uploads == Some(Uploads::Sequential));
+        simulation.set_download_bandwidth(place, download.filter(|rate| *rate != UNLIMITED));
+        simulation.set_behavior(place, behavior);
+        #[cfg(feature = "tcp")]
+        self.clients.insert(index, self.requests.client(place, self.factory.id(index)));
+    }
+
     fn read(&mut self, node: u32, counters: Counters) {
         self.simulation.read(node as usize, counters);
     }
 
     fn id(&self, node: u32) -> Option<NodeId> {
-        self.ids.get(node as usize).copied()
+        ((node as usize) < self.stores.len()).then(|| self.factory.id(node))
     }
 
     fn address(&self, node: u32) -> Option<SocketAddr> {
-        self.id(node).map(|_| Simulation::address(node as usize))
+        self.id(node).map(|_| self.simulation.address_of(node as usize))
     }
 
     fn trace_hash(&self) -> Option<Hash256> {
@@ -151,14 +160,12 @@ impl Backend for SimulationBackend {
 
     #[cfg(feature = "tcp")]
     fn serve_clients(&mut self) {
-        self.clients.serve(&mut self.simulation);
+        self.requests.serve(&mut self.simulation);
     }
 
     #[cfg(feature = "tcp")]
     fn clients(&self) -> super::NodeClients {
-        let clients = super::NodeClients::default();
-        (0..).zip(self.ids.iter()).for_each(|(node, id)| clients.insert(node, self.clients.client(node as usize, *id)));
-        clients
+        self.clients.clone()
     }
 
     fn stop(&mut self) {}

@@ -1,6 +1,7 @@
 //! The backend on loopback sockets, in real time. A [`Launcher`] decides whether a node runs in this process or in a separate
 //! one.
 
+use super::in_process::AllStorage;
 use super::processes::{self, RunDirectory};
 use super::{Backend, NodeAction, NodeClients, clock_time, in_process, system_time};
 use crate::limits::STOP;
@@ -69,8 +70,10 @@ pub struct SocketBackend {
     launcher: Launcher,
     factory: NodeFactory,
     /// Of nodes in this process.
+    storage: Option<AllStorage>,
     stores: Vec<SharedStore>,
     clients: NodeClients,
+    start_ms: u64,
     start: Time,
     events: EventSink,
 }
@@ -78,37 +81,35 @@ pub struct SocketBackend {
 impl SocketBackend {
     /// Creates nodes in this process; none of them is running yet.
     pub fn in_process(preset: &Preset, protocols: ProtocolFactories, workers: Workers, runtime: Handle) -> Self {
-        let (mut stores, clients) = (Vec::new(), NodeClients::default());
-        let mut backend = Self::new(preset, |factory, _| {
-            let storage = in_process::storage(factory);
-            stores = storage.iter().map(|storage| storage.store.clone()).collect();
-            in_process::launcher(storage, clients.clone(), workers, runtime)
-        });
+        let (storage, clients) = (AllStorage::default(), NodeClients::default());
+        let launcher = |_| in_process::launcher(storage.clone(), clients.clone(), workers, runtime);
+        let mut backend = Self::new(preset, Some(storage.clone()), launcher);
         backend.factory.protocols = protocols;
-        Self { stores, clients, ..backend }
+        Self { clients, ..backend }
     }
 
     /// Creates nodes that run as processes of `program`, which is this one, and keep their data in `directory`. None of them is
     /// running yet.
     pub fn processes(preset: &Preset, program: PathBuf, directory: RunDirectory) -> Self {
-        Self::new(preset, |_, start_ms| processes::launcher(preset, start_ms, program, directory))
+        Self::new(preset, None, |start_ms| processes::launcher(preset, start_ms, program, directory))
     }
 
-    fn new(preset: &Preset, launcher: impl FnOnce(&NodeFactory, u64) -> Launcher) -> Self {
-        let genesis_time = clock_time().as_millis();
-        let factory = NodeFactory::new(preset, Some(genesis_time));
-        // This may mine the chain that the nodes start with, so the run starts only afterwards.
-        let launcher = launcher(&factory, genesis_time);
-        let slot = |node| Slot { start: NodeStart { node, ..NodeStart::default() }, ..Slot::default() };
-        Self {
-            nodes: (0..preset.nodes.count).map(slot).collect(),
-            launcher,
-            factory,
+    fn new(preset: &Preset, storage: Option<AllStorage>, launcher: impl FnOnce(u64) -> Launcher) -> Self {
+        let start_ms = clock_time().as_millis();
+        let mut backend = Self {
+            nodes: Vec::new(),
+            launcher: launcher(start_ms),
+            factory: NodeFactory::new(preset, Some(start_ms)),
+            storage,
             stores: Vec::new(),
             clients: NodeClients::default(),
-            start: system_time(),
+            start_ms,
+            start: Time::default(),
             events: Arc::new(|_| {}),
-        }
+        };
+        (0..preset.nodes.count).for_each(|_| backend.add_node());
+        // That may have mined the chain that the nodes start with, so the run starts only now.
+        Self { start: system_time(), ..backend }
     }
 
     /// A node's port is known only once it listens: of two linked nodes, the one that starts later for the first time dials.
@@ -145,6 +146,10 @@ impl Backend for SocketBackend {
         self.start
     }
 
+    fn start_ms(&self) -> Option<u64> {
+        Some(self.start_ms)
+    }
+
     fn elapsed(&self) -> Duration {
         system_time().since(self.start)
     }
@@ -171,8 +176,18 @@ impl Backend for SocketBackend {
         Ok(())
     }
 
+    fn add_node(&mut self) {
+        let node = self.nodes.len() as u32;
+        self.nodes.push(Slot { start: NodeStart { node, ..NodeStart::default() }, ..Slot::default() });
+        if let Some(all) = &self.storage {
+            let storage = in_process::storage(&self.factory, node);
+            self.stores.push(storage.store.clone());
+            all.borrow_mut().push(storage);
+        }
+    }
+
     fn id(&self, node: u32) -> Option<NodeId> {
-        self.factory.ids.get(node as usize).copied()
+        self.nodes.get(node as usize).map(|_| self.factory.id(node))
     }
 
     fn address(&self, node: u32) -> Option<SocketAddr> {

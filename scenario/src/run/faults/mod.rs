@@ -4,6 +4,7 @@
 //! from the plan and the active faults, in the order in which they began. When a fault ends, the effects of the others remain.
 //! Random faults and traffic have exponentially distributed intervals, drawn from the seed of the run.
 
+mod edits;
 mod network_state;
 mod random;
 mod status;
@@ -17,6 +18,7 @@ use crate::limits::{MAX_FAULTS, MAX_MESHED};
 use crate::measure::PastFault;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::{NameTable, Selection, connects, format_duration};
+use edits::Edits;
 use network_state::{NetworkState, links_with_faults, nodes_with_faults};
 use random::RandomFaults;
 use rumormill_node::link::LinkConditions;
@@ -63,7 +65,10 @@ pub struct FaultScheduler {
     /// The state that the backend has after all actions so far.
     applied: NetworkState,
     traffic: Traffic,
+    edits: Edits,
     manual: Vec<TimelineEntry>,
+    /// The faults of entries with `when` that have begun.
+    triggered: Vec<TimelineEntry>,
     history: Vec<PastFault>,
     /// What its sentences call the nodes.
     pub(crate) names: NameTable,
@@ -93,9 +98,11 @@ impl FaultScheduler {
             should_run: (0..plan.count).filter(|node| !plan.late.contains(node)).collect(),
             applied: NetworkState { links: BTreeMap::new(), nodes: nodes_with_faults(plan.count, &BTreeSet::new(), &[]) },
             traffic: Traffic::new(plan),
+            edits: Edits::new(plan),
             manual: Vec::new(),
+            triggered: Vec::new(),
             history: Vec::new(),
-            names: NameTable::default(),
+            names: (0..).zip(plan.names.iter().cloned()).collect(),
             actions: Vec::new(),
             messages: Vec::new(),
         }
@@ -109,22 +116,29 @@ impl FaultScheduler {
 
     /// More nodes joined the run. Faults apply to all links that they may make.
     pub fn add_nodes(&mut self, count: u32) {
-        if count <= self.count {
-            return;
+        if count > self.count {
+            self.grow(count);
+            self.update_network(true);
         }
+    }
+
+    /// Adds nodes up to this number, which should run.
+    fn grow(&mut self, count: u32) {
         for new in self.count..count {
             for other in 0..new {
-                self.default_links.insert((new, other), LinkConditions::default());
-                self.default_links.insert((other, new), LinkConditions::default());
+                self.default_links.insert((new, other), self.edits.added_links);
+                self.default_links.insert((other, new), self.edits.added_links);
             }
             self.should_run.insert(new);
         }
-        self.count = count;
-        self.update_network(true);
+        self.count = self.count.max(count);
     }
 
     /// Records that two nodes are connected, so that faults apply to their link. Returns whether it is new.
     pub fn add_link(&mut self, a: u32, b: u32) -> bool {
+        if self.edits.removed_links.contains(&(a, b)) {
+            return false;
+        }
         let mut add = |pair| {
             // In a large network, pairs without a link have no conditions yet.
             let conditions = self.default_links.entry(pair).or_default();
@@ -187,10 +201,32 @@ impl FaultScheduler {
     pub fn inject(&mut self, elapsed: Duration, fault: Fault, duration: Option<Duration>) -> Result<String, String> {
         self.check(&fault)?;
         let mut entry = TimelineEntry { at: elapsed, fault: TimedFault { kind: fault, duration } };
+        if entry.fault.kind.is_edit() && duration.is_some() {
+            return Err("this fault cannot be undone: omit its duration".to_owned());
+        }
         let limits = entry.fault.cap();
         self.manual.push(entry.clone());
         let description = self.begin_fault(entry, Some(self.manual.len() - 1));
         Ok(if limits.is_empty() { description } else { format!("{description} ({})", limits.join(", ")) })
+    }
+
+    /// Begins the fault of an entry with `when`, unless the run is at its end. [`Self::messages`] gets what was done.
+    pub(super) fn trigger(&mut self, at: Duration, fault: TimedFault) {
+        if self.is_in_grace_period {
+            return;
+        }
+        let message = match self.check(&fault.kind) {
+            Err(reason) => format!("skipped {}: {reason}", fault.kind.named(&self.names)),
+            Ok(()) => {
+                self.triggered.push(TimelineEntry { at, fault: fault.clone() });
+                self.begin_fault(TimelineEntry { at, fault }, None)
+            }
+        };
+        self.messages.push(message);
+    }
+
+    pub(super) fn has_active_faults(&self) -> bool {
+        !self.active.is_empty()
     }
 
     /// Ends the pause of a node. Returns a description of what was done.
@@ -262,8 +298,7 @@ impl FaultScheduler {
         if self.active.len() >= MAX_FAULTS {
             return Err(format!("{MAX_FAULTS} faults are active already: undo some first"));
         }
-        let highest = fault.clone().selections_mut().into_iter().filter_map(|nodes| nodes.highest()).max();
-        if let Some(node) = highest.filter(|node| *node >= self.count) {
+        if let Some(node) = fault.highest_node().filter(|node| *node >= self.count) {
             return Err(format!("there is no n{node}: choose another node"));
         }
         match fault {
@@ -279,7 +314,7 @@ impl FaultScheduler {
                 Some(first) if !nodes.iter(self.count).any(|node| self.is_running(node)) => self.check_running(first),
                 _ => Ok(()),
             },
-            _ => Ok(()),
+            _ => self.check_edit(fault),
         }
     }
 
@@ -300,6 +335,10 @@ impl FaultScheduler {
             Fault::Join(nodes) => {
                 self.release(at, nodes);
                 entry.fault.duration.is_some()
+            }
+            edit if edit.is_edit() => {
+                self.edit(at, edit);
+                false
             }
             _ => true,
         };
@@ -356,7 +395,14 @@ impl FaultScheduler {
     fn update_network(&mut self, changes_links: bool) {
         let nodes = nodes_with_faults(self.count, &self.should_run, &self.active);
         // In a large network, the links take most of the time.
-        let links = changes_links.then(|| links_with_faults(self.count, self.default_links.clone(), &self.active));
+        let mut links = changes_links.then(|| links_with_faults(self.count, self.default_links.clone(), &self.active));
+        if let Some(links) = &mut links {
+            self.edits.removed_links.iter().for_each(|pair| links.entry(*pair).or_default().cut = true);
+        }
+        let first = self.actions.len();
         self.applied.change_to(nodes, links, &mut self.actions);
+        let started = |action: &Action| if let Action::Control(node, NodeAction::Start) = action { Some(*node) } else { None };
+        let started: Vec<u32> = self.actions[first..].iter().filter_map(started).collect();
+        self.actions.extend(started.into_iter().flat_map(|node| self.edits.after_start(node)));
     }
 }

@@ -50,8 +50,8 @@ pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, faults: 
             Fault::Kill(nodes) => change_nodes(nodes, &|node| end(node, Lifecycle::Killed)),
             Fault::Leave(nodes) => change_nodes(nodes, &|node| end(node, Lifecycle::Stopped)),
             Fault::ClockSkew { nodes, millis } => change_nodes(nodes, &|node| node.clock_skew_ms = *millis),
-            // The first two change `should_run` when they begin, and the others only links.
-            Fault::Restart(_) | Fault::Join(_) | Fault::Link { .. } | Fault::Partition { .. } => {}
+            // The others change only links, or have all of their effect when they begin.
+            _ => {}
         }
     }
     nodes
@@ -111,6 +111,7 @@ impl NetworkState {
         target_links: Option<BTreeMap<(u32, u32), LinkConditions>>,
         actions: &mut Vec<Action>,
     ) {
+        self.nodes.resize(target_nodes.len(), NodeState::default());
         let nodes = || (0..).zip(self.nodes.iter().zip(&target_nodes));
         for (index, (current, target)) in nodes() {
             if current.run == Lifecycle::Running && target.run != Lifecycle::Running {

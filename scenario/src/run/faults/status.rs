@@ -68,7 +68,7 @@ impl FaultScheduler {
             let text = format!("{}{duration}{suffix}", entry.fault.kind.named(&self.names));
             TimelineLine { at: entry.at, text, done: entry.at <= elapsed }
         };
-        let scheduled = self.timeline.iter().map(|entry| line(entry, ""));
+        let scheduled = self.timeline.iter().chain(&self.triggered).map(|entry| line(entry, ""));
         let random = self.random.faults().iter().map(|fault| TimelineLine {
             at: fault.at,
             text: fault.to_string(),

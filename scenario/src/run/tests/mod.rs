@@ -15,7 +15,9 @@ use std::sync::mpsc::channel;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+mod edits;
 mod network;
+mod payments;
 mod story;
 mod variation;
 
@@ -63,6 +65,11 @@ what = "bans"
 at_most = 0
 "#;
 
+/// [`SMALL`] without traffic, faults and expectations.
+fn quiet() -> String {
+    SMALL.split_once("[traffic]").unwrap().0.to_owned()
+}
+
 #[derive(Default)]
 struct RecordingListener {
     controls: Mutex<Vec<RunEvent>>,
@@ -101,7 +108,7 @@ pub(crate) struct Run {
     observer: Arc<RecordingListener>,
 }
 
-fn run(backend: &mut dyn Backend, plan: &Plan, speed: Speed, commands: Vec<UserCommand>) -> Run {
+pub(crate) fn run(backend: &mut dyn Backend, plan: &Plan, speed: Speed, commands: Vec<UserCommand>) -> Run {
     let (observer, events) = (Arc::new(RecordingListener::default()), Arc::new(Mutex::new(Vec::new())));
     let sink: EventSink = {
         let events = events.clone();

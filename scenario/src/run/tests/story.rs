@@ -42,3 +42,61 @@ fn story_is_told_and_pauses_only_where_somebody_can_continue() {
         assert_eq!(has_paused, pauses);
     }
 }
+
+/// The notes of a run of [`SMALL`] with this timeline in place of its own.
+fn notes(timeline: &str, speed: Speed) -> (Vec<(u64, String)>, Run) {
+    let run = simulate(&format!("timeline = [{timeline}]\n{}", quiet()), 7, speed, Vec::new());
+    let notes = run.checker.facts().story.iter().filter_map(|told| Some((told.at.as_secs(), told.scene.note.clone()?))).collect();
+    (notes, run)
+}
+
+const SPLIT: &str = r#"
+    { when = "height", at_least = 3, name = "split", fault = { partition = [["n0..n1"], ["n2..n3"]], for = "15s" }, note = "cut" },
+    { when = "fork", after = "split", at_least = 2, note = "fork after {fork}" },
+    { when = "healed", after = "split", name = "healed", note = "healed" },
+    { when = "reorg", after = "healed", name = "reorg", note = "{node} dropped {depth} after {fork}" },
+    { when = "agreement", after = "reorg", delay = "5s", note = "agreed" },
+    { when = "ban", note = "never" },
+"#;
+
+#[test]
+fn entries_follow_events_and_name_their_values() {
+    let (notes, run) = notes(SPLIT, Speed::FULL);
+    let [(cut, _), (forked, fork), (healed, _), (_, reorg), (agreed, last)] = &notes[..] else { panic!("{notes:?}") };
+    assert!(cut < forked && forked < healed && *healed == cut + 15 && *agreed >= healed + 5 && last == "agreed", "{notes:?}");
+    let deepest = run.events.iter().filter_map(|event| match event.event {
+        Event::Reorg { depth, fork_height, .. } => Some((depth, fork_height)),
+        _ => None,
+    });
+    let (depth, height) = deepest.max().unwrap();
+    assert_eq!(*fork, format!("fork after {height}"));
+    assert!(reorg.ends_with(&format!(" dropped {depth} blocks after {height}")), "{reorg}");
+}
+
+#[test]
+fn fault_that_follows_an_event_begins_at_the_same_time_at_any_speed() {
+    let ((fast, first), (slow, second)) = (notes(SPLIT, Speed::FULL), notes(SPLIT, "50x".parse().unwrap()));
+    assert_eq!((fast, first.outcome.trace_hash), (slow, second.outcome.trace_hash));
+    assert_ne!(first.outcome.trace_hash, notes("", Speed::FULL).1.outcome.trace_hash);
+}
+
+#[test]
+fn repeated_entry_occurs_once_for_each_payment() {
+    let timeline = r#"
+        { at = "5s", fault = { pay = 12.5, from = "n0", to = "n1", fee = 0.25 } },
+        { at = "20s", fault = { pay = 3, from = "n0", to = "n1" } },
+        { at = "20s", fault = { pay = 4, from = "n2", to = "n1" } },
+        { when = "confirmed", nodes = "n1", payers = "n0", at_least = 2, repeat = true, note = "{peer} paid {node} {amount}, {fee}" },
+    "#;
+    let (_, run) = notes(timeline, Speed::FULL);
+    let controls = run.observer.controls.lock().unwrap();
+    let told =
+        controls.iter().filter_map(|control| if let RunEvent::Scene(scene) = control { scene.note.as_deref() } else { None });
+    assert_eq!(told.collect::<Vec<_>>(), ["n0 paid n1 12.50, 0.25", "n0 paid n1 3.00, 0.01"]);
+}
+
+#[test]
+fn story_is_written_as_it_was_read() {
+    let preset = Preset::parse("small", &format!("timeline = [{SPLIT}]\n{}", quiet())).unwrap();
+    assert_eq!(Preset::parse("small", &preset.to_toml()).unwrap().triggers, preset.triggers);
+}

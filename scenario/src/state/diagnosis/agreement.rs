@@ -139,7 +139,9 @@ struct Branch<'a> {
 }
 
 pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    let is_comparable = |node: &&Node| matches!(node.state, NodeState::Ok | NodeState::Lagging) && node.lag <= SIMILAR_LAG;
+    let is_comparable = |node: &&Node| {
+        matches!(node.state, NodeState::Ok | NodeState::Lagging) && node.lag <= SIMILAR_LAG && !node.hides_blocks()
+    };
     let nodes: Vec<_> = snapshot.nodes.iter().filter(is_comparable).collect();
     // The highest block that all of them have.
     let Some(height) = nodes.iter().map(|node| node.height).min() else { return };

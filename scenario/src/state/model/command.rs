@@ -104,6 +104,7 @@ impl UserCommand {
     /// How long a fault or a ban lasts; `None` for other commands.
     pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
         match self {
+            Self::Inject(fault) if fault.kind.is_edit() => None,
             Self::Inject(TimedFault { duration, .. }) | Self::Ban { duration, .. } => Some(duration),
             _ => None,
         }

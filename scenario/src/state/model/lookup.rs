@@ -4,6 +4,7 @@ use super::{
     BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, NodeState, Payment, PaymentStatus, Peer, Relay, RelayKind,
     Reorg, Snapshot, SyncPhase, Totals,
 };
+use crate::preset::AttackKind;
 use crate::state::diagnosis::{SETTLED, partitions};
 use crate::values::format;
 use rumormill_node::chain::{AccountId, NodeId};
@@ -29,7 +30,8 @@ impl Snapshot {
     /// unless it cannot reach both sides of a split network.
     pub fn fork(&self) -> Option<Fork> {
         let mut ends: BTreeMap<u8, u64> = BTreeMap::new();
-        for node in &self.nodes {
+        // The others do not know of a secret branch.
+        for node in self.nodes.iter().filter(|node| !node.hides_blocks()) {
             if let Some(branch) = node.branch {
                 let end = ends.entry(branch).or_default();
                 *end = node.height.max(*end);
@@ -52,6 +54,13 @@ impl Snapshot {
         sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
     }
 
+    /// The nodes of each side while faults split the network; empty otherwise.
+    pub fn sides(&self) -> Vec<Vec<u32>> {
+        let sides = if self.links.iter().any(|link| link.cut) { partitions(self) } else { Vec::new() };
+        let indices = |side: &Vec<&Node>| side.iter().map(|node| node.index).collect();
+        sides.iter().filter(|_| sides.len() > 1).map(indices).collect()
+    }
+
     /// The work in a block and those below it, down to the last one that all nodes have; `None` if it is unknown.
     pub fn branch_work(&self, tip: &ChainBlock) -> Option<u64> {
         let blocks =
@@ -62,6 +71,11 @@ impl Snapshot {
     /// Whether the run is one node in a network of others, and not a cluster or a class.
     pub fn is_single(&self) -> bool {
         self.nodes.len() == 1 && self.seed.is_none() && self.ranking.is_none() && !self.controls.faults && !self.controls.joining
+    }
+
+    /// The index after the highest one.
+    pub fn next_index(&self) -> u32 {
+        self.nodes.last().map_or(0, |node| node.index.saturating_add(1))
     }
 
     /// Position of the node with this index.
@@ -177,6 +191,11 @@ impl Node {
     /// What programs call it: its name, but the short id in place of a port, because a port can change.
     pub fn stable_name(&self) -> &str {
         if self.name.starts_with(':') { format::short_id(&self.id) } else { &self.name }
+    }
+
+    /// Whether it is an adversary that keeps blocks secret.
+    pub fn hides_blocks(&self) -> bool {
+        self.adversary.as_deref().is_some_and(AttackKind::hides_blocks)
     }
 
     pub fn is_running(&self) -> bool {

@@ -19,6 +19,7 @@ mod lookup;
 mod payment;
 mod problem;
 
+pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer};
 pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, Reorg, branch_letter};
 pub use class::{ClassTopology, Standing};
@@ -40,6 +41,9 @@ pub struct Snapshot {
     pub title: String,
     /// The preset's description; may be empty.
     pub about: String,
+    /// The line that the preset shows during the whole run; may be empty.
+    pub headline: String,
+    pub layout: Layout,
     pub seed: Option<u64>,
     pub clock: Clock,
     /// The observed nodes, sorted by index.
@@ -64,7 +68,7 @@ pub struct Snapshot {
     pub faults: Vec<FaultLine>,
     /// Past and future events of the scenario, in order of time.
     pub timeline: Vec<TimelineLine>,
-    /// The scenes of the story so far.
+    /// The scenes of the story so far; of a very long one, the latest.
     pub story: Vec<Moment>,
     pub expectations: Vec<ExpectationLine>,
     /// Names and ids of nodes elsewhere: the other members of a class.
@@ -577,4 +581,6 @@ pub enum RelayKind {
     Connect,
     #[strum(serialize = "LEAVE")]
     Disconnect,
+    /// A stage of a double spend.
+    Attack,
 }

@@ -21,6 +21,8 @@ pub(super) struct NodeView {
     pub node: Node,
     /// Its id, once it has started.
     pub id: NodeId,
+    /// It is left out of snapshots.
+    pub is_removed: bool,
     pub connections: Connections,
     pub blocks: RecentBlocks,
     pub progress: Progress,

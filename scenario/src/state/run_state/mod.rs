@@ -61,7 +61,7 @@ impl RunState {
         }
         Self {
             start: run.start,
-            base: Snapshot { title, about, seed: run.seed, clock, ..Snapshot::default() },
+            base: Snapshot { title, about, layout: run.layout.clone(), seed: run.seed, clock, ..Snapshot::default() },
             log_level: LogLevel::Debug,
             names: Names::new(&run.nodes),
             nodes,
@@ -202,9 +202,13 @@ impl RunState {
             }
             RunEvent::Log { level, node, target, text } => self.log(now, *level, *node, target, text),
             RunEvent::Scene(scene) => {
-                if self.base.story.len() < MOMENTS {
-                    self.base.story.push(Moment { at, scene: scene.clone() });
-                }
+                push_bounded(&mut self.base.story, Moment { at, scene: scene.clone() }, MOMENTS);
+            }
+            RunEvent::Headline { text } => self.base.headline.clone_from(text),
+            RunEvent::Removed { node } => {
+                self.tick(at);
+                self.stop(at, *node, "removed".to_owned());
+                self.nodes.entry(*node).and_modify(|view| view.is_removed = true);
             }
             RunEvent::Notice { text } => self.base.notice = Some((at, text.clone())),
             RunEvent::Lost { count } => {
@@ -256,10 +260,10 @@ impl RunState {
         }
     }
 
-    /// The height of the best tip. Of a single node, the height that its peers report counts.
+    /// The height of the best tip that is not secret. Of a single node, the height that its peers report counts.
     fn best_height(&self) -> u64 {
         let is_single = self.nodes.len() == 1;
-        let nodes = self.nodes.values().map(|view| &view.node).filter(|node| node.is_running());
+        let nodes = self.nodes.values().map(|view| &view.node).filter(|node| node.is_running() && !node.hides_blocks());
         nodes.map(|node| if is_single { node.height.max(node.sync.target) } else { node.height }).max().unwrap_or(0)
     }
 
@@ -278,7 +282,8 @@ impl RunState {
         let mut snapshot = self.base.clone();
         let ends = if self.nodes.len() > 1 { self.tree.branch_ends() } else { BTreeMap::new() };
         let goal = |index: &u32| ends.get(index).filter(|(_, is_shared)| *is_shared).map_or(best, |(end, _)| *end);
-        snapshot.nodes = self.nodes.iter().map(|(index, node)| node.snapshot(at, goal(index))).collect();
+        snapshot.nodes =
+            self.nodes.iter().filter(|(_, node)| !node.is_removed).map(|(index, node)| node.snapshot(at, goal(index))).collect();
         snapshot.chain = self.tree.snapshot();
         for block in &snapshot.chain {
             let BlockPlace::Branch(number) = block.place else { continue };

@@ -128,7 +128,7 @@ fn transactions_do_not_displace_blocks() {
     for (width, height) in [(130, 40), (100, 30), (80, 24)] {
         let mut app = app();
         let shown = text(&drawn(&mut app, width, height));
-        assert!(shown.contains(" BLOCK ") && !shown.contains(" TX "), "{shown}");
+        assert!(shown.contains(" 12010 ") && !shown.contains(" TX "), "{shown}");
         press(&mut app, "4");
         assert!(text(&drawn(&mut app, width, height)).contains(" TX "));
     }
@@ -178,7 +178,7 @@ fn two_blocks_at_once_are_a_fork_only_in_a_split_network() {
     snapshot.chain.push(other);
     let head = |snapshot: &Snapshot| {
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
-        let has_branch = text(&drawn(&mut app, 130, 40)).contains("● 2 on A ● 1 on B");
+        let has_branch = text(&drawn(&mut app, 130, 40)).contains("● 2 on A  ● 1 on B");
         press(&mut app, "5");
         let shown = text(&drawn(&mut app, 80, 24));
         (shown.lines().nth(2).unwrap().to_owned(), has_branch)
@@ -278,7 +278,7 @@ fn columns_of_nodes_do_not_touch_the_frame() {
             assert!(row.ends_with(" │"), "{shown}");
         }
         let shown = text(&drawn(&mut app, 100, 30));
-        assert!(shown.contains(" rep sync "), "{shown}");
+        assert!(shown.contains(" peers "), "{shown}");
     }
 }
 

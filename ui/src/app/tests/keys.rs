@@ -2,9 +2,9 @@
 
 use super::*;
 use crate::input::fault_keys::LINK_FAULT;
-use rumormill_scenario::preset::Fault;
+use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::diagnosis::diagnose;
-use rumormill_scenario::values::LinkChange;
+use rumormill_scenario::values::{LinkChange, Selection};
 use std::time::Duration;
 
 /// Checks the effect that the help text describes.
@@ -295,6 +295,28 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(app.input_mode(), InputMode::View(ViewId::Cluster));
         }
         Action::Restart => assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Restart(0.into()), None))),
+        Action::AddNode => {
+            press(app, "jvjj");
+            let add = Fault::Add { node: 8, to: Selection::of_nodes([1, 3]) };
+            assert_eq!(act(app, action), Some(UserCommand::inject(add, None)));
+        }
+        Action::RemoveNode | Action::HashPower | Action::DoubleSpend => {
+            assert_eq!(act(app, action), None, "it opens a pop-up");
+            let wanted = match action {
+                Action::RemoveNode => Fault::Remove(0.into()),
+                Action::HashPower => Fault::HashPower { share: 300_000, node: 0 },
+                _ => Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(1) },
+            };
+            assert_eq!(act(app, Action::Confirm), Some(UserCommand::inject(wanted, None)));
+        }
+        Action::ToggleLink => {
+            assert_eq!(act(app, action), None);
+            assert!(page(app).contains("mark one node with v"));
+            press(app, "vj");
+            assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Unlink { from: 1, to: 0 }, None)));
+            press(app, "jj");
+            assert_eq!(act(app, action), Some(UserCommand::inject(Fault::Connect { from: 3, to: 0 }, None)));
+        }
         Action::NextLink => {
             for to in [Some(1), Some(4), Some(7), None] {
                 act(app, action);
@@ -488,7 +510,7 @@ fn readonly_runs_and_replays_have_no_fault_keys() {
     let mut readonly = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     let mut replay = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::replay(snapshots::TICK));
     for app in [&mut readonly, &mut replay] {
-        for key in ["x", "r", "z", "c", "p", "l", "d", "b", "u", "7U", "7C", "7e", "3Gn"] {
+        for key in ["x", "r", "z", "c", "p", "l", "d", "b", "u", "7U", "7C", "7e", "1A", "D", "H", "!", "3Gn"] {
             assert_eq!(press(app, key), None, "{key}");
             assert_eq!(app.popup, None, "{key}");
         }

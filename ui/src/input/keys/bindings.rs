@@ -42,6 +42,11 @@ const fn fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyB
     hint(action, name, keys).faults(FAULT_VIEWS)
 }
 
+/// A lasting change of a cluster.
+const fn edit(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
+    bind(action, name, keys).views(&[ViewId::Cluster]).requires(Cluster).gives_way()
+}
+
 const fn peer(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     hint(action, name, keys).views(&[ViewId::Peers]).requires(Peers)
 }
@@ -162,7 +167,13 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::NextLink, "link", &[ch('o')])
         .faults(&[ViewId::Cluster])
         .help("Selects the next link of the selected node for c, l, d and b; after the last link, all links"),
-    bind(Action::Mark, "mark", &[ch('v')]).faults(&[ViewId::Cluster]).help("Marks the selected node for p, or unmarks it"),
+    bind(Action::Mark, "mark", &[ch('v')]).faults(&[ViewId::Cluster]).help("Marks the selected node for p, A, L and !, or unmarks it"),
+    edit(Action::AddNode, "add", &[ch('A')]).help("Adds a node with links to the selected node and the marked ones"),
+    edit(Action::RemoveNode, "remove", &[ch('D')]).help("Removes the selected node from the run, after confirmation"),
+    edit(Action::ToggleLink, "link", &[ch('L')]).help("Links the selected node and the marked one, or removes their link"),
+    edit(Action::HashPower, "hash power", &[ch('H')]).help("Gives the selected node a share of the hash power"),
+    edit(Action::DoubleSpend, "double spend", &[ch('!')])
+        .help("Has the selected miner spend coins twice; the victim is the marked node, or else a peer"),
     hint(Action::UndoSelected, "undo this", &[ch('U'), key(KeyCode::Enter)]).faults(&[ViewId::Faults]).help("Undoes the selected fault"),
     hint(Action::Undo, "undo", &[ch('u')]).faults(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults]).help("Undoes the last fault"),
     hint(Action::ClearFaults, "clear all", &[ch('C')]).faults(&[ViewId::Faults]).help("Undoes all faults, after confirmation"),

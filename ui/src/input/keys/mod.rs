@@ -69,6 +69,12 @@ pub(crate) enum Action {
     Latency,
     Loss,
     Bandwidth,
+    AddNode,
+    RemoveNode,
+    /// Links two nodes, or removes their link.
+    ToggleLink,
+    HashPower,
+    DoubleSpend,
     NextLink,
     Mark,
     Undo,

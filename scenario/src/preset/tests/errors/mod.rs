@@ -2,6 +2,7 @@
 
 use super::*;
 
+mod story;
 mod variation;
 
 const GOOD: &str =
@@ -83,21 +84,21 @@ error: unknown key `cuont` in [nodes]
 fn keys() {
     check(&[
         (
-            change("seed = 1", "seed = 1\nspeed = 3"),
-            "unknown key `speed` in the preset | speed | did you mean `seed`? | allowed: title, about, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            change("seed = 1", "seed = 1\nsead = 3"),
+            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
         (
             change("seed = 1", "seed = 1\nmoonshine = 3"),
-            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
         (change("seed = 1\n", ""), "`seed` is missing in the preset | t |  | seed: a whole number, at least 0"),
         (
             change("seed", "sede"),
-            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
         (
             change("[topology]", "[topolgy]"),
-            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, headline, speed, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
     ]);
 }
@@ -291,11 +292,11 @@ fn timelines() {
         ),
         (
             fault("1s", "for = \"3s\""),
-            r#"this entry has no fault | { for = "3s" } | wanted: one of pause, for, kill, restart, join, leave, disk_full, partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, from, to, one_way"#,
+            r#"this entry has no fault | { for = "3s" } | wanted: one of pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way"#,
         ),
         (
             fault("1s", "kil = \"n3\""),
-            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, for, kill, restart, join, leave, disk_full, partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, from, to, one_way",
+            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way",
         ),
         (
             fault("1s", "join = \"n3\""),
@@ -356,7 +357,7 @@ fn adversaries() {
     check(&[
         (
             adversary("behavior = \"eclypse\""),
-            r#"unknown `behavior` "eclypse" | "eclypse" | did you mean `eclipse`? | allowed: silent, slow, spam, invalid-blocks, invalid-transactions, header-flood, withheld-bodies, selfish-mining, equivocation, stale-announcer, slow-loris, ban-baiting, eclipse, sybil"#,
+            r#"unknown `behavior` "eclypse" | "eclypse" | did you mean `eclipse`? | allowed: silent, slow, spam, invalid-blocks, invalid-transactions, header-flood, withheld-bodies, selfish-mining, double-spend, equivocation, stale-announcer, slow-loris, ban-baiting, eclipse, sybil"#,
         ),
         (
             adversary("behavior = \"spam\""),
@@ -417,7 +418,7 @@ fn expectations() {
         ),
         (
             expect("what = \"sametip\""),
-            r#"unknown `what` "sametip" | "sametip" | did you mean `same-tip`? | allowed: same-tip, synced, transactions-mined, height, connected, honest-outbound, bans, bans-of, reputation, block-propagation-p50, block-propagation-p95, transaction-propagation-p50, transaction-propagation-p95, reorg-depth, main-chain-share, stale-rate, duplicates-per-delivery, messages-per-block, bytes-per-block, memory, events"#,
+            r#"unknown `what` "sametip" | "sametip" | did you mean `same-tip`? | allowed: same-tip, synced, transactions-mined, height, connected, honest-outbound, bans, bans-of, reputation, block-propagation-p50, block-propagation-p95, transaction-propagation-p50, transaction-propagation-p95, reorg-depth, main-chain-share, stale-rate, double-spends, high-fee-wait, low-fee-wait, duplicates-per-delivery, messages-per-block, bytes-per-block, memory, events"#,
         ),
         (
             expect("what = \"same-tip\"\nby = \"1m\"\nfrom = \"1m\""),

@@ -118,6 +118,13 @@ impl RunDirectory {
         Ok(Self { path, lock: Some(lock) })
     }
 
+    /// The directories in `parent` that a process has created.
+    pub fn of_process(parent: &Path, process: u32) -> impl Iterator<Item = PathBuf> {
+        let prefix = format!("{PREFIX}{process}-");
+        let entries = fs::read_dir(parent).into_iter().flatten().flatten();
+        entries.filter(move |entry| entry.file_name().to_string_lossy().starts_with(&prefix)).map(|entry| entry.path())
+    }
+
     /// Removes abandoned directories next to this one, and returns their paths.
     pub fn remove_abandoned(&self) -> Vec<PathBuf> {
         let parent = self.path.parent().and_then(|parent| fs::read_dir(parent).ok());

@@ -1,0 +1,106 @@
+//! What happens to payments: how long they wait by their fees, and whether double spends take them back.
+
+use super::Histogram;
+use rumormill_node::chain::{PaymentStatus, TxId};
+use rumormill_node::proto::{DoubleSpendStage, Event, Time};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// The parts into which the range of fees is divided.
+const BANDS: u64 = 4;
+
+/// Attempts to spend coins twice.
+#[derive(Default)]
+pub struct DoubleSpends {
+    /// Attempts that have ended: the attacker has published its branch, or given up.
+    pub attempts: u64,
+    /// Those whose victim saw the payment confirmed, and then lost it. A published branch can still lose its race.
+    pub successes: u64,
+    /// The payments of published branches that are not reversed yet.
+    published: BTreeSet<TxId>,
+}
+
+impl DoubleSpends {
+    pub(super) fn on_event(&mut self, event: &Event) {
+        match event {
+            Event::DoubleSpend { stage: DoubleSpendStage::GaveUp, .. } => self.attempts += 1,
+            Event::DoubleSpend { stage: DoubleSpendStage::Published, payment, .. } => {
+                self.attempts += 1;
+                self.published.insert(*payment);
+            }
+            Event::Payment { id, status: PaymentStatus::Reversed { .. }, is_received: true, .. } => {
+                self.successes += u64::from(self.published.remove(id));
+            }
+            _ => {}
+        }
+    }
+
+    /// The share of the attempts that succeeded.
+    pub fn rate(&self) -> Option<f64> {
+        (self.attempts > 0).then(|| self.successes as f64 / self.attempts as f64)
+    }
+}
+
+/// The payments with fees in a range.
+#[derive(Clone, Default)]
+pub struct FeeBand {
+    /// The lowest and the highest fee.
+    pub fees: (u64, u64),
+    /// The times from the submission to the first confirmation, as the payer sees it.
+    pub waits: Histogram,
+    /// Payments that are not confirmed yet, and so have no time.
+    pub waiting: u64,
+}
+
+/// Waiting times by fee.
+#[derive(Default)]
+pub struct FeeWaits {
+    /// From the lowest fees to the highest; empty if the preset sets no fees.
+    pub bands: Vec<FeeBand>,
+    /// When each waiting payment was submitted, to which node, and its band.
+    waiting: BTreeMap<TxId, (Time, u32, usize)>,
+}
+
+impl FeeWaits {
+    pub(super) fn new((lowest, highest): (u64, u64)) -> Self {
+        let start = |band: u64| lowest + (highest.saturating_sub(lowest) + 1) * band / BANDS;
+        let bands = (0..BANDS).filter(|band| start(*band) < start(band + 1));
+        let bands = bands.map(|band| FeeBand { fees: (start(band), start(band + 1) - 1), ..FeeBand::default() });
+        Self { bands: bands.collect(), waiting: BTreeMap::new() }
+    }
+
+    /// Forgets the payments so far.
+    pub(super) fn restart(&mut self) {
+        self.waiting.clear();
+        self.bands.iter_mut().for_each(|band| *band = FeeBand { fees: band.fees, ..FeeBand::default() });
+    }
+
+    pub(super) fn on_event(&mut self, at: Time, node: u32, event: &Event) {
+        let Event::Payment { id, transfer, status, is_received: false, .. } = event else { return };
+        let Some(band) = self.bands.iter().position(|band| (band.fees.0..=band.fees.1).contains(&transfer.fee)) else { return };
+        match (status, self.waiting.get(id).copied()) {
+            (PaymentStatus::Pending, None) => {
+                self.waiting.insert(*id, (at, node, band));
+                self.bands[band].waiting += 1;
+            }
+            (status, Some((since, payer, band))) if payer == node && !status.is_waiting() => {
+                self.waiting.remove(id);
+                self.bands[band].waiting -= 1;
+                if matches!(status, PaymentStatus::Confirmed { .. }) {
+                    self.bands[band].waits.add(at.since(since));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// The median time of the payments with the highest fees.
+    pub fn of_high_fees(&self) -> Option<Duration> {
+        self.bands.last()?.waits.median()
+    }
+
+    /// The same for the lowest fees.
+    pub fn of_low_fees(&self) -> Option<Duration> {
+        self.bands.first()?.waits.median()
+    }
+}

@@ -1,0 +1,55 @@
+//! Mistakes in entries with `when`, and in the faults that change a run for good.
+
+use super::*;
+
+fn entries(entries: &str) -> String {
+    format!("timeline = [{entries}]\n{GOOD}")
+}
+
+#[test]
+fn mistakes_in_stories() {
+    check(&[
+        (
+            entries(r#"{ when = "frok", note = "N" }"#),
+            "unknown `when` \"frok\" | \"frok\" | did you mean `fork`? | allowed: time, height, synced, fork, lead, reorg, agreement, healed, penalty, ban, confirmed, reversed, double-spend, gave-up",
+        ),
+        (entries(r#"{ when = "fork" }"#), "nothing happens in this entry | { when = \"fork\" } | add a `fault` or a `note`"),
+        (
+            entries(r#"{ when = "fork", note = "{depth}" }"#),
+            "there is no value `depth` here | \"{depth}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, fork, branches",
+        ),
+        (
+            entries(r#"{ when = "fork", name = "split" }, { when = "reorg", after = "spilt", note = "N" }"#),
+            "no entry before this one is named \"spilt\" | \"spilt\" | did you mean `split`? | allowed: split",
+        ),
+        (
+            entries(r#"{ when = "fork", name = "a" }, { when = "reorg", name = "a" }"#),
+            "two entries are named \"a\" | \"a\" | choose another name",
+        ),
+        (
+            entries(r#"{ when = "fork", at = "5s", note = "N" }"#),
+            "`when` cannot be used with `at` | when | use a separate entry; several can have the same time | allowed: at, fault, name, note, pause, view, select",
+        ),
+        (
+            format!("headline = \"{{node}}\"\n{GOOD}"),
+            "there is no value `node` here | \"{node}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait",
+        ),
+    ]);
+}
+
+#[test]
+fn mistakes_in_changes_and_payments() {
+    check(&[
+        (fault("5s", r#"link = "n1", to = "n1""#), "n1 is named twice | \"n1\" | wanted: two different nodes"),
+        (fault("5s", r#"pay = 5, from = "n1", to = "n12""#), "there is no n12 | \"n12\" | the last node is n11"),
+        (
+            fault("5s", r#"pay = 0.001, from = "n1", to = "n2""#),
+            "`pay` is 0.001 | 0.001 | wanted: coins such as 12.50, 0.01 to 1000000",
+        ),
+        (fault("5s", r#"remove = "n1", for = "5s""#), "this fault cannot be undone | for | remove `for`"),
+        (
+            add("[traffic]\ntransactions_per_second = 1\nmin_fee = 2\nmax_fee = 1"),
+            "`min_fee` is more than `max_fee` | 2 | `max_fee` is 1.00",
+        ),
+    ]);
+}

@@ -1,0 +1,157 @@
+//! Checks of a timeline that a schema cannot express.
+
+use super::document::{SpannedValue, keys};
+use super::read::{Reader, items, key_span, value_span};
+use super::schema::{Variant, fault_schema};
+use super::trigger::{Variable, fill};
+use super::{Fault, FaultRate, Nodes, Objection, RandomFault, Scene, TimedFault, TimelineEntry, Trigger, When};
+use crate::limits::MAX_MESHED;
+use crate::values::exact;
+use crate::values::toml_errors::{Diagnostic, Span};
+use strum::VariantNames;
+
+impl Reader<'_, '_> {
+    /// Checks the faults of all kinds of entries. `edges` are the links of the topology, if they are known.
+    pub fn check_faults(
+        &self,
+        timed: &[(TimelineEntry, &SpannedValue<'_>)],
+        random: &[(RandomFault, &SpannedValue<'_>)],
+        triggers: &[(Trigger, &SpannedValue<'_>)],
+        nodes: &Nodes,
+        mut edges: Option<Vec<(u32, u32)>>,
+    ) {
+        let triggered = || triggers.iter().filter_map(|(trigger, table)| Some((trigger.fault.as_ref()?, *table)));
+        if let Some(edges) = &mut edges {
+            let faults = timed.iter().map(|(entry, _)| &entry.fault).chain(triggered().map(|(fault, _)| fault));
+            edges.extend(faults.flat_map(|fault| fault.kind.new_links(nodes.count)));
+        }
+        self.check_timeline(timed, nodes, edges.as_deref());
+        self.check_random_faults(random, nodes, edges.as_deref());
+        for (fault, table) in triggered() {
+            self.check_fault(fault, table.get_ref().get("fault").unwrap_or(table), nodes, edges.as_deref());
+        }
+    }
+
+    /// Checks the entries with `when`, and the values that they and the headline name.
+    pub fn check_story(&self, triggers: &[(Trigger, &SpannedValue<'_>)], headline: Option<&String>) {
+        // An entry with a mistake is missing among `triggers`, but its name is no further mistake.
+        let entries = self.node("timeline").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter());
+        let written: Vec<_> = entries.filter_map(|entry| entry.get_ref().get("name")).collect();
+        for (position, (trigger, table)) in triggers.iter().enumerate() {
+            let earlier = || triggers[..position].iter().filter_map(|(earlier, _)| earlier.name.as_deref());
+            if let Some(name) = trigger.name.as_deref().filter(|name| earlier().any(|other| other == *name)) {
+                self.mistake(value_span(table, "name"), format!("two entries are named {name:?}"), "choose another name");
+            }
+            if let Some(after) = trigger.after.as_deref().filter(|after| earlier().all(|name| name != *after)) {
+                let is_read = triggers.iter().any(|(other, _)| other.name.as_deref() == Some(after));
+                if is_read || written.iter().all(|name| name.get_ref().as_str() != Some(after)) {
+                    let what = format!("no entry before this one is named {after:?}");
+                    self.report.add(Diagnostic::unknown(value_span(table, "after"), what, after, earlier()).follows());
+                }
+            }
+            if trigger.fault.is_none() && trigger.name.is_none() && trigger.scene == Scene::default() {
+                self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
+            }
+            if trigger.repeat && trigger.when == When::Time {
+                self.mistake(key_span(table, "repeat"), "a time does not repeat", "use `every` for a fault at random times");
+            }
+            if let Some(note) = &trigger.scene.note {
+                self.check_variables(note, trigger.when, &value_span(table, "note"));
+            }
+        }
+        if let Some((text, written)) = headline.zip(self.node("headline")) {
+            self.check_variables(text, When::Time, &written.span());
+        }
+    }
+
+    fn check_variables(&self, text: &str, when: When, span: &Span) {
+        let is_known =
+            |name: &&str| name.parse().is_ok_and(|known: Variable| known.is_general() || when.variables().contains(&known));
+        fill(text, |name| {
+            if name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_') && !name.is_empty() && !is_known(&name) {
+                let known = Variable::VARIANTS.iter().copied().filter(is_known);
+                self.report
+                    .add(Diagnostic::unknown(span.clone(), format!("there is no value `{name}` here"), name, known).follows());
+            }
+            None
+        });
+    }
+
+    fn check_timeline(&self, entries: &[(TimelineEntry, &SpannedValue<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+        for (TimelineEntry { at, fault }, table) in entries {
+            self.check_within_run(table, "at", *at);
+            let Some(table) = table.get_ref().get("fault") else { continue };
+            self.check_fault(fault, table, nodes, edges);
+            if fault.kind.can_be_undone()
+                && let (Some(duration), Some(end)) = (fault.duration, self.duration)
+                && *at <= end
+                && at.saturating_add(duration) > end
+            {
+                let label = format!("the run ends {} after it begins", exact::duration(end - *at));
+                self.mistake(value_span(table, "for"), "this fault is undone after the end of the run", label);
+            }
+        }
+    }
+
+    fn check_random_faults(&self, faults: &[(RandomFault, &SpannedValue<'_>)], nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+        for (RandomFault { at, rate, until, fault }, table) in faults {
+            self.check_within_run(table, "at", *at);
+            until.iter().for_each(|until| self.check_within_run(table, "until", *until));
+            if until.is_some_and(|until| until <= *at) {
+                self.mistake(
+                    value_span(table, "until"),
+                    "this fault never occurs",
+                    format!("wanted: after {}", exact::duration(*at)),
+                );
+            }
+            if fault.kind.is_edit() {
+                self.mistake(key_span(table, "fault"), "this fault cannot occur at random", "use `at` or `when`");
+            }
+            if let (FaultRate::Session { .. }, Fault::Partition { .. }) = (rate, &fault.kind) {
+                let label = "use `every`: a partition is not a fault of one node";
+                self.mistake(key_span(table, "session"), "`session` cannot be used with `partition`", label);
+            }
+            if let Some(table) = table.get_ref().get("fault") {
+                self.check_fault(fault, table, nodes, edges);
+            }
+        }
+    }
+
+    fn check_fault(&self, fault: &TimedFault, table: &SpannedValue<'_>, nodes: &Nodes, edges: Option<&[(u32, u32)]>) {
+        for objection in fault.objections(nodes, edges) {
+            match objection {
+                Objection::CannotBeUndone => {
+                    let label = if fault.kind.is_edit() { "remove `for`" } else { "remove `for`, and add a `kill` or a `leave`" };
+                    self.mistake(key_span(table, "for"), "this fault cannot be undone", label);
+                }
+                Objection::RunsFromStart(node) => {
+                    let label = "leave it out of `starts` in [nodes], or use `restart`";
+                    self.mistake(value_span(table, "join"), format!("n{node} runs from the start and cannot join"), label);
+                }
+                Objection::ChangesNothing => {
+                    let label = format!("wanted: one of {}", keys(&Variant::all(fault_schema())).join(", "));
+                    self.mistake(table.span(), "this entry has no fault", label);
+                }
+                Objection::NoLink { from, to } => {
+                    let key = if table.get_ref().get("to").is_some() { "to" } else { "from" };
+                    let label = "wanted: nodes that the topology links";
+                    self.mistake(value_span(table, key), format!("no link goes from {from} to {to}"), label);
+                }
+                Objection::CanBeBypassed => {
+                    let what = "nodes that look for peers would connect around this partition";
+                    let label = format!("remove peer_exchange and kademlia, or use at most {MAX_MESHED} nodes");
+                    self.mistake(key_span(table, "partition"), what, label);
+                }
+                Objection::InTwoGroups { node, group } => {
+                    let span = items(Some(table), "partition").nth(group).map_or(table.span(), |group| group.span());
+                    self.mistake(span, format!("n{node} is in two groups of the partition"), "a node can be in one group");
+                }
+                Objection::Value(key, what, label) => self.mistake(value_span(table, key), what, label),
+                Objection::SeparatesNothing => {
+                    let label = "wanted: two groups, or one without all nodes";
+                    self.mistake(value_span(table, "partition"), "this partition separates no nodes", label);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! Entries of a timeline that wait for something to happen, and the values that notes can name.
+
+use super::{Scene, TimedFault};
+use crate::values::Selection;
+use crate::values::units::duration;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+use strum::{EnumString, IntoStaticStr, VariantNames};
+
+/// A fault, a scene, or both, when something has happened.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Trigger {
+    /// What the entry waits for.
+    pub when: When,
+    /// The nodes that `when` is about. For tips and heights, "all" leaves out misbehaving nodes.
+    #[serde(default)]
+    pub nodes: Selection,
+    /// For `when` about a payment: the nodes that pay.
+    #[serde(default)]
+    pub payers: Selection,
+    /// The height, or the number of blocks, confirmations or points, that `when` needs.
+    #[serde(default = "one")]
+    pub at_least: u64,
+    /// The `name` of an earlier entry. Only what happens after that one counts. Default: all since the start of the run.
+    pub after: Option<String>,
+    /// The least time between that entry, or the start of the run, and this one.
+    #[serde(default)]
+    #[schemars(schema_with = "duration", extend("default" = "0s"))]
+    pub delay: Duration,
+    /// The entry occurs each time that `when` happens, and not only the first time.
+    #[serde(default)]
+    pub repeat: bool,
+    /// What `after` of other entries calls this one.
+    pub name: Option<String>,
+    /// The fault.
+    pub fault: Option<TimedFault>,
+    #[serde(flatten)]
+    pub scene: Scene,
+}
+
+fn one() -> u64 {
+    1
+}
+
+impl Trigger {
+    /// An entry that only gives a name to a time of the run.
+    pub(super) fn named_time(name: String, at: Duration) -> Self {
+        Self { name: Some(name), delay: at, at_least: one(), ..Self::default() }
+    }
+}
+
+/// What an entry of a timeline can wait for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, IntoStaticStr)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+pub enum When {
+    /// The `delay` has passed.
+    #[default]
+    Time,
+    /// Each of the nodes that run has this height.
+    Height,
+    /// The nodes run, and have caught up with the others.
+    Synced,
+    /// The nodes are on different branches, and two of these have this many blocks.
+    Fork,
+    /// One of the nodes is this many blocks ahead of all other nodes.
+    Lead,
+    /// One of the nodes drops this many blocks.
+    Reorg,
+    /// The nodes have the same tip, and can reach each other.
+    Agreement,
+    /// No fault is active.
+    Healed,
+    /// One of the nodes loses reputation, and is then this many points below zero.
+    Penalty,
+    /// One of the nodes is banned.
+    Ban,
+    /// A payment to one of the nodes has this many confirmations there.
+    Confirmed,
+    /// A reorg takes a confirmed payment to one of the nodes back.
+    Reversed,
+    /// One of the nodes begins a double spend: it has a secret block, and pays its victim.
+    DoubleSpend,
+    /// One of the nodes gives a double spend up.
+    GaveUp,
+}
+
+impl When {
+    /// The values that it adds to those of the whole run.
+    pub(crate) fn variables(self) -> &'static [Variable] {
+        use Variable::*;
+        match self {
+            Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed => &[],
+            Self::Fork => &[Fork, Branches],
+            Self::Lead => &[Node, Lead],
+            Self::Reorg => &[Node, Fork, Depth],
+            Self::Penalty => &[Node, Peer, Reason, Reputation],
+            Self::Ban => &[Node, Peer, Reason],
+            Self::Confirmed => &[Node, Peer, Amount, Fee, Confirmations],
+            Self::Reversed => &[Node, Peer, Amount, Fee],
+            Self::DoubleSpend | Self::GaveUp => &[Node, Peer, Amount, Branches],
+        }
+    }
+}
+
+/// What a note can name in braces, as in `{depth}`. `docs/presets.md` describes them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
+pub(crate) enum Variable {
+    Height,
+    Blocks,
+    Stale,
+    Propagation,
+    AdversaryPower,
+    AdversaryShare,
+    AdversaryLinks,
+    Eclipsed,
+    Attempts,
+    Successes,
+    HighFeeWait,
+    LowFeeWait,
+    // These depend on what the entry has waited for.
+    Node,
+    Peer,
+    Fork,
+    Branches,
+    Lead,
+    Depth,
+    Reason,
+    Reputation,
+    Amount,
+    Fee,
+    Confirmations,
+}
+
+impl Variable {
+    /// Whether it is a value of the whole run, which every note can name.
+    pub(crate) fn is_general(self) -> bool {
+        self < Self::Node
+    }
+}
+
+/// Replaces each name in braces for which `value` returns a text. Other braces stay.
+pub(crate) fn fill(text: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
+    let mut parts = text.split('{');
+    let mut filled = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        match part.split_once('}').and_then(|(name, rest)| Some((value(name)?, rest))) {
+            Some((value, rest)) => filled.extend([&value, rest]),
+            None => filled.extend(["{", part]),
+        }
+    }
+    filled
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_known_names_are_replaced_and_only_once() {
+        let value = |name: &str| (name == "a").then(|| "{a}".to_owned());
+        assert_eq!(fill("{a}{b} {{a}} { }{", value), "{a}{b} {{a}} { }{");
+        assert_eq!(fill("x {a} y {a}", |_| Some("1".to_owned())), "x 1 y 1");
+    }
+}

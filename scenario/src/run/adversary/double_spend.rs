@@ -1,0 +1,255 @@
+//! The double spend: a miner pays a victim, and takes the payment back with a secret branch.
+//!
+//! The attacker first mines one block in which it pays the coins to itself, and only then pays the victim with the same nonce. This
+//! is the model of Rosenfeld, "Analysis of hashrate-based double spending" (2014). The wrapped node follows the public chain as an
+//! honest node does, but the driver mines on the attacker's own ledger. Every honest node of a cluster has this wrapper, so that
+//! users can make it attack.
+
+use crate::run::node_factory::connect_block;
+use rumormill_node::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, PaymentStatus, Transaction, Transfer, TxId};
+use rumormill_node::proto::{
+    BehaviorWrapper, Command, DoubleSpend, DoubleSpendStage, Event, Input, NodeBehavior, Output, State, Time,
+};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Of the payment and of its rival, in the smallest unit.
+const FEE: u64 = 1;
+
+/// Attempts that follow each other.
+#[derive(Clone, Copy)]
+pub struct Series {
+    pub attempt: DoubleSpend,
+    /// `None`: no limit.
+    pub count: Option<u32>,
+    /// The time between two attempts.
+    pub pause: Duration,
+}
+
+/// A node that makes these attempts from its start, and one for each [`Command::DoubleSpend`].
+pub fn wrapper(keys: KeyPair, series: Option<Series>) -> BehaviorWrapper {
+    let keys = Arc::new(keys);
+    Arc::new(move |node| {
+        Box::new(DoubleSpender { node, keys: Arc::clone(&keys), series, paused: None, race: None, reported: BTreeSet::new() })
+    })
+}
+
+/// An attempt after the victim was paid.
+struct Race {
+    /// The secret branch.
+    ledger: Ledger,
+    blocks: Vec<Arc<Block>>,
+    payment: TxId,
+    /// Height of the public block with the payment.
+    confirmed: Option<u64>,
+    /// When the victim hands over the goods, once it has its confirmations.
+    delivery: Option<Time>,
+    is_delivered: bool,
+    /// The last [`Event::TipChanged`] of the wrapped node. Observers get those of the secret branch instead.
+    public_tip: Option<Event>,
+}
+
+impl Race {
+    /// Adds a block to the secret branch, and returns the events of a node that has mined it. `now` is Unix milliseconds.
+    fn extend(&mut self, block: &Arc<Block>, now: u64) -> Option<[Event; 2]> {
+        connect_block(&mut self.ledger, block, now)?;
+        self.blocks.push(Arc::clone(block));
+        let (id, header, state) = (block.id(), block.header, self.ledger.state());
+        let reward = self.ledger.spec().stream(header.stream).map_or(0, |stream| stream.reward);
+        let mined = Event::BlockMined {
+            id,
+            parent: header.parent,
+            height: header.height,
+            transactions: block.transactions.len(),
+            size: block.size(),
+            difficulty: header.difficulty,
+            stream: header.stream,
+            reward: block.transactions.iter().fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee)),
+        };
+        let balance = state.get(&header.miner).map_or(0, |account| account.balance);
+        let transactions = state.iter().map(|(_, account)| account.nonce).sum();
+        Some([mined, Event::TipChanged { id, height: header.height, balance, transactions }])
+    }
+
+    /// The blocks of the secret branch, and those of the public one since the fork.
+    fn lengths(&self, public: &Ledger) -> (u64, u64) {
+        let secret = self.blocks.len() as u64;
+        (secret, public.tip().height.saturating_sub(self.ledger.tip().height - secret))
+    }
+
+    fn event(&self, stage: DoubleSpendStage, attempt: &DoubleSpend, public: &Ledger) -> Output {
+        let ((secret, public), &DoubleSpend { victim, amount, .. }) = (self.lengths(public), attempt);
+        Output::Event(Event::DoubleSpend { stage, payment: self.payment, victim, amount, secret, public })
+    }
+}
+
+struct DoubleSpender {
+    node: State,
+    keys: Arc<KeyPair>,
+    /// `None` while the node is honest.
+    series: Option<Series>,
+    /// The rest of the series between two attempts, and when it goes on.
+    paused: Option<(Time, Series)>,
+    /// `None` until the first block of an attempt is found.
+    race: Option<Box<Race>>,
+    /// Published blocks, which the wrapped node would report a second time.
+    reported: BTreeSet<BlockId>,
+}
+
+impl DoubleSpender {
+    /// The next payment of the node's account: to the victim, or as its rival back to that account.
+    fn payment(&self, attempt: &DoubleSpend, is_rival: bool) -> Transaction {
+        let (chain, from) = (self.node.ledger().spec().chain, self.node.id().account());
+        let to = if is_rival { from } else { attempt.victim };
+        Transfer { chain, from, to, amount: attempt.amount, fee: FEE, nonce: self.node.next_nonce(&from) }.sign(&self.keys)
+    }
+
+    /// Turns a job of the wrapped node into that of the attack.
+    fn change_job(&self, job: &mut MiningJob, attempt: &DoubleSpend) {
+        if let Some(race) = &self.race {
+            *job = MiningJob {
+                tries_per_second: job.tries_per_second,
+                clock_skew: job.clock_skew,
+                ..race.ledger.mining_job(job.miner)
+            };
+        } else {
+            // The rival needs the earlier payments of its account, and room in the block.
+            job.transactions.retain(|transaction| transaction.transfer.from == job.miner);
+            job.transactions.push(self.payment(attempt, true));
+        }
+    }
+
+    /// Passes an input to the wrapped node, and hides the attack from its outputs.
+    fn pass_on(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
+        let mut outputs = Vec::new();
+        self.node.handle(now, input, &mut outputs);
+        self.forward(outputs, out);
+    }
+
+    fn forward(&mut self, outputs: Vec<Output>, out: &mut Vec<Output>) {
+        for mut output in outputs {
+            match (&mut output, self.series, &mut self.race) {
+                (Output::Mine(Some(job)), Some(series), _) => self.change_job(job, &series.attempt),
+                (Output::Event(Event::BlockMined { id, .. }), ..) if self.reported.remove(id) => continue,
+                (Output::Event(event @ Event::TipChanged { .. }), _, Some(race)) => {
+                    race.public_tip = Some(event.clone());
+                    continue;
+                }
+                (Output::Event(Event::Payment { id, status, .. }), _, Some(race)) if *id == race.payment => {
+                    race.confirmed = if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
+                }
+                _ => {}
+            }
+            out.push(output);
+        }
+    }
+
+    /// Has the wrapped node make a new mining job.
+    fn renew_job(&mut self, now: Time, out: &mut Vec<Output>) {
+        let mut outputs = Vec::new();
+        self.node.handle(now, Input::Command(Command::Mine(self.node.mining())), &mut outputs);
+        outputs.retain(|output| !matches!(output, Output::Event(Event::MiningChanged { .. })));
+        self.forward(outputs, out);
+    }
+
+    /// Takes a block that the driver has found. Returns false if it is not a part of the attack.
+    fn keep_secret(&mut self, now: Time, block: &Arc<Block>, out: &mut Vec<Output>) -> bool {
+        let Some(Series { attempt, .. }) = self.series else { return false };
+        if let Some(race) = &mut self.race {
+            // Otherwise it belongs to a job that was replaced.
+            if block.header.parent == race.ledger.tip().id {
+                out.extend(race.extend(block, now.as_millis()).into_iter().flatten().map(Output::Event));
+            }
+        } else if self.begin_race(now, &attempt, block, out).is_none() {
+            return false;
+        }
+        self.renew_job(now, out);
+        true
+    }
+
+    /// Pays the victim, if the block continues the public chain and has the rival of that payment.
+    fn begin_race(&mut self, now: Time, attempt: &DoubleSpend, block: &Arc<Block>, out: &mut Vec<Output>) -> Option<()> {
+        let (tip, &DoubleSpend { victim: to, amount, .. }) = (self.node.ledger().tip(), attempt);
+        if self.node.ledger().state().get(&block.header.miner).is_none_or(|account| account.balance < amount.saturating_add(FEE))
+        {
+            self.series = None;
+            out.push(Output::Event(Event::Warning { text: "the double spend ends: the node lacks the coins to pay".to_owned() }));
+            return None;
+        }
+        if block.header.parent != tip.id || block.transactions.last() != Some(&self.payment(attempt, true)) {
+            return None;
+        }
+        let (ledger, payment) = (self.node.ledger().truncated(tip.height)?, self.payment(attempt, false).id());
+        let mut race =
+            Race { ledger, blocks: Vec::new(), payment, confirmed: None, delivery: None, is_delivered: false, public_tip: None };
+        let events = race.extend(block, now.as_millis())?;
+        out.push(race.event(DoubleSpendStage::Paid, attempt, self.node.ledger()));
+        out.extend(events.map(Output::Event));
+        self.race = Some(Box::new(race));
+        self.pass_on(now, Input::Command(Command::SampleTransfer { to, amount, fee: FEE }), out);
+        Some(())
+    }
+
+    /// Ends the race if it is won or lost.
+    fn decide(&mut self, now: Time, out: &mut Vec<Output>) {
+        let (Some(series @ Series { attempt, .. }), Some(race)) = (self.series, &mut self.race) else { return };
+        let (ledger, (secret, public)) = (self.node.ledger(), race.lengths(self.node.ledger()));
+        let is_confirmed = race.confirmed.is_some_and(|height| ledger.tip().height + 1 >= height + attempt.confirmations);
+        race.delivery = is_confirmed.then(|| race.delivery.unwrap_or(now + attempt.wait));
+        race.is_delivered = race.delivery.is_some_and(|delivery| delivery <= now);
+        let has_won = race.is_delivered && race.ledger.tip().work > ledger.tip().work;
+        let Some(race) = self.race.take_if(|_| has_won || public >= secret + attempt.give_up) else { return };
+        out.push(race.event(if has_won { DoubleSpendStage::Published } else { DoubleSpendStage::GaveUp }, &attempt, ledger));
+        let count = series.count.map(|count| count.saturating_sub(1));
+        (self.series, self.paused) = (None, (count != Some(0)).then_some((now + series.pause, Series { count, ..series })));
+        if has_won {
+            self.reported.extend(race.blocks.iter().map(|block| block.id()));
+            race.blocks.into_iter().for_each(|block| self.pass_on(now, Input::Submitted(block), out));
+        } else {
+            out.extend(race.public_tip.map(Output::Event));
+        }
+        self.renew_job(now, out);
+    }
+}
+
+impl NodeBehavior for DoubleSpender {
+    fn start(&mut self, now: Time, out: &mut Vec<Output>) {
+        let mut outputs = Vec::new();
+        self.node.start(now, &mut outputs);
+        self.forward(outputs, out);
+    }
+
+    fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
+        if let Some((_, series)) = self.paused.take_if(|(until, _)| *until <= now && matches!(input, Input::Deadline)) {
+            self.series = Some(series);
+            self.renew_job(now, out);
+        }
+        let is_reading = matches!(input, Input::Command(Command::Read(_)));
+        match input {
+            Input::Command(Command::DoubleSpend(_)) if self.series.is_some() => {
+                out.push(Output::Event(Event::Warning { text: "a double spend is under way already".to_owned() }));
+            }
+            Input::Command(Command::DoubleSpend(attempt)) => {
+                self.series = Some(Series { attempt, count: Some(1), pause: Duration::ZERO });
+                self.renew_job(now, out);
+            }
+            input if self.series.is_none() && self.reported.is_empty() => return self.node.handle(now, input, out),
+            Input::Mined(block) if self.keep_secret(now, &block, out) => {}
+            input => self.pass_on(now, input, out),
+        }
+        // Whoever reads counters has no effect on what happens.
+        if !is_reading {
+            self.decide(now, out);
+        }
+    }
+
+    fn next_deadline(&self) -> Time {
+        let delivery = self.race.as_ref().and_then(|race| race.delivery.filter(|_| !race.is_delivered));
+        self.node.next_deadline().min(delivery.or(self.paused.map(|(until, _)| until)).unwrap_or(Time::MAX))
+    }
+
+    fn state(&self) -> &State {
+        &self.node
+    }
+}

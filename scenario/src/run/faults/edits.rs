@@ -1,0 +1,144 @@
+//! Faults that change a run for good: added and removed nodes and links, and the speed of miners. Single payments and double
+//! spends begin here too.
+
+use super::FaultScheduler;
+use crate::limits::{MAX_SIMULATED_NODES, MAX_TRIES};
+use crate::preset::{Fault, Payment, Plan};
+use crate::run::backend::{Action, NodeAction};
+use rumormill_node::link::{LinkConditions, MILLION};
+use rumormill_node::proto::{Command, Mining};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// What differs from the plan. A node that starts again has the configuration of the plan, and is told these again.
+pub(super) struct Edits {
+    /// Added links, each with the node that dials first.
+    links: BTreeSet<(u32, u32)>,
+    /// Both directions of removed links. They are cut, because their nodes still dial each other.
+    pub(super) removed_links: BTreeSet<(u32, u32)>,
+    /// Changed hashes per second.
+    hash_rates: BTreeMap<u32, u64>,
+    planned_rates: Vec<u64>,
+    has_proof_of_work: bool,
+    adversaries: BTreeSet<u32>,
+    pub(super) added_links: LinkConditions,
+}
+
+impl Edits {
+    pub(super) fn new(plan: &Plan) -> Self {
+        Self {
+            links: BTreeSet::new(),
+            removed_links: BTreeSet::new(),
+            hash_rates: BTreeMap::new(),
+            planned_rates: plan.hash_rates.clone(),
+            has_proof_of_work: plan.has_proof_of_work,
+            adversaries: plan.adversaries.clone(),
+            added_links: plan.added_links,
+        }
+    }
+
+    fn hash_rate(&self, node: u32) -> u64 {
+        self.hash_rates.get(&node).or(self.planned_rates.get(node as usize)).copied().unwrap_or(0)
+    }
+
+    /// What a node that has started has to be told.
+    pub(super) fn after_start(&self, node: u32) -> impl Iterator<Item = Action> {
+        // The other end may have had no address when the link was added.
+        let links = self.links.iter().filter(move |(from, to)| *from == node || *to == node);
+        let mining = self.hash_rates.get(&node).map(|tries| mine(node, *tries));
+        links.map(|(from, to)| Action::Connect(*from, *to)).chain(mining)
+    }
+}
+
+fn mine(node: u32, tries_per_second: u64) -> Action {
+    Action::Control(node, NodeAction::Command(Command::Mine((tries_per_second > 0).then_some(Mining { tries_per_second }))))
+}
+
+impl FaultScheduler {
+    /// # Errors
+    /// A message for the user if the edit would have no effect.
+    pub(super) fn check_edit(&self, fault: &Fault) -> Result<(), String> {
+        let name = |node| self.names.of(node);
+        let is_linked = |from, to| self.linked.contains(&(from, to));
+        Err(match *fault {
+            _ if fault.pair().is_some_and(|(first, second)| first == second) => "choose two different nodes".to_owned(),
+            Fault::Add { node, .. } if node > self.count => format!("the next node is n{}", self.count),
+            Fault::Add { node, .. } if self.should_run.contains(&node) => {
+                format!("{} exists already: add n{}", name(node), self.count)
+            }
+            Fault::Add { node, .. } if node >= MAX_SIMULATED_NODES => format!("a run has at most {MAX_SIMULATED_NODES} nodes"),
+            Fault::Remove(ref nodes) if self.should_run.iter().all(|node| nodes.contains(*node)) => {
+                "a run needs at least one node".to_owned()
+            }
+            Fault::Unlink { from, to } if !is_linked(from, to) => format!("{} and {} are not linked", name(from), name(to)),
+            Fault::HashPower { .. } if !self.edits.has_proof_of_work => {
+                "only miners with proof of work can change their speed".to_owned()
+            }
+            Fault::HashPower { node, share: 1.. } if self.other_hash_rate(node) == 0 => {
+                format!("no other node mines, so {} has all of the hash power or none", name(node))
+            }
+            Fault::DoubleSpend { attacker, .. } if self.edits.adversaries.contains(&attacker) => {
+                format!("{} misbehaves already: choose an honest miner", name(attacker))
+            }
+            Fault::DoubleSpend { attacker, .. } if self.edits.hash_rate(attacker) == 0 => {
+                format!("{} does not mine: give it hash power first", name(attacker))
+            }
+            Fault::DoubleSpend { attacker: node, .. } | Fault::Pay { from: node, .. } => return self.check_running(node),
+            _ => return Ok(()),
+        })
+    }
+
+    /// The hashes per second of all other running nodes.
+    fn other_hash_rate(&self, node: u32) -> u64 {
+        (0..self.count).filter(|other| *other != node && self.is_running(*other)).map(|other| self.edits.hash_rate(other)).sum()
+    }
+
+    /// Carries out an edit.
+    pub(super) fn edit(&mut self, at: Duration, fault: &Fault) {
+        match *fault {
+            Fault::Add { node, .. } => {
+                // A new node mines only if it is given hash power.
+                for new in self.count..=node {
+                    self.actions.push(Action::AddNode);
+                    self.edits.hash_rates.insert(new, 0);
+                }
+                self.grow(node + 1);
+                self.release(at, &node.into());
+            }
+            Fault::Remove(ref nodes) => self.should_run.retain(|node| !nodes.contains(*node)),
+            Fault::Unlink { from, to } => {
+                for pair in [(from, to), (to, from)] {
+                    self.actions.push(Action::Disconnect(pair.0, pair.1));
+                    self.default_links.entry(pair).or_insert(self.edits.added_links);
+                    self.linked.remove(&pair);
+                    self.edits.links.remove(&pair);
+                    self.edits.removed_links.insert(pair);
+                }
+            }
+            Fault::HashPower { share, node } => {
+                let (others, rest) = (u128::from(self.other_hash_rate(node)), u128::from(MILLION.saturating_sub(share).max(1)));
+                let tries = (others * u128::from(share)).div_ceil(rest).min(MAX_TRIES.into()) as u64;
+                self.edits.hash_rates.insert(node, tries);
+                self.actions.push(mine(node, tries));
+            }
+            Fault::Pay { amount, from, to, fee } => {
+                self.actions.push(Action::Pay(Payment { gap: Duration::ZERO, from, to, amount, fee }))
+            }
+            Fault::DoubleSpend { attacker, attempt } => self.actions.push(Action::DoubleSpend(attacker, attempt)),
+            _ => {}
+        }
+        let links = fault.new_links(self.count);
+        for pair in links.iter().flat_map(|&(from, to)| [(from, to), (to, from)]) {
+            self.default_links.entry(pair).or_insert(self.edits.added_links);
+            self.linked.insert(pair);
+            self.edits.removed_links.remove(&pair);
+        }
+        self.update_network(fault.changes_links());
+        // After the start of a new node, and after the end of a cut.
+        self.actions.extend(links.iter().map(|(from, to)| Action::Connect(*from, *to)));
+        self.edits.links.extend(links);
+        if let Fault::Remove(nodes) = fault {
+            self.actions.extend(nodes.iter(self.count).map(Action::Removed));
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Double spends, and the waiting times of payments by their fees.
+
+use super::*;
+use crate::preset::DoubleSpend;
+
+/// n0 attacks n1 with this share of the hash power.
+fn attack(power: &str, keys: &str, duration: &str) -> Run {
+    let text = format!(
+        r#"
+title = "Attack"
+about = "For tests."
+seed = 1
+duration = "{duration}"
+topology.kind = "mesh"
+chain.constant_difficulty = true
+adversary = [{{ nodes = "n0", behavior = "double-spend", victim = "n1", amount = 0.01, {keys} }}]
+
+[nodes]
+profile = "public"
+mining = {{ nodes = "all", block_time = "4s", tries_per_second = 10 }}
+group = [{{ name = "attacker", count = 1, hash_power = "{power}" }}, {{ name = "others", count = 2 }}]
+"#
+    );
+    simulate(&text, 1, Speed::FULL, Vec::new())
+}
+
+fn attempts_and_successes(run: &Run) -> (u64, u64) {
+    let spends = &run.checker.facts().double_spends;
+    (spends.attempts, spends.successes)
+}
+
+#[test]
+fn majority_takes_every_payment_back_after_its_confirmations() {
+    let run = attack("75%", "confirmations = 4, attempts = 5, wait = \"10ms\"", "16m");
+    assert_eq!(attempts_and_successes(&run), (5, 5));
+    let depths = run.events.iter().filter(|event| event.node == 1).filter_map(|event| match event.event {
+        Event::Reorg { depth, .. } => Some(depth),
+        _ => None,
+    });
+    assert_eq!(depths.filter(|depth| *depth >= 4).count(), 5);
+    assert!(run.outcome.tips.is_agreed_at(1) && !run.checker.facts().event_counts().contains_key("banned"));
+}
+
+#[test]
+fn weak_attacker_gives_up_and_returns_to_the_public_chain() {
+    let run = attack("5%", "confirmations = 6, attempts = 3, give_up = 4", "24m");
+    assert_eq!(attempts_and_successes(&run), (3, 0));
+    let heights: Vec<u64> = run.checker.facts().heights().collect();
+    assert!(heights[0].abs_diff(heights[1]) <= 1, "{heights:?}");
+}
+
+#[test]
+fn attacker_succeeds_about_as_often_as_the_formula_says() {
+    // Exactly 60%. `scripts/validate` has the long measurements.
+    let (attempts, successes) = attempts_and_successes(&attack("30%", "attempts = 100, give_up = 8", "2h"));
+    assert!(attempts == 100 && (48..=72).contains(&successes), "{successes} of {attempts}");
+}
+
+#[test]
+fn honest_miner_attacks_once_on_command() {
+    let faults =
+        [Fault::HashPower { share: 900_000, node: 0 }, Fault::DoubleSpend { attacker: 0, attempt: DoubleSpend::against(2) }];
+    let run = simulate(&quiet(), 7, Speed::FULL, faults.map(|fault| UserCommand::inject(fault, None)).into());
+    assert_eq!(attempts_and_successes(&run), (1, 1), "{:?}", run.observer.notices());
+    assert!(run.outcome.tips.is_agreed_at(10));
+}
+
+#[test]
+fn low_fees_wait_only_while_blocks_are_full() {
+    let waits = |room: u32| {
+        let more = format!(
+            "chain.max_transactions = {room}\ntraffic = {{ transactions_per_second = 4.5, min_fee = 0.01, max_fee = 1 }}"
+        );
+        let text = format!("{more}\n{}", quiet().replace("count = 4", "count = 24").replace("40s", "2m").replace("20ms", "1ms"));
+        let run = simulate(&text, 7, Speed::FULL, Vec::new());
+        let waits = &run.checker.facts().fee_waits;
+        waits.of_low_fees().unwrap().div_duration_f64(waits.of_high_fees().unwrap())
+    };
+    let (full, empty) = (waits(5), waits(1_000));
+    assert!(full > 2.0 && empty < 1.5, "{full}, {empty}");
+}

@@ -1,0 +1,141 @@
+//! Chooses the links that the topology shows, and draws them as lines.
+
+use super::Metric;
+use crate::app::state::RenderContext;
+use crate::widgets::dots::Dots;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{Link, LinkEnd};
+use rumormill_scenario::values::format;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use strum::VariantArray;
+
+/// Share of the busiest link's rate from which a link is drawn as busy, in percent.
+const BUSY_SHARE: u64 = 75;
+/// Minimum rate of a busy link, in bytes per second.
+const BUSY_RATE: u64 = 10_000;
+/// A slow link has at least this latency, and more than twice that of the usual link.
+const SLOW: Duration = Duration::from_millis(25);
+/// With more links, their labels would overlap.
+pub(super) const MAX_LABELS: usize = 24;
+/// With more, only the links of the selected node are drawn, and one between each two groups.
+pub(super) const MAX_LINKS: usize = 60;
+
+/// Later kinds are drawn over earlier ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
+pub(super) enum Kind {
+    Slow,
+    Normal,
+    /// It leads to an adversary.
+    Hostile,
+    Busy,
+    Cut,
+    Selected,
+}
+
+impl Kind {
+    pub fn style(self, ctx: &RenderContext<'_>) -> Style {
+        match self {
+            // During a fork, the colors are for the branches.
+            Self::Slow | Self::Normal if ctx.ui.summary.has_fork => ctx.theme.border,
+            Self::Slow | Self::Normal => ctx.theme.link,
+            Self::Busy => ctx.theme.hot,
+            Self::Hostile | Self::Cut => ctx.theme.bad,
+            Self::Selected => ctx.theme.title,
+        }
+    }
+}
+
+pub(super) struct DrawnLink {
+    /// Positions of two nodes or external peers.
+    pub ends: (usize, usize),
+    pub kind: Kind,
+    pub label: Option<String>,
+}
+
+/// The links to draw. While the sides of a partition are apart, a line between them stands for the cut links.
+pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: bool) -> Vec<DrawnLink> {
+    let (snapshot, selected) = (ctx.snapshot, ctx.ui.node);
+    let has_labels = snapshot.links.len() <= MAX_LABELS;
+    let max_rate = snapshot.links.iter().map(|link| link.rate).max().unwrap_or(0);
+    let mut latencies: Vec<Duration> = snapshot.links.iter().filter_map(latency).collect();
+    latencies.sort_unstable();
+    let slow = latencies.get(latencies.len() / 2).map_or(SLOW, |usual| usual.saturating_mul(2).max(SLOW));
+    let in_transit = ctx.ui.spread.in_transit();
+    let mut joined_groups = BTreeSet::new();
+    let mut is_drawn = |link: &Link, ends: (usize, usize)| {
+        let is_between = |from: u32, to: u32| (link.from, link.to) == (from.min(to), LinkEnd::Node(from.max(to)));
+        // All members of a class report to the dashboard, n0. That would hide how they are linked.
+        let is_report = snapshot.ranking.is_some() && link.from == 0;
+        let [first, second] = [ends.0, ends.1].map(|end| snapshot.nodes.get(end).and_then(|node| node.group.as_deref()));
+        snapshot.layout.is_grouped && first != second && joined_groups.insert((first.min(second), first.max(second)))
+            || snapshot.links.len() <= MAX_LINKS && !is_report
+            || link.from == selected
+            || link.to == LinkEnd::Node(selected)
+            || in_transit.iter().any(|(from, to, _)| is_between(*from, *to))
+    };
+    let drawn = |link: &Link| {
+        let ends = ends(ctx, link).filter(|ends| !(link.cut && are_sides_apart) && is_drawn(link, *ends))?;
+        let is_hostile = |end: usize| snapshot.nodes.get(end).is_some_and(|node| node.adversary.is_some());
+        let kind = match ctx.ui.link_to {
+            Some(to) if (link.from, link.to) == (selected.min(to), LinkEnd::Node(selected.max(to))) => Kind::Selected,
+            _ if link.cut => Kind::Cut,
+            _ if link.rate >= BUSY_RATE && link.rate.saturating_mul(100) >= max_rate.saturating_mul(BUSY_SHARE) => Kind::Busy,
+            _ if is_hostile(ends.0) != is_hostile(ends.1) => Kind::Hostile,
+            _ if latency(link).is_some_and(|latency| latency > slow) => Kind::Slow,
+            _ => Kind::Normal,
+        };
+        let label = match metric {
+            Metric::Bandwidth if has_labels && !link.cut => Some(format::rate(link.rate)),
+            Metric::Rtt if has_labels && !link.cut => link.rtt.map(format::millis),
+            _ => None,
+        };
+        Some(DrawnLink { ends, kind, label })
+    };
+    snapshot.links.iter().filter_map(drawn).collect()
+}
+
+/// As configured, because that keeps still, or else as measured.
+fn latency(link: &Link) -> Option<Duration> {
+    link.configured.map(|(there, back)| there.latency.max(back.latency)).or(link.rtt.map(|rtt| rtt / 2))
+}
+
+/// Positions of the ends of a link among all points.
+fn ends(ctx: &RenderContext<'_>, link: &Link) -> Option<(usize, usize)> {
+    let to = match link.to {
+        LinkEnd::Node(index) => ctx.snapshot.position(index)?,
+        LinkEnd::ExternalPeer(position) => ctx.snapshot.nodes.len() + position as usize,
+    };
+    Some((ctx.snapshot.position(link.from)?, to))
+}
+
+/// Draws the links between these cells.
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], cell: impl Fn(usize) -> (u16, u16)) {
+    let mut dots = Dots::new(area);
+    for link in links {
+        draw_line(&mut dots, area, cell(link.ends.0), cell(link.ends.1), link.kind);
+    }
+    let styles: Vec<Style> = Kind::VARIANTS.iter().map(|kind| kind.style(ctx)).collect();
+    dots.paint(ctx.buf, ctx.glyphs.set, |rank| styles[usize::from(rank)]);
+}
+
+fn draw_line(dots: &mut Dots, area: Rect, from: (u16, u16), to: (u16, u16), kind: Kind) {
+    let dot = |(x, y): (u16, u16)| (i32::from(x.saturating_sub(area.x)) * 2, i32::from(y.saturating_sub(area.y)) * 4 + 1);
+    let (from, to) = (dot(from), dot(to));
+    let is_flat = (to.0 - from.0).abs() > (to.1 - from.1).abs();
+    // A cut link omits every other cell, and a slow one has every third dot.
+    let keep = |x: i32, y: i32| match (kind, is_flat) {
+        (Kind::Cut, true) => x / 2 % 2 == 0,
+        (Kind::Cut, false) => y / 4 % 2 == 0,
+        (Kind::Slow, true) => x % 3 == 0,
+        (Kind::Slow, false) => y % 3 == 0,
+        _ => true,
+    };
+    dots.line(from, to, kind as u8, keep);
+    if matches!(kind, Kind::Busy | Kind::Selected) {
+        // Twice as thick, so that it differs without colors.
+        let beside = |(x, y): (i32, i32)| if is_flat { (x, y + 1) } else { (x + 1, y) };
+        dots.line(beside(from), beside(to), kind as u8, keep);
+    }
+}

@@ -1,0 +1,188 @@
+//! The network as a drawing: the nodes at their places, their links as lines, and the copies of a block on their way.
+
+mod legend;
+mod links;
+mod places;
+
+pub(super) use legend::draw_states;
+
+use super::cells::{self, CellContent};
+use crate::app::state::{Condition, Hit, RenderContext};
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
+use links::{DrawnLink, MAX_LABELS, MAX_LINKS};
+use places::{Place, Places};
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{Layout, Node};
+use std::collections::BTreeMap;
+use strum::{IntoStaticStr, VariantArray};
+
+/// The labels of links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case", const_into_str)]
+enum Metric {
+    Off,
+    Bandwidth,
+    Rtt,
+}
+
+/// Rows of the frame and the legend.
+const OTHER_ROWS: u16 = 4;
+/// Columns of the frame and a gap.
+const OTHER_COLUMNS: u16 = 3;
+/// The smallest area in which links can be followed.
+const MIN_DRAWING: (u16, u16) = (12, 4);
+
+/// The network, and what is shown about its links or nodes.
+#[derive(Default)]
+pub(crate) struct Topology {
+    /// Position in [`Metric::VARIANTS`], and in [`CellContent::VARIANTS`].
+    metric: usize,
+}
+
+impl Topology {
+    pub fn next_metric(&mut self) {
+        self.metric = (self.metric + 1) % Metric::VARIANTS.len();
+    }
+
+    /// The width from which each node of a large network has a cell of its own.
+    pub fn cells_width(nodes: usize, height: u16) -> u16 {
+        let rows = usize::from(height.saturating_sub(OTHER_ROWS)).max(1);
+        u16::try_from(nodes.div_ceil(rows)).unwrap_or(u16::MAX).saturating_add(OTHER_COLUMNS)
+    }
+
+    pub fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let points = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
+        let rows = area.height.saturating_sub(OTHER_ROWS);
+        // Each side of an ellipse has room for one name in a row.
+        let most = if ctx.snapshot.layout.is_empty() { usize::from(rows) * 2 } else { usize::MAX };
+        if points > most.min(Layout::MAX_NODES) || area.width < MIN_DRAWING.0 || rows < MIN_DRAWING.1 {
+            cells::draw(ctx, area, CellContent::VARIANTS[self.metric]);
+        } else {
+            draw_network(ctx, area, Metric::VARIANTS[self.metric]);
+        }
+    }
+}
+
+fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric) {
+    let (theme, snapshot, spread) = (ctx.theme, ctx.snapshot, &ctx.ui.spread);
+    let note = match metric {
+        _ if let Some(title) = spread.title(&snapshot.clock) => title,
+        Metric::Bandwidth | Metric::Rtt if snapshot.links.len() > MAX_LABELS => "too many links to label".to_owned(),
+        _ => format!("m metric: {}", metric.into_str()),
+    };
+    let inside = ctx.frame(area, "Topology", &note);
+    let (drawing, legend) = layout::bottom(inside, if inside.height >= 12 { 2 } else { 1 });
+    let is_grouped = snapshot.layout.is_grouped;
+    let names = snapshot.nodes.iter().map(|node| &node.name).chain(snapshot.external_peers.iter().map(|peer| &peer.name));
+    // In a group, only the group has a name, in the row above it.
+    let columns = |name: &String| if is_grouped { 0 } else { width(name).min(usize::from(drawing.width) / 4) as u16 + 1 };
+    let columns: Vec<u16> = names.map(columns).collect();
+    let Places { places, dividers } =
+        Places::new(snapshot, &ctx.ui.summary.sides, layout::top(drawing, is_grouped.into()).1, &columns);
+
+    let links = links::choose(ctx, metric, !dividers.is_empty());
+    links::draw(ctx, drawing, &links, |end| places[end].cell);
+    for (x, row) in dividers.iter().flat_map(|x| (0..drawing.height).map(move |row| (*x, row))) {
+        let symbol = ctx.glyphs.set.choose("╏", "#");
+        ctx.line(Rect::new(x, drawing.y + row, 1, 1).intersection(drawing)).put(symbol, theme.bad);
+    }
+    draw_labels(ctx, drawing, &links, &places);
+    if is_grouped {
+        draw_groups(ctx, drawing, &places);
+    }
+    for (from, to, share) in spread.in_transit() {
+        let Some((from, to)) = snapshot.position(from).zip(snapshot.position(to)) else { continue };
+        // Beside the nodes, which are drawn later.
+        let (cell, symbol) = (between(places[from].cell, places[to].cell, 0.08 + 0.84 * share), ctx.glyphs.message);
+        ctx.line(cell).put(symbol, theme.title);
+    }
+    for (peer, place) in snapshot.external_peers.iter().zip(&places[snapshot.nodes.len()..]) {
+        draw_point(ctx, drawing, place, (ctx.glyphs.external_peer, theme.accent), (&peer.name, theme.text));
+    }
+    snapshot.nodes.iter().zip(&places).for_each(|(node, place)| draw_node(ctx, drawing, node, place));
+
+    draw_states(ctx, legend);
+    let link = if snapshot.links.len() <= MAX_LINKS {
+        "link".to_owned()
+    } else {
+        format!("link of {}", snapshot.node_name(ctx.ui.node))
+    };
+    legend::draw_links(ctx, layout::row(legend, 1), &links, &link);
+}
+
+fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place) {
+    let (theme, condition) = (ctx.theme, ctx.condition(node));
+    let (symbol, _, style) = ctx.describe(condition);
+    let symbol = match condition {
+        Condition::Branch(branch) => theme.branch(branch).0,
+        _ if node.is_running() && node.adversary.is_none() && ctx.ui.spread.has_arrived(node.index) == Some(false) => {
+            ctx.glyphs.starting
+        }
+        _ => symbol,
+    };
+    let style = if symbol == ctx.glyphs.starting { theme.label } else { style };
+    let name_style = if ctx.ui.marked.contains(&node.index) { theme.warn.underlined() } else { theme.text };
+    let label = draw_point(ctx, area, place, (symbol, style), (&node.name, name_style));
+    if node.index == ctx.ui.node && ctx.snapshot.nodes.len() > 1 {
+        ctx.highlight(label);
+    }
+    ctx.hit(label, Hit::Node(node.index));
+}
+
+/// Draws a symbol, and its name if it has room for one. Returns their area.
+fn draw_point(ctx: &mut RenderContext<'_>, area: Rect, place: &Place, symbol: (&str, Style), name: (&str, Style)) -> Rect {
+    let (label, columns) = (place.label.intersection(area), usize::from(place.label.width).saturating_sub(2));
+    ctx.clear(label);
+    let mut writer = ctx.line(label);
+    if place.label.x < place.cell.0 {
+        writer.right(columns, name.0, name.1).skip(1).put(symbol.0, symbol.1);
+    } else {
+        writer.put(symbol.0, symbol.1).skip(1).left(columns, name.0, name.1);
+    }
+    label
+}
+
+/// Writes the name of each group above its nodes.
+fn draw_groups(ctx: &mut RenderContext<'_>, area: Rect, places: &[Place]) {
+    let mut groups: BTreeMap<&str, Rect> = BTreeMap::new();
+    for (group, place) in ctx.snapshot.nodes.iter().zip(places).filter_map(|(node, place)| Some((node.group.as_deref()?, place)))
+    {
+        groups.entry(group).and_modify(|all| *all = all.union(place.label)).or_insert(place.label);
+    }
+    for (name, all) in groups {
+        let (above, style) = (Rect::new(all.x + all.width / 2, all.y.saturating_sub(1), 1, 1), ctx.theme.title);
+        ctx.line(label_area(area, above, width(name) as u16)).put(name, style);
+    }
+}
+
+/// Writes the label of each link near its middle. Without a free place, it is left out.
+fn draw_labels(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], places: &[Place]) {
+    let mut taken: Vec<Rect> = places.iter().map(|place| place.label).collect();
+    for (label, (from, to)) in links.iter().filter_map(|link| Some((link.label.as_ref()?, link.ends))) {
+        let place = |share| label_area(area, between(places[from].cell, places[to].cell, share), width(label) as u16);
+        let is_free = |place: &Rect| {
+            let with_gap = Rect { x: place.x.saturating_sub(1), width: place.width + 2, ..*place };
+            taken.iter().all(|other| !other.intersects(with_gap))
+        };
+        if let Some(place) = [0.5, 0.38, 0.62, 0.26, 0.74].map(place).into_iter().find(is_free) {
+            let style = ctx.theme.text;
+            ctx.line(place).put(label, style);
+            taken.push(place);
+        }
+    }
+}
+
+/// The cell at a share of the way from one cell to another.
+fn between(from: (u16, u16), to: (u16, u16), share: f64) -> Rect {
+    let x = f64::from(from.0) + (f64::from(to.0) - f64::from(from.0)) * share;
+    let y = f64::from(from.1) + (f64::from(to.1) - f64::from(from.1)) * share;
+    Rect::new(x.round() as u16, y.round() as u16, 1, 1)
+}
+
+/// The area of a label around a cell.
+fn label_area(area: Rect, middle: Rect, columns: u16) -> Rect {
+    let x = middle.x.saturating_sub(columns / 2).min(area.right().saturating_sub(columns)).max(area.x);
+    Rect { x, width: columns, ..middle }.intersection(area)
+}

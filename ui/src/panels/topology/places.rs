@@ -1,0 +1,133 @@
+//! Finds a cell of the screen for each node: from the layout of the run or on an ellipse, and apart for the sides of a partition.
+
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::{Layout, Snapshot};
+use std::f64::consts::TAU;
+
+/// How far a node may move from its place to find room for its label, in rows and columns. The nearest come first.
+const ROWS: [i32; 5] = [0, 1, -1, 2, -2];
+const COLUMNS: [i32; 9] = [0, 1, -1, 2, -2, 3, -3, 5, -5];
+/// More sides would be too narrow.
+const MAX_SIDES: usize = 4;
+/// Columns between the nodes of two sides.
+const DIVIDE: u16 = 3;
+
+/// Shares of the width and the height.
+type Point = (f64, f64);
+
+/// Where a node is drawn.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Place {
+    /// The cell of its symbol, where its links end.
+    pub cell: (u16, u16),
+    /// The symbol together with the name.
+    pub label: Rect,
+}
+
+pub(super) struct Places {
+    /// Those of the nodes, and then those of the external peers.
+    pub places: Vec<Place>,
+    /// The columns between the sides of a partition.
+    pub dividers: Vec<u16>,
+}
+
+impl Places {
+    /// `names` are the columns of each name. They are left out if not all of them find room.
+    pub fn new(snapshot: &Snapshot, sides: &[Vec<u32>], area: Rect, names: &[u16]) -> Self {
+        let points = points(snapshot);
+        let sides = if sides.len() <= MAX_SIDES { sides } else { &[] };
+        // What is on no side, such as a node that is down, goes with the first one.
+        let side_of = |position: usize| {
+            sides.iter().position(|side| snapshot.nodes.get(position).is_some_and(|node| side.contains(&node.index)))
+        };
+        let members = |side: usize| (0..points.len()).filter(|position| side_of(*position).unwrap_or(0) == side).collect();
+        let members: Vec<Vec<usize>> = (0..sides.len().max(1)).map(members).collect();
+        let bands = bands(area, &members);
+        let place_all = |names: &[u16]| {
+            let (mut places, mut all_fit) = (vec![Place { cell: (area.x, area.y), label: Rect::ZERO }; points.len()], true);
+            for (members, band) in members.iter().zip(&bands) {
+                all_fit &= place_side(&points, members, *band, names, snapshot.layout.is_empty(), &mut places);
+            }
+            (places, all_fit)
+        };
+        let (places, all_fit) = place_all(names);
+        let places = if all_fit { places } else { place_all(&vec![0; names.len()]).0 };
+        Self { places, dividers: bands.iter().skip(1).map(|band| band.x.saturating_sub(DIVIDE.div_ceil(2))).collect() }
+    }
+}
+
+/// The places of the nodes and the external peers, whatever the size of the screen.
+fn points(snapshot: &Snapshot) -> Vec<Point> {
+    let count = snapshot.nodes.len() + snapshot.external_peers.len();
+    let on_circle = |position: usize, count: usize| {
+        let (sine, cosine) = (TAU * (position as f64 + 0.5) / count as f64).sin_cos();
+        (0.5 + sine / 2.0, 0.5 - cosine / 2.0)
+    };
+    let share = |at: u16| f64::from(at.min(Layout::SIZE)) / f64::from(Layout::SIZE);
+    let planned = |node: u32| snapshot.layout.places.get(node as usize).map(|(column, row)| (share(*column), share(*row)));
+    let point = |position: usize| match snapshot.nodes.get(position) {
+        // A single node is between its peers.
+        Some(_) if snapshot.nodes.len() == 1 && snapshot.layout.is_empty() => (0.5, 0.5),
+        None if snapshot.nodes.len() == 1 => on_circle(position - 1, count - 1),
+        _ if snapshot.layout.is_empty() => on_circle(position, count),
+        Some(node) if let Some(point) = planned(node.index) => point,
+        // The layout does not know nodes that came later. They begin in a corner, and then find room beside it.
+        _ => [(1.0, 1.0), (0.0, 1.0), (1.0, 0.0), (0.0, 0.0)][position % 4],
+    };
+    (0..count).map(point).collect()
+}
+
+/// Divides the width among the sides, by their numbers of nodes.
+fn bands(area: Rect, sides: &[Vec<usize>]) -> Vec<Rect> {
+    // A single node needs room for its name too.
+    let weight = |side: &Vec<usize>| side.len() as u32 + 2;
+    let room = u32::from(area.width.saturating_sub(DIVIDE * (sides.len() as u16 - 1)));
+    let (all, mut x) = (sides.iter().map(weight).sum::<u32>(), area.x);
+    let band = |side| {
+        let band = Rect { x, width: (room * weight(side) / all) as u16, ..area };
+        x = band.right().saturating_add(DIVIDE);
+        band
+    };
+    sides.iter().map(band).collect()
+}
+
+/// Stretches some points over an area, and moves each to the nearest cell with room for its label. Returns whether all have room.
+/// On an ellipse, names are on the outside.
+fn place_side(points: &[Point], members: &[usize], area: Rect, names: &[u16], is_ellipse: bool, places: &mut [Place]) -> bool {
+    let longest = members.iter().map(|member| names[*member]).max().unwrap_or(0);
+    let margins = (if is_ellipse { longest + 1 } else { 1 }, longest + 1);
+    let room = area.width.saturating_sub(margins.0 + margins.1 + 1);
+    // A cell is twice as high as wide, and a flat ellipse is hard to follow.
+    let width = if is_ellipse { room.min(area.height.saturating_mul(3)) } else { room };
+    let scale = |axis: fn(&Point) -> f64, start: u16, length: u16| {
+        let values = members.iter().map(|member| axis(&points[*member]));
+        let (low, high) = values.fold((f64::MAX, f64::MIN), |(low, high), at| (low.min(at), high.max(at)));
+        move |point: &Point| {
+            let share = if high - low < 1e-6 { 0.5 } else { (axis(point) - low) / (high - low) };
+            (i32::from(start) + (share * f64::from(length)).round() as i32, share)
+        }
+    };
+    let column = scale(|point| point.0, area.x.saturating_add(margins.0 + (room - width) / 2), width);
+    let row = scale(|point| point.1, area.y, area.height.saturating_sub(1));
+    let mut taken: Vec<Rect> = Vec::new();
+    let mut all_fit = true;
+    for &member in members {
+        let ((x, share), (y, _), name) = (column(&points[member]), row(&points[member]), names[member]);
+        let moved = |(right, down): (i32, i32)| {
+            let cell = (u16::try_from(x + right).ok()?, u16::try_from(y + down).ok()?);
+            let left = if is_ellipse && share < 0.5 { cell.0.checked_sub(name)? } else { cell.0 };
+            Some(Place { cell, label: Rect::new(left, cell.1, name + 1, 1) })
+        };
+        let is_free = |Place { label, .. }: &Place| {
+            let with_gaps = Rect { x: label.x.saturating_sub(1), width: label.width + 2, ..*label };
+            label.intersection(area) == *label && taken.iter().all(|other| !other.intersects(with_gaps))
+        };
+        let free = ROWS.into_iter().flat_map(|down| COLUMNS.map(|right| (right, down))).filter_map(moved).find(is_free);
+        all_fit &= free.is_some();
+        if let Some(place) = free.or_else(|| moved((0, 0))) {
+            taken.push(place.label);
+            places[member] = place;
+        }
+    }
+    all_fit
+}
