@@ -2,8 +2,8 @@
 """Records demo.gif and docs/chain.png: a payment is confirmed, a cluster splits, two branches grow, and one of them is dropped when it heals.
 
 Run it in the repository after a change of the dashboard: python3 docs/demo.py
-It needs cargo, and on Debian and Ubuntu it installs what else is missing. The run has a fixed seed and repeats exactly; only the
-frames at which the keys arrive can differ.
+It needs cargo, and on Debian and Ubuntu it installs what else is missing. The run has a fixed seed and repeats, but the
+moment of the typed payment changes the blocks after it.
 """
 import fcntl
 import os
@@ -30,7 +30,7 @@ COLORS = [
 ]  # fmt: skip
 # What the user types, and the seconds until the next keys. The preset tells its story and pauses twice, until P.
 SCRIPT = [
-    ("", 3),
+    ("", 4),
     (":pay n7 12.50\r", 5),
     ("+", 3),
     ("P+", 7),

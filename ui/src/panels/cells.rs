@@ -172,6 +172,7 @@ fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent, no
             for ((digit, style), count) in waves {
                 writer.skip(2).put(digit, style).put(&format!(":{}", format::exact(count)), theme.label);
             }
+            writer.skip(2);
         }
         CellContent::State => {
             writer.put("peers", theme.label.add_modifier(Modifier::UNDERLINED)).put(&format!(" of {selected}  "), theme.label);

@@ -124,6 +124,17 @@ fn seek_bar_keeps_its_length() {
 }
 
 #[test]
+fn last_stream_has_its_cards_at_every_height() {
+    let mut snapshot = snapshots::cluster(6, snapshots::TICK);
+    snapshot.chain.iter_mut().for_each(|block| block.stream = 2);
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    for height in 30..45 {
+        let shown = text(&drawn(&mut app, 100, height));
+        assert!(shown.contains("╭ 12011 ") || shown.contains("[12011 "), "{shown}");
+    }
+}
+
+#[test]
 fn transactions_do_not_displace_blocks() {
     for (width, height) in [(130, 40), (100, 30), (80, 24)] {
         let mut app = app();

@@ -46,6 +46,11 @@ impl<'a> Window<'a> {
         let is_shown = |block: &ChainBlock| block.height >= self.first || block.stream > 0 || is_branch_tip(block);
         self.placed().filter(|(block, _)| is_shown(block)).map(|(_, lane)| lane as u16 + 1).max().unwrap_or(1)
     }
+
+    /// The number of lanes that must be visible: a third branch can be left out, but not a stream.
+    fn required_lanes(&self) -> u16 {
+        if self.blocks.iter().any(|block| block.stream > 0) { self.lane_count() } else { self.lane_count().min(2) }
+    }
 }
 
 fn is_branch_tip(block: &ChainBlock) -> bool {
@@ -55,15 +60,16 @@ fn is_branch_tip(block: &ChainBlock) -> bool {
 /// The rows that the panel needs, of at most `most`.
 pub(crate) fn height(ctx: &RenderContext<'_>, width: u16, most: u16) -> u16 {
     let size = Size::of(ctx.buf.area);
-    let (lanes, room) = (Window::new(&ctx.snapshot.chain, width).lane_count(), most.saturating_sub(size.border_rows()));
+    let window = Window::new(&ctx.snapshot.chain, width);
+    let (lanes, room) = (window.lane_count(), most.saturating_sub(size.border_rows()));
     let fitting = if size == Size::Full { lanes.min(room / ROWS) } else { 0 };
-    size.border_rows() + if fitting >= lanes.min(2) { fitting * ROWS } else { lanes.min(room).max(1) }
+    size.border_rows() + if fitting >= window.required_lanes() { fitting * ROWS } else { lanes.min(room).max(1) }
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let inside = ctx.frame(area, "Chain", &note(ctx));
     let window = Window::new(&ctx.snapshot.chain, area.width);
-    let rows = if inside.height >= window.lane_count().min(2) * ROWS && Size::of(ctx.buf.area) == Size::Full { ROWS } else { 1 };
+    let rows = if inside.height >= window.required_lanes() * ROWS && Size::of(ctx.buf.area) == Size::Full { ROWS } else { 1 };
     let place = |height: u64, lane: usize| {
         let column = u16::try_from(height.checked_sub(window.first)?).ok()?;
         let x = inside.x.checked_add(column.checked_mul(CARD + GAP)?)?.checked_add(GAP)?;
