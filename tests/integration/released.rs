@@ -236,7 +236,9 @@ fn presets_are_valid() {
         let Ok(presets) = fs::read_dir(release.unwrap().path().join("presets")) else { continue };
         for path in presets.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|it| it == "toml")) {
             let preset = Preset::find(path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
-            assert_eq!(preset.warnings, Vec::<String>::new(), "{}", path.display());
+            // Releases did not warn of values that only some links of a network have.
+            let warnings: Vec<_> = preset.warnings.iter().filter(|warning| !warning.contains("links has no")).collect();
+            assert!(warnings.is_empty(), "{}: {warnings:?}", path.display());
             assert!(Plan::new(&preset).default_duration() > Duration::ZERO, "{}", path.display());
             read += 1;
         }

@@ -213,7 +213,7 @@ impl Reader<'_, '_> {
                     self.mistake(span, "a node cannot be linked to itself", label);
                 }
             }
-            Topology::File { file, .. } => self.check_network_file(file, seek_peers, table),
+            Topology::File { file, .. } => self.check_network_file(topology, file, seek_peers, table),
             _ => {}
         }
         let max_links = topology.max_links(count) + additional.iter().map(|links| links.max_links(count)).sum::<u64>();

@@ -10,7 +10,7 @@ use super::{
     Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, Scene, TimedFault, TimelineEntry, Trigger,
 };
 use crate::limits::*;
-use crate::topology::{AdditionalLinks, NetworkFile, Topology, TopologyTable};
+use crate::topology::{AdditionalLinks, Topology, TopologyTable};
 use crate::values::units::{UNLIMITED, bandwidth_limit, duration, share, size};
 use crate::values::{LinkChange, Selection, Speed};
 use rand::rngs::ChaCha8Rng;
@@ -473,7 +473,7 @@ impl Preset {
         let latency = all_links.iter().map(|conditions| conditions.latency).max().unwrap_or_default();
         let jitter = all_links.iter().map(|conditions| conditions.jitter).max().unwrap_or_default();
         let spread = self.links.spread.unwrap_or_default().saturating_mul(self.links.distribution.largest());
-        let measured = self.topology.file().map_or(Duration::ZERO, NetworkFile::longest_delay);
+        let measured = self.topology.longest_delay();
         latency.saturating_add(jitter).saturating_add(spread).max(measured).saturating_mul(2)
     }
 

@@ -5,7 +5,8 @@ use super::document::SpannedValue;
 use super::link_table::LinkTable;
 use super::read::{Reader, key_span};
 use crate::topology::formats::{self, Conditions, Link, Network};
-use crate::topology::{Layout, NetworkFile, components};
+use crate::topology::{Layout, NetworkFile, Topology, components};
+use crate::values::format;
 use crate::values::toml_errors::Diagnostic;
 use crate::values::units::UNLIMITED;
 use rumormill_node::link::{LinkConditions, MILLION};
@@ -52,6 +53,7 @@ impl Preset {
             hash_power: self.hash_rate(index).map(|rate| rate as f64),
             upload: self.settings(index).bandwidth.or(self.relay.bandwidth).filter(|rate| *rate != UNLIMITED),
             download: self.settings(index).download.filter(|rate| *rate != UNLIMITED),
+            place: None,
         };
         let links = self.edges().into_iter().map(|(a, b)| Link { ends: (a, b), there: conditions(a, b), back: conditions(b, a) });
         Network { nodes: (0..self.nodes.count).map(node).collect(), links: links.collect(), unused: Vec::new() }
@@ -77,9 +79,48 @@ fn look_alikes<'n>(names: impl Iterator<Item = &'n str> + Clone) -> Option<[&'n 
     })
 }
 
+/// Two names that differ only in case.
+fn case_twins<'n>(mut names: impl Iterator<Item = &'n str>) -> Option<[&'n str; 2]> {
+    let mut seen = HashMap::new();
+    names.find_map(|name| seen.insert(name.to_lowercase(), name).filter(|other| *other != name).map(|other| [other, name]))
+}
+
+/// Warnings about values that only some nodes or links have. The others fall back to a default, which is easy to miss.
+fn missing_values(topology: &Topology, file: &NetworkFile) -> Vec<(String, &'static str)> {
+    let Network { nodes, links, .. } = file.network();
+    let name = |node: u32| &nodes[node as usize].name;
+    let describe = |what: &str, noun: &str, all: usize, mut missing: Box<dyn Iterator<Item = String> + '_>| {
+        let example = missing.next()?;
+        let count = 1 + missing.count();
+        let have = if count == 1 { "has" } else { "have" };
+        (count < all).then(|| {
+            format!("{} of {} {noun} {have} no {what}, such as {example}", format::exact(count as u64), format::exact(all as u64))
+        })
+    };
+    let of_links = |what, has: &dyn Fn(&Link, Conditions) -> bool| {
+        let missing = links.iter().filter(|link| !has(link, link.there) || !has(link, link.back));
+        let examples = missing.map(|link| format!("{} to {}", name(link.ends.0), name(link.ends.1)));
+        Some((describe(what, "links", links.len(), Box::new(examples))?, "they get the value in [links], or else none"))
+    };
+    let of_nodes = |what, has: fn(&formats::Node) -> bool, default| {
+        let examples = nodes.iter().filter(|node| !has(node)).map(|node| node.name.clone());
+        Some((describe(what, "nodes", nodes.len(), Box::new(examples))?, default))
+    };
+    let warnings = [
+        of_links("latency", &|link, way| way.latency.is_some() || topology.latency(link.ends.0, link.ends.1).is_some()),
+        of_links("jitter", &|_, way| way.jitter.is_some()),
+        of_links("loss", &|_, way| way.loss.is_some()),
+        of_links("bandwidth", &|_, way| way.bandwidth.is_some()),
+        of_nodes("hash power", |node| node.hash_power.is_some(), "they do not mine"),
+        of_nodes("upload", |node| node.upload.is_some(), "they get `bandwidth` in [nodes], or else no limit"),
+        of_nodes("download", |node| node.download.is_some(), "they get `download` in [nodes], or else no limit"),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
 impl Reader<'_, '_> {
-    /// Warns of what a file contains without an effect.
-    pub fn check_network_file(&self, file: &NetworkFile, seek_peers: bool, table: &SpannedValue<'_>) {
+    /// Warns of what a file contains without an effect, and of what it lacks.
+    pub fn check_network_file(&self, topology: &Topology, file: &NetworkFile, seek_peers: bool, table: &SpannedValue<'_>) {
         let warn = |what: String, label: &str| {
             self.report.add(Diagnostic::new(key_span(table, "file"), what).label(label).warning());
         };
@@ -89,6 +130,27 @@ impl Reader<'_, '_> {
                 format!("the file has values that are not used: {}", unused.join(", ")),
                 "docs/network-files.md lists the names",
             );
+        }
+        file.warnings().iter().cloned().chain(missing_values(topology, file)).for_each(|(what, label)| warn(what, label));
+        let Network { nodes, links, .. } = file.network();
+        let has_latency = |link: &Link| link.there.latency.or(topology.latency(link.ends.0, link.ends.1)).is_some();
+        let has_default =
+            ["latency", "profile"].iter().any(|key| self.node("links").is_some_and(|all| all.get_ref().get(key).is_some()));
+        if !links.iter().any(has_latency) && !has_default {
+            let fix = match nodes.iter().any(|node| node.place.is_some()) {
+                true => "for latencies from the coordinates, set latency_per_km = \"5us\" in [topology]",
+                false => "add a column latency_ms, or set `latency` in [links]",
+            };
+            warn("no link of the file has a latency, so messages arrive at once".to_owned(), fix);
+        }
+        let regions = nodes.iter().filter_map(|node| node.region.as_deref());
+        for (twins, what) in [(case_twins(nodes.iter().map(|node| &*node.name)), "nodes"), (case_twins(regions), "regions")] {
+            if let Some([first, other]) = twins {
+                warn(
+                    format!("{first} and {other} are two {what}, whose names differ only in case"),
+                    "if they are one, write it in one way",
+                );
+            }
         }
         if let Some([first, other]) = look_alikes(file.network().nodes.iter().map(|node| &*node.name)) {
             warn(
@@ -153,7 +215,8 @@ mod tests {
         assert_eq!((preset.link(0, 1), preset.settings(0).download), (expected, Some(10_000_000)));
         assert_eq!(preset.link(2, 1).latency, Duration::from_millis(7));
         assert_eq!(preset.longest_round_trip(), Duration::from_millis(40));
-        assert_eq!(preset.warnings.len(), 0, "{:?}", preset.warnings);
+        let warnings = preset.warnings.join("\n");
+        assert!(warnings.contains("1 of 3 nodes has no hash power, such as eve") && !warnings.contains("links ha"), "{warnings}");
         // Only in a simulation, all peers together have the bandwidth of a download.
         let towards_ana = |preset: &Preset| preset.link(1, 0).bandwidth;
         assert_eq!(towards_ana(&preset), Some(100_000_000));
@@ -179,6 +242,37 @@ mod tests {
     }
 
     #[test]
+    fn missing_latencies_and_names_that_differ_in_case_are_warnings() {
+        let warnings = |network| read(network, "[nodes]").unwrap().warnings.join("\n");
+        for (network, expected) in [
+            ("source,target,latency_ms\na,b,11\na,c,n/a\nb,c,118", "1 of 3 links has no latency, such as a to c"),
+            ("source,target\na,b", "no link of the file has a latency"),
+            ("name,lat,lon\na,1,1\nb,2,2\nsource,target\na,b", "set latency_per_km"),
+            (
+                "source,target,latency_ms\nBerlin,b,5\nb,berlin,5",
+                "Berlin and berlin are two nodes, whose names differ only in case",
+            ),
+        ] {
+            assert!(warnings(network).contains(expected), "{}", warnings(network));
+        }
+        assert_eq!(warnings("source,target,latency_ms\na,b,11"), "");
+    }
+
+    #[test]
+    fn links_without_a_latency_get_one_from_their_length() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("network.csv");
+        let nodes = "name,latitude,longitude\nlondon,51.5074,-0.1278\nnew-york,40.7128,-74.006\nparis,48.8566,2.3522\n";
+        std::fs::write(&path, format!("{nodes}source,target,latency_ms\nlondon,new-york,\nlondon,paris,4")).unwrap();
+        let start = "title = \"T\"\nabout = \"A\"\nseed = 1\n[nodes]\n[topology]\nlatency_per_km = \"5us\"\n";
+        let preset = Preset::parse("mine", &format!("{start}file = {:?}", path.to_string_lossy())).unwrap();
+        // 5,570 km.
+        assert_eq!([preset.link(0, 1).latency, preset.link(0, 2).latency], [27_850, 4_000].map(Duration::from_micros));
+        assert_eq!((preset.longest_round_trip(), preset.warnings.len()), (Duration::from_micros(55_700), 0));
+        assert_eq!(Preset::parse("mine", &preset.to_toml()).unwrap(), preset);
+    }
+
+    #[test]
     fn hash_of_a_preset_depends_on_the_network_and_not_on_its_directory() {
         let hash = |network| preset_hash(&read(network, "[nodes]").unwrap());
         assert_eq!(hash("source,target,ms\na,b,5"), hash("source,target,ms\na,b,5"));
@@ -187,8 +281,12 @@ mod tests {
 
     #[test]
     fn names_in_two_unicode_forms_are_a_warning() {
-        let warnings =
-            |other: &str| read(&format!("source,target\ncaf\u{e9},b\nb,{other}"), "[nodes]").unwrap().warnings.join("\n");
+        let warnings = |other: &str| {
+            read(&format!("source,target\ncaf\u{e9},b\nb,{other}"), "[nodes]\n[links]\nlatency = \"5ms\"")
+                .unwrap()
+                .warnings
+                .join("\n")
+        };
         assert!(warnings("cafe\u{301}").contains("two Unicode forms"), "{}", warnings("cafe\u{301}"));
         assert_eq!(warnings("cafe") + &warnings("c\u{301}afe"), "");
     }
@@ -199,7 +297,7 @@ mod tests {
         let path = directory.path().join("network.csv");
         let warnings = |network: &str, hash: &str| {
             std::fs::write(&path, network).unwrap();
-            let start = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\n[nodes]\n[topology]\n";
+            let start = "title = \"T\"\nabout = \"A\"\nseed = 1\nengine = \"simulation\"\n[nodes]\n[links]\nprofile = \"lab\"\n[topology]\n";
             let preset = Preset::parse("mine", &format!("{start}file = {:?}\n{hash}", path.to_string_lossy())).unwrap();
             let saved = preset.to_toml().lines().find(|line| line.contains("sha256")).unwrap().to_owned();
             (preset.warnings.join("\n"), saved)
@@ -214,7 +312,7 @@ mod tests {
     fn rounded_hash_power_is_a_warning() {
         let warnings = |tries: u32| {
             let mining = format!("[nodes]\nmining = {{ nodes = \"all\", block_time = \"1s\", tries_per_second = {tries} }}\n");
-            read("id,name,hash_power\n1,ana,999\n2,bob,1\nsource,target\n1,2", &mining).unwrap().warnings.join("\n")
+            read("id,name,hash_power\n1,ana,999\n2,bob,1\nsource,target,latency\n1,2,5", &mining).unwrap().warnings.join("\n")
         };
         assert!(warnings(50).contains("bob should make 0.10 tries per second, and makes 1"), "{}", warnings(50));
         assert!(warnings(50).contains("set tries_per_second = 5000"), "{}", warnings(50));

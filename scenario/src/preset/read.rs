@@ -136,7 +136,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         let table: Option<TopologyTable> = self.read("topology");
         let (mut topology, additional_links) = table.map(|table| (table.topology, table.links)).unzip();
         let additional_links = additional_links.unwrap_or_default();
-        if let (Some(Topology::File { file, sha256 }), Some(network)) = (&mut topology, &self.network) {
+        if let (Some(Topology::File { file, sha256, .. }), Some(network)) = (&mut topology, &self.network) {
             file.clone_from(network);
             let (hash, table) = (network.hash().to_string(), self.node("topology"));
             if let (Some(expected), Some(table)) = (sha256.replace(hash.clone()), table)

@@ -1,7 +1,7 @@
 //! A topology that is read from a file: CSV, GraphML or GML.
 
 use super::Region;
-use super::formats::{self, Conditions, Link, Network};
+use super::formats::{self, Conditions, Link, Network, Remarks};
 use crate::values::{LinkChange, Selection};
 use rumormill_node::chain::Hash256;
 use rumormill_node::link::LinkConditions;
@@ -25,6 +25,7 @@ pub struct NetworkFile {
 #[derive(Debug, Default)]
 struct Content {
     network: Network,
+    remarks: Remarks,
     regions: Vec<Region>,
     /// The position of each node's region.
     region_of: Vec<Option<usize>>,
@@ -58,7 +59,7 @@ impl PartialEq for NetworkFile {
 impl Eq for NetworkFile {}
 
 impl Content {
-    fn new(network: Network) -> Self {
+    fn new(network: Network, remarks: Remarks) -> Self {
         let mut members: BTreeMap<&str, Vec<u32>> = BTreeMap::new();
         for (index, node) in (0..).zip(&network.nodes) {
             if let Some(region) = &node.region {
@@ -81,6 +82,7 @@ impl Content {
             hash_power: network.nodes.iter().filter_map(|node| node.hash_power).sum(),
             longest_delay: network.links.iter().flat_map(both).map(delay).max().unwrap_or_default(),
             network,
+            remarks,
         }
     }
 }
@@ -89,9 +91,9 @@ impl NetworkFile {
     /// Reads the file of a preset, whose path is relative to the file of the preset.
     pub fn read(preset: &str, path: &str) -> Result<Self, String> {
         let path = Path::new(preset).parent().unwrap_or(Path::new("")).join(path);
-        let (network, hash) = Network::read(&path).map_err(|error| error.to_string())?;
+        let (network, remarks, hash) = Network::read_with_remarks(&path).map_err(|error| error.to_string())?;
         let absolute = std::path::absolute(&path).unwrap_or(path);
-        Ok(Self { path: absolute.to_string_lossy().into_owned(), hash, content: Arc::new(Content::new(network)) })
+        Ok(Self { path: absolute.to_string_lossy().into_owned(), hash, content: Arc::new(Content::new(network, remarks)) })
     }
 
     pub fn path(&self) -> &Path {
@@ -111,6 +113,25 @@ impl NetworkFile {
 
     pub(crate) fn network(&self) -> &Network {
         &self.content.network
+    }
+
+    pub(crate) fn warnings(&self) -> &[(String, &'static str)] {
+        &self.content.remarks.warnings
+    }
+
+    /// A sentence for each column with numbers: what it became, in which unit, and its range.
+    pub fn columns(&self) -> Vec<String> {
+        self.content.remarks.columns().collect()
+    }
+
+    /// The distance of two nodes with coordinates along the surface of the earth. It is in whole kilometers, because the last digits of
+    /// a sine differ between systems.
+    pub(crate) fn distance(&self, from: u32, to: u32) -> Option<u32> {
+        const EARTH_RADIUS: f64 = 6_371.0;
+        let ((north, east), (other_north, other_east)) = (self.node(from)?.place?, self.node(to)?.place?);
+        let haversine = |degrees: f64| (degrees.to_radians() / 2.0).sin().powi(2);
+        let across = north.to_radians().cos() * other_north.to_radians().cos() * haversine(other_east - east);
+        Some((2.0 * EARTH_RADIUS * (haversine(other_north - north) + across).sqrt().min(1.0).asin()).round() as u32)
     }
 
     /// Number of nodes.

@@ -17,7 +17,7 @@ pub use regions::{Region, RegionLatency};
 
 use crate::limits::{MAX_CONNECTIONS, MAX_SIMULATED_NODES};
 use crate::values::Selection;
-use crate::values::units::{Unit, share};
+use crate::values::units::{Unit, duration, share};
 use rand::seq::index::sample;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -115,6 +115,10 @@ pub enum Topology {
         /// SHA-256 of the file, which reports contain. A preset whose file has another one runs with a warning.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         sha256: Option<String>,
+        /// A link without a latency gets this one for each kilometer between the coordinates of its nodes. Light in a fiber needs 5us.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schemars(schema_with = "duration", extend("maximum" = 0.001))]
+        latency_per_km: Option<Duration>,
     },
 }
 
@@ -188,10 +192,25 @@ impl Topology {
         self.region_index(node).map(|index| &self.regions()[index])
     }
 
-    /// The one-way latency between the regions of two nodes, if they have regions.
+    /// The one-way latency that follows from the distance of two nodes, if the preset asks for that, or else from their regions.
     pub fn latency(&self, from: u32, to: u32) -> Option<Duration> {
+        if let Self::File { file, latency_per_km: Some(per_km), .. } = self
+            && let Some(distance) = file.distance(from, to)
+        {
+            return Some(per_km.saturating_mul(distance));
+        }
         let own = if let Self::Regions { latency, .. } = self { &latency[..] } else { &[] };
         regions::latency(own, &self.region(from)?.name, &self.region(to)?.name)
+    }
+
+    /// The highest latency and jitter of a link from a file.
+    pub(crate) fn longest_delay(&self) -> Duration {
+        let Self::File { file, latency_per_km, .. } = self else { return Duration::ZERO };
+        let from_distance = latency_per_km.and_then(|per_km| {
+            let distances = file.edges().into_iter().filter_map(|(from, to)| file.distance(from, to));
+            Some(per_km.saturating_mul(distances.max()?))
+        });
+        file.longest_delay().max(from_distance.unwrap_or_default())
     }
 
     /// An upper bound of the number of links, which is checked before they are created.

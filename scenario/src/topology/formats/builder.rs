@@ -1,14 +1,17 @@
 //! Joins the nodes and links of a file to a network.
 
 use super::columns::{Column, Field, is_drawing};
-use super::values::{Numbers, Quantity, Signed};
+use super::remarks::{Remarks, Unit};
+use super::values::{Numbers, Quantity, Signed, is_infinite, is_missing, without_numpy};
 use super::{Conditions, Link, Mistake, Network, Node, limits};
 use crate::limits::{MAX_BANDWIDTH, MAX_LINK_LATENCY, MAX_SIMULATED_NODES, MIN_BANDWIDTH, MIN_SEND_BANDWIDTH};
 use crate::values::decimal::Decimal;
+use crate::values::format;
 use crate::values::parse::split_unit;
 use crate::values::toml_errors::nearest;
 use rumormill_node::link::MILLION;
 use std::borrow::Cow;
+use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::time::Duration;
 
@@ -25,11 +28,18 @@ impl<'t> Values<'t> {
             Cow::Borrowed(text) => Cow::Borrowed(text.trim()),
             Cow::Owned(text) => Cow::Owned(text.trim().to_owned()),
         };
-        let is_missing = matches!(&*text, "" | "-" | "NA" | "N/A" | "n/a" | "null" | "NULL" | "None");
+        let is_missing = match (column.field, column.field.quantity()) {
+            (_, Some(quantity)) => {
+                let number = without_numpy(&text);
+                is_missing(number) || quantity == Quantity::Bandwidth && is_infinite(number)
+            }
+            (Field::LatencyUnit | Field::BandwidthUnit, _) => is_missing(&text),
+            // NA is also North America.
+            (Field::Region, _) => is_missing(&text) && text != "NA",
+            _ => text.is_empty(),
+        };
         let slot = &mut self.slots[column.field as usize];
-        if !(is_missing && column.field.quantity().is_some() || text.is_empty())
-            && slot.as_ref().is_none_or(|(known, ..)| column.rank < known.rank)
-        {
+        if !is_missing && slot.as_ref().is_none_or(|(known, ..)| column.rank < known.rank) {
             *slot = Some((column, text, at));
         }
     }
@@ -43,10 +53,22 @@ impl<'t> Values<'t> {
         if text.chars().count() > limits::NAME {
             return Err(Mistake::new(at, format!("a name has more than {} characters", limits::NAME)));
         }
+        // The labels of drawings can have several lines.
+        let text = if text.contains(['\n', '\r', '\t']) {
+            text.split_whitespace().collect::<Vec<_>>().join(" ")
+        } else {
+            text.into_owned()
+        };
         if text.contains(char::is_control) {
-            return Err(Mistake::new(at, "a name contains a line break or another control character"));
+            return Err(Mistake::new(at, "a name contains a control character"));
         }
-        Ok(Some((text.into_owned(), at)))
+        Ok(Some((text, at)))
+    }
+
+    /// A coordinate of at most this size. Anything else is none, because only some presets need it.
+    fn degrees(&self, field: Field, most: f64) -> Option<f64> {
+        let (_, text, _) = self.slots[field as usize].as_ref()?;
+        without_numpy(text).replace(',', ".").parse().ok().filter(|degrees: &f64| degrees.abs() <= most)
     }
 }
 
@@ -67,7 +89,6 @@ struct Direction {
     to: u32,
     is_both: bool,
     conditions: Conditions,
-    at: usize,
 }
 
 /// The highest of some numbers, and where the first of them is.
@@ -80,6 +101,7 @@ struct Highest {
 #[derive(Debug, Default)]
 pub struct Builder {
     pub numbers: Numbers,
+    pub remarks: Remarks,
     nodes: Vec<Draft>,
     /// The positions of nodes by their ids.
     ids: HashMap<String, u32>,
@@ -89,12 +111,16 @@ pub struct Builder {
     /// The highest latency and jitter without a unit.
     without_unit: [Option<Highest>; 2],
     unused: Vec<String>,
+    /// The number of bandwidths above the limit.
+    too_fast: u64,
 }
 
 impl Builder {
-    /// Notes a name without a meaning.
-    pub fn ignore(&mut self, name: &str) {
-        if !is_drawing(name) && !self.unused.iter().any(|known| known == name) && self.unused.len() < limits::DEPTH {
+    /// Notes the name of a column, with its meaning or without any.
+    pub fn name(&mut self, name: &str, column: Option<Column>) {
+        if let Some(column) = column {
+            self.remarks.name(column, name);
+        } else if !is_drawing(name) && !self.unused.iter().any(|known| known == name) && self.unused.len() < limits::DEPTH {
             self.unused.push(name.to_owned());
         }
     }
@@ -113,9 +139,10 @@ impl Builder {
         let node = Node {
             name: name.unwrap_or(id),
             region: values.text(Field::Region)?.map(|(region, _)| region),
-            hash_power: self.number(&mut values, Field::HashPower)?.map(|(power, _)| power.to_f64()),
+            hash_power: self.number(&mut values, Field::HashPower)?.map(|(power, ..)| power.to_f64()),
             upload: self.bandwidth(&mut values, Field::Upload, MIN_SEND_BANDWIDTH)?.or(both),
             download: self.bandwidth(&mut values, Field::Download, MIN_SEND_BANDWIDTH)?.or(both),
+            place: values.degrees(Field::Latitude, 90.0).zip(values.degrees(Field::Longitude, 360.0)),
         };
         let draft = &mut self.nodes[index as usize];
         (draft.node, draft.described) = (node, Some(self.described));
@@ -146,7 +173,7 @@ impl Builder {
         };
         // Shadow has the conditions within a place as a link of the place to itself.
         if from != to {
-            self.directions.push(Direction { from, to, is_both: !directed, conditions, at });
+            self.directions.push(Direction { from, to, is_both: !directed, conditions });
         }
         if self.directions.len() > 2 * limits::LINKS {
             return Err(Mistake::new(at, format!("the network has more than {} links", limits::LINKS)));
@@ -169,19 +196,25 @@ impl Builder {
         Ok(index)
     }
 
-    /// A number that is not negative, in its basic unit, and where it is.
-    fn number(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<(Decimal, usize)>, Mistake> {
+    /// A number that is not negative, in its basic unit, where it is, and where its unit came from.
+    fn number(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<(Decimal, usize, Unit)>, Mistake> {
         let Some((column, text, at)) = values.slots[field as usize].take() else { return Ok(None) };
         let Some(quantity) = field.quantity() else { return Ok(None) };
-        let (number, unit) = split_unit(&text);
+        let (number, own_unit) = split_unit(without_numpy(&text));
         let wrong = |problem: &str| Mistake::new(at, format!("{text:?} is {problem}: write {}", example(quantity)));
         if number.is_empty() {
             return Err(wrong("not a number"));
         }
-        let factor = if unit.is_empty() {
-            column.factor
-        } else {
-            Some(quantity.factor(unit).ok_or_else(|| wrong("no value with a known unit"))?)
+        let (factor, unit) = match (column.factor, field.unit().and_then(|unit| values.slots[unit as usize].as_ref())) {
+            _ if !own_unit.is_empty() => {
+                (Some(quantity.value_factor(own_unit).ok_or_else(|| wrong("no value with a known unit"))?), Unit::Value)
+            }
+            (Some(factor), _) => (Some(factor), Unit::Name(factor)),
+            (None, Some((_, unit, at))) => {
+                let unknown = || Mistake::new(*at, format!("{unit:?} is no known unit: write {}", example(quantity)));
+                (Some(quantity.value_factor(unit).ok_or_else(unknown)?), Unit::OtherColumn)
+            }
+            (None, None) => (None, Unit::Assumed),
         };
         let Signed { is_negative, magnitude: number } = self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
         if is_negative {
@@ -196,11 +229,12 @@ impl Builder {
             return Err(wrong("a share without a unit, and these are below 1"));
         }
         let value = number.times(factor.unwrap_or(quantity.default_factor()));
-        Ok(Some((if column.is_round_trip { value.times(Decimal::new(5, -1)) } else { value }, at)))
+        self.remarks.add(column, value.to_f64(), unit);
+        Ok(Some((if column.is_round_trip { value.times(Decimal::new(5, -1)) } else { value }, at, unit)))
     }
 
     fn time(&mut self, values: &mut Values<'_>, field: Field) -> Result<Option<Duration>, Mistake> {
-        let Some((nanos, at)) = self.number(values, field)? else { return Ok(None) };
+        let Some((nanos, at, _)) = self.number(values, field)? else { return Ok(None) };
         let time = nanos.round().map(Duration::from_nanos).filter(|time| *time <= MAX_LINK_LATENCY);
         if time.is_none() {
             let (seconds, limit) = (nanos.times(Decimal::new(1, -9)).to_f64(), MAX_LINK_LATENCY.as_secs());
@@ -213,12 +247,17 @@ impl Builder {
     }
 
     fn loss(&mut self, values: &mut Values<'_>) -> Result<Option<u32>, Mistake> {
-        let Some((parts, at)) = self.number(values, Field::Loss)? else { return Ok(None) };
+        let Some((parts, at, _)) = self.number(values, Field::Loss)? else { return Ok(None) };
         parts.round().filter(|parts| *parts <= MILLION).map(Some).ok_or_else(|| Mistake::new(at, "more than 100% is lost"))
     }
 
     fn bandwidth(&mut self, values: &mut Values<'_>, field: Field, least: u64) -> Result<Option<u64>, Mistake> {
-        let Some((rate, at)) = self.number(values, field)? else { return Ok(None) };
+        let Some((rate, at, unit)) = self.number(values, field)? else { return Ok(None) };
+        // Backbones are faster than the limit, but without a unit such a number is rather one in bit/s.
+        if unit != Unit::Assumed && rate.to_f64() > MAX_BANDWIDTH as f64 {
+            self.too_fast += 1;
+            return Ok(Some(MAX_BANDWIDTH));
+        }
         let bytes = rate.round().filter(|bytes| (least..=MAX_BANDWIDTH).contains(bytes));
         if bytes.is_none() {
             let kbits = least as f64 / 125.0;
@@ -232,7 +271,7 @@ impl Builder {
     }
 
     /// The network, if its parts fit together.
-    pub fn finish(mut self) -> Result<Network, Mistake> {
+    pub fn finish(mut self) -> Result<(Network, Remarks), Mistake> {
         if let Some((at, text)) = std::mem::take(&mut self.numbers).unclear() {
             let plain = text.replace([',', '.'], "");
             let decimal = text.replace(',', ".");
@@ -252,13 +291,20 @@ impl Builder {
         self.check_ends()?;
         self.use_ids_for_equal_names();
         self.sort_nodes();
-        let links = self.links()?;
+        let links = self.links();
+        if self.too_fast > 0 {
+            let what = format!("{} above 100 Gbit/s", format::plural(self.too_fast, "bandwidth is", "bandwidths are"));
+            self.remarks.warnings.push((what, "the run uses 100 Gbit/s, which is the limit"));
+        }
         if links.len() > limits::LINKS {
             return Err(Mistake::new(0, format!("the network has {} links, and {} are possible", links.len(), limits::LINKS)));
         }
         let has_latency = links.iter().any(|link| link.there.latency.is_some());
         self.unused.retain(|name| !has_latency || !name.eq_ignore_ascii_case("weight"));
-        Ok(Network { nodes: self.nodes.into_iter().map(|draft| draft.node).collect(), links, unused: self.unused })
+        Ok((
+            Network { nodes: self.nodes.into_iter().map(|draft| draft.node).collect(), links, unused: self.unused },
+            self.remarks,
+        ))
     }
 
     /// If the file describes nodes, links must lead to these.
@@ -302,29 +348,29 @@ impl Builder {
     }
 
     /// Joins the directions between the same nodes. One that is missing is like the other.
-    fn links(&mut self) -> Result<Vec<Link>, Mistake> {
+    ///
+    /// Of parallel links the best one counts. Their bandwidths do not add up, because a connection takes only one of them.
+    fn links(&mut self) -> Vec<Link> {
         let ends = |direction: &Direction| (direction.from.min(direction.to), direction.from.max(direction.to));
+        let cost = |link: &Conditions| (link.latency.unwrap_or(Duration::MAX), Reverse(link.bandwidth), link.loss, link.jitter);
         self.directions.sort_by_key(ends);
-        let mut links = Vec::new();
+        let (mut links, mut parallel) = (Vec::new(), Vec::new());
         for same in self.directions.chunk_by(|a, b| ends(a) == ends(b)) {
-            let mut found = [None; 2];
-            for direction in same {
-                let own = usize::from(direction.from > direction.to);
-                let others = if direction.is_both { 0..2 } else { own..own + 1 };
-                for conditions in &mut found[others] {
-                    if *conditions.get_or_insert(direction.conditions) != direction.conditions {
-                        let [from, to] = [direction.from, direction.to].map(|node| &self.nodes[node as usize].id);
-                        let cause =
-                            format!("the link from {from:?} to {to:?} is listed twice, with different conditions: remove one");
-                        return Err(Mistake::new(direction.at, cause));
-                    }
-                }
-            }
-            let [there, back] = found;
+            let towards = |is_back: bool| {
+                same.iter().filter(move |link| link.is_both || (link.from > link.to) == is_back).map(|link| link.conditions)
+            };
+            let [there, back] = [false, true].map(|is_back| towards(is_back).min_by_key(cost));
             let (there, back) = (there.or(back).unwrap_or_default(), back.or(there).unwrap_or_default());
             links.push(Link { ends: ends(&same[0]), there, back });
+            parallel.extend((towards(false).count().max(towards(true).count()) > 1).then_some(ends(&same[0])));
         }
-        Ok(links)
+        if let Some(&(from, to)) = parallel.first() {
+            let [from, to] = [from, to].map(|node| &self.nodes[node as usize].node.name);
+            let pairs = format::plural(parallel.len() as u64, "pair of nodes has", "pairs of nodes have");
+            let rule = "they are merged: the link with the lowest latency counts, or else that with the highest bandwidth";
+            self.remarks.warnings.push((format!("{pairs} parallel links, such as {from} and {to}"), rule));
+        }
+        links
     }
 }
 

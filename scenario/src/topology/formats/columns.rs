@@ -4,14 +4,18 @@ use super::values::Quantity;
 use crate::values::decimal::Decimal;
 
 /// A value of a node or a link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "snake_case")]
 pub enum Field {
     Id,
     Name,
     Region,
+    #[strum(to_string = "hash power")]
     HashPower,
     Upload,
     Download,
+    Latitude,
+    Longitude,
     Source,
     Target,
     /// Whether the link is one direction only.
@@ -19,6 +23,10 @@ pub enum Field {
     Latency,
     Jitter,
     Loss,
+    /// The unit of a latency that has none.
+    LatencyUnit,
+    /// The same for a bandwidth.
+    BandwidthUnit,
     /// Of a link; of a node in both directions.
     Bandwidth,
 }
@@ -35,12 +43,22 @@ impl Field {
             _ => None,
         }
     }
+
+    /// The field that can have the unit of this one.
+    pub fn unit(self) -> Option<Self> {
+        match self {
+            Self::Latency => Some(Self::LatencyUnit),
+            Self::Bandwidth => Some(Self::BandwidthUnit),
+            _ => None,
+        }
+    }
 }
 
 /// What a column contains.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Column {
     pub field: Field,
+    pub is_of_links: bool,
     /// The factor of the unit in its name.
     pub factor: Option<Decimal>,
     /// It has round trips, which are twice the latency.
@@ -53,7 +71,7 @@ pub struct Column {
 type Names = &'static [(Field, &'static [&'static str])];
 
 const OF_NODES: Names = &[
-    (Field::Id, &["id", "nodeid", "node", "index", "key"]),
+    (Field::Id, &["id", "nodeid", "vertexid", "node", "index", "key"]),
     (Field::Name, &["name", "label", "nodename", "nodelabel", "hostname", "title"]),
     (Field::Region, &["region", "location", "continent", "country", "countrycode", "city", "datacenter", "zone"]),
     (Field::HashPower, &["hashpower", "hashrate", "hashshare", "miningpower", "power", "stake"]),
@@ -75,6 +93,8 @@ const OF_NODES: Names = &[
         ],
     ),
     (Field::Bandwidth, &["bandwidth", "bandwith", "bw", "capacity"]),
+    (Field::Latitude, &["latitude", "lat"]),
+    (Field::Longitude, &["longitude", "lon", "lng", "long"]),
 ];
 
 const OF_LINKS: Names = &[
@@ -105,6 +125,8 @@ const OF_LINKS: Names = &[
     (Field::Jitter, &["jitter", "latencyjitter", "delayjitter", "delayvariation", "pdv"]),
     (Field::Loss, &["packetloss", "loss", "packetlossrate", "lossrate", "plr", "droprate"]),
     (Field::Bandwidth, &["bandwidth", "bandwith", "bw", "capacity", "throughput", "datarate", "bitrate", "linkspeed"]),
+    (Field::LatencyUnit, &["latencyunit", "latencyunits", "delayunit", "delayunits", "rttunit", "rttunits"]),
+    (Field::BandwidthUnit, &["bandwidthunit", "bandwidthunits", "capacityunit", "capacityunits", "linkspeedunits"]),
 ];
 
 /// Times from one node to another and back.
@@ -112,26 +134,42 @@ const ROUND_TRIPS: &[&str] = &["rtt", "roundtriptime", "roundtrip", "ping", "pin
 
 /// Names that most programs write, and that describe no network.
 const DRAWING: &[&str] =
-    &["", "id", "label", "edgelabel", "name", "key", "x", "y", "z", "r", "g", "b", "size", "color", "timeset"];
+    &["", "id", "edgeid", "label", "edgelabel", "name", "key", "x", "y", "z", "r", "g", "b", "size", "color", "timeset"];
 
 impl Column {
     pub fn of_nodes(name: &str) -> Option<Self> {
-        Self::find(name, OF_NODES)
+        Self::find(name, OF_NODES, false)
     }
 
     pub fn of_links(name: &str) -> Option<Self> {
-        Self::find(name, OF_LINKS).or_else(|| {
+        // The Internet Topology Zoo has this exact value beside `LinkSpeed`, which is a label.
+        if compact(name) == "linkspeedraw" {
+            return Some(Self { factor: Some(Decimal::new(125, -3)), ..Self::plain(Field::Bandwidth, true) });
+        }
+        Self::find(name, OF_LINKS, true).or_else(|| {
             let (rank, factor) = position(name, ROUND_TRIPS, Some(Quantity::Time))?;
-            Some(Self { field: Field::Latency, factor, is_round_trip: true, rank: rank + 100 })
+            Some(Self { factor, is_round_trip: true, rank: rank + 100, ..Self::plain(Field::Latency, true) })
         })
     }
 
-    fn find(name: &str, names: Names) -> Option<Self> {
+    /// A column without a unit, which counts more than all others.
+    pub fn plain(field: Field, is_of_links: bool) -> Self {
+        Self { field, is_of_links, factor: None, is_round_trip: false, rank: 0 }
+    }
+
+    fn find(name: &str, names: Names, is_of_links: bool) -> Option<Self> {
         names.iter().find_map(|(field, known)| {
             let (rank, factor) = position(name, known, field.quantity())?;
-            Some(Self { field: *field, factor, is_round_trip: false, rank })
+            Some(Self { factor, rank, ..Self::plain(*field, is_of_links) })
         })
     }
+}
+
+/// Whether a table can have this name for the ids or names of its nodes, or for the sources of its links.
+pub fn names_nodes(name: &str) -> bool {
+    let name = compact(name);
+    let mut lists = OF_NODES.iter().chain(OF_LINKS).filter(|(field, _)| matches!(field, Field::Id | Field::Name | Field::Source));
+    lists.any(|(_, known)| known.contains(&&*name))
 }
 
 /// Whether nobody expects an effect of this name.

@@ -1,8 +1,8 @@
 //! CSV: a table of links, and optionally one of nodes. Each begins with the names of its columns.
 
 use super::builder::{Builder, Values};
-use super::columns::{Column, Field};
-use super::{Mistake, Network, limits};
+use super::columns::{Column, Field, names_nodes};
+use super::{Mistake, limits};
 use csv::{ReaderBuilder, StringRecord};
 
 /// Lines that may be above the first table, such as a title.
@@ -29,19 +29,24 @@ impl Table {
         is_of_nodes.then(|| Self { header: header.clone(), columns: of_nodes, is_of_links: false })
     }
 
+    /// Whether it has one column, apart from an index without a name.
+    fn is_only_names(&self) -> bool {
+        self.header.iter().filter(|name| !name.trim().is_empty()).count() == 1
+    }
+
     /// The table that a record in this one begins.
     fn next(&self, record: &StringRecord) -> Option<Self> {
         if !self.is_of_links {
             return Self::of(record).filter(|next| next.is_of_links);
         }
-        // Most files have far more links than nodes, so the first cell decides whether to look closer.
-        let begins = ["id", "name", "label", "node", "index"].iter().any(|name| record[0].trim().eq_ignore_ascii_case(name));
-        let next = if begins { Self::of(record) } else { None };
-        next.filter(|next| !next.is_of_links && next.columns.iter().flatten().count() > 1)
+        // Most files have far more links than nodes, so a quick look decides whether to look closer.
+        let next = record.iter().any(names_nodes).then(|| Self::of(record))??;
+        // A node can be called `node`, but then its link has another end, which is no name of a column.
+        (next.columns.iter().flatten().count() > 1 || next.is_only_names()).then_some(next)
     }
 }
 
-pub fn read(text: &str) -> Result<Network, Mistake> {
+pub fn read(text: &str) -> Result<Builder, Mistake> {
     let (mut at, delimiter) = first_header(text)?;
     let mut reader = ReaderBuilder::new()
         .delimiter(delimiter)
@@ -65,8 +70,9 @@ pub fn read(text: &str) -> Result<Network, Mistake> {
         }
         if let Some(next) = table.as_ref().map_or_else(|| Table::of(&record), |table| table.next(&record)) {
             has_links |= next.is_of_links;
-            let unused = next.header.iter().zip(&next.columns).filter(|(_, column)| column.is_none());
-            unused.for_each(|(name, _)| builder.ignore(name.trim()));
+            // Each of several files that were joined can begin with a byte order mark.
+            let names = next.header.iter().map(|name| name.trim_start_matches('\u{feff}').trim());
+            names.zip(&next.columns).for_each(|(name, column)| builder.name(name, *column));
             table = Some(next);
             continue;
         }
@@ -93,7 +99,11 @@ pub fn read(text: &str) -> Result<Network, Mistake> {
     if !has_links {
         return Err(Mistake::new(start, "the file has nodes but no links: append a table with the columns source and target"));
     }
-    builder.finish()
+    Ok(builder)
+}
+
+pub fn has_header(text: &str) -> bool {
+    first_header(text).is_ok()
 }
 
 /// Where the first header is, and what separates its cells.

@@ -2,7 +2,7 @@
 
 use super::builder::{Builder, Values};
 use super::columns::Column;
-use super::{Mistake, Network, limits};
+use super::{Mistake, limits};
 use quick_xml::escape::unescape;
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -114,7 +114,7 @@ struct Keys<'t> {
     known: HashMap<&'t str, Option<Column>>,
 }
 
-pub fn read(text: &str) -> Result<Network, Mistake> {
+pub fn read(text: &str) -> Result<Builder, Mistake> {
     let mut tokens = Tokens { text, at: 0 };
     let mut network = None;
     while let Some((key, at)) = tokens.key(0)? {
@@ -127,7 +127,7 @@ pub fn read(text: &str) -> Result<Network, Mistake> {
             Some(_) => {}
         }
     }
-    network.ok_or_else(|| Mistake::new(0, "the file has no graph [ ... ]"))?.finish()
+    network.ok_or_else(|| Mistake::new(0, "the file has no graph [ ... ]"))
 }
 
 fn read_graph(tokens: &mut Tokens<'_>) -> Result<Builder, Mistake> {
@@ -162,9 +162,7 @@ fn read_values<'t>(tokens: &mut Tokens<'t>, builder: &mut Builder, keys: &mut Ke
         };
         let column = *keys.known.entry(key).or_insert_with(|| {
             let column = (keys.of)(key);
-            if column.is_none() {
-                builder.ignore(key);
-            }
+            builder.name(key, column);
             column
         });
         if let Some(column) = column {

@@ -2,7 +2,7 @@
 
 use super::builder::{Builder, Values};
 use super::columns::{Column, Field};
-use super::{Mistake, Network, limits};
+use super::{Mistake, limits};
 use quick_xml::escape::{resolve_predefined_entity, unescape};
 use quick_xml::events::{BytesStart, Event};
 use quick_xml::{Error, Reader};
@@ -39,7 +39,7 @@ struct GraphReader {
     text: Option<([Option<Column>; 2], String, usize)>,
 }
 
-pub fn read(text: &str) -> Result<Network, Mistake> {
+pub fn read(text: &str) -> Result<Builder, Mistake> {
     let mut reader = Reader::from_str(text);
     let mut state = GraphReader::default();
     let mut depth = 0;
@@ -75,7 +75,7 @@ pub fn read(text: &str) -> Result<Network, Mistake> {
             }
             Event::Eof if depth > 0 => return Err(Mistake::new(at, "the file is not complete: the last element does not end")),
             Event::Eof if !state.has_graph => return Err(Mistake::new(0, "the file has no <graph>")),
-            Event::Eof => return state.builder.finish(),
+            Event::Eof => return Ok(state.builder),
             _ => {}
         }
     }
@@ -151,7 +151,7 @@ impl GraphReader {
         let ends: &[_] = if is_link { &[(Field::Source, "source"), (Field::Target, "target")] } else { &[(Field::Id, "id")] };
         for (field, name) in ends {
             if let Some(value) = attributes.get(name) {
-                values.set(Column { field: *field, factor: None, is_round_trip: false, rank: 0 }, value.to_owned(), at);
+                values.set(Column::plain(*field, is_link), value.to_owned(), at);
             }
         }
         let is_directed = attributes.get("directed").map_or(self.is_directed, |directed| directed == "true");
@@ -175,8 +175,9 @@ impl GraphReader {
         }
         // Keys without a name are the drawings of yEd.
         if columns == [None, None] && of != "graph" && attributes.get("attr.name").is_some() {
-            self.builder.ignore(name);
+            self.builder.name(name, None);
         }
+        columns.into_iter().flatten().for_each(|column| self.builder.name(name, Some(column)));
         self.key = columns;
     }
 

@@ -1,19 +1,25 @@
 //! Files that describe a network, as other programs and people write them: CSV, GraphML and GML. All of them are read into one
 //! [`Network`], which can be written as GraphML and CSV.
 //!
-//! - `csv`, `graphml`, `gml`: the formats, each read as nodes and links with named values
+//! - `csv`, `edge_list`, `graphml`, `gml`: the formats, each read as nodes and links with named values
 //! - `columns`, `values`: which values have a meaning here, and their units
 //! - `builder`: joins nodes and links to a network, and checks it
+//! - `remarks`: what users have to know about that
 //! - `write`: writes a network
 
 mod builder;
 mod columns;
 mod csv;
+mod edge_list;
 mod gml;
 mod graphml;
+mod remarks;
 mod values;
 mod write;
 
+pub(crate) use remarks::Remarks;
+
+use builder::Builder;
 use rumormill_node::chain::Hash256;
 use rumormill_node::store::text_file::TextReader;
 use sha2::{Digest, Sha256};
@@ -61,6 +67,8 @@ pub struct Node {
     pub upload: Option<u64>,
     /// Bytes per second that it receives from all others together.
     pub download: Option<u64>,
+    /// Latitude and longitude in degrees.
+    pub place: Option<(f64, f64)>,
 }
 
 /// A link between two nodes, which it names by their positions, the lower one first.
@@ -113,6 +121,10 @@ impl Network {
     /// # Errors
     /// If it cannot be read, or is not a valid network.
     pub fn read(path: &Path) -> Result<(Self, Hash256), NetworkFileError> {
+        Self::read_with_remarks(path).map(|(network, _, hash)| (network, hash))
+    }
+
+    pub(crate) fn read_with_remarks(path: &Path) -> Result<(Self, Remarks, Hash256), NetworkFileError> {
         let name = path.to_string_lossy();
         let whole = |cause: String| NetworkFileError { file: name.clone().into_owned(), place: String::new(), cause };
         let input = File::open(path).and_then(TextReader::new);
@@ -124,7 +136,8 @@ impl Network {
             return Err(whole(format!("the file is larger than {} MiB", limits::FILE >> 20)));
         }
         let hash = Hash256(Sha256::digest(&bytes).into());
-        Ok((Self::parse(&name, &decode(bytes).map_err(whole)?)?, hash))
+        let (network, remarks) = Self::parse_with_remarks(&name, &decode(bytes).map_err(whole)?)?;
+        Ok((network, remarks, hash))
     }
 
     /// Reads a text. Errors call it `name`.
@@ -132,13 +145,18 @@ impl Network {
     /// # Errors
     /// If it is not a valid network.
     pub fn parse(name: &str, text: &str) -> Result<Self, NetworkFileError> {
-        let network = match text.trim_start() {
+        Self::parse_with_remarks(name, text).map(|(network, _)| network)
+    }
+
+    fn parse_with_remarks(name: &str, text: &str) -> Result<(Self, Remarks), NetworkFileError> {
+        let parts = match text.trim_start() {
             "" => Err(Mistake::new(0, "the file is empty")),
             start if start.starts_with('<') => graphml::read(text),
             start if gml::is_gml(start) => gml::read(text),
+            _ if !csv::has_header(text) && edge_list::is_edge_list(text) => edge_list::read(text),
             _ => csv::read(text),
         };
-        network.map_err(|Mistake { at, cause }| {
+        parts.and_then(Builder::finish).map_err(|Mistake { at, cause }| {
             let before = &text[..text.floor_char_boundary(at)];
             let line_start = before.rfind('\n').map_or(0, |end| end + 1);
             let (line, column) = (before.matches('\n').count() + 1, before[line_start..].chars().count() + 1);

@@ -37,6 +37,7 @@ fn all_formats_give_the_same_network() {
         hash_power: Some(30.0),
         upload: Some(2_500_000),
         download: Some(12_500_000),
+        place: None,
     };
     assert_eq!(expected.nodes[0], zurich);
     let there = Conditions { latency: ms(12.5), jitter: ms(2.0), loss: Some(5_000), bandwidth: Some(1_250_000) };
@@ -135,6 +136,90 @@ fn units_are_in_the_name_or_the_value_or_neither() {
     }
 }
 
+fn remarks(text: &str) -> Vec<String> {
+    let (_, remarks) = Network::parse_with_remarks("file", text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    remarks.columns().chain(remarks.warnings.iter().map(|(what, _)| what.clone())).collect()
+}
+
+#[test]
+fn unit_can_be_in_another_column() {
+    for attributes in [
+        r#"LinkSpeed "10" LinkSpeedUnits "G" LinkSpeedRaw 10000000000.0"#,
+        r#"LinkSpeed "10" LinkSpeedUnits "G""#,
+        r#"bandwidth_unit "GB/s" bandwidth 1.25"#,
+        r#"capacity "10G""#,
+    ] {
+        let network = parse(&format!("graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {attributes} ] ]"));
+        assert_eq!((network.links[0].there.bandwidth, network.unused.len()), (Some(1_250_000_000), 0), "{attributes}");
+    }
+    assert_eq!(latencies(&parse("source,target,latency,latency_unit\na,b,0.25,s")), [250.0; 2]);
+}
+
+#[test]
+fn each_column_is_described_with_its_unit_and_range() {
+    let text = "id,stake\na,1\nb,2\nc,3\nsource,target,rtt,Loss (%),capacity\na,b,22,1,400G\nb,c,236,1,155";
+    let expected = [
+        "`stake` is the hash power of nodes, relative to each other: 1 to 3",
+        "`rtt` is the round trip of links, and half of it their latency, in ms (assumed): 22 ms to 236 ms",
+        "`Loss (%)` is the loss of links, in percent: 1%",
+        "`capacity` is the bandwidth of links, in the units of its values or in Mbit/s (assumed): 155 Mbit/s to 400 Gbit/s",
+        "1 bandwidth is above 100 Gbit/s",
+    ];
+    assert_eq!(remarks(text), expected);
+}
+
+#[test]
+fn best_of_parallel_links_counts() {
+    let text = "source,target,latency_ms,bandwidth_mbit_s\na,b,9,100\na,b,5,10\na,b,5,20\nb,c,1,1\nc,b,2,1";
+    let best = Conditions { latency: ms(5.0), bandwidth: Some(2_500_000), ..Conditions::default() };
+    assert_eq!(parse(text).links[0], Link { ends: (0, 1), there: best, back: best });
+    assert_eq!(remarks(text)[2..], ["1 pair of nodes has parallel links, such as a and b"]);
+}
+
+#[test]
+fn numbers_missing_values_and_labels_are_read_as_programs_write_them() {
+    let link = |attributes: &str| {
+        parse(&format!("graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {attributes} ] ]")).links[0].there
+    };
+    for number in ["1.E-05", "1e-05", "+1.0e-5", ".00001", "NP.FLOAT64(1E-05)", "\"np.float64(0.00001)\""] {
+        assert_eq!(link(&format!("loss {number}")).loss, Some(10), "{number}");
+    }
+    for missing in ["NAN", "NaN", "\"\"", "\"<NA>\"", "\"#N/A\"", "None", "NP.FLOAT64(NAN)"] {
+        assert_eq!(link(&format!("latency {missing} bandwidth +INF")), Conditions::default(), "{missing}");
+    }
+    let nodes = parse("graph [ node [ id 0 label \"New&#10;York\" region NAN ] node [ id 1 label \"NA\" region \"NA\" ] ]").nodes;
+    let names: Vec<_> = nodes.iter().map(|node| (&*node.name, node.region.as_deref())).collect();
+    assert_eq!(names, [("New York", None), ("NA", Some("NA"))]);
+}
+
+#[test]
+fn edge_lists_need_no_header() {
+    for text in ["0 1\n1 2", "# SNAP\n0\t1\n1\t2\n", "0,1\r\n1,2\r\n", "0 1 {}\n1 2 {}", "0 1 2.5\n1 2 1.0"] {
+        assert_eq!(parse(text), parse("source,target\n0,1\n1,2"), "{text}");
+    }
+    assert_eq!(remarks("a b 2.5\nb c 1"), ["the file has columns without a name, which are not used"]);
+    for text in
+        ["a b {'weight': 1, 'latency_ms': 12.5}\nb c {}", "a b {'latency': np.float64(12.5)}\nb c", "from to delay\na b 12.5"]
+    {
+        assert_eq!(latencies(&parse(text)), [12.5; 2], "{text}");
+    }
+}
+
+#[test]
+fn header_of_a_joined_table_is_no_link() {
+    for text in [
+        "source,target,latency\r\na,b,10\r\n\u{feff}name,region\r\na,europe\r\nb,europe\r\n",
+        ",source,target,latency\n0,a,b,10\n,name,hash_power\n0,a,60\n1,b,40\n",
+        "source,target\na,b\nregion,name\neurope,a\neurope,b\n",
+        "source,target\na,b\nname\na\nb\n",
+        "source,target\na,b\n\u{feff}source,target\nb,a\n",
+        "vertex ID,name\n0,a\n1,b\nedge ID,source,target\n0,0,1\n",
+        "source,target\nnode,hub\n",
+    ] {
+        assert_eq!(parse(text).nodes.len(), 2, "{text}");
+    }
+}
+
 #[test]
 fn lowest_latency_is_not_one_in_minutes() {
     let network = parse("source,target,latency_min\na,b,1");
@@ -182,7 +267,7 @@ fn errors_name_place_cause_and_fix() {
         ("id,region\na,x", "file:1:1: the file has nodes but no links: append a table with the columns source and target"),
         ("source,target,delay\n\n# x\n\"a\",b,fast", "file:4:7: \"fast\" is not a number: write a time such as 20 or 20ms"),
         ("source,target,delay\na,b,-1", "file:2:5: \"-1\" is negative: write a time such as 20 or 20ms"),
-        ("source,target,delay\na,b,NaN", "file:2:5: \"NaN\" is not a number: write a time such as 20 or 20ms"),
+        ("source,target,delay\na,b,inf", "file:2:5: \"inf\" is not a number: write a time such as 20 or 20ms"),
         ("source,target,delay\na,b,1e999", "file:2:5: \"1e999\" is not a number: write a time such as 20 or 20ms"),
         (
             "source,target,loss\na,b,2",
@@ -205,8 +290,8 @@ fn errors_name_place_cause_and_fix() {
         ("source,target\na,\"b\nb,c", "file:2:1: a cell in this line does not end: is a quotation mark missing?"),
         ("source,target\na", "file:2:1: the target of a link is missing"),
         (
-            "source,target,delay\na,b,5\na,b,6",
-            "file:3:1: the link from \"a\" to \"b\" is listed twice, with different conditions: remove one",
+            "one,other\na,b\nb,c",
+            "file:1:1: no line has the names of the columns: begin the file with a line such as source,target,latency_ms",
         ),
         ("id,region\nana,x\nana,y\nsource,target\nana,ana", "file:3:1: the node \"ana\" is listed twice: remove one of them"),
         (
@@ -290,7 +375,7 @@ proptest! {
         power in proptest::option::of(0.0..1e12),
         rates in proptest::option::of((32_000u64..1_000_000_000, 32_000u64..1_000_000_000)),
     ) {
-        let node = |name| Node { name, hash_power: power, upload: rates.map(|rates| rates.0), download: rates.map(|rates| rates.1), region: None };
+        let node = |name| Node { name, hash_power: power, upload: rates.map(|rates| rates.0), download: rates.map(|rates| rates.1), region: None, place: None };
         let links = links.into_iter().filter(|((a, b), _)| a < b);
         let network = Network {
             nodes: names.into_iter().map(node).collect(),

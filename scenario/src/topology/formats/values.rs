@@ -28,6 +28,36 @@ impl Quantity {
         }
     }
 
+    /// The same for the unit of a value, where a prefix alone stands for bits per second, as in `10G`.
+    pub fn value_factor(self, unit: &str) -> Option<Decimal> {
+        let is_prefix = self == Self::Bandwidth && matches!(unit, "k" | "K" | "M" | "G" | "T");
+        if is_prefix { size_unit(&format!("{unit}bit")) } else { self.factor(unit) }
+    }
+
+    /// The name of the unit with this factor, if it is a usual one.
+    pub fn unit_name(self, factor: Decimal) -> Option<&'static str> {
+        let names: &[_] = match self {
+            Self::Time => &["ns", "µs", "ms", "s"],
+            Self::Share => &["percent", "fraction"],
+            Self::Bandwidth => &["bit/s", "kbit/s", "Mbit/s", "Gbit/s", "B/s", "kB/s", "MB/s", "GB/s", "KiB/s", "MiB/s"],
+            Self::Relative => &[],
+        };
+        let name = names.iter().find(|name| self.factor(name).is_some_and(|known| known.to_f64() == factor.to_f64()))?;
+        Some(if *name == "fraction" { "fractions of 1" } else { name })
+    }
+
+    /// Formats a value in the basic unit.
+    pub fn format(self, value: f64) -> String {
+        let (number, unit) = match self {
+            Self::Time => (value / 1e6, " ms"),
+            Self::Share => (value / 1e4, "%"),
+            Self::Bandwidth if value >= 125e6 => (value / 125e6, " Gbit/s"),
+            Self::Bandwidth => (value / 125e3, " Mbit/s"),
+            Self::Relative => (value, ""),
+        };
+        format!("{}{unit}", (number * 1e6).round() / 1e6)
+    }
+
     /// The factor of numbers without a unit, which are milliseconds, fractions, or Mbit/s.
     pub fn default_factor(self) -> Decimal {
         match self {
@@ -49,6 +79,23 @@ fn bandwidth_factor(unit: &str) -> Option<Decimal> {
         Some(prefix) => size_unit(&format!("{prefix}bit")),
         None => size_unit(size),
     }
+}
+
+/// Whether a text is what spreadsheets, R, pandas, NetworkX or igraph write for a number that is missing.
+pub fn is_missing(text: &str) -> bool {
+    let words = ["", "-", "na", "n/a", "#n/a", "<na>", "nan", "+nan", "-nan", "nat", "null", "none"];
+    words.iter().any(|word| text.eq_ignore_ascii_case(word))
+}
+
+/// Whether a text is what they write for infinity.
+pub fn is_infinite(text: &str) -> bool {
+    ["inf", "+inf", "infinity"].iter().any(|word| text.eq_ignore_ascii_case(word))
+}
+
+/// The number in `np.float64(1.5)`, which NetworkX writes for the values of NumPy. Other texts stay.
+pub fn without_numpy(text: &str) -> &str {
+    let is_wrapped = text.get(..3).is_some_and(|start| start.eq_ignore_ascii_case("np."));
+    text.strip_suffix(')').filter(|_| is_wrapped).and_then(|text| text.split_once('(')).map_or(text, |(_, number)| number)
 }
 
 /// A number with its sign.
@@ -114,7 +161,8 @@ impl Numbers {
 /// Notes whether a number with one mark shows that it is a decimal one.
 fn note(text: &str, mark: char, at: usize, certain: &mut Option<usize>, unclear: &mut Option<(usize, String)>) {
     let (whole, decimals) = text.split_once(mark).unwrap_or((text, ""));
-    let is_unclear = decimals.len() == 3 && (1..=3).contains(&whole.len()) && !whole.starts_with(['0', '-']);
+    let is_unclear =
+        decimals.len() == 3 && !decimals.contains(['e', 'E']) && (1..=3).contains(&whole.len()) && !whole.starts_with(['0', '-']);
     if !is_unclear {
         certain.get_or_insert(at);
     } else if unclear.is_none() {

@@ -153,7 +153,7 @@ fn values() {
         (add("[links]\ncut = true"), "`cut` applies to some links, not to all | cut | use it in [[links.between]] or in a fault"),
         (
             add("timeline = 3"),
-            "unknown key `timeline` in [topology] | timeline |  | allowed: kind, link, degree, arity, width, rewire, region, bridges, latency, degrees, edges, file, sha256",
+            "unknown key `timeline` in [topology] | timeline |  | allowed: kind, link, degree, arity, width, rewire, region, bridges, latency, degrees, edges, file, sha256, latency_per_km",
         ),
         (
             add("[[links.between]]\nfrom = \"n0\"\nto = \"n1\""),

@@ -1,0 +1,81 @@
+//! Edge lists, as NetworkX, igraph and SNAP write them: a link in each line, usually without a header.
+
+use super::builder::{Builder, Values};
+use super::columns::{Column, Field};
+use super::values::is_missing;
+use super::{Mistake, limits};
+
+/// A line: its position, its cells, and what is in braces after them, as in `a b {'latency': 10}`.
+struct Line<'t> {
+    at: usize,
+    cells: Vec<&'t str>,
+    attributes: &'t str,
+}
+
+fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
+    let positions =
+        text.split_inclusive('\n').scan(0, |end, line| Some((std::mem::replace(end, *end + line.len()), line.trim())));
+    positions.filter(|(_, line)| !line.is_empty() && !line.starts_with(['#', '%'])).map(|(at, line)| {
+        let (cells, attributes) = line.split_once('{').unwrap_or((line, ""));
+        let cells = match [';', '\t', ','].into_iter().find(|delimiter| cells.contains(*delimiter)) {
+            Some(delimiter) => cells.trim_end().split_terminator(delimiter).map(unquote).collect(),
+            None => cells.split_whitespace().map(unquote).collect(),
+        };
+        Line { at, cells, attributes: attributes.trim_end_matches('}') }
+    })
+}
+
+fn unquote(text: &str) -> &str {
+    text.trim().trim_matches(['"', '\''])
+}
+
+/// The columns that a line names, if it is a header. Only those with spaces between their names get here.
+fn header(line: &Line<'_>) -> Option<Vec<Option<Column>>> {
+    let columns: Vec<_> = line.cells.iter().map(|name| Column::of_links(name)).collect();
+    let fields = columns.iter().take(2).map(|column| column.map(|column| column.field));
+    fields.eq([Some(Field::Source), Some(Field::Target)]).then_some(columns)
+}
+
+/// Whether a text begins as an edge list does. A header with unknown names must not become a link.
+pub fn is_edge_list(text: &str) -> bool {
+    let Some(first) = lines(text).next().filter(|first| first.cells.len() >= 2) else { return false };
+    let has_only_numbers = first.cells[2..].iter().all(|cell| is_missing(cell) || cell.parse::<f64>().is_ok());
+    let is_connected = || lines(text).skip(1).any(|line| line.cells.iter().take(2).any(|node| first.cells[..2].contains(node)));
+    let has_numbered_nodes = first.cells[..2].iter().all(|node| node.parse::<u64>().is_ok()) && lines(text).nth(1).is_some();
+    header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
+}
+
+pub fn read(text: &str) -> Result<Builder, Mistake> {
+    let (mut builder, mut lines) = (Builder::default(), lines(text).peekable());
+    let named = lines.next_if(|line| header(line).is_some());
+    let mut columns = [Field::Source, Field::Target].map(|field| Some(Column::plain(field, true))).to_vec();
+    if let Some(line) = &named {
+        columns = header(line).unwrap_or(columns);
+        line.cells.iter().zip(&columns).for_each(|(name, column)| builder.name(name, *column));
+    }
+    // The names of the attributes so far, with their meanings.
+    let (mut keys, mut has_unnamed_cells): (Vec<(&str, Option<Column>)>, _) = (Vec::new(), false);
+    for Line { at, cells, attributes } in lines {
+        let mut values = Values::default();
+        has_unnamed_cells |= cells.len() > columns.len();
+        cells.into_iter().zip(&columns).filter_map(|(cell, column)| Some((cell, (*column)?))).for_each(|(cell, column)| {
+            values.set(column, cell, at);
+        });
+        for (name, value) in attributes.split(',').filter_map(|pair| pair.split_once(':')) {
+            let name = unquote(name);
+            let column = keys.iter().find(|(known, _)| *known == name).map(|(_, column)| *column).unwrap_or_else(|| {
+                let column = Column::of_links(name);
+                builder.name(name, column);
+                keys.extend((keys.len() < limits::DEPTH).then_some((name, column)));
+                column
+            });
+            column.into_iter().for_each(|column| values.set(column, unquote(value), at));
+        }
+        builder.link(values, true, at)?;
+    }
+    if has_unnamed_cells {
+        let fix = "to use them, begin the file with the names of all columns, such as source,target,latency_ms";
+        builder.remarks.warnings.push(("the file has columns without a name, which are not used".to_owned(), fix));
+    }
+    Ok(builder)
+}

@@ -1,0 +1,79 @@
+//! What users have to know about how a file was read: which column became what, in which unit, and what was changed.
+
+use super::columns::{Column, Field};
+use super::limits;
+use super::values::Quantity;
+use crate::values::decimal::Decimal;
+
+#[derive(Debug, Default)]
+pub struct Remarks {
+    columns: Vec<Usage>,
+    /// What happened to the file, and what to do about it.
+    pub warnings: Vec<(String, &'static str)>,
+}
+
+/// A column with numbers.
+#[derive(Debug)]
+struct Usage {
+    column: Column,
+    name: String,
+    /// The lowest and the highest of its values that count, in the basic unit.
+    range: Option<(f64, f64)>,
+    /// Where their units came from.
+    units: Vec<Unit>,
+}
+
+/// Where the unit of a number came from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unit {
+    Value,
+    OtherColumn,
+    Name(Decimal),
+    Assumed,
+}
+
+impl Remarks {
+    /// Notes the name of a column.
+    pub fn name(&mut self, column: Column, name: &str) {
+        if self.columns.len() < limits::DEPTH && self.columns.iter().all(|usage| usage.column != column) {
+            self.columns.push(Usage { column, name: name.to_owned(), range: None, units: Vec::new() });
+        }
+    }
+
+    /// Notes a value that counts.
+    pub fn add(&mut self, column: Column, value: f64, unit: Unit) {
+        let Some(usage) = self.columns.iter_mut().find(|usage| usage.column == column) else { return };
+        usage.range = Some(usage.range.map_or((value, value), |(low, high)| (low.min(value), high.max(value))));
+        if !usage.units.contains(&unit) {
+            usage.units.push(unit);
+        }
+    }
+
+    /// A sentence for each column with numbers: `` `delay` is the latency of links, in ms (assumed): 11 ms to 118 ms ``.
+    pub fn columns(&self) -> impl Iterator<Item = String> {
+        self.columns.iter().filter_map(Usage::describe)
+    }
+}
+
+impl Usage {
+    fn describe(&self) -> Option<String> {
+        let (Self { column, name, .. }, (low, high), quantity) = (self, self.range?, self.column.field.quantity()?);
+        let named = |factor| quantity.unit_name(factor).unwrap_or("the unit in its name");
+        let unit = |unit: &Unit| match unit {
+            _ if quantity == Quantity::Relative => "relative to each other".to_owned(),
+            Unit::Value => "in the units of its values".to_owned(),
+            Unit::OtherColumn => "in the units of another column".to_owned(),
+            Unit::Name(factor) => format!("in {}", named(*factor)),
+            Unit::Assumed => format!("in {} (assumed)", named(quantity.default_factor())),
+        };
+        let mut units: Vec<_> = self.units.iter().map(unit).collect();
+        units.dedup();
+        let what = match column.field {
+            Field::Latency if column.is_round_trip => "the round trip of links, and half of it their latency".to_owned(),
+            field => format!("the {field} of {}", if column.is_of_links { "links" } else { "nodes" }),
+        };
+        let range =
+            if low < high { format!("{} to {}", quantity.format(low), quantity.format(high)) } else { quantity.format(low) };
+        Some(format!("`{name}` is {what}, {}: {range}", units.join(" or ")))
+    }
+}
