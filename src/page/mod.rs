@@ -136,7 +136,9 @@ async fn respond(method: &Method, path: &str, directory: &Path) -> Response<Full
         response
     };
     if !matches!(*method, Method::GET | Method::HEAD) {
-        return error(StatusCode::METHOD_NOT_ALLOWED);
+        let mut refusal = error(StatusCode::METHOD_NOT_ALLOWED);
+        refusal.headers_mut().insert(http::header::ALLOW, HeaderValue::from_static("GET, HEAD"));
+        return refusal;
     }
     let Some((name, kind)) = FILES.iter().find(|(file, _)| *file == name) else { return error(StatusCode::NOT_FOUND) };
     let file = directory.join(name);

@@ -14,6 +14,7 @@ use tokio::net::TcpStream;
 use tungstenite::handshake::derive_accept_key;
 
 const CONTINUATION: u8 = 0;
+const TEXT: u8 = 1;
 const BINARY: u8 = 2;
 const CLOSE: u8 = 8;
 const PING: u8 = 9;
@@ -22,8 +23,12 @@ const PONG: u8 = 10;
 const LAST: u8 = 0x80;
 /// Longest header of a frame from a client: two bytes, the length and the mask.
 const HEADER: usize = 2 + 8 + 4;
-/// Longest content of a ping.
+/// Longest content of a control frame.
 const CONTROL: u64 = 125;
+// The status codes of a closing frame.
+const NORMAL_CLOSURE: u16 = 1_000;
+const PROTOCOL_ERROR: u16 = 1_002;
+const UNSUPPORTED_DATA: u16 = 1_003;
 
 /// A connection to a peer.
 pub enum Stream {
@@ -107,13 +112,18 @@ pub struct WebSocket<S> {
     header: Vec<u8>,
     /// The frame that is being received.
     incoming: Incoming,
-    /// The content of a ping, which is answered before the next frame.
-    ping: Option<Vec<u8>>,
+    /// What has arrived of the content of a control frame.
+    control: Vec<u8>,
+    /// A control frame that waits for the end of the frame that is being sent. Only the last ping needs an answer.
+    reply: Option<(u8, Vec<u8>)>,
     /// Headers and control frames that are sent before the next content.
     unsent: Vec<u8>,
     /// How much of the frame that is being sent is missing.
     outgoing: usize,
+    /// A closing frame was sent, and nothing may follow it.
     is_closing: bool,
+    /// One has arrived.
+    is_closed: bool,
 }
 
 #[derive(Default)]
@@ -181,17 +191,22 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
                     stream,
                     header: Vec::with_capacity(HEADER),
                     incoming: Incoming::default(),
-                    ping: None,
+                    control: Vec::new(),
+                    reply: None,
                     unsent: Vec::new(),
                     outgoing: 0,
                     is_closing: false,
+                    is_closed: false,
                 });
             }
             Err(refusal) => refusal,
         };
         let length = error.len() + 1;
-        let head =
-            format!("HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n");
+        // A client with another version learns which one to try.
+        let head = format!(
+            "HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nContent-Length: {length}\r\nConnection: close\r\n\
+             Sec-WebSocket-Version: 13\r\n\r\n"
+        );
         stream.write_all(format!("{head}{error}\n").as_bytes()).await?;
         stream.shutdown().await?;
         Err(io::Error::new(ErrorKind::InvalidData, error))
@@ -202,7 +217,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
         loop {
             let missing = header_length(&self.header) - self.header.len();
             if missing == 0 {
-                self.incoming = Incoming::new(&self.header)?;
+                self.incoming = Incoming::new(&self.header).inspect_err(|_| {
+                    let is_text = self.header.first().is_some_and(|first| first & 0xf == TEXT);
+                    self.send_reply(cx, CLOSE, if is_text { UNSUPPORTED_DATA } else { PROTOCOL_ERROR }.to_be_bytes().into());
+                })?;
                 self.header.clear();
                 return Poll::Ready(Ok(true));
             }
@@ -225,10 +243,41 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
             return Poll::Ready(Err(ErrorKind::UnexpectedEof.into()));
         }
         self.incoming.unmask(buf.filled_mut());
-        if let Some(ping) = self.ping.as_mut().filter(|_| self.incoming.opcode == PING) {
-            ping.extend_from_slice(buf.filled());
-        }
+        self.control.extend_from_slice(buf.filled());
         Poll::Ready(Ok(()))
+    }
+
+    /// Answers a complete control frame.
+    fn answer_control(&mut self, cx: &mut Context<'_>) {
+        let content = std::mem::take(&mut self.control);
+        match self.incoming.opcode {
+            PING => self.send_reply(cx, PONG, content),
+            CLOSE => {
+                self.is_closed = true;
+                // The answer repeats the status code, but not the reason after it.
+                self.send_reply(cx, CLOSE, content.get(..2).unwrap_or_default().into());
+            }
+            _ => {}
+        }
+    }
+
+    /// Sends a control frame as far as that is possible without waiting. The writer sends the rest before its next frame.
+    fn send_reply(&mut self, cx: &mut Context<'_>, opcode: u8, content: Vec<u8>) {
+        self.reply = Some((opcode, content));
+        // Otherwise the writer waits, and must remain the one that is woken.
+        if self.outgoing == 0 && self.unsent.is_empty() && !self.is_closing {
+            self.append_reply();
+            // The writer gets an error again.
+            let _ = self.poll_send(cx, &[]);
+        }
+    }
+
+    /// Appends the waiting control frame to what is unsent. No other frame may have begun.
+    fn append_reply(&mut self) {
+        if let Some((opcode, content)) = self.reply.take().filter(|_| !self.is_closing) {
+            append_frame(&mut self.unsent, opcode, content.len(), &content);
+            self.is_closing = opcode == CLOSE;
+        }
     }
 
     /// Sends what is unsent, then some of the content. Returns how much of the content was sent.
@@ -251,14 +300,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
 impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for WebSocket<S> {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
-        loop {
+        while !this.is_closed {
             if this.incoming.missing == 0 {
-                if !ready!(this.poll_header(cx))? || this.incoming.opcode == CLOSE {
-                    return Poll::Ready(Ok(()));
-                }
-                if this.incoming.opcode == PING {
-                    // Only the last ping needs an answer.
-                    this.ping = Some(Vec::new());
+                if !ready!(this.poll_header(cx))? {
+                    break;
                 }
             } else if this.incoming.opcode >= CLOSE {
                 ready!(this.poll_control(cx))?;
@@ -269,9 +314,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for WebSocket<S> {
                 this.incoming.unmask(content.filled_mut());
                 let count = content.filled().len();
                 buf.advance(count);
-                return Poll::Ready(Ok(()));
+                break;
+            }
+            if this.incoming.missing == 0 {
+                this.answer_control(cx);
             }
         }
+        Poll::Ready(Ok(()))
     }
 }
 
@@ -283,9 +332,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for WebSocket<S> {
             return Poll::Ready(Ok(0));
         }
         if this.outgoing == 0 {
-            // A ping of which a part is missing is answered later.
-            if this.incoming.opcode != PING || this.incoming.missing == 0 {
-                this.ping.take().iter().for_each(|ping| append_frame(&mut this.unsent, PONG, ping.len(), ping));
+            this.append_reply();
+            if this.is_closing {
+                return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
             }
             append_frame(&mut this.unsent, BINARY, buf.len(), &[]);
             this.outgoing = buf.len();
@@ -301,8 +350,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for WebSocket<S> {
 
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
-        if this.outgoing == 0 && !std::mem::replace(&mut this.is_closing, true) {
-            append_frame(&mut this.unsent, CLOSE, 0, &[]);
+        if this.outgoing == 0 {
+            this.append_reply();
+            this.reply = Some((CLOSE, NORMAL_CLOSURE.to_be_bytes().into()));
+            this.append_reply();
         }
         if !this.unsent.is_empty() {
             ready!(this.poll_send(cx, &[]))?;
@@ -463,19 +514,33 @@ mod tests {
         expected.extend([b'y'; 126]);
         expected.extend(b"\x82\x7f\x00\x00\x00\x00\x00\x01\x11\x70");
         expected.extend([b'y'; 70_000]);
-        expected.extend(b"\x88\x00");
+        expected.extend(b"\x88\x02\x03\xe8");
         assert!(received == expected);
+    }
+
+    #[tokio::test]
+    async fn control_frames_are_answered_while_nothing_is_written() {
+        let (mut socket, mut client) = open().await;
+        client.write_all(&[masked(LAST | PING, b"one"), masked(LAST | CLOSE, b"\x03\xe9bye")].concat()).await.unwrap();
+        assert_eq!(socket.read(&mut [0; 9]).await.unwrap(), 0);
+        assert_eq!(socket.write(b"late").await.unwrap_err().kind(), ErrorKind::BrokenPipe);
+        drop(socket);
+        let mut received = Vec::new();
+        client.read_to_end(&mut received).await.unwrap();
+        assert_eq!(received, b"\x8a\x03one\x88\x02\x03\xe9");
     }
 
     #[tokio::test]
     async fn malformed_frames_end_the_connection() {
         let unmasked = vec![LAST | BINARY, 1, b'x', 0, 0, 0];
         let endless = [&[LAST | BINARY, 0xff][..], &[0xff; 12]].concat();
-        let (text, reserved, long_ping) = (masked(LAST | 1, b"x"), masked(0xc2, b"x"), masked(LAST | PING, &[0; 126]));
+        let (text, reserved, long_ping) = (masked(LAST | TEXT, b"x"), masked(0xc2, b"x"), masked(LAST | PING, &[0; 126]));
         for frame in [unmasked, endless, text, reserved, long_ping, masked(PING, b"x")] {
             let (mut socket, mut client) = open().await;
             client.write_all(&frame).await.unwrap();
             assert_eq!(socket.read(&mut [0; 9]).await.unwrap_err().kind(), ErrorKind::InvalidData, "{frame:?}");
+            let code = if frame[0] == LAST | TEXT { UNSUPPORTED_DATA } else { PROTOCOL_ERROR };
+            assert_eq!(client.read_u32().await.unwrap(), 0x8802_0000 | u32::from(code));
         }
     }
 

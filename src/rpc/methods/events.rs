@@ -44,10 +44,7 @@ struct Subscription {
 pub(super) fn add(methods: &mut Registry) {
     let names = methods.describe::<Filter, u64>(SUBSCRIBE, Access::Read, DESCRIPTION);
     methods.entries.insert(SUBSCRIBE, RegisteredMethod { access: Access::Read, names, method: None });
-    methods.describe::<Subscription, bool>(UNSUBSCRIBE, Access::Read, "Ends a subscription. The parameter has no name: `[5]`.");
-    if let Some(description) = methods.methods.last_mut() {
-        description["paramStructure"] = "by-position".into();
-    }
+    methods.describe::<Subscription, bool>(UNSUBSCRIBE, Access::Read, "Ends a subscription.");
 }
 
 impl Methods {

@@ -5,7 +5,9 @@
 
 use super::metrics;
 use crate::rpc::Context;
-use http::header::{AUTHORIZATION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN, VARY};
+use http::header::{
+    ACCEPT, ALLOW, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN, VARY, WWW_AUTHENTICATE,
+};
 use http::{Request, StatusCode};
 use http_body_util::Full;
 use hyper::body::Bytes;
@@ -18,6 +20,9 @@ use std::time::Duration;
 
 /// How long a node may take to answer a health check.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The methods of HTTP that JSON-RPC takes.
+const METHODS: &str = "POST, OPTIONS";
 
 /// What a request may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -121,19 +126,30 @@ fn is_loopback(host: &str) -> bool {
     name.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.is_loopback())
 }
 
+/// A response with a text, and with the header that RFC 9110 asks of its status.
 pub fn response(status: StatusCode, text: String) -> Response {
     let mut response = Response::new(Full::from(text));
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
+    let (name, value) = match status {
+        StatusCode::UNAUTHORIZED => (WWW_AUTHENTICATE, "Bearer realm=\"rumormill\""),
+        StatusCode::METHOD_NOT_ALLOWED => (ALLOW, METHODS),
+        StatusCode::UNSUPPORTED_MEDIA_TYPE => (ACCEPT, "application/json"),
+        // The rest of the request is not read.
+        StatusCode::REQUEST_TIMEOUT | StatusCode::PAYLOAD_TOO_LARGE => (CONNECTION, "close"),
+        _ => return response,
+    };
+    response.headers_mut().insert(name, HeaderValue::from_static(value));
     response
 }
 
-/// Lets a page of this origin read the response. Only requests with the token get here from other origins.
+/// Lets a page of this origin read the response. Without the token, it gets nothing but the reason for its refusal.
 pub fn allow_origin(mut response: Response, origin: Option<HeaderValue>) -> Response {
     if let Some(origin) = origin {
         let headers = response.headers_mut();
         headers.insert(http::header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
         headers.insert(http::header::ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static("authorization, content-type"));
+        headers.insert(http::header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static(METHODS));
         headers.insert(VARY, HeaderValue::from_static("origin"));
     }
     response

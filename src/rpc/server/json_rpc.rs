@@ -103,8 +103,9 @@ async fn answer_one(caller: &Caller, text: &[u8], session: Option<&Arc<Session>>
             Err(RpcError::Unsupported("a subscription needs a request of its own over a WebSocket: connect to ws://HOST:PORT"))
         }
         (UNSUBSCRIBE, ..) => {
-            let number = params.and_then(|params| serde_json::from_str::<[u64; 1]>(params).ok());
-            let ended = session.zip(number).is_some_and(|(session, [number])| session.unsubscribe(number));
+            let params = params.and_then(|params| serde_json::from_str::<serde_json::Value>(params).ok());
+            let number = params.and_then(|params| params.get(0).or(params.get("subscription"))?.as_u64());
+            let ended = session.zip(number).is_some_and(|(session, number)| session.unsubscribe(number));
             to_raw_value(&ended).map_err(|error| RpcError::Rejected(error.to_string()))
         }
         _ => caller.methods.call(caller.access, &method, params).await,

@@ -20,7 +20,7 @@ use super::{Context, RpcDirectory, TOKEN_VARIABLE, token_variable};
 use access::{Response, Rules, allow_origin, response};
 use binding::{Binding, MOVE};
 use connections::{ConnectionSlot, Connections, most_connections};
-use http::header::{CONTENT_TYPE, HeaderValue, ORIGIN, UPGRADE};
+use http::header::{CONTENT_TYPE, HeaderValue, ORIGIN, SEC_WEBSOCKET_VERSION, UPGRADE};
 use http::{Method, Request, StatusCode};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::{Bytes, Incoming};
@@ -219,14 +219,17 @@ impl Service {
         }
         let access = match self.rules.check(&request) {
             Ok(access) => access,
-            Err((status, reason)) => return response(status, reason),
+            // A page has to be able to read why it was refused.
+            Err((status, reason)) => return allow_origin(response(status, reason), origin),
         };
         if request.uri().path() == MOVE {
             let moves = access == Access::Write && self.binding.request_move();
             return response(if moves { StatusCode::OK } else { StatusCode::FORBIDDEN }, String::new());
         }
         let caller = Caller { methods: Arc::clone(&self.methods), access, session: None };
-        if request.headers().contains_key(UPGRADE) {
+        // Clients also offer other protocols, such as h2c, and a server that does not have them ignores that (RFC 9110, 7.8).
+        let mut offers = request.headers().get_all(UPGRADE).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+        if offers.any(|offer| offer.trim_ascii().eq_ignore_ascii_case(b"websocket")) {
             return self.upgrade(request, caller, Arc::clone(&slot));
         }
         allow_origin(post(request, &caller).await, origin)
@@ -236,7 +239,11 @@ impl Service {
     fn upgrade(&self, request: Request<Incoming>, caller: Caller, slot: Arc<ConnectionSlot>) -> Response {
         let answer = match create_response_with_body(&request, Full::default) {
             Ok(answer) => answer,
-            Err(error) => return response(StatusCode::BAD_REQUEST, format!("invalid WebSocket handshake: {error}\n")),
+            Err(error) => {
+                let mut refusal = response(StatusCode::BAD_REQUEST, format!("invalid WebSocket handshake: {error}\n"));
+                refusal.headers_mut().insert(SEC_WEBSOCKET_VERSION, HeaderValue::from_static("13"));
+                return refusal;
+            }
         };
         let stop = self.stop.clone();
         tokio::spawn(async move {

@@ -17,9 +17,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_tungstenite::WebSocketStream;
-use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
+use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
+use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
 
 /// The longest message that is read to the end, so that the connection outlives a request that is somewhat too long.
@@ -103,7 +104,7 @@ pub async fn serve(upgraded: Upgraded, caller: Caller, slot: Arc<ConnectionSlot>
     let config = WebSocketConfig::default().read_buffer_size(BUFFER).write_buffer_size(BUFFER);
     let config = config.max_message_size(Some(READ_BYTES)).max_frame_size(Some(READ_BYTES));
     let socket = Socket::from_raw_socket(TokioIo::new(upgraded), Role::Server, Some(config)).await;
-    let (sender, receiver) = socket.split();
+    let (mut sender, receiver) = socket.split();
     let (messages, queued) = mpsc::channel(CONNECTION_MESSAGES);
     let session = Arc::new(Session { messages, slot, subscriptions: Mutex::default() });
     let caller = Caller { session: Some(Arc::clone(&session)), ..caller };
@@ -113,18 +114,20 @@ pub async fn serve(upgraded: Upgraded, caller: Caller, slot: Arc<ConnectionSlot>
         sleep(CLOSE_TIMEOUT).await;
     };
     let heard = Mutex::new(Instant::now());
-    tokio::select! {
-        () = read(receiver, &caller, &session, &heard) => {}
-        () = write(sender, queued, &heard) => {}
-        () = session.slot.closed() => {}
-        () = closed => {}
-    }
+    let code = tokio::select! {
+        code = read(receiver, &caller, &session, &heard) => code,
+        () = write(&mut sender, queued, &heard) => CloseCode::Away,
+        () = session.slot.closed() => CloseCode::Again,
+        () = closed => CloseCode::Away,
+    };
+    // Without a closing frame, clients report an abnormal end. This fails if the client has closed the connection itself.
+    let _ = timeout(CLOSE_TIMEOUT, sender.send(Message::Close(Some(CloseFrame { code, reason: "".into() })))).await;
     let open = std::mem::take(&mut lock(&session.subscriptions).open);
     open.into_values().flatten().for_each(|subscription| subscription.abort());
 }
 
-/// Executes the requests that arrive.
-async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<Session>, heard: &Mutex<Instant>) {
+/// Executes the requests that arrive. Returns why the connection ends.
+async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<Session>, heard: &Mutex<Instant>) -> CloseCode {
     let mut requests = JoinSet::new();
     loop {
         let received = receiver.next().await;
@@ -135,13 +138,17 @@ async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<
                 continue;
             }
             Some(Ok(message @ (Message::Text(_) | Message::Binary(_)))) => message.into_data(),
-            Some(Ok(Message::Ping(_) | Message::Pong(_))) => continue,
+            // The next read sends the answer to a ping or a closing frame.
+            Some(Ok(Message::Ping(_) | Message::Pong(_) | Message::Close(_) | Message::Frame(_))) => continue,
             Some(Err(Error::Capacity(_))) => {
                 // The rest of the message cannot be skipped, so the connection ends.
                 session.send(long_request(REQUEST_BYTES)).await;
-                return sleep(CLOSE_TIMEOUT).await;
+                sleep(CLOSE_TIMEOUT).await;
+                return CloseCode::Size;
             }
-            _ => return,
+            Some(Err(Error::Utf8(_))) => return CloseCode::Invalid,
+            Some(Err(_)) => return CloseCode::Protocol,
+            None => return CloseCode::Normal,
         };
         while requests.len() >= REQUESTS {
             requests.join_next().await;
@@ -158,7 +165,7 @@ async fn read(mut receiver: SplitStream<Socket>, caller: &Caller, session: &Arc<
 }
 
 /// Sends what is queued, and pings. Returns when the connection fails, or if nothing arrives for three pings.
-async fn write(mut sender: SplitSink<Socket, Message>, mut queued: mpsc::Receiver<String>, heard: &Mutex<Instant>) {
+async fn write(sender: &mut SplitSink<Socket, Message>, mut queued: mpsc::Receiver<String>, heard: &Mutex<Instant>) {
     let mut pings = timer::every(PING, Instant::now() + PING);
     loop {
         let sent = tokio::select! {

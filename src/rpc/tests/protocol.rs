@@ -5,6 +5,8 @@ use crate::session::RunClock;
 use futures_util::{SinkExt, StreamExt};
 use tokio_tungstenite::client_async;
 use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::tungstenite::protocol::CloseFrame;
+use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 
 /// A request that is taken for a notification is executed without an answer, so clients would send payments again.
 #[tokio::test(flavor = "multi_thread")]
@@ -117,5 +119,100 @@ async fn websocket_outlives_a_request_that_is_too_long() {
     let padded = |bytes: usize| request("chain_tip", &json!([])) + &" ".repeat(bytes);
     assert!(answer(padded(limits::REQUEST_BYTES)).await.contains("more than 1048576 bytes"));
     assert!(answer(padded(0)).await.contains("\"result\""));
+    server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn websocket_ends_with_a_closing_frame() {
+    let server = Server::start().await;
+    let connect =
+        async || client_async("ws://localhost", TcpStream::connect(server.rpc.address()).await.unwrap()).await.unwrap().0;
+    let (mut leaving, mut staying) = (connect().await, connect().await);
+    let closing = |code| Message::Close(Some(CloseFrame { code, reason: "".into() }));
+    leaving.send(closing(CloseCode::Normal)).await.unwrap();
+    assert_eq!(leaving.next().await.unwrap().unwrap(), closing(CloseCode::Normal));
+    server.stop().await;
+    assert_eq!(staying.next().await.unwrap().unwrap(), closing(CloseCode::Away));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn offer_of_another_protocol_is_ignored() {
+    let server = Server::start().await;
+    let headers = [("Connection", "Upgrade, HTTP2-Settings"), ("Upgrade", "h2c"), ("HTTP2-Settings", "AAMAAABk")];
+    let (status, answer) = server.http("POST", "/", &headers, &request("chain_tip", &json!([]))).await;
+    assert!(status == 200 && answer.contains("\"result\""), "{status} {answer}");
+    server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn errors_have_the_headers_that_http_and_browsers_need() {
+    let server = Server::start().await;
+    let page = "Origin: http://example.org\r\n";
+    for (start, headers, expected) in [
+        ("GET /", "", "allow: post, options"),
+        ("POST /", "Content-Type: text/plain\r\n", "accept: application/json"),
+        ("POST /?token=wrong", "", "www-authenticate: bearer"),
+        ("POST /?token=wrong", page, "access-control-allow-origin: http://example.org"),
+        ("OPTIONS /", page, "access-control-allow-methods: post"),
+        ("GET /", "Upgrade: websocket\r\nSec-WebSocket-Version: 8\r\n", "sec-websocket-version: 13"),
+    ] {
+        let (mut stream, mut answer) = (TcpStream::connect(server.rpc.address()).await.unwrap(), String::new());
+        let request = format!("{start} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}\r\n");
+        stream.write_all(request.as_bytes()).await.unwrap();
+        stream.read_to_string(&mut answer).await.unwrap();
+        assert!(answer.to_lowercase().contains(expected), "{request}{answer}");
+    }
+    server.stop().await;
+}
+
+/// A value of the type that a schema describes.
+fn sample(schema: &Value, document: &Value) -> Value {
+    if let Some(other) = schema["$ref"].as_str().and_then(|pointer| document.pointer(&pointer[1..])) {
+        return sample(other, document);
+    }
+    if let Some(first) = ["anyOf", "oneOf", "allOf"].iter().find_map(|key| schema[key].get(0)) {
+        return sample(first, document);
+    }
+    let known = schema.get("const").or(schema["enum"].get(0)).cloned();
+    known.unwrap_or_else(|| match schema["type"].get(0).unwrap_or(&schema["type"]).as_str() {
+        Some("integer" | "number") => json!(1),
+        Some("boolean") => json!(true),
+        Some("array") => json!([]),
+        Some("object") => json!({}),
+        _ => json!(""),
+    })
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_method_takes_its_parameters_as_the_document_describes_them() {
+    let server = Server::start().await;
+    let document: Value = server.client().await.call("rpc.discover", json!({})).await.unwrap();
+    let stream = TcpStream::connect(server.rpc.address()).await.unwrap();
+    let (mut socket, _) = client_async(format!("ws://localhost/?token={}", server.token), stream).await.unwrap();
+    let mut error_of = async |method: &str, params: Value| {
+        socket.send(Message::text(request(method, &params))).await.unwrap();
+        loop {
+            let answer: Value = serde_json::from_slice(&socket.next().await.unwrap().unwrap().into_data()).unwrap_or_default();
+            if answer.get("id").is_some() {
+                return answer["error"]["message"].as_str().unwrap_or_default().to_owned();
+            }
+        }
+    };
+    for method in document["methods"].as_array().unwrap() {
+        let (name, parameters) = (method["name"].as_str().unwrap(), method["params"].as_array().unwrap());
+        let names: Vec<_> = parameters.iter().map(|parameter| parameter["name"].as_str().unwrap()).collect();
+        // No node has the empty name, so nothing changes. One value after the other has a wrong type, which the error has to name.
+        let samples: Vec<_> = parameters.iter().map(|parameter| sample(&parameter["schema"], &document)).collect();
+        for wrong in (0..names.len()).map(Some).chain([None]) {
+            let mut values = samples.clone();
+            wrong.into_iter().for_each(|position| values[position] = json!([[]]));
+            let by_name = error_of(name, names.iter().copied().zip(values.clone()).collect()).await;
+            let is_misread = ["invalid type", "missing field", "unknown field"].iter().any(|words| by_name.contains(words));
+            assert!(wrong.is_some() || !is_misread, "{name}: {by_name}");
+            if method["paramStructure"] == "either" {
+                assert_eq!(error_of(name, values.into()).await, by_name, "{name}, {wrong:?}");
+            }
+        }
+    }
     server.stop().await;
 }
