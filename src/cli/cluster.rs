@@ -1,19 +1,19 @@
 //! `rumormill cluster`: runs the nodes of a preset, in this process or one process each.
 
-use super::preset::check_story;
+use super::preset::{check_story, print_remarks};
 use crate::config::values;
 use crate::error::CliError;
+use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
-use crate::output::write_stderr;
 use crate::session::cluster::Cluster;
 use crate::session::display::DisplayArguments;
 use crate::session::shutdown::Shutdown;
 use crate::session::{signals, start_runtime, thread_count};
 use crate::study;
+use crate::study::seed_list::Seeds;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::{DEFAULT, Preset, Speed, preset_change};
-use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -36,10 +36,9 @@ pub struct ClusterArguments {
     /// Seed of keys, links and traffic [default: the preset's seed]
     #[arg(long, value_name = "N", value_parser = values::run_seed, allow_negative_numbers = true)]
     seed: Option<u64>,
-    /// Run once for each seed from the first to the last, such as 1..5, on all cores and without the dashboard, and print the mean of
-    /// the results
-    #[arg(long, value_name = "RANGE", value_parser = seed_range, conflicts_with_all = ["seed", "record", "junit", "keep"])]
-    seeds: Option<RangeInclusive<u64>>,
+    /// Run once for each seed, such as 1..5 or 1,5,9, on all cores and without the dashboard, and print the mean of the results
+    #[arg(long, value_name = "SEEDS", conflicts_with_all = ["seed", "record", "junit", "keep"])]
+    seeds: Option<Seeds>,
     /// End after this time, such as 30s or 5m, and check the expectations: exit code 0 if they are met, 1 if not
     #[arg(long, value_name = "TIME", value_parser = values::duration, allow_hyphen_values = true)]
     duration: Option<Duration>,
@@ -81,18 +80,13 @@ fn engine(text: &str) -> Result<EngineKind, String> {
     text.parse().map_err(|_| "choose simulation or sockets".to_owned())
 }
 
-pub fn seed_range(text: &str) -> Result<RangeInclusive<u64>, String> {
-    let range = text.split_once("..").and_then(|(first, last)| Some(first.parse().ok()?..=last.parse().ok()?));
-    range.filter(|range| !range.is_empty()).ok_or_else(|| "write the first and the last seed, as in 1..5".to_owned())
-}
-
 pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     if arguments.processes && !protocols.is_empty() {
         return Err(CliError::Usage("--processes: custom protocols run in this process only".to_owned()));
     }
     let mut preset = Preset::find_with(&arguments.preset, &arguments.set)?;
     check_story(&preset).map_err(|error| CliError::Usage(format!("PRESET: {error}")))?;
-    preset.warnings.iter().for_each(|warning| write_stderr(format_args!("{warning}\n")));
+    print_remarks(&preset);
     preset.seed = arguments.seed.unwrap_or(preset.seed);
     // The runtime's threads handle signals and sockets, and this one runs the scenario.
     let runtime = start_runtime(thread_count())?;
@@ -102,7 +96,8 @@ pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: 
     if listens_first {
         signals::listen(shutdown.clone())?;
     }
-    arguments.reports.check()?;
+    let files = Files::default().reads_preset(&arguments.preset, &preset).writes("--record", arguments.record.as_deref());
+    arguments.reports.check(files)?;
     preset.engine = arguments.engine.unwrap_or(preset.engine);
     arguments.check(&preset)?;
     let cluster = Cluster {
@@ -119,7 +114,7 @@ pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: 
         display: &arguments.display,
     };
     if let Some(seeds) = &arguments.seeds {
-        return study::seeds::run(&cluster, &preset, seeds.clone(), &shutdown);
+        return study::seeds::run(&cluster, &preset, seeds, &shutdown);
     }
     arguments.display.check()?;
     let backend = cluster.create_backend(&preset)?;

@@ -4,6 +4,7 @@ pub use crate::compat::moved_from_compare::*;
 pub use crate::study::compare::{Runs, figures_side_by_side, side_by_side};
 
 use crate::error::CliError;
+use crate::output::guard::{Files, Force};
 use crate::study::compare;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -17,6 +18,8 @@ pub struct CompareArguments {
     /// Write a page with charts of all runs
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
+    #[command(flatten)]
+    force: Force,
 }
 
 const EXAMPLES: &str = "\
@@ -27,9 +30,11 @@ Examples:
 
 With --seeds, a report contains several runs. The table shows their mean with its 95 % confidence interval (Student's t), and the
 standard deviation in parentheses.
-A difference that the variation of the runs can explain \"may be chance\".";
+A difference that the variation of the runs can explain \"may be chance\". Runs with the same seeds are compared in pairs.";
 
 pub fn run(arguments: &CompareArguments) -> Result<ExitCode, CliError> {
+    let inputs = Files::default().reads(arguments.reports.iter().map(PathBuf::as_path));
+    inputs.replaces("--html", arguments.html.as_deref()).check(arguments.force)?;
     compare::run(&arguments.reports, arguments.html.as_deref())?;
     Ok(ExitCode::SUCCESS)
 }

@@ -73,6 +73,7 @@ pub fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
         #[cfg(feature = "export")]
         PresetCommand::Export { preset, to, out, force } => {
             let preset = Preset::find(preset)?;
+            print_remarks(&preset);
             export(&preset, *to, out.as_deref(), *force)?;
         }
         PresetCommand::Schema => write_stdout(&format!("{:#}\n", rumormill_scenario::schema())),
@@ -111,6 +112,15 @@ fn list() -> Result<String, PresetError> {
     Ok(align(&rows, |column| column == 1))
 }
 
+/// Prints what the columns of its network have become, and the warnings of a preset.
+pub fn print_remarks(preset: &Preset) {
+    if let Some(file) = preset.topology.file() {
+        let name = file.without_directory();
+        file.columns().iter().for_each(|column| write_stderr(format_args!("{}: {column}", name.path().display())));
+    }
+    preset.warnings.iter().for_each(|warning| write_stderr(format_args!("{warning}\n")));
+}
+
 /// Rejects stories that open a view which the dashboard does not have.
 pub fn check_story(preset: &Preset) -> Result<(), String> {
     let names = rumormill_ui::view_names();
@@ -128,7 +138,7 @@ fn check(presets: &[String]) -> ExitCode {
         match found.and_then(|preset| check_story(&preset).map(|()| preset)) {
             Ok(preset) => {
                 write_stdout(&format!("ok: {name}: {}\n", summary(&preset)));
-                preset.warnings.iter().for_each(|warning| write_stderr(format_args!("{warning}\n")));
+                print_remarks(&preset);
             }
             Err(error) => {
                 valid = false;

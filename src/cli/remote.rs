@@ -19,7 +19,7 @@ pub struct RemoteArguments {
 pub struct TokenArguments {
     /// File with the token of a node on another machine, or of another user [default: RUMORMILL_RPC_TOKEN]
     #[arg(long, value_name = "FILE")]
-    token_file: Option<PathBuf>,
+    pub token_file: Option<PathBuf>,
 }
 
 impl TokenArguments {

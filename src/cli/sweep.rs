@@ -1,18 +1,18 @@
 //! `rumormill sweep`: runs a preset with many settings and seeds, and writes a row for each run.
 
-use super::cluster::seed_range;
+use super::preset::print_remarks;
 use crate::error::CliError;
-use crate::output::write_stderr;
+use crate::output::guard::{Files, Force};
 use crate::session::cluster::INTERRUPTED;
 use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{signals, start_runtime};
 use crate::study::design::{Shard, Study};
+use crate::study::seed_list::Seeds;
 use crate::study::sweep::Sweep;
 use crate::study::vary::Vary;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset_change;
 use std::num::NonZeroUsize;
-use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -26,9 +26,9 @@ pub struct SweepArguments {
     /// values. Repeat it for more keys: all combinations run
     #[arg(long, value_name = "KEY=VALUES")]
     vary: Vec<Vary>,
-    /// Run each setting once for each seed from the first to the last, such as 1..20 [default: the preset's seed]
-    #[arg(long, value_name = "RANGE", value_parser = seed_range)]
-    seeds: Option<RangeInclusive<u64>>,
+    /// Run each setting once for each seed, such as 1..20 or 1,5,9 [default: the preset's seed]
+    #[arg(long, value_name = "SEEDS")]
+    seeds: Option<Seeds>,
     /// Change a value of the preset for all runs, such as duration=10m; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = preset_change)]
     set: Vec<String>,
@@ -38,6 +38,8 @@ pub struct SweepArguments {
     /// Write a page with curves: the mean of each figure with its 95% confidence interval
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
+    #[command(flatten)]
+    force: Force,
     /// Run only one part of several, such as 3/16: each machine runs another one, with its own --out
     #[arg(long, value_name = "I/N", default_value = "1/1", hide_default_value = true)]
     shard: Shard,
@@ -77,11 +79,14 @@ Exit codes:
 
 pub fn run(arguments: &SweepArguments, protocols: &ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
     let study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone())?;
-    study.base.warnings.iter().for_each(|warning| write_stderr(format_args!("{warning}\n")));
+    let presets = study.presets_by_network();
+    presets.iter().for_each(|preset| print_remarks(preset));
     #[cfg(feature = "export")]
     if let Some(Target::Kubernetes) = arguments.to {
         return print_job(arguments, &study);
     }
+    let inputs = presets.iter().fold(Files::default(), |files, preset| files.reads_preset(&arguments.preset, preset));
+    inputs.writes("--out", Some(&arguments.out)).replaces("--report", arguments.report.as_deref()).check(arguments.force)?;
     // Only for signals.
     let runtime = start_runtime(1)?;
     let _context = runtime.enter();
@@ -104,8 +109,12 @@ fn print_job(arguments: &SweepArguments, study: &Study) -> Result<ExitCode, CliE
     }
     let vary = arguments.vary.iter().flat_map(|vary| ["--vary".to_owned(), vary.text.clone()]);
     let set = arguments.set.iter().flat_map(|set| ["--set".to_owned(), set.clone()]);
-    let seeds = ["--seeds".to_owned(), format!("{}..{}", study.seeds.start(), study.seeds.end())];
+    let seeds = ["--seeds".to_owned(), study.seeds.to_string()];
     let options = vary.chain(set).chain(seeds).collect();
-    crate::output::write_document(&crate::export::sweep_job(&study.base, &text, options, arguments.pods)?);
+    let manifests = crate::export::sweep_job(&study.base, &text, options, arguments.pods)?;
+    crate::output::write_document(&manifests);
+    if manifests.starts_with(crate::export::SERVER_SIDE) {
+        crate::output::write_stderr(format_args!("{}", crate::export::SERVER_SIDE.trim_matches(['#', ' ', '\n'])));
+    }
     Ok(ExitCode::SUCCESS)
 }

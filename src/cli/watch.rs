@@ -3,6 +3,7 @@
 use super::remote::TokenArguments;
 use crate::config::values::{self, NodeName};
 use crate::error::CliError;
+use crate::output::guard::Force;
 use crate::rpc::client;
 use crate::session::display::DisplayArguments;
 use crate::session::shutdown::Shutdown;
@@ -39,6 +40,8 @@ pub struct WatchArguments {
     #[arg(long, value_name = "FILE", requires = "listen")]
     report: Option<PathBuf>,
     #[command(flatten)]
+    force: Force,
+    #[command(flatten)]
     token: TokenArguments,
     #[command(flatten)]
     display: DisplayArguments,
@@ -70,6 +73,8 @@ pub fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<ExitCode, C
         page: arguments.page.as_deref(),
         record: arguments.record.as_deref(),
         report: arguments.report.as_deref(),
+        token_file: arguments.token.token_file.as_deref(),
+        force: arguments.force,
         display: &arguments.display,
     };
     let runtime = start_runtime(thread_count())?;

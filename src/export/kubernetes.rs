@@ -13,6 +13,12 @@ const SHELL_IMAGE: &str = "busybox:1.37";
 /// Largest preset of a study: a `ConfigMap` can have 1 MiB.
 const MAX_PRESET: usize = 1_000_000;
 
+/// Largest content of a `ConfigMap` for `kubectl apply`, which copies each object as JSON into an annotation of at most 256 KiB.
+const MAX_APPLIED: usize = 250_000;
+
+/// The first line of manifests with more than that.
+pub const SERVER_SIDE: &str = "# Too large for a plain `kubectl apply`: use `kubectl apply --server-side --filename FILE`.\n";
+
 fn labels(instance: &str) -> Value {
     json!({ "app.kubernetes.io/instance": instance, "app.kubernetes.io/name": "rumormill" })
 }
@@ -42,7 +48,9 @@ pub fn files(preset: &Preset, token: &str) -> Result<BTreeMap<String, String>, E
     let name = &project_name(preset);
     // Each pod reads the file that is named after it.
     let configs = (0..).zip(node_files(preset, |node| format!("{name}-{node}.{name}"))?);
-    let configs: BTreeMap<_, _> = configs.map(|(node, text): (u32, _)| (format!("{name}-{node}.toml"), text)).collect();
+    let configs = split(configs.map(|(node, text): (u32, _)| (format!("{name}-{node}.toml"), text)));
+    let suffix = |part: usize| if part == 0 { String::new() } else { format!("-{}", part + 1) };
+    let maps: Vec<_> = (0..configs.len()).map(|part| format!("{name}{}", suffix(part))).collect();
     let service = json!({
         "clusterIP": "None",
         // Nodes find each other before they are ready.
@@ -52,19 +60,43 @@ pub fn files(preset: &Preset, token: &str) -> Result<BTreeMap<String, String>, E
     });
     let budget = json!({ "maxUnavailable": 1, "selector": { "matchLabels": labels(name) } });
     let manifests = [
-        ("config.yaml", "v1", "ConfigMap", ("data", json!(configs))),
         ("secret.yaml", "v1", "Secret", ("stringData", json!({ TOKEN_VARIABLE: token }))),
         ("service.yaml", "v1", "Service", ("spec", service)),
         ("disruption-budget.yaml", "policy/v1", "PodDisruptionBudget", ("spec", budget)),
-        ("stateful-set.yaml", "apps/v1", "StatefulSet", ("spec", stateful_set(preset.nodes.count, name))),
+        ("stateful-set.yaml", "apps/v1", "StatefulSet", ("spec", stateful_set(preset.nodes.count, name, &maps))),
     ];
     let file = |(file, version, kind, content): (&str, _, _, _)| {
         Ok((file.to_owned(), yaml(&object(version, kind, name, name, content))?))
     };
-    manifests.into_iter().map(file).collect()
+    let config = |(part, files): (usize, _)| {
+        Ok((format!("config{}.yaml", suffix(part)), yaml(&object("v1", "ConfigMap", &maps[part], name, ("data", json!(files))))?))
+    };
+    manifests.into_iter().map(file).chain(configs.iter().enumerate().map(config)).collect()
 }
 
-fn stateful_set(replicas: u32, name: &str) -> Value {
+/// Distributes files over as many ConfigMaps as `kubectl apply` needs.
+fn split(files: impl Iterator<Item = (String, String)>) -> Vec<BTreeMap<String, String>> {
+    let (mut parts, mut part, mut size) = (Vec::new(), BTreeMap::new(), 0);
+    for (name, text) in files {
+        let more = json!([name, text]).to_string().len();
+        if size + more > MAX_APPLIED {
+            parts.push(std::mem::take(&mut part));
+            size = 0;
+        }
+        size += more;
+        part.insert(name, text);
+    }
+    parts.push(part);
+    parts
+}
+
+/// `maps` are the names of the ConfigMaps with the files of the nodes.
+fn stateful_set(replicas: u32, name: &str, maps: &[String]) -> Value {
+    let sources: Vec<_> = maps.iter().map(|name| json!({ "configMap": { "name": name } })).collect();
+    let volume = match maps {
+        [only] => json!({ "name": "config", "configMap": { "name": only } }),
+        _ => json!({ "name": "config", "projected": { "sources": sources } }),
+    };
     let probe = |path| json!({ "httpGet": { "path": path, "port": "rpc" }, "periodSeconds": 10, "timeoutSeconds": 3 });
     let container = json!({
         "name": "node",
@@ -102,7 +134,7 @@ fn stateful_set(replicas: u32, name: &str) -> Value {
                 "enableServiceLinks": false,
                 "securityContext": pod_security(),
                 "containers": [container],
-                "volumes": [{ "name": "config", "configMap": { "name": name } }],
+                "volumes": [volume],
             },
         },
         "volumeClaimTemplates": [object("v1", "PersistentVolumeClaim", "data", name, ("spec", claim))],
@@ -195,6 +227,7 @@ pub fn sweep_job(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -
         "volumes": [results],
     });
     let pod = format!("{name}-results");
+    let advice = if data.to_string().len() > MAX_APPLIED { SERVER_SIDE } else { "" };
     let manifests = [
         object("v1", "ConfigMap", &name, &name, ("data", data)),
         object("v1", "PersistentVolumeClaim", &name, &name, ("spec", claim)),
@@ -202,12 +235,26 @@ pub fn sweep_job(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -
         object("v1", "Pod", &pod, &pod, ("spec", reader)),
     ];
     let texts = manifests.iter().map(yaml).collect::<Result<Vec<_>, _>>()?;
-    Ok(texts.join("---\n"))
+    Ok(advice.to_owned() + &texts.join("---\n"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn large_manifests_can_be_applied() {
+        let mesh = Preset::find_with("mesh-16", &["nodes.count=200".to_owned()]).unwrap();
+        let files = files(&mesh, "token").unwrap();
+        let configs: Vec<_> = files.iter().filter(|(name, _)| name.starts_with("config")).map(|(_, text)| text).collect();
+        // As JSON, a line has no indentation, but an escaped line feed and escaped quotes.
+        let size = |text: &str| text.lines().map(|line| json!(line.trim()).to_string().len()).sum::<usize>();
+        assert!(configs.len() > 1 && configs.iter().all(|text| size(text) < 256 << 10));
+        assert_eq!(configs.iter().map(|text| text.matches(".toml:").count()).sum::<usize>(), 200);
+        assert_eq!(files["stateful-set.yaml"].matches("configMap:").count(), configs.len());
+        let job = |bytes: usize| sweep_job(&mesh, &"#\n".repeat(bytes / 2), Vec::new(), 1).unwrap();
+        assert!(job(200_000).starts_with(SERVER_SIDE) && !job(100_000).contains("server-side"));
+    }
 
     #[test]
     fn pods_run_all_parts_of_the_study() {

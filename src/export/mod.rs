@@ -5,7 +5,7 @@
 
 mod kubernetes;
 
-pub use kubernetes::sweep_job;
+pub use kubernetes::{SERVER_SIDE, sweep_job};
 
 use crate::rpc::{TOKEN_VARIABLE, new_token};
 use clap::ValueEnum;
@@ -184,7 +184,7 @@ pub fn write(files: &BTreeMap<String, String>, directory: &Path, force: bool) ->
         let written = created.and_then(|()| match has_token {
             true => replace_file(&path, text.as_bytes()),
             // The user in a container reads the other files, whatever the umask is.
-            false => std::fs::write(&path, text)
+            false => crate::output::file::write(&path, text)
                 .and_then(|()| make_readable(&path, 0o644))
                 .and_then(|()| if parent == directory { Ok(()) } else { make_readable(parent, 0o755) }),
         });

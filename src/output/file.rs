@@ -1,13 +1,14 @@
 //! Files that replace earlier ones. If that fails, as on a full disk, the earlier one stays as it was.
 
+use rumormill_node::util::escape_unprintable;
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 
-/// Writes a file, or to a device or a pipe.
-pub fn write(path: &Path, text: impl AsRef<[u8]>) -> io::Result<()> {
-    write_with(path, |file| file.write_all(text.as_ref()))
+/// Writes a file, or to a device or a pipe. Control characters are escaped as on standard output, because a terminal may show it.
+pub fn write(path: &Path, text: impl AsRef<str>) -> io::Result<()> {
+    write_with(path, |file| file.write_all(escape_unprintable(text.as_ref()).as_bytes()))
 }
 
 /// The same with a function that writes.

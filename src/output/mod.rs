@@ -6,6 +6,7 @@
 //! Text from files, peers and servers can contain escape sequences, so both streams get it with its control characters escaped.
 
 pub mod file;
+pub mod guard;
 pub mod progress;
 pub mod report;
 

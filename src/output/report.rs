@@ -1,5 +1,6 @@
 //! The result of a run, on standard output and in the files that the options name.
 
+use super::guard::{Files, Force};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
 use rumormill_scenario::report::{ARRIVAL_COLUMNS, Report, RunReport, to_csv, to_dot, to_html, to_json};
@@ -27,20 +28,22 @@ pub struct ReportArguments {
     /// Write when each node got each block as CSV
     #[arg(long, value_name = "FILE")]
     arrivals: Option<PathBuf>,
+    #[command(flatten)]
+    force: Force,
 }
 
 impl ReportArguments {
     /// A class has no expectations.
     #[cfg(feature = "rpc")]
-    pub fn of_class(report: Option<PathBuf>) -> Self {
-        Self { report, junit: None, arrivals: None }
+    pub fn of_class(report: Option<PathBuf>, force: Force) -> Self {
+        Self { report, junit: None, arrivals: None, force }
     }
 
-    /// Checks before the run that the files can be written, and warns if the report will not have the format that its name suggests.
-    pub fn check(&self) -> Result<(), CliError> {
-        for (name, path) in [("--report", &self.report), ("--junit", &self.junit), (ARRIVALS, &self.arrivals)] {
-            path.iter().try_for_each(|path| check_writable(name, path))?;
-        }
+    /// Checks before the run that the files can be written beside the `others` of the command, and warns if the report will not have
+    /// the format that its name suggests.
+    pub fn check<'a>(&'a self, others: Files<'a>) -> Result<(), CliError> {
+        let own = [("--report", &self.report), ("--junit", &self.junit), (ARRIVALS, &self.arrivals)];
+        own.into_iter().fold(others, |files, (option, path)| files.replaces(option, path.as_deref())).check(self.force)?;
         if let Some(path) = self.report.as_deref().filter(|path| ReportFormat::named_by(path).is_none()) {
             write_stderr(format_args!(
                 "--report {}: this extension names no format, so the report is JSON. The formats are .json, .html (a page with charts), \
@@ -144,15 +147,6 @@ impl ReportFormat {
 /// What a page calls a run among those with the same settings.
 pub fn seed_name(run: &RunReport) -> String {
     run.seed.map_or_else(|| run.title.clone(), |seed| format!("seed {seed}"))
-}
-
-/// Checks before a run that the file of the option `name` can be written.
-pub fn check_writable(name: &str, path: &Path) -> Result<(), CliError> {
-    let is_new = path.symlink_metadata().is_err();
-    let opened = File::options().create(true).append(true).open(path);
-    // A run that is killed leaves no empty report.
-    let checked = opened.and_then(|_| if is_new { std::fs::remove_file(path) } else { Ok(()) });
-    checked.map_err(|error| write_error(name, path, &error))
 }
 
 pub fn write_error(name: &str, path: &Path, error: &std::io::Error) -> CliError {

@@ -56,21 +56,27 @@ impl<'a> Replay<'a> {
     pub fn export(&self, path: &Path) -> Result<(), CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
+        let is_printed = path == Path::new("-");
         let file: Box<dyn Write> = match path {
-            path if path == Path::new("-") => Box::new(io::stdout()),
+            _ if is_printed => Box::new(io::stdout()),
             _ => Box::new(
                 File::create_new(path).map_err(|error| CliError::Usage(format!("--shiviz {}: {error}", path.display())))?,
             ),
         };
         let mut out = BufWriter::new(file);
         let exported = shiviz::export(&mut reader, &mut out);
-        let count = match exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write)) {
+        let exported = exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write));
+        if exported.is_err() && !is_printed {
+            // The file is new, and a part of a log is of no use.
+            let _ = std::fs::remove_file(path);
+        }
+        let count = match exported {
             Err(RecordingError::Write(error)) if is_lost(&error) => return Err(write_error("--shiviz", path, &error)),
             // The reader of the pipe needs no more.
             Err(RecordingError::Write(_)) => return Ok(()),
             exported => exported.map_err(failed)?,
         };
-        write_stderr(format_args!("wrote {count} events; ShiViz reads them with the expression {}", shiviz::EXPRESSION));
+        write_stderr(format_args!("wrote {count} events; upload the file to ShiViz"));
         Ok(())
     }
 

@@ -5,11 +5,12 @@ use crate::output::report::{seed_name, write_error};
 use crate::output::{self, align, write_stdout};
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::measure::{Sample, may_be_chance};
+use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs};
 use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::{RunReport, from_json, to_html};
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format;
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -40,6 +41,22 @@ impl Runs {
     /// A figure of each run that has it.
     fn values(&self, figure: Figure) -> Vec<f64> {
         self.reports.iter().filter_map(|run| run.figures.get(figure)).collect()
+    }
+
+    /// The same by seed; `None` if a run has no seed, or two have the same.
+    fn values_by_seed(&self, figure: Figure) -> Option<BTreeMap<u64, f64>> {
+        let values: BTreeMap<_, _> = self.reports.iter().filter_map(|run| run.seed.zip(run.figures.get(figure))).collect();
+        (values.len() == self.values(figure).len()).then_some(values)
+    }
+
+    /// Whether chance explains the difference to other runs. Runs with the same seed resemble each other, so they are compared in pairs.
+    fn may_differ_by_chance(&self, other: &Self, figure: Figure) -> Option<bool> {
+        match self.values_by_seed(figure).zip(other.values_by_seed(figure)) {
+            Some((own, others)) if own.keys().eq(others.keys()) => {
+                may_be_chance_in_pairs(&own.into_values().zip(others.into_values()).collect::<Vec<_>>())
+            }
+            _ => may_be_chance(&self.values(figure), &other.values(figure)),
+        }
     }
 }
 
@@ -187,7 +204,8 @@ fn figures(columns: &[Runs], shown: &[Figure]) -> Vec<Row> {
             if reference > 0.0 {
                 let _ = write!(cell, " {:>+5.0}%", (value / reference - 1.0) * 100.0);
             }
-            (cell, if value != reference && may_be_chance(first, values) == Some(true) { "may be chance" } else { "" })
+            let is_chance = value != reference && columns[0].may_differ_by_chance(&columns[position], figure) == Some(true);
+            (cell, if is_chance { "may be chance" } else { "" })
         };
         rows.push((title, values.iter().enumerate().map(cell).collect()));
     }
@@ -279,6 +297,19 @@ mod tests {
         let huge = [u64::MAX, u64::MAX / 2].map(Value::from);
         assert!(compared(&[&huge, &huge[..1]]).ends_with("+33%"));
         assert!(compared(&[&low, &huge]).ends_with("% may be chance"));
+    }
+
+    #[test]
+    fn runs_with_the_same_seeds_are_compared_in_pairs() {
+        let blocks = [55, 70, 61, 58, 66, 73, 52, 64, 60, 68];
+        let column = |first_seed: u64, loss: fn(u64) -> u64| {
+            let run =
+                |(seed, blocks): (u64, u64)| report(json!({ "seed": seed, "figures": { "chain_growth": blocks - loss(seed) } }));
+            Runs { name: "a".to_owned(), reports: (first_seed..).zip(blocks).map(run).collect() }
+        };
+        let is_chance =
+            |first_seed| side_by_side(&[column(1, |_| 0), column(first_seed, |seed| 2 + seed % 2)]).contains("chance");
+        assert_eq!((is_chance(1), is_chance(11)), (false, true));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The runs of a study: each setting with each seed. A run has a number, which does not depend on what is done already.
 
-use super::vary::Vary;
+use super::seed_list::{MAX_RUNS, Seeds};
+use super::vary::{Vary, normalize};
 use crate::error::CliError;
 use rumormill_node::proto::Event;
 use rumormill_scenario::preset::EngineKind;
@@ -10,14 +11,11 @@ use rumormill_scenario::report::{ABSENT_EVENTS, RunReport, csv_cells, preset_has
 use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::collections::HashMap;
-use std::ops::RangeInclusive;
+use std::collections::{HashMap, HashSet};
 use std::str::FromStr;
 
 /// A preset for each setting is in memory.
 const MAX_SETTINGS: usize = 10_000;
-
-const MAX_RUNS: usize = 10_000_000;
 
 /// Columns that identify a study, between those of its keys and those of the report.
 const VERSION: &str = "version";
@@ -73,20 +71,20 @@ pub struct Study {
     is_built_in: bool,
     pub vary: Vec<Vary>,
     pub settings: Vec<Setting>,
-    pub seeds: RangeInclusive<u64>,
+    pub seeds: Seeds,
     /// Names of all columns of the results.
     pub columns: Vec<String>,
     /// Names of the columns with measured figures.
     pub figures: Vec<String>,
-    /// The cells of the varied keys for each setting.
+    /// The settings by their values, which are [normalized](normalize).
     keys: HashMap<Vec<String>, usize>,
 }
 
 impl Study {
     /// Checks all settings.
-    pub fn new(preset: &str, set: &[String], vary: &[Vary], seeds: Option<RangeInclusive<u64>>) -> Result<Self, CliError> {
+    pub fn new(preset: &str, set: &[String], vary: &[Vary], seeds: Option<Seeds>) -> Result<Self, CliError> {
         let mut base = Preset::find_with(preset, set)?;
-        let seeds = seeds.unwrap_or(base.seed..=base.seed);
+        let seeds = seeds.unwrap_or_else(|| base.seed.into());
         // The results have the seed of each run.
         base.seed = 0;
         let hash = preset_hash(&base);
@@ -122,10 +120,25 @@ impl Study {
         for index in 0..vary.iter().map(|vary| vary.values.len()).product() {
             let values = study.values(index);
             let setting = read_setting(preset, set, vary, values)?;
-            study.keys.insert(study.key_cells(index), index);
+            study.keys.insert(setting.values.iter().map(|value| normalize(value)).collect(), index);
             study.settings.push(setting);
         }
         Ok(study)
+    }
+
+    /// The preset without varied values, and one setting for each other network file.
+    pub fn presets_by_network(&self) -> Vec<&Preset> {
+        let (mut seen, all) = (HashSet::new(), self.settings.iter().map(|setting| &setting.preset));
+        [&self.base].into_iter().chain(all).filter(|preset| seen.insert(preset.topology.file().map(|file| file.path()))).collect()
+    }
+
+    /// What identifies the inputs of a setting: the hash of the study, and that of a network which only `--vary` names.
+    fn setting_hash(&self, setting: usize) -> String {
+        let network = |preset: &Preset| preset.topology.file().map(|file| file.hash());
+        match network(&self.settings[setting].preset).filter(|own| Some(*own) != network(&self.base)) {
+            Some(own) => format!("{}+{own}", self.hash),
+            None => self.hash.clone(),
+        }
     }
 
     /// The positions of a setting's values, those of the last key change first.
@@ -159,7 +172,7 @@ impl Study {
     }
 
     fn seed_count(&self) -> usize {
-        usize::try_from(self.seeds.end() - self.seeds.start()).unwrap_or(usize::MAX).saturating_add(1)
+        self.seeds.all().len()
     }
 
     /// The number of all runs.
@@ -182,7 +195,7 @@ impl Study {
 
     /// The preset of a run, with its seed.
     pub fn preset(&self, run: usize) -> Preset {
-        let seed = self.seeds.start() + (run % self.seed_count()) as u64;
+        let seed = self.seeds.all()[run % self.seed_count()];
         Preset { seed, ..self.settings[self.setting(run)].preset.clone() }
     }
 
@@ -198,7 +211,7 @@ impl Study {
         let known: HashMap<_, _> = known.into_iter().collect();
         let missing = if report.is_some() { ABSENT_EVENTS } else { "" };
         let mut row = self.key_cells(self.setting(run));
-        row.extend([THIS_VERSION.to_owned(), self.hash.clone()]);
+        row.extend([THIS_VERSION.to_owned(), self.setting_hash(self.setting(run))]);
         row.extend(self.columns[row.len()..].iter().map(|name| known.get(name).map_or(missing, String::as_str).to_owned()));
         row
     }
@@ -224,17 +237,21 @@ impl Study {
     /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not from this study.
     pub fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
-        if self.cell(row, HASH) != self.hash && !self.has_earlier_built_in(row) {
+        if self.cell(row, HASH).split('+').next() != Some(&self.hash) && !self.has_earlier_built_in(row) {
             return Err(match preset == name {
                 true => format!("it has results of the preset {name} with other values: the file or --set has changed since"),
                 false => format!("it has results of the preset {preset}, and this is {name}"),
             });
         }
-        let keys = self.columns.iter().position(|column| column == VERSION).unwrap_or_default();
-        let keys: Vec<_> = row[..keys].iter().map(|text| text_cell(text)).collect();
-        let seed = self.cell(row, "seed").parse().ok().filter(|seed| self.seeds.contains(seed));
-        let position = seed.and_then(|seed| usize::try_from(seed - self.seeds.start()).ok());
-        Ok(self.keys.get(&keys).zip(position).map(|(setting, position)| setting * self.seed_count() + position))
+        let values: Vec<_> = self.vary.iter().map(|vary| normalize(self.cell(row, &vary.key))).collect();
+        let Some(&setting) = self.keys.get(&values) else { return Ok(None) };
+        // The rows of version 0.1.0 do not have the hash of such a network. They are only shown, and never continued.
+        if self.cell(row, HASH) != self.setting_hash(setting) && self.version(row) == THIS_VERSION {
+            let network = self.settings[setting].preset.topology.file().map(|file| file.path().display().to_string());
+            return Err(format!("it has results of the network {}, which has changed since", network.unwrap_or_default()));
+        }
+        let position = self.cell(row, "seed").parse().ok().and_then(|seed| self.seeds.all().binary_search(&seed).ok());
+        Ok(position.map(|position| setting * self.seed_count() + position))
     }
 
     /// How a file with other columns differs.
@@ -266,9 +283,9 @@ fn key_columns(vary: &Vary) -> impl Iterator<Item = String> {
     std::iter::once(vary.key.clone()).chain(number)
 }
 
-fn check_size(vary: &[Vary], seeds: &RangeInclusive<u64>) -> Result<(), CliError> {
+fn check_size(vary: &[Vary], seeds: &Seeds) -> Result<(), CliError> {
     let settings = vary.iter().fold(1_u128, |product, vary| product.saturating_mul(vary.values.len() as u128));
-    let seeds = u128::from(seeds.end() - seeds.start()) + 1;
+    let seeds = seeds.all().len() as u128;
     let runs = settings.saturating_mul(seeds);
     if settings > MAX_SETTINGS as u128 || runs > MAX_RUNS as u128 {
         return Err(CliError::Usage(format!(

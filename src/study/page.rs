@@ -1,7 +1,8 @@
 //! The results of a study as a page with curves, without references to other files.
 
 use super::design::Study;
-use super::summary::{Group, mean, short};
+use super::figure_style::{Unit, by_importance, mean, title};
+use super::summary::Group;
 use quick_xml::escape::escape;
 use rumormill_scenario::measure::Sample;
 use std::fmt::Write;
@@ -70,12 +71,15 @@ pub fn html(study: &Study, groups: &[Group], version: &str) -> String {
         let first = means.next();
         means.any(|mean| Some(mean) != first)
     };
-    let (events, figures): (Vec<_>, Vec<_>) =
-        (0..study.figures.len()).filter(is_drawn).partition(|figure| study.figures[*figure].starts_with("events_"));
+    let (events, figures): (Vec<_>, Vec<_>) = by_importance(&study.figures)
+        .into_iter()
+        .filter(is_drawn)
+        .partition(|figure| study.figures[*figure].starts_with("events_"));
     let section = |figure: usize| {
+        let column = &study.figures[figure];
         let line = |line: usize| groups.iter().skip(line).step_by(lines).map(|group| group.figures[figure]).collect();
         let lines: Vec<Vec<Sample>> = (0..lines.min(MAX_LINES)).map(line).collect();
-        format!("<section><h2>{}</h2>{}</section>\n", escape(&study.figures[figure]), chart(&axis, &lines))
+        format!("<section><h2>{}</h2>{}</section>\n", escape(title(column)), chart(&axis, column, &lines))
     };
     let charts = |figures: Vec<usize>| figures.into_iter().map(section).collect::<String>();
 
@@ -103,13 +107,12 @@ pub fn html(study: &Study, groups: &[Group], version: &str) -> String {
 fn about(study: &Study, groups: &[Group], version: &str) -> String {
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
     format!(
-        "{runs} of {} runs of the preset {} ({}), with seeds from {} to {}. Curves show the mean, and bars its 95% confidence interval. \
+        "{runs} of {} runs of the preset {} ({}), with the seeds {}. Curves show the mean, and bars its 95% confidence interval. \
          Rumormill {}.",
         study.len(),
         escape(&study.base.name),
         study.hash,
-        study.seeds.start(),
-        study.seeds.end(),
+        study.seeds,
         escape(version)
     )
 }
@@ -135,7 +138,7 @@ fn group(line: usize) -> String {
 }
 
 /// A chart with a sample of each line at each place of the axis.
-fn chart(axis: &Axis, lines: &[Vec<Sample>]) -> String {
+fn chart(axis: &Axis, column: &str, lines: &[Vec<Sample>]) -> String {
     let ends = |sample: &Sample| {
         let half = sample.confidence().unwrap_or_default();
         [sample.mean - half, sample.mean + half]
@@ -148,11 +151,11 @@ fn chart(axis: &Axis, lines: &[Vec<Sample>]) -> String {
     let y = |value: f64| HEIGHT - BOTTOM - (value - low) / span * (HEIGHT - BOTTOM - TOP);
 
     let mut svg = format!("<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\">");
-    let step = tick_step(span);
+    let (step, unit) = (tick_step(span), Unit::of(column, high));
     for tick in (0..=8).map(|index| ((low / step).ceil() + f64::from(index)) * step).filter(|tick| *tick <= low + span * 1.001) {
         let (left, right, y) = (LEFT, WIDTH - RIGHT + 8.0, y(tick));
         let _ = write!(svg, "<path class=\"axis\" d=\"M{left} {y:.1}H{right}\"/>");
-        let _ = write!(svg, "<text x=\"{}\" y=\"{:.1}\" text-anchor=\"end\">{}</text>", left - 6.0, y + 4.0, short(tick));
+        let _ = write!(svg, "<text x=\"{}\" y=\"{:.1}\" text-anchor=\"end\">{}</text>", left - 6.0, y + 4.0, unit.tick(tick));
     }
     let mut free = f64::MIN;
     for (index, label) in axis.labels.iter().enumerate().filter(|(index, _)| axis.places[*index].is_finite()) {
@@ -171,7 +174,7 @@ fn chart(axis: &Axis, lines: &[Vec<Sample>]) -> String {
         let _ = write!(svg, "{}<polyline points=\"{}\"/>", group(number), way.join(" "));
         for (index, sample) in points {
             let (x, [from, to]) = (axis.x(index), ends(sample).map(y));
-            let name = escape(format!("{}: {}", axis.labels[index], mean(sample)));
+            let name = escape(format!("{}: {}", axis.labels[index], mean(column, sample)));
             let _ = write!(svg, "<path d=\"M{x:.1} {from:.1}V{to:.1}M{0:.1} {from:.1}h8M{0:.1} {to:.1}h8\"/>", x - 4.0);
             let (y, color) = (y(sample.mean), number % 6);
             let _ = write!(
@@ -196,11 +199,13 @@ fn table(study: &Study, groups: &[Group]) -> String {
         format!("<tr>{cells}</tr>\n")
     };
     let keys = study.vary.iter().map(|vary| vary.key.clone());
-    let names = ["runs", "met"].map(str::to_owned).into_iter().chain(study.figures.iter().cloned());
+    let figures = by_importance(&study.figures);
+    let names = ["Runs", "Met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| title(&study.figures[*figure])));
     let head = row("th", keys.chain(names).collect());
     let rows = study.settings.iter().zip(groups).filter(|(_, group)| group.runs > 0).map(|(setting, group)| {
         let counts = [group.runs, group.met].map(|count| count.to_string());
-        row("td", setting.values.iter().cloned().chain(counts).chain(group.figures.iter().map(mean)).collect())
+        let means = figures.iter().map(|figure| mean(&study.figures[*figure], &group.figures[*figure]));
+        row("td", setting.values.iter().cloned().chain(counts).chain(means).collect())
     });
     format!("<table>{head}{}</table>", rows.collect::<String>())
 }
@@ -219,7 +224,7 @@ mod tests {
     #[test]
     fn study_is_drawn_with_its_intervals() {
         let vary = ["links.latency=10ms,1s", "nodes.mining.block_time=2s,4s,8s"].map(|text| text.parse().unwrap());
-        let mut study = Study::new("mesh-16", &[], &vary, Some(1..=3)).unwrap();
+        let mut study = Study::new("mesh-16", &[], &vary, "1..3".parse().ok()).unwrap();
         let unique: std::collections::BTreeSet<_> = study.columns.iter().collect();
         assert_eq!(unique.len(), study.columns.len(), "{:?}", study.columns);
         study.base.title = "{table}</title><script>".to_owned();

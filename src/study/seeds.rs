@@ -2,6 +2,7 @@
 
 use super::compare::{self, Runs};
 use super::runs::{self, FinishedRun};
+use super::seed_list::Seeds;
 use crate::error::CliError;
 use crate::output::progress::replace_line;
 use crate::output::{write_stderr, write_stdout};
@@ -10,21 +11,15 @@ use crate::session::shutdown::{Reason, Shutdown};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::{Outcome, Plan, Preset, Readers, RunListener};
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports the runs that are complete.
-pub fn run(
-    cluster: &Cluster<'_>,
-    preset: &Preset,
-    seeds: RangeInclusive<u64>,
-    shutdown: &Shutdown,
-) -> Result<ExitCode, CliError> {
+pub fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
     let is_json = cluster.display.format() == Some(Format::Json);
-    let count = (seeds.end() - seeds.start()).saturating_add(1);
+    let count = seeds.all().len() as u64;
     let readers = Readers { charts: cluster.reports.has_charts(), ..Readers::default() };
     let progress = Arc::new(AtomicU64::new(0));
     let work = |seed: u64| {
@@ -53,13 +48,13 @@ pub fn run(
         shutdown.flag.store(true, Ordering::Release);
     };
     // Runs are shown in the order of their seeds, and wait for earlier ones.
-    let (mut waiting, mut next) = (BTreeMap::new(), *seeds.start());
-    runs::for_each(runs::parallel_runs(preset), seeds, &shutdown.flag, work, |result| match result {
+    let (mut waiting, mut next) = (BTreeMap::new(), 0);
+    runs::for_each(runs::parallel_runs(preset), seeds.all().iter().copied(), &shutdown.flag, work, |result| match result {
         Some(Ok((seed, run))) if run.is_complete => {
             waiting.insert(seed, run);
-            while let Some(run) = waiting.remove(&next) {
+            while let Some(run) = seeds.all().get(next).and_then(|seed| waiting.remove(seed)) {
                 show(run).unwrap_or_else(|failed| fail(&mut error, failed));
-                next = next.wrapping_add(1);
+                next += 1;
             }
         }
         Some(Err(failed)) => fail(&mut error, failed),

@@ -1,14 +1,12 @@
 //! The results of a study for each setting: as a table, and for the page with curves.
 
 use super::design::{CRASHED, Study, THIS_VERSION};
+use super::figure_style::{MAIN, mean, title};
 use super::results::{Results, foreign_file};
 use crate::error::CliError;
 use crate::output::align;
 use rumormill_scenario::measure::Sample;
 use rumormill_scenario::state::model::Verdict;
-
-/// Figures in the table, if they were measured. The results have all.
-const IN_TABLE: [&str; 5] = ["blocks_p95_us", "stale_rate", "adversary_share", "reorg_depth", "bytes_sent"];
 
 /// Longest table, in rows.
 const MAX_ROWS: usize = 100;
@@ -84,75 +82,17 @@ pub fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
 pub fn table(study: &Study, groups: &[Group]) -> String {
     let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
     let shown = |name: &str| study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure));
-    let figures: Vec<_> = IN_TABLE.into_iter().filter_map(shown).collect();
+    let figures: Vec<_> = MAIN.into_iter().filter_map(|(name, _)| shown(name)).collect();
     let keys = study.vary.iter().map(|vary| vary.key.clone());
-    let names = ["runs", "met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| study.figures[*figure].clone()));
+    let names = ["Runs", "Met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| title(&study.figures[*figure])));
     let mut rows = vec![keys.chain(names).collect::<Vec<_>>()];
     for (setting, group) in study.settings.iter().zip(groups).filter(|(_, group)| group.runs > 0).take(MAX_ROWS) {
         let counts = [group.runs, group.met].map(|count| count.to_string());
-        let means = figures.iter().map(|figure| mean(&group.figures[*figure]));
+        let means = figures.iter().map(|figure| mean(&study.figures[*figure], &group.figures[*figure]));
         rows.push(setting.values.iter().cloned().chain(counts).chain(means).collect());
     }
     let varied = study.vary.len();
     let table = align(&rows, |column| column >= varied);
     let others = groups.iter().filter(|group| group.runs > 0).count().saturating_sub(MAX_ROWS);
     if others > 0 { format!("{table}and {others} more settings\n") } else { table }
-}
-
-/// `0.071 ±0.013`
-pub fn mean(sample: &Sample) -> String {
-    match sample.confidence() {
-        _ if sample.count == 0 => "--".to_owned(),
-        Some(half) if half > 0.0 => {
-            let decimals = decimals(half, 2);
-            format!("{:.decimals$} ±{half:.decimals$}", sample.mean)
-        }
-        _ => short(sample.mean),
-    }
-}
-
-/// A number with four digits, or all digits before the point.
-pub fn short(value: f64) -> String {
-    let decimals = decimals(value, 4);
-    let text = format!("{value:.decimals$}");
-    if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.').to_owned() } else { text }
-}
-
-/// The digits after the point of a number with this many digits.
-fn decimals(value: f64, digits: i32) -> usize {
-    const MOST: i32 = 12;
-    // The logarithm of 0 is infinite.
-    let exponent = value.abs().log10().floor().max(-100.0) as i32;
-    digits.saturating_sub(1).saturating_sub(exponent).clamp(0, MOST) as usize
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn means_have_the_digits_of_their_interval() {
-        let mean = |values: &[f64]| mean(&values.iter().copied().collect());
-        assert_eq!(mean(&[]), "--");
-        assert_eq!(mean(&[0.123_456]), "0.1235");
-        assert_eq!(mean(&[5.0, 5.0]), "5");
-        assert_eq!(mean(&[1.0, 2.0, 3.0]), "2.0 ±2.5");
-        assert_eq!(mean(&[80_000.0, 80_100.0]), "80050 ±635");
-    }
-
-    #[test]
-    fn numbers_have_four_digits() {
-        for (value, text) in [
-            (0.0, "0"),
-            (80_123.4, "80123"),
-            (2_140.0, "2140"),
-            (214.06, "214.1"),
-            (0.012_345, "0.01235"),
-            (-1.5, "-1.5"),
-            (1e-20, "0"),
-            (1e6, "1000000"),
-        ] {
-            assert_eq!(short(value), text);
-        }
-    }
 }

@@ -6,7 +6,7 @@ use super::summary::{self, Group, Summary};
 use super::{page, runs};
 use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
-use crate::output::report::{check_writable, write_error};
+use crate::output::report::write_error;
 use crate::output::{self, write_stderr, write_stdout};
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_node::util::catch_panic;
@@ -162,7 +162,7 @@ fn describe_progress(done: u64, all: u64, rate: Option<f64>) -> String {
     format!("{text}, {:.1} per {unit}", rate * seconds)
 }
 
-/// Checks before the runs that the page can be written.
+/// Checks before the runs that the page has the name of one.
 fn check_page(path: &Path) -> Result<(), CliError> {
     if !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html")) {
         let path = path.display();
@@ -170,7 +170,7 @@ fn check_page(path: &Path) -> Result<(), CliError> {
             "--report {path}: this is a page, so end its name with .html. --out has the results as CSV"
         )));
     }
-    check_writable("--report", path)
+    Ok(())
 }
 
 #[cfg(test)]
@@ -192,7 +192,7 @@ mod tests {
 
     #[test]
     fn study_has_the_hash_of_its_reports() {
-        let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(3..=3)).unwrap();
+        let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(3.into())).unwrap();
         let run = runs::simulate(&study.preset(0), &ProtocolFactories::default(), &true.into());
         assert_eq!(run.report.preset_hash, Some(study.hash));
     }
@@ -201,7 +201,7 @@ mod tests {
     fn crashed_run_is_a_row() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("runs.csv");
-        let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(1..=2)).unwrap();
+        let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], "1..2".parse().ok()).unwrap();
         let sweep = Sweep { study: &study, preset: "hello", out: &path, page: None, shard: "1/1".parse().unwrap(), jobs: None };
         let broken = ProtocolFactories::default().with(|| Broken);
         for protocols in [broken, ProtocolFactories::default()] {

@@ -1,6 +1,8 @@
 //! `--vary`: the values that a study gives to a key of the preset, as a list or a range.
 
+use rumormill_scenario::report::text_cell;
 use rumormill_scenario::values::{parse_bandwidth, parse_duration, parse_share, parse_size};
+use std::collections::HashSet;
 use std::str::FromStr;
 
 /// A range of more values needs their number: `50ms..200ms` rarely means 151 values.
@@ -26,7 +28,7 @@ impl FromStr for Vary {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let (key, list) = text.split_once('=').ok_or("write KEY=VALUES, as in links.latency=50ms,200ms")?;
-        let values = read_values(list)?;
+        let mut values = read_values(list)?;
         if let Some(repeated) =
             values.iter().enumerate().find_map(|(index, value)| values[..index].contains(value).then_some(value))
         {
@@ -35,8 +37,20 @@ impl FromStr for Vary {
         if values.is_empty() || values.iter().any(|value| value.is_empty()) {
             return Err("a value is missing: write KEY=VALUES, as in links.latency=50ms,200ms".to_owned());
         }
+        let mut seen = HashSet::new();
+        values.retain(|value| seen.insert(normalize(value)));
         let (key, numbers) = (key.trim().to_owned(), numbers(&values));
         Ok(Self { key, values, numbers, text: text.to_owned() })
+    }
+}
+
+/// A text that is the same for all spellings of a value, such as `1s` and `1000ms`, and for its cell in the results.
+pub fn normalize(value: &str) -> String {
+    match quantity(value) {
+        // A share can also be written as a fraction.
+        Some(("percent", percent)) => ((percent * 1e4).round() / 1e6).to_string(),
+        Some((unit, number)) => format!("{number}{unit}"),
+        None => text_cell(value),
     }
 }
 
@@ -157,6 +171,8 @@ mod tests {
             ("a=1, 2", &["1", "2"]),
             ("a=true,false", &["true", "false"]),
             ("a=0.10", &["0.1"]),
+            ("a=1s,2s,1000ms", &["1s", "2s"]),
+            ("a=0.57%,0.0057", &["0.57%"]),
             ("a=1..4", &["1", "2", "3", "4"]),
             ("a=7..7", &["7"]),
             ("a=1..3,8", &["1", "2", "3", "8"]),
@@ -197,7 +213,7 @@ mod tests {
         let quantities = |text: &str| text.parse::<Vary>().unwrap().numbers;
         assert_eq!(quantities("a=50ms,1s"), Some(("us", vec![50_000.0, 1_000_000.0])));
         assert_eq!(quantities("a=1%,2.5%,0.57%"), Some(("percent", vec![1.0, 2.5, 0.57])));
-        assert_eq!(quantities("a=1 MB/s,8 Mbit/s"), Some(("bytes_per_s", vec![1e6, 1e6])));
+        assert_eq!(quantities("a=1 MB/s,16 Mbit/s"), Some(("bytes_per_s", vec![1e6, 2e6])));
         assert_eq!(quantities("a=1,2"), Some(("", vec![1.0, 2.0])));
         assert_eq!(quantities("a=1 kB"), Some(("bytes", vec![1_000.0])));
         assert_eq!(quantities("a=ring,line"), None);

@@ -10,6 +10,7 @@ mod passphrase;
 mod payment;
 mod wait;
 
+pub use encryption::ENCRYPTED;
 pub use file::WalletFile;
 pub use lookup::{TypedId, account, payment, unconfirmed};
 pub use payment::{SMALLEST, pay, replace};

@@ -2,6 +2,7 @@
 
 use super::{NodeCommands, follow};
 use crate::error::CliError;
+use crate::output::guard::{Files, Force};
 use crate::output::report::{self, ReportArguments};
 use crate::output::write_stderr;
 use crate::page;
@@ -42,14 +43,16 @@ pub struct Watch<'a> {
     pub page: Option<&'a Path>,
     pub record: Option<&'a Path>,
     pub report: Option<&'a Path>,
+    pub token_file: Option<&'a Path>,
+    pub force: Force,
     pub display: &'a DisplayArguments,
 }
 
 /// Follows the nodes and the class until the shutdown.
 pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     signals::listen(shutdown.clone())?;
-    let reports = ReportArguments::of_class(watch.report.map(Path::to_owned));
-    reports.check()?;
+    let reports = ReportArguments::of_class(watch.report.map(Path::to_owned), watch.force);
+    reports.check(Files::default().reads(watch.token_file).writes("--record", watch.record))?;
     let (sender, mut commands) = mpsc::unbounded_channel();
     // The run may have ended already.
     let on_command = move |command: UserCommand| drop(sender.send(command));

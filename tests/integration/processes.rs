@@ -261,7 +261,7 @@ fn speed_of_a_miner_with_a_plot_is_the_size_of_the_plot() {
 fn node_joins_a_cluster_by_the_number_of_its_process() {
     let home = tempfile::tempdir().unwrap();
     let cluster = background::start(home.path(), &["cluster", "hello", "--headless", "--rpc", "--duration", "5m"]);
-    background::wait_for(home.path(), &["status"], "n2");
+    background::wait_for(home.path(), &["status"], "127.0.0.1");
     let mut nodes = TestNodes::new();
     let node = nodes.start_by(background::program(home.path()), &["0", "--no-mine", "--cluster", &cluster.0.id().to_string()]);
     nodes.wait("the chain of the cluster", |known| known[node].height() >= 1);

@@ -63,7 +63,7 @@ fn study_has_a_row_for_each_run_and_a_page() {
     let (code, out, errors) = study(directory, &["--report", "study.html"]);
     assert_eq!(code, Some(0), "{errors}");
     assert!(errors.contains("24 runs: 6 settings with 4 seeds"), "{errors}");
-    assert!(out.starts_with("links.latency  nodes.mining.block_time  runs  met  blocks_p95_us"), "{out}");
+    assert!(out.starts_with("links.latency  nodes.mining.block_time  Runs  Met  Block propagation, p95"), "{out}");
     assert_eq!(out.lines().count(), 7, "{out}");
     let rows = sorted(directory, "runs.csv");
     assert_eq!(rows.len(), 25);
@@ -72,7 +72,7 @@ fn study_has_a_row_for_each_run_and_a_page() {
     ));
     assert!(rows[1].starts_with("10ms,10000,1s,1000000,0."), "{}", rows[1]);
     let page = fs::read_to_string(directory.join("study.html")).unwrap();
-    assert!(page.contains("24 of 24 runs") && page.contains("<h2>blocks_p95_us</h2>"), "{page}");
+    assert!(page.contains("24 of 24 runs") && page.contains("<h2>Block propagation, p95</h2>"), "{page}");
 
     // The figures of a run are those of `cluster`, which uses another number of threads.
     let mut command = rumormill();
@@ -174,7 +174,8 @@ fn mistakes_are_reported_before_the_first_run() {
         (&["--vary", "nodes.count=2..9", "--seeds", "1..9999999"], "79999992 runs"),
         (&["--set", "engine=sockets"], "--set engine=simulation"),
         (&["--shard", "5/4"], "as in 3/16"),
-        (&["--report", "runs.csv"], "end its name with .html"),
+        (&["--report", "study.csv"], "end its name with .html"),
+        (&["--report", "runs.csv"], "--out writes the same file"),
     ] {
         let (code, _, errors) = sweep(directory, arguments);
         assert_eq!(code, Some(2), "{arguments:?}: {errors}");

@@ -4,7 +4,7 @@ use super::TipStatus;
 use super::propagation::Propagation;
 use super::run_facts::{NodeFacts, RunFacts, Traffic};
 use crate::preset::Plan;
-use crate::preset::expectation::{Expectation, What, format_value};
+use crate::preset::expectation::{Expectation, What, format_measured};
 use crate::values::Selection;
 use crate::values::units::Unit;
 use rumormill_node::chain::{BlockId, NodeId};
@@ -306,7 +306,7 @@ impl Measurement {
                 format!("{mined} of {submitted} on the main chain")
             }
             _ => {
-                let format = |value| format_value(&self.expectation.what, value);
+                let format = |value| format_measured(&self.expectation.what, value);
                 let text = match self.range(facts) {
                     (Some(lowest), Some(highest)) if lowest == highest => format(lowest),
                     (Some(lowest), Some(highest)) => format!("{} to {}", format(lowest), format(highest)),

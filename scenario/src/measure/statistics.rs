@@ -58,15 +58,27 @@ impl FromIterator<f64> for Sample {
     }
 }
 
+/// The paired t-test at a level of 5 %: whether chance explains the differences within pairs of values, such as those of runs with the
+/// same seed. `None` with less than two pairs.
+pub fn may_be_chance_in_pairs(pairs: &[(f64, f64)]) -> Option<bool> {
+    let (scale, rounding) = scale_and_rounding(pairs.iter().flat_map(|(first, second)| [*first, *second]));
+    let differences: Sample = pairs.iter().map(|(first, second)| first / scale - second / scale).collect();
+    let variance = (differences.squares / differences.freedom()? + 2.0 * rounding) / f64::from(differences.count);
+    Some(differences.mean.abs() <= student_t(differences.freedom()?) * variance.sqrt())
+}
+
+/// What to divide values by, so that their squares are finite, and the variance that each then has from being a whole number.
+fn scale_and_rounding(mut values: impl Iterator<Item = f64> + Clone) -> (f64, f64) {
+    let largest = values.clone().fold(0.0, |largest: f64, value| largest.max(value.abs()));
+    let scale = if largest > 0.0 { largest } else { 1.0 };
+    // Two equal counts do not prove that a third one would be the same: each stands for a range of one around it.
+    (scale, if values.all(|value| value.fract() == 0.0) { (1.0 / scale).powi(2) / 12.0 } else { 0.0 })
+}
+
 /// Welch's t-test at a level of 5 %: whether chance explains the difference between the means of two samples. `None` if one of them has
 /// less than two values, and so no variation.
 pub fn may_be_chance(first: &[f64], second: &[f64]) -> Option<bool> {
-    let all = || first.iter().chain(second);
-    let largest = all().fold(0.0, |largest: f64, value| largest.max(value.abs()));
-    // Squares of values up to 1 are finite.
-    let scale = if largest > 0.0 { largest } else { 1.0 };
-    // Two equal counts do not prove that a third one would be the same: each stands for a range of one around it.
-    let rounding = if all().all(|value| value.fract() == 0.0) { (1.0 / scale).powi(2) / 12.0 } else { 0.0 };
+    let (scale, rounding) = scale_and_rounding(first.iter().chain(second).copied());
     let [first, second] = [first, second].map(|values| values.iter().map(|value| value / scale).collect::<Sample>());
     // The variance of the mean.
     let variance = |sample: &Sample| Some((sample.squares / sample.freedom()? + rounding) / f64::from(sample.count));
@@ -128,6 +140,17 @@ mod tests {
         // t = 3.674 with 4 degrees of freedom: p = 2.1 %. With 2 degrees, t = 2.828: p = 10.6 %.
         assert_eq!(may_be_chance(&[1.5, 2.5, 3.5], &[4.5, 5.5, 6.5]), Some(false));
         assert_eq!(may_be_chance(&[1.5, 2.5], &[3.5, 4.5]), Some(true));
+    }
+
+    #[test]
+    fn pairs_show_a_difference_that_samples_hide() {
+        // The same ten people took both drugs: t = 4.062 with 9 degrees of freedom, so p = 0.3 %.
+        let pairs: Vec<_> = SLEEP[0].into_iter().zip(SLEEP[1]).collect();
+        assert_eq!(may_be_chance_in_pairs(&pairs), Some(false));
+        // With 0.8 hours less, t = 2.005 and p = 7.6 %.
+        let closer: Vec<_> = pairs.iter().map(|(first, second)| (*first, second - 0.8)).collect();
+        assert_eq!((may_be_chance_in_pairs(&closer), may_be_chance_in_pairs(&pairs[..1])), (Some(true), None));
+        assert_eq!(may_be_chance_in_pairs(&[(0.0, 1.0), (5.0, 6.0)]), Some(true), "a third run may have another count");
     }
 
     #[test]

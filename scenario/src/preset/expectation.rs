@@ -220,6 +220,12 @@ impl Expectation {
     }
 }
 
+/// The same as [`format_value`] for a measured value, whose last digits mean nothing.
+pub(crate) fn format_measured(what: &What, value: f64) -> String {
+    let time = Duration::try_from_secs_f64(value).ok().filter(|_| what.unit() == Some(Unit::Seconds));
+    time.map_or_else(|| format_value(what, value), crate::values::format::measured)
+}
+
 /// Formats a bound or measured value with its unit.
 pub fn format_value(what: &What, value: f64) -> String {
     match what {

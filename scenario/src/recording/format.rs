@@ -4,6 +4,7 @@ use super::limits::{MAX_LINE_BYTES, VERSION};
 use crate::state::limits::NODES;
 use crate::state::{Record, RunInfo};
 use rumormill_node::proto::{NodeEvent, Time};
+use rumormill_node::util::escape_unprintable;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -58,9 +59,7 @@ impl RunInfo {
 
     /// Appends the header with a line feed.
     pub(super) fn write(&self, out: &mut Vec<u8>) -> io::Result<()> {
-        serde_json::to_writer(&mut *out, &Header { rumormill: MAGIC, version: VERSION, run: self })?;
-        out.push(b'\n');
-        Ok(())
+        append_line(&Header { rumormill: MAGIC, version: VERSION, run: self }, out)
     }
 
     /// The header as it stands in a recording.
@@ -83,6 +82,16 @@ impl RunInfo {
     }
 }
 
+/// Appends a value as JSON with a line feed, or nothing if that fails.
+fn append_line(value: &impl Serialize, out: &mut Vec<u8>) -> io::Result<()> {
+    let json = serde_json::to_string(value)?;
+    // JSON has to escape only the first 32 control characters, but a terminal that shows the file obeys others too.
+    let is_plain = json.is_ascii() && !json.contains('\x7f');
+    out.extend_from_slice(if is_plain { json.as_str().into() } else { escape_unprintable(&json) }.as_bytes());
+    out.push(b'\n');
+    Ok(())
+}
+
 /// Either an event `e` of the node `n`, or a control `c`.
 #[derive(Serialize, Deserialize)]
 struct RawLine<E, C> {
@@ -103,10 +112,7 @@ impl Record {
             Self::Event(event) => RawLine { t, n: Some(event.node), e: Some(&event.event), c: None },
             Self::Control { control, .. } => RawLine { t, n: None, e: None, c: Some(control) },
         };
-        // Nothing is appended if this fails.
-        out.extend(serde_json::to_vec(&line)?);
-        out.push(b'\n');
-        Ok(())
+        append_line(&line, out)
     }
 
     /// The line as it stands in a recording that begins at `start`.

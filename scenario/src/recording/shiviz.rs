@@ -61,6 +61,8 @@ impl Clocks {
 pub fn export(reader: &mut Reader, out: &mut impl Write) -> Result<u64, RecordingError> {
     let mut names = Names::new(&reader.run.nodes);
     let (mut clocks, mut count) = (Clocks::default(), 0);
+    // ShiViz takes the first line of an upload for the expression, and the second one for what separates executions.
+    writeln!(out, "{EXPRESSION}\n").map_err(RecordingError::Write)?;
     while let Some(line) = reader.next()? {
         let Record::Event(event) = line else { continue };
         let node = event.node;
@@ -142,6 +144,7 @@ mod tests {
         let mut log = Vec::new();
         assert_eq!(export(&mut Reader::open(&path).unwrap(), &mut log).unwrap(), 6);
         let log = String::from_utf8(log).unwrap();
+        assert_eq!(log.lines().take(2).collect::<Vec<_>>(), [EXPRESSION, ""]);
         assert_eq!(log.lines().last().unwrap(), r#"d {"a":2,"b__c":2,"d":2}"#, "{log}");
     }
 }

@@ -163,7 +163,7 @@ fn messages(facts: &RunFacts) -> Vec<MessageTotals> {
 /// The delays of both directions of a link together.
 pub(super) struct RoundTrip {
     pub(super) latency: Duration,
-    jitter: Duration,
+    pub(super) jitter: Duration,
 }
 
 /// The round trip between two nodes without faults.

@@ -1,5 +1,6 @@
 //! Reports as CSV for spreadsheets and data analysis: a line for each run, and a column for each value that is not a list.
 
+use rumormill_node::util::escape_unprintable;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -47,7 +48,7 @@ pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
 /// A text as the content of a cell.
 pub fn text_cell(text: &str) -> String {
     // A row is one line, so that programs that read lines can join files.
-    let mut text = text.replace(['\r', '\n'], " ");
+    let mut text = escape_unprintable(&text.replace(['\r', '\n'], " ")).into_owned();
     // A spreadsheet would take such a text for a formula.
     if text.starts_with(['=', '+', '-', '@', '\t']) && !text.parse().is_ok_and(f64::is_finite) {
         text.insert(0, '\'');

@@ -186,6 +186,8 @@ fn fields(value: &serde_json::Value, parent: &str, found: &mut BTreeMap<String, 
 fn all_fields_are_documented() {
     let page = include_str!("../../../docs/reports.md").split("\n## Fields\n").nth(1).unwrap();
     let text = SMALL.replace("[[timeline]]\nat = \"5s\"", "[[timeline]]\nat = \"5s\"\nnote = \"Look.\"");
+    let text = text.replace("[traffic]", "[traffic]\nmax_fee = 1")
+        + "[[timeline]]\nat = \"16s\"\nfault = { double_spend = \"n0\", victim = \"n1\", give_up = 1 }\n";
     let run = simulate(&text, 7, Speed::FULL, Vec::new());
     let preset = Preset::parse("small", &text).unwrap();
     let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() }.data();

@@ -6,9 +6,13 @@ use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, Traffic};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::{format, format_duration};
 use std::fmt::Write;
+use std::time::Duration;
 
 /// Links listed in a text report. A JSON report has all.
 const MAX_TEXT_LINKS: usize = 12;
+
+/// A link is listed if its round trip differs from the configured one by more than a tenth and this time, which hosts add.
+const LINK_TOLERANCE: Duration = Duration::from_millis(5);
 
 /// One expectation as a line of text.
 pub fn format_expectation(line: &ExpectationLine) -> String {
@@ -68,14 +72,18 @@ impl Report<'_> {
         }
         let _ = writeln!(text, "sent: {messages} messages, {bytes} bytes; {duplicates} duplicates, {deliveries} deliveries");
         let mut links = self.facts.round_trips();
-        links.retain(|(from, to), _| from < to);
+        links.retain(|(from, to), measured| {
+            let (configured, mean) = (configured_round_trip(self.plan, *from, *to), measured.mean());
+            let tolerance = configured.latency / 10 + LINK_TOLERANCE;
+            from < to && (mean + tolerance < configured.latency || mean > configured.latency + configured.jitter + tolerance)
+        });
         for ((from, to), measured) in links.iter().take(MAX_TEXT_LINKS) {
-            let measured = format_duration(measured.mean());
-            let configured = format_duration(configured_round_trip(self.plan, *from, *to).latency);
+            let measured = format::measured(measured.mean());
+            let configured = format::measured(configured_round_trip(self.plan, *from, *to).latency);
             let _ = writeln!(text, "n{from} - n{to}: round trip {measured} measured, {configured} configured");
         }
         if let more @ 1.. = links.len().saturating_sub(MAX_TEXT_LINKS) {
-            let _ = writeln!(text, "and {more} more links, which a report lists");
+            let _ = writeln!(text, "and {more} more links that differ, which a report lists");
         }
         let _ = writeln!(text, "{}", format_build(env!("CARGO_PKG_VERSION"), COMMIT));
         let _ = write!(text, "seed {}, {}", self.preset.seed, self.preset.engine.into_str());
@@ -103,7 +111,7 @@ fn format_propagation(items: &Propagation) -> String {
     for (name, time) in [("median p50", half.median()), ("p95", most.median()), ("all", all.median()), ("worst p95", most.max())]
     {
         if let Some(time) = time {
-            let _ = write!(text, ", {name} {}", format_duration(time));
+            let _ = write!(text, ", {name} {}", format::measured(time));
         }
     }
     if let Some(hops) = items.median_hops() {
@@ -116,10 +124,10 @@ fn format_propagation(items: &Propagation) -> String {
     text
 }
 
-/// `to all nodes: mean 40 ms, p10 12 ms, p50 38 ms, p90 71 ms, p99 95 ms`
+/// `to all nodes: mean 40 ms, p10 12.5 ms, p50 38 ms, p90 71 ms, p99 95 ms`
 fn format_arrivals(name: &str, times: &Histogram) -> String {
     let named = [10, 50, 90, 99].map(|percent| (format!("p{percent}"), times.percentile(percent)));
     let figures = std::iter::once(("mean".to_owned(), times.mean())).chain(named);
-    let figures = figures.filter_map(|(name, time)| Some(format!("{name} {}", format_duration(time?))));
+    let figures = figures.filter_map(|(name, time)| Some(format!("{name} {}", format::measured(time?))));
     format!("blocks to {name}: {}", figures.collect::<Vec<_>>().join(", "))
 }

@@ -77,7 +77,8 @@ pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) 
         let suffix = if number == 1 { String::new() } else { format!("-{number}") };
         let path = directory.join(format!("{}-manual{suffix}.toml", preset.name));
         // Never overwrites a file.
-        match File::create_new(&path).and_then(|mut file| file.write_all(text.as_bytes())) {
+        let write = |mut file: File| file.write_all(text.as_bytes()).inspect_err(|_| drop(std::fs::remove_file(&path)));
+        match File::create_new(&path).and_then(write) {
             Ok(()) => return format!("saved as {}{omitted}", path.display()),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
             Err(error) => return format!("cannot save {}: {error}", path.display()),

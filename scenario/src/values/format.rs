@@ -77,6 +77,15 @@ pub fn format_duration(duration: Duration) -> String {
     exact::duration(truncate(duration, unit))
 }
 
+/// A measured time with three digits: `2.19 ms`, `233 ms`, `2.04 s`.
+pub(crate) fn measured(time: Duration) -> String {
+    let seconds = time.as_secs_f64();
+    let (number, unit) = if seconds < 0.999_5 { (seconds * 1e3, "ms") } else { (seconds, "s") };
+    let decimals = usize::from(number < 99.95) + usize::from(number < 9.995);
+    let text = format!("{number:.decimals$}");
+    format!("{} {unit}", if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text })
+}
+
 /// Cuts a duration to a whole number of `unit`, a fraction of a second.
 pub(crate) fn truncate(duration: Duration, unit: Duration) -> Duration {
     duration - Duration::from_nanos((duration.subsec_nanos() % unit.subsec_nanos()).into())

@@ -386,7 +386,7 @@ fn block_propagation_is_timed() {
     assert_eq!((blocks.created, blocks.reached_95_percent, blocks.median_hops()), (3, 3, Some(2)));
     let [half, most, _] = &blocks.times;
     assert_eq!((half.median(), most.median(), most.max()), (Some(150 * MS), Some(300 * MS), Some(1_800 * MS)));
-    assert_eq!(run.end(9 * S), (Verdict::Met, "300ms (median of 3 blocks)".into()));
+    assert_eq!(run.end(9 * S), (Verdict::Met, "300 ms (median of 3 blocks)".into()));
     assert_eq!(Run::new(at_most(p95, 0.3, AT_END)).end(S), (Verdict::Missed, "nothing measured (median of 0 blocks)".into()));
 }
 

@@ -1,0 +1,145 @@
+//! Checks before a command begins that its outputs destroy nothing: no input, no other output, and no file that took work to make.
+
+use super::report::write_error;
+use crate::error::CliError;
+use crate::wallet::ENCRYPTED;
+use rumormill_node::store::text_file::TextReader;
+use rumormill_scenario::Preset;
+use rumormill_scenario::state::RunInfo;
+use rumormill_scenario::topology::formats::Network;
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+/// How much of a file is read to recognize it.
+const BEGINNING: u64 = 64 << 10;
+
+#[derive(Clone, Copy, Debug, Default, clap::Args)]
+pub struct Force {
+    /// Let a report replace an input of the command, or a preset, network, recording, study, wallet or key
+    #[arg(long)]
+    force: bool,
+}
+
+/// The files that a command reads and writes.
+#[derive(Default)]
+pub struct Files<'a> {
+    inputs: Vec<&'a Path>,
+    outputs: Vec<Output<'a>>,
+}
+
+struct Output<'a> {
+    option: &'static str,
+    path: &'a Path,
+    /// Otherwise its writer continues or refuses an existing file.
+    replaces: bool,
+}
+
+impl<'a> Files<'a> {
+    pub fn reads(mut self, paths: impl IntoIterator<Item = &'a Path>) -> Self {
+        self.inputs.extend(paths);
+        self
+    }
+
+    /// The file of a preset with this name or path, and that of its network.
+    pub fn reads_preset(self, name: &'a str, preset: &'a Preset) -> Self {
+        let is_built_in = rumormill_scenario::BUILT_IN.iter().any(|(known, _)| *known == name);
+        self.reads((!is_built_in).then_some(Path::new(name))).reads(preset.topology.file().map(|file| file.path()))
+    }
+
+    /// An output that replaces an existing file.
+    pub fn replaces(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
+        self.outputs.extend(path.map(|path| Output { option, path, replaces: true }));
+        self
+    }
+
+    /// An output whose writer continues or refuses an existing file.
+    pub fn writes(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
+        self.outputs.extend(path.map(|path| Output { option, path, replaces: false }));
+        self
+    }
+
+    /// # Errors
+    /// An output would destroy something, or cannot be written.
+    pub fn check(&self, Force { force }: Force) -> Result<(), CliError> {
+        for (position, &Output { option, path, replaces }) in self.outputs.iter().enumerate() {
+            let refusal = |reason: String| Err(CliError::Usage(format!("{option} {}: {reason}", path.display())));
+            let place = Place::of(path).filter(|_| !force);
+            let is_same = |other: &Path| place.is_some() && Place::of(other) == place;
+            if let Some(other) = self.outputs[..position].iter().find(|other| is_same(other.path)) {
+                return refusal(format!("{} writes the same file. Choose another name", other.option));
+            }
+            if self.inputs.iter().any(|input| is_same(input)) {
+                let fix = if replaces { ", or use --force to replace it" } else { "" };
+                return refusal(format!("this file is an input of the command. Choose another name{fix}"));
+            }
+            if replaces {
+                if let Some(content) = place.and_then(|_| valuable_content(path)) {
+                    return refusal(format!("this file is {content}. Choose another name, or use --force to replace it"));
+                }
+                check_writable(option, path)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The same for all names of a file, also before it exists.
+#[derive(PartialEq, Eq)]
+enum Place {
+    Path(PathBuf),
+    /// The device and the inode, which hard links share.
+    #[cfg(unix)]
+    Inode(u64, u64),
+}
+
+impl Place {
+    /// `None` for devices and pipes, which several outputs can share.
+    fn of(path: &Path) -> Option<Self> {
+        match path.metadata() {
+            Ok(metadata) if !metadata.is_file() => None,
+            #[cfg(unix)]
+            Ok(metadata) => {
+                use std::os::unix::fs::MetadataExt;
+                Some(Self::Inode(metadata.dev(), metadata.ino()))
+            }
+            #[cfg(not(unix))]
+            Ok(_) => path.canonicalize().ok().map(Self::Path),
+            Err(_) => {
+                let path = std::path::absolute(path).ok()?;
+                Some(Self::Path(path.parent()?.canonicalize().ok()?.join(path.file_name()?)))
+            }
+        }
+    }
+}
+
+/// What a file is, if it is more than a report that a run can write again.
+fn valuable_content(path: &Path) -> Option<&'static str> {
+    let mut bytes = Vec::new();
+    // The beginning of a damaged file counts too.
+    let _ = TextReader::new(File::open(path).ok()?).ok()?.take(BEGINNING).read_to_end(&mut bytes);
+    let text = String::from_utf8_lossy(&bytes);
+    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let first = lines.clone().next().unwrap_or_default();
+    let columns: Vec<_> = first.split([',', ';', '\t']).map(|name| name.trim_matches('"')).collect();
+    let is_preset_line = |line: &str| line.split_once('=').is_some_and(|(key, _)| matches!(key.trim(), "title" | "topology"));
+    Some(match first {
+        _ if bytes.starts_with(RunInfo::HEADER_START) => "a recording",
+        _ if first.starts_with("rumormill plot") => "a plot",
+        _ if first.starts_with(ENCRYPTED) => "a wallet",
+        _ if first.len() == 64 && first.bytes().all(|digit| digit.is_ascii_hexdigit()) => "a key or a wallet",
+        _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => "the result of a study",
+        // The page of a study contains its preset.
+        _ if !first.starts_with('<') && lines.any(is_preset_line) => "a preset",
+        _ if Network::read(path).is_ok() => "a network",
+        _ => return None,
+    })
+}
+
+fn check_writable(option: &str, path: &Path) -> Result<(), CliError> {
+    let is_new = path.symlink_metadata().is_err();
+    let opened = File::options().create(true).append(true).open(path);
+    // A run that is killed leaves no empty report.
+    let checked = opened.and_then(|_| if is_new { std::fs::remove_file(path) } else { Ok(()) });
+    checked.map_err(|error| write_error(option, path, &error))
+}

@@ -1,0 +1,129 @@
+//! The figures of a study for people: a title and a unit for each column of its results.
+
+use rumormill_scenario::measure::Sample;
+
+/// The most important figures in their order, with their titles. A table in a terminal has only these.
+pub const MAIN: [(&str, &str); 8] = [
+    ("double_spend_rate", "Successful double spends"),
+    ("wait_low_fee_us", "Wait with a low fee"),
+    ("wait_high_fee_us", "Wait with a high fee"),
+    ("blocks_p95_us", "Block propagation, p95"),
+    ("stale_rate", "Stale rate"),
+    ("adversary_share", "Share of adversaries"),
+    ("reorg_depth", "Deepest reorg"),
+    ("bytes_sent", "Bytes sent"),
+];
+
+/// `Block propagation, p95`
+pub fn title(column: &str) -> String {
+    if let Some((_, title)) = MAIN.iter().find(|(name, _)| *name == column) {
+        return (*title).to_owned();
+    }
+    let (group, part) = column.split_once('_').unwrap_or((column, ""));
+    let items = [("blocks", "Block"), ("transactions", "Transaction"), ("published", "Published message")];
+    let item = items.into_iter().find(|(name, _)| *name == group).map(|(_, item)| item);
+    match (item, part.trim_end_matches("_us")) {
+        (Some(item), "count") => format!("{item}s"),
+        (Some(item), "arrived") => format!("{item}s that reached 95% of the nodes"),
+        (Some(item), "timed") => format!("{item}s with a measured time"),
+        (Some(item), "all") => format!("{item} propagation, all nodes"),
+        (Some(item), "worst") => format!("{item} propagation, worst p95"),
+        (Some(item), part) => format!("{item} propagation, {part}"),
+        _ if column == "stale" => "Stale blocks".to_owned(),
+        _ if group == "events" => format!("Events: {}", part.replace('_', "-")),
+        _ => column.split_at_checked(1).map_or_else(String::new, |(first, rest)| first.to_uppercase() + &rest.replace('_', " ")),
+    }
+}
+
+/// The positions of all figures, the most important first.
+pub fn by_importance(columns: &[String]) -> Vec<usize> {
+    let mut positions: Vec<_> = (0..columns.len()).collect();
+    positions.sort_by_key(|position| MAIN.iter().position(|(name, _)| *name == columns[*position]).unwrap_or(MAIN.len()));
+    positions
+}
+
+/// The unit in which a figure is shown.
+#[derive(Clone, Copy)]
+pub struct Unit {
+    size: f64,
+    suffix: &'static str,
+}
+
+impl Unit {
+    /// The one that suits values of this size.
+    pub fn of(column: &str, value: f64) -> Self {
+        let units: &[_] = match column {
+            _ if column.ends_with("_us") => &[(1e3, " ms"), (1e6, " s")],
+            _ if column.ends_with("_rate") || column.ends_with("_share") => &[(0.01, "%")],
+            _ if column.starts_with("bytes") => &[(1.0, " B"), (1e3, " kB"), (1e6, " MB"), (1e9, " GB")],
+            _ => &[(1.0, "")],
+        };
+        let (size, suffix) = *units.iter().rfind(|(size, _)| *size <= value.abs()).unwrap_or(&units[0]);
+        Self { size, suffix }
+    }
+
+    /// A number with three digits, or with all digits before the point.
+    pub fn number(self, value: f64) -> String {
+        self.rounded(value, 3)
+    }
+
+    /// The same with more digits, because the ticks of an axis can be close to each other.
+    pub fn tick(self, value: f64) -> String {
+        self.rounded(value, 4)
+    }
+
+    fn rounded(self, value: f64, digits: i32) -> String {
+        let decimals = decimals(value / self.size, digits);
+        let text = format!("{:.decimals$}", value / self.size);
+        format!("{}{}", if decimals > 0 { text.trim_end_matches('0').trim_end_matches('.') } else { &text }, self.suffix)
+    }
+}
+
+/// `233 ±12 ms`, with the digits that the interval needs, but at most three.
+pub fn mean(column: &str, sample: &Sample) -> String {
+    let unit @ Unit { size, suffix } = Unit::of(column, sample.mean);
+    match sample.confidence().map(|half| half / size) {
+        _ if sample.count == 0 => "--".to_owned(),
+        Some(half) if half > 0.0 => {
+            let decimals = decimals(half, 2).min(decimals(sample.mean / size, 3));
+            format!("{:.decimals$} ±{half:.decimals$}{suffix}", sample.mean / size)
+        }
+        _ => unit.number(sample.mean),
+    }
+}
+
+/// The digits after the point of a number with this many digits.
+fn decimals(value: f64, digits: i32) -> usize {
+    const MOST: i32 = 12;
+    // The logarithm of 0 is infinite.
+    let exponent = value.abs().log10().floor().max(-100.0) as i32;
+    digits.saturating_sub(1).saturating_sub(exponent).clamp(0, MOST) as usize
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn means_have_a_unit_and_the_digits_of_their_interval() {
+        for (column, values, text) in [
+            ("stale", &[][..], "--"),
+            ("stale", &[0.0], "0"),
+            ("stale", &[5.0, 5.0], "5"),
+            ("stale", &[1.0, 2.0, 3.0], "2.0 ±2.5"),
+            ("deliveries", &[80_000.0, 80_100.0], "80050 ±635"),
+            ("blocks_p95_us", &[232_514.0], "233 ms"),
+            ("blocks_p95_us", &[1.4e6, 1.5e6, 1.6e6], "1.50 ±0.25 s"),
+            ("stale_rate", &[0.012_345], "1.23%"),
+            ("bytes_sent", &[4.1e6], "4.1 MB"),
+        ] {
+            assert_eq!(mean(column, &values.iter().copied().collect()), text);
+        }
+    }
+
+    #[test]
+    fn columns_have_titles() {
+        let titles = ["blocks_p95_us", "transactions_all_us", "chain_growth", "events_new_peer"].map(title);
+        assert_eq!(titles, ["Block propagation, p95", "Transaction propagation, all nodes", "Chain growth", "Events: new-peer"]);
+    }
+}

@@ -1,0 +1,135 @@
+//! No output of a command destroys another file, and none contains the control characters of a text.
+
+use crate::common::{rumormill, run};
+use std::fs;
+use tempfile::TempDir;
+
+const PRESET: &str = r#"
+title = "A\u001b]0;title\u0007"
+about = "B\u001b[2J"
+seed = 1
+engine = "simulation"
+duration = "5s"
+topology = { file = "network.csv" }
+nodes = { mining = { nodes = "all", block_time = "1s" } }
+timeline = [{ at = "1s", note = "C\u001b[2J\u009b" }]
+"#;
+
+/// A directory with a preset and its network.
+struct Directory(TempDir);
+
+impl Directory {
+    fn new() -> Self {
+        let directory = Self(tempfile::tempdir().unwrap());
+        directory.write("p.toml", PRESET);
+        directory.write("network.csv", "source,target,latency\na,b,10\nb,c,10\n");
+        directory
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        fs::write(self.0.path().join(name), text).unwrap();
+    }
+
+    fn read(&self, name: &str) -> Vec<u8> {
+        fs::read(self.0.path().join(name)).unwrap()
+    }
+
+    fn run(&self, line: &str) -> (Option<i32>, String, String) {
+        let mut command = rumormill();
+        command.current_dir(self.0.path()).args(line.split(' '));
+        run(command)
+    }
+
+    fn succeeds(&self, line: &str) -> String {
+        let (code, out, errors) = self.run(line);
+        assert_eq!(code, Some(0), "{line}: {errors}");
+        out + &errors
+    }
+
+    fn refuses(&self, line: &str, file: &str, reason: &str) {
+        let before = self.read(file);
+        let (code, _, errors) = self.run(line);
+        assert!(code == Some(2) && errors.contains(reason) && self.read(file) == before, "{line}: {code:?} {errors}");
+    }
+}
+
+#[test]
+fn output_replaces_no_input_and_no_other_output() {
+    let directory = Directory::new();
+    directory.succeeds("cluster p.toml --report a.json");
+    fs::hard_link(directory.0.path().join("network.csv"), directory.0.path().join("link.html")).unwrap();
+    for (line, file) in [
+        ("cluster p.toml --report network.csv", "network.csv"),
+        ("cluster p.toml --junit ./p.toml", "p.toml"),
+        ("cluster p.toml --seeds 1,2 --arrivals link.html", "network.csv"),
+        ("sweep p.toml --report link.html", "network.csv"),
+        ("sweep p.toml --out network.csv", "network.csv"),
+        ("compare a.json --html a.json", "a.json"),
+    ] {
+        directory.refuses(line, file, "is an input of the command");
+    }
+    directory.refuses("cluster p.toml --record new --report ./new", "p.toml", "--record writes the same file");
+    assert!(!directory.0.path().join("new").exists());
+    directory.succeeds("cluster p.toml --report network.csv --force");
+    assert!(directory.read("network.csv").starts_with(b"preset,") || directory.read("network.csv").starts_with(b"version,"));
+}
+
+#[test]
+fn output_replaces_reports_but_nothing_that_took_work() {
+    let directory = Directory::new();
+    directory.write("other.toml", PRESET);
+    directory.write("other.gml", "graph [ node [ id 0 ] ]");
+    for line in ["cluster p.toml --record run.jsonl", "sweep p.toml --report study.html", "wallet --plain --wallet key"] {
+        directory.succeeds(line);
+    }
+    for (file, what) in [
+        ("other.toml", "a preset"),
+        ("other.gml", "a network"),
+        ("run.jsonl", "a recording"),
+        ("runs.csv", "of a study"),
+        ("key", "a key"),
+    ] {
+        directory.refuses(&format!("cluster p.toml --report {file}"), file, what);
+    }
+    directory.write("notes.txt", "some notes\nof today\n");
+    for file in ["r.json", "r.csv", "r.html", "r.dot", "notes.txt"].repeat(2) {
+        directory.succeeds(&format!("cluster p.toml --report {file} --junit j.xml --arrivals arrivals.csv"));
+    }
+    directory.succeeds("sweep p.toml --report study.html");
+}
+
+#[test]
+fn sweep_notices_a_changed_network_and_knows_other_spellings() {
+    let directory = Directory::new();
+    let sweep =
+        |duration| format!("sweep p.toml --vary topology.file=network.csv,two.csv --vary links.jitter={duration} --seeds 1,5");
+    directory.write("two.csv", "source,target,latency\na,b,20\nb,c,10\n");
+    assert!(
+        directory.succeeds(&sweep("1ms")).contains("two.csv: `latency` is the latency of links, in ms (assumed): 10 ms to 20 ms")
+    );
+    assert!(directory.succeeds(&sweep("1000us")).contains("4 are in runs.csv already"));
+    directory.write("two.csv", "source,target,latency\na,b,400\nb,c,10\n");
+    directory.refuses(&sweep("1ms"), "runs.csv", "two.csv, which has changed since");
+}
+
+#[test]
+fn control_characters_reach_no_terminal_and_no_file() {
+    let directory = Directory::new();
+    let lines = [
+        "preset check p.toml",
+        "cluster p.toml --record run.jsonl --report r.json --junit j.xml",
+        "cluster p.toml --report r.csv",
+        "cluster p.toml --report r.dot",
+        "cluster p.toml --json --report r.html",
+        "replay run.jsonl --headless",
+        "replay run.jsonl --shiviz run.log",
+        "compare r.json --html c.html",
+        "sweep p.toml --report s.html",
+        "preset export p.toml --to compose --out .",
+    ];
+    let printed = lines.map(|line| (line.to_owned(), directory.succeeds(line)));
+    let files = fs::read_dir(directory.0.path()).unwrap().map(|entry| entry.unwrap().path());
+    let written = files.filter_map(|path| Some((path.display().to_string(), fs::read_to_string(path).ok()?)));
+    let raw = printed.into_iter().chain(written).filter(|(_, text)| text.contains(['\u{1b}', '\u{7}', '\u{9b}']));
+    assert_eq!(raw.map(|(origin, _)| origin).collect::<Vec<_>>(), [""; 0]);
+}
