@@ -133,11 +133,19 @@ fn lesson_on_partitions_shows_a_reorg_of_the_depth_that_it_answers() {
     assert!(Lesson::parse(&lessons::ALL[5]).unwrap().answer.contains("one block"));
 }
 
+fn check_twenty_seeds(preset: Preset) {
+    let is_whole = |seed: &u64| check(&Preset { seed: *seed, ..preset.clone() }).is_empty();
+    println!("{}: {} of 20 stories reach their end", preset.name, (1..=20).filter(is_whole).count());
+}
+
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
-fn stories_are_true_with_twenty_seeds() {
-    for preset in demos().chain(lesson_runs()) {
-        let is_whole = |seed: &u64| check(&Preset { seed: *seed, ..preset.clone() }).is_empty();
-        println!("{}: {} of 20 stories reach their end", preset.name, (1..=20).filter(is_whole).count());
-    }
+fn demos_are_true_with_twenty_seeds() {
+    demos().for_each(check_twenty_seeds);
+}
+
+#[test]
+#[ignore = "takes minutes: run it manually, in release mode"]
+fn lessons_are_true_with_twenty_seeds() {
+    lesson_runs().for_each(check_twenty_seeds);
 }

@@ -150,7 +150,7 @@ pub(crate) enum TimelineItem {
         at: Duration,
         /// The fault. Faults at the same time have an entry each.
         fault: Option<TimedFault>,
-        /// What `after` of other entries calls this one.
+        /// What `after` and `before` of other entries call this one.
         name: Option<String>,
         #[serde(flatten)]
         scene: Scene,

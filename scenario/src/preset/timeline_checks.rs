@@ -8,6 +8,7 @@ use super::{Fault, FaultRate, Nodes, Objection, RandomFault, Scene, TimedFault, 
 use crate::limits::MAX_MESHED;
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span};
+use std::collections::BTreeSet;
 use strum::VariantNames;
 
 impl Reader<'_, '_> {
@@ -36,18 +37,26 @@ impl Reader<'_, '_> {
     pub fn check_story(&self, triggers: &[(Trigger, &SpannedValue<'_>)], headline: Option<&String>) {
         // An entry with a mistake is missing among `triggers`, but its name is no further mistake.
         let entries = self.node("timeline").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter());
-        let written: Vec<_> = entries.filter_map(|entry| entry.get_ref().get("name")).collect();
-        for (position, (trigger, table)) in triggers.iter().enumerate() {
-            let earlier = || triggers[..position].iter().filter_map(|(earlier, _)| earlier.name.as_deref());
-            if let Some(name) = trigger.name.as_deref().filter(|name| earlier().any(|other| other == *name)) {
-                self.mistake(value_span(table, "name"), format!("two entries are named {name:?}"), "choose another name");
+        let written: BTreeSet<_> = entries.filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect();
+        let names = || triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref());
+        let read: BTreeSet<_> = names().collect();
+        let mut earlier = BTreeSet::new();
+        for (trigger, table) in triggers {
+            if let Some(after) = trigger.after.as_deref().filter(|after| !earlier.contains(after))
+                && (read.contains(after) || !written.contains(after))
+            {
+                let what = format!("no entry before this one is named {after:?}");
+                self.report.add(Diagnostic::unknown(value_span(table, "after"), what, after, earlier.iter().copied()).follows());
             }
-            if let Some(after) = trigger.after.as_deref().filter(|after| earlier().all(|name| name != *after)) {
-                let is_read = triggers.iter().any(|(other, _)| other.name.as_deref() == Some(after));
-                if is_read || written.iter().all(|name| name.get_ref().as_str() != Some(after)) {
-                    let what = format!("no entry before this one is named {after:?}");
-                    self.report.add(Diagnostic::unknown(value_span(table, "after"), what, after, earlier()).follows());
-                }
+            if let Some(before) = trigger.before.as_deref().filter(|before| !written.contains(before)) {
+                let what = format!("no entry is named {before:?}");
+                self.report.add(Diagnostic::unknown(value_span(table, "before"), what, before, names()).follows());
+            }
+            if trigger.before.is_some() && trigger.before == trigger.after {
+                self.mistake(value_span(table, "before"), "this entry never occurs", "`after` names the same entry");
+            }
+            if let Some(name) = trigger.name.as_deref().filter(|name| !earlier.insert(*name)) {
+                self.mistake(value_span(table, "name"), format!("two entries are named {name:?}"), "choose another name");
             }
             if trigger.fault.is_none() && trigger.name.is_none() && trigger.scene == Scene::default() {
                 self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");

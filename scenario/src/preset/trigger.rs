@@ -24,6 +24,8 @@ pub struct Trigger {
     pub at_least: u64,
     /// The `name` of an earlier entry. Only what happens after that one counts. Default: all since the start of the run.
     pub after: Option<String>,
+    /// The `name` of another entry. Once that one has occurred, this one no longer does. Default: until the end of the run.
+    pub before: Option<String>,
     /// The least time between that entry, or the start of the run, and this one.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("default" = "0s"))]
@@ -31,7 +33,7 @@ pub struct Trigger {
     /// The entry occurs each time that `when` happens, and not only the first time.
     #[serde(default)]
     pub repeat: bool,
-    /// What `after` of other entries calls this one.
+    /// What `after` and `before` of other entries call this one.
     pub name: Option<String>,
     /// The fault.
     pub fault: Option<TimedFault>,

@@ -250,7 +250,7 @@ impl<'a> ScenarioRunner<'a> {
             self.read_last(self.backend.elapsed());
             self.create_outcome(false)
         });
-        self.checker.set_story(self.story.told);
+        self.checker.set_story(self.story.scenes);
         self.checker.set_faults(self.faults.history().to_vec());
         (outcome, self.checker, self.faults)
     }

@@ -1,4 +1,4 @@
-//! Tells the story of a preset: its scenes at fixed times, and the entries that wait for something to happen.
+//! Plays the story of a preset: its scenes at fixed times, and the entries that wait for something to happen.
 //!
 //! Events are noted as they arrive, but entries occur only when the runner asks, which it does at fixed times of the run. So a
 //! story and its faults are the same at any speed and on any number of threads.
@@ -25,10 +25,11 @@ pub(super) struct Stage<'a> {
 
 struct Entry {
     trigger: Trigger,
-    /// From when it can occur; `None` until the entry that it follows has occurred, and after its last time.
+    /// From when it can occur; `None` until the entry that it follows has occurred, after its last time, and when it has expired.
     due: Option<Duration>,
-    /// Whether it has occurred.
-    is_told: bool,
+    has_occurred: bool,
+    /// Whether the entry that it has to precede has occurred.
+    has_expired: bool,
     /// The event that it waits for, once that has happened.
     sighting: Option<Sighting>,
     /// Whether its condition has held since it last occurred. A state has to end before it can occur again.
@@ -42,17 +43,17 @@ pub(super) struct Story {
     /// The headline with its last values.
     shown: String,
     /// The scenes so far, each only the first time.
-    pub told: Vec<Moment>,
+    pub scenes: Vec<Moment>,
 }
 
 impl Story {
     pub fn new(plan: &Plan) -> Self {
         let entry = |trigger: &Trigger| {
             let due = trigger.after.is_none().then_some(trigger.delay);
-            Entry { trigger: trigger.clone(), due, is_told: false, sighting: None, still_holds: false }
+            Entry { trigger: trigger.clone(), due, has_occurred: false, has_expired: false, sighting: None, still_holds: false }
         };
         let (timed, entries) = (plan.story.iter().cloned().collect(), plan.triggers.iter().map(entry).collect());
-        Self { timed, entries, headline: plan.headline.clone(), shown: String::new(), told: Vec::new() }
+        Self { timed, entries, headline: plan.headline.clone(), shown: String::new(), scenes: Vec::new() }
     }
 
     /// When the next entry occurs that waits only for a time.
@@ -73,17 +74,17 @@ impl Story {
     pub fn next(&mut self, now: Duration, stage: Stage<'_>) -> Option<(Option<TimedFault>, Scene)> {
         if let Some(Moment { at, scene }) = self.timed.pop_front_if(|moment| moment.at <= now) {
             let scene = Values::default().fill_scene(scene, stage);
-            self.told.push(Moment { at, scene: scene.clone() });
+            self.scenes.push(Moment { at, scene: scene.clone() });
             return Some((None, scene));
         }
         let (position, values) =
             self.entries.iter_mut().enumerate().find_map(|(position, entry)| Some((position, entry.occurs(now, stage)?)))?;
         let Trigger { name, fault, scene, .. } = self.entries[position].trigger.clone();
         let scene = values.fill_scene(scene, stage);
-        if !std::mem::replace(&mut self.entries[position].is_told, true) {
-            self.told.extend((scene != Scene::default()).then(|| Moment { at: now, scene: scene.clone() }));
-            for follower in self.entries.iter_mut().filter(|entry| name.is_some() && entry.trigger.after == name) {
-                follower.due = Some(now.saturating_add(follower.trigger.delay));
+        if !std::mem::replace(&mut self.entries[position].has_occurred, true) {
+            self.scenes.extend((scene != Scene::default()).then(|| Moment { at: now, scene: scene.clone() }));
+            if let Some(name) = &name {
+                self.entries.iter_mut().for_each(|entry| entry.on_other_entry(name, now));
             }
         }
         Some((fault, scene))
@@ -98,6 +99,16 @@ impl Story {
 }
 
 impl Entry {
+    /// The entry with this name has occurred for the first time.
+    fn on_other_entry(&mut self, name: &str, now: Duration) {
+        self.has_expired |= self.trigger.before.as_deref() == Some(name);
+        if self.has_expired {
+            self.due = None;
+        } else if self.trigger.after.as_deref() == Some(name) {
+            self.due = Some(now.saturating_add(self.trigger.delay));
+        }
+    }
+
     /// The values for its note, if it occurs now.
     fn occurs(&mut self, now: Duration, stage: Stage<'_>) -> Option<Values> {
         self.due.filter(|due| *due <= now)?;

@@ -74,6 +74,19 @@ fn entries_follow_events_and_name_their_values() {
 }
 
 #[test]
+fn entry_no_longer_occurs_after_the_one_that_it_has_to_precede() {
+    let timeline = r#"
+        { when = "height", at_least = 2, before = "fourth", note = "in time" },
+        { when = "height", at_least = 6, before = "fourth", note = "too late" },
+        { when = "height", at_least = 4, name = "fourth" },
+        { when = "height", at_least = 5, name = "fifth", note = "fifth" },
+        { when = "time", after = "fifth", before = "fourth", note = "expired before it was due" },
+    "#;
+    let notes: Vec<_> = notes(timeline, Speed::FULL).0.into_iter().map(|(_, note)| note).collect();
+    assert_eq!(notes, ["in time", "fifth"]);
+}
+
+#[test]
 fn fault_that_follows_an_event_begins_at_the_same_time_at_any_speed() {
     let ((fast, first), (slow, second)) = (notes(SPLIT, Speed::FULL), notes(SPLIT, "50x".parse().unwrap()));
     assert_eq!((fast, first.outcome.trace_hash), (slow, second.outcome.trace_hash));

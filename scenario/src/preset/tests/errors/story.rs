@@ -23,6 +23,14 @@ fn mistakes_in_stories() {
             "no entry before this one is named \"spilt\" | \"spilt\" | did you mean `split`? | allowed: split",
         ),
         (
+            entries(r#"{ when = "fork", before = "heal", note = "N" }, { when = "healed", name = "healed" }"#),
+            "no entry is named \"heal\" | \"heal\" | did you mean `healed`? | allowed: healed",
+        ),
+        (
+            entries(r#"{ when = "fork", name = "a" }, { when = "reorg", after = "a", before = "a", note = "N" }"#),
+            "this entry never occurs | \"a\" | `after` names the same entry",
+        ),
+        (
             entries(r#"{ when = "fork", name = "a" }, { when = "reorg", name = "a" }"#),
             "two entries are named \"a\" | \"a\" | choose another name",
         ),
