@@ -63,6 +63,15 @@ impl<K: Ord, V> SmallMap<K, V> {
         }
     }
 
+    fn insert_at(&mut self, place: usize, key: K, value: V) {
+        // Values can be large, and each of thousands of nodes has several maps. So they grow by a quarter, where `Vec` would double.
+        if self.values.len() == self.values.capacity() {
+            self.values.reserve_exact(self.values.len() / 4 + 2);
+        }
+        self.keys.insert(place, key);
+        self.values.insert(place, value);
+    }
+
     pub fn get(&self, key: &K) -> Option<&V> {
         self.keys.binary_search(key).ok().and_then(|place| self.values.get(place))
     }
@@ -80,8 +89,7 @@ impl<K: Ord, V> SmallMap<K, V> {
         match self.place(&key) {
             Ok(place) => Some(std::mem::replace(&mut self.values[place], value)),
             Err(place) => {
-                self.keys.insert(place, key);
-                self.values.insert(place, value);
+                self.insert_at(place, key, value);
                 None
             }
         }
@@ -90,8 +98,7 @@ impl<K: Ord, V> SmallMap<K, V> {
     /// The value of a key, which is inserted if it is missing.
     pub fn get_or_insert_with(&mut self, key: K, value: impl FnOnce() -> V) -> &mut V {
         let place = self.place(&key).unwrap_or_else(|place| {
-            self.keys.insert(place, key);
-            self.values.insert(place, value());
+            self.insert_at(place, key, value());
             place
         });
         &mut self.values[place]

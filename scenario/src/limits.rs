@@ -65,14 +65,14 @@ pub const MAX_REWARD: u32 = 1_000_000;
 /// Messages per second of a spamming adversary.
 pub const MAX_SPAM: u64 = 100_000;
 
-/// Default tries per second of a simulated miner. Every try is a real hash, and a thousand nodes share a few cores.
+/// Default tries per second of a simulated miner. The proof of each block takes as many real hashes as all miners make in a block time.
 pub const SIMULATED_TRIES: u64 = 50;
 
 /// Tries per second of one miner: more only costs CPU time.
 pub const MAX_TRIES: u64 = 10_000_000;
 
-/// Transfers per second of a preset's traffic: the scenario runner wakes up for each.
-pub const MAX_TRANSACTIONS_PER_SECOND: f64 = 1_000.0;
+/// Transfers per second of a preset's traffic: more than a core can sign.
+pub const MAX_TRANSACTIONS_PER_SECOND: f64 = 100_000.0;
 
 /// Size of a published message of a preset's traffic in bytes, if the preset has none.
 pub const MESSAGE_SIZE: u64 = 1_000;

@@ -140,13 +140,14 @@ impl Layers {
     }
 
     /// Fails if there are errors, with all of them as text: those in the file in its order, then the others.
-    pub fn check(self) -> Result<Self, CliError> {
+    pub fn check(mut self) -> Result<Self, CliError> {
         if self.errors.is_empty() && self.file_errors.is_empty() {
             return Ok(self);
         }
+        let count = self.file_errors.count_distinct() + self.errors.len();
         let mut mistakes = self.file.map_or_else(Vec::new, |file| self.file_errors.render(&file.path, &file.text));
         mistakes.extend(self.errors.iter().map(|error| format!("error: {error}")));
-        Err(CliError::Usage(match (mistakes.len(), self.errors.into_iter().next()) {
+        Err(CliError::Usage(match (count, self.errors.into_iter().next()) {
             (1, Some(error)) => error,
             (1, None) => format!("the configuration has a mistake:\n\n{}", mistakes.concat()),
             (count, _) => format!("the configuration has {count} mistakes:\n\n{}", mistakes.join("\n\n")),

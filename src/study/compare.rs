@@ -7,7 +7,7 @@ use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs};
 use rumormill_scenario::preset::Figure;
-use rumormill_scenario::report::{RunReport, from_json, to_html};
+use rumormill_scenario::report::{RunReport, from_json_with, to_html};
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format;
 use std::collections::BTreeMap;
@@ -32,9 +32,25 @@ pub struct Runs {
 impl Runs {
     /// Reads a JSON report, and names it after its file.
     pub fn read(path: &Path) -> Result<Self, CliError> {
+        Self::read_with(path, |report| report)
+    }
+
+    /// The same with only what the table shows, which is a small part of each report.
+    fn read_figures(path: &Path) -> Result<Self, CliError> {
+        Self::read_with(path, |RunReport { preset, seed, set, verdict, figures, .. }| RunReport {
+            preset,
+            seed,
+            set,
+            verdict,
+            figures,
+            ..RunReport::default()
+        })
+    }
+
+    fn read_with(path: &Path, keep: fn(RunReport) -> RunReport) -> Result<Self, CliError> {
         let invalid = |error: String| CliError::Usage(format!("REPORT: {}: {error}", path.display()));
         let text = read_text(path, MAX_REPORT).map_err(|error| invalid(format!("cannot be read: {error}")))?;
-        let reports = from_json(&text).map_err(|error| invalid(error.to_string()))?;
+        let reports = from_json_with(&text, keep).map_err(|error| invalid(error.to_string()))?;
         Ok(Self { name: sanitize(&path.file_stem().unwrap_or_default().to_string_lossy()), reports })
     }
 
@@ -62,7 +78,8 @@ impl Runs {
 
 /// Prints the table of the reports in these files, and writes a page with their charts.
 pub fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError> {
-    let mut columns = paths.iter().map(|path| Runs::read(path)).collect::<Result<Vec<_>, _>>()?;
+    let read = if page.is_some() { Runs::read } else { Runs::read_figures };
+    let mut columns = paths.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
     let names: Vec<_> = columns.iter().map(|column| column.name.clone()).collect();
     for (column, path) in columns.iter_mut().zip(paths) {
         if names.iter().filter(|name| **name == column.name).count() > 1 {

@@ -106,7 +106,8 @@ fn history_of_a_pruned_node_says_where_it_begins() {
     mine(home, 1);
     let (code, entries, warnings) = history();
     assert!(code == Some(0) && entries.contains("+100.00") && warnings.is_empty(), "{entries}{warnings}");
-    (0..4).for_each(|_| mine(home, 100));
+    // A few at a time, because each request has a time limit.
+    (0..20).for_each(|_| mine(home, 20));
     let (code, _, warnings) = history();
     assert!(code == Some(0) && warnings.contains("this history begins at block "), "{warnings}");
 }

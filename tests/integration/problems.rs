@@ -77,7 +77,7 @@ fn case(kind: &ProblemKind) -> Case {
         // Two blocks found at almost the same time.
         ProblemKind::TipsDisagree => ends(
             r#"
-            duration = "12m"
+            duration = "30m"
             nodes = { count = 2, mining = { nodes = "all", block_time = "20s" } }
             topology = { kind = "line" }
             links = { latency = "3s" }"#,

@@ -3,7 +3,7 @@
 use super::limits::{HEADER_VERSION, MAX_BLOCK_BYTES};
 use super::validate::Execution;
 use super::{
-    AccountId, Block, BlockId, ChainSpec, Header, PlotSource, Seal, SealKind, State, Stream, Transaction, encode, seal,
+    AccountId, Block, BlockId, ChainSpec, Hash256, Header, PlotSource, Seal, SealKind, State, Stream, Transaction, encode, seal,
     transaction_root,
 };
 use std::sync::Arc;
@@ -65,7 +65,8 @@ impl MiningJob {
         self.build_for(0, &self.spec.first_stream(), now)
     }
 
-    fn build_for(&self, number: u8, stream: &Stream, now: u64) -> Template {
+    /// [`MiningJob::build`] for any stream.
+    pub(crate) fn build_for(&self, number: u8, stream: &Stream, now: u64) -> Template {
         let max = stream.max_transactions.min((MAX_BLOCK_BYTES - Block::EMPTY_SIZE) / Transaction::SIZE);
         let mut execution = Execution::new(&self.state);
         let mut transactions = Vec::with_capacity(max.min(self.transactions.len()));
@@ -83,12 +84,21 @@ impl MiningJob {
             Execution::new(&self.state).finish(&self.miner, stream.reward)
         });
         let ids: Vec<_> = transactions.iter().map(Transaction::id).collect();
+        let mut template = self.draft(number, stream, now);
+        template.block.header.tx_root = transaction_root(&ids);
+        template.block.header.state_root = state.as_ref().unwrap_or(&self.state).root();
+        template.block.transactions = transactions;
+        template
+    }
+
+    /// A template without transactions and roots. It is no valid block, but it is cheap, and it has the same [wait](Template::wait).
+    pub(crate) fn draft(&self, number: u8, stream: &Stream, now: u64) -> Template {
         let header = Header {
             version: HEADER_VERSION,
             height: self.parent.height.saturating_add(1),
             parent: self.parent_id,
-            tx_root: transaction_root(&ids),
-            state_root: state.as_ref().unwrap_or(&self.state).root(),
+            tx_root: Hash256::default(),
+            state_root: Hash256::default(),
             time: now.saturating_add_signed(self.clock_skew).max(self.earliest_time),
             stream: number,
             difficulty: self.difficulty(number),
@@ -100,7 +110,7 @@ impl MiningJob {
             },
         };
         Template {
-            block: Block { header, transactions },
+            block: Block { header, transactions: Vec::new() },
             spec: Arc::clone(&self.spec),
             parent: self.parent,
             earliest_time: self.earliest_time,

@@ -16,6 +16,7 @@ mod mempool;
 mod mining;
 mod payment;
 pub(crate) mod seal;
+mod shared;
 mod spec;
 mod state;
 mod transaction;

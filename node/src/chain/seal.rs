@@ -162,6 +162,16 @@ fn exponential(uniform: u64) -> u128 {
     ((64u128 << 32) - logarithm) * LN_2
 }
 
+/// Turns a uniformly distributed number into the tries that a search for a proof of work takes: geometrically distributed, with the
+/// difficulty as their mean.
+pub(crate) fn tries_until_found(difficulty: u64, uniform: u64) -> u128 {
+    /// From here on, -ln(1 - p) differs from p by less than [`exponential`] can tell.
+    const LARGE: u64 = 1 << 16;
+    let chance = u64::MAX / difficulty.max(1);
+    let per_try = if difficulty < LARGE { exponential(u64::MAX - chance) } else { chance.into() };
+    exponential(uniform).div_ceil(per_try).max(1)
+}
+
 /// Entries of one account's plot, sorted by value, so that the one closest to a challenge is found quickly.
 pub struct Plot {
     miner: AccountId,
@@ -525,5 +535,18 @@ mod tests {
         id = BlockId([0; 32]);
         id.0[7] = 2;
         assert!(!meets(&id, u64::MAX) && meets(&id, u64::MAX / 2));
+    }
+
+    #[test]
+    fn drawn_tries_are_distributed_like_those_of_a_search() {
+        const DRAWS: u64 = 20_000;
+        for difficulty in [1, 2, 7, 1_000, (1 << 16) - 1, 1 << 16, 1 << 40] {
+            let tries = || (0..DRAWS).map(|draw| tries_until_found(difficulty, u64::MAX / DRAWS * draw + u64::MAX / DRAWS / 2));
+            let mean = tries().sum::<u128>() as f64 / DRAWS as f64;
+            assert!((mean / difficulty as f64 - 1.0).abs() < 0.001, "{mean} tries at difficulty {difficulty}");
+            let longer = tries().filter(|tries| *tries > difficulty.into()).count() as f64 / DRAWS as f64;
+            let expected = (1.0 - 1.0 / difficulty as f64).powf(difficulty as f64);
+            assert!((longer - expected).abs() < 0.001, "{longer} of the searches at difficulty {difficulty} take longer");
+        }
     }
 }

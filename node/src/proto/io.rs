@@ -274,6 +274,9 @@ pub enum Input {
     StoreFailed(String),
     /// The store could not read a block, with an error message. Its `Loaded` holds `None`.
     ReadFailed(String),
+    /// The driver knows that it will find the block of the last [`Output::Mine`] at this time, as a simulation does. From then on, the
+    /// node selects transactions only shortly before such a time.
+    BlockDue(Time),
 }
 
 /// An output of the state machine.

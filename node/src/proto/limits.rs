@@ -244,7 +244,8 @@ pub const LATE_ANNOUNCEMENT: Duration = Duration::from_secs(2);
 pub const ANNOUNCE_TO_NEW: usize = 1_000;
 /// Bytes of transactions in one message: far below its limit, so that other messages do not wait long.
 pub const TRANSACTIONS_BYTES: usize = 64 * 1024;
-/// Number of peers of a typical node, to reserve memory.
+/// Number of peers of a typical node.
+#[deprecated(since = "0.1.1", note = "nothing depends on it")]
 pub const TYPICAL_PEERS: usize = 8;
 /// How long all requests for the best transactions get the same answer.
 pub const MEMPOOL_ANSWER: Duration = Duration::from_secs(1);

@@ -40,10 +40,12 @@ struct Raised {
 #[derive(Default)]
 pub(super) struct Miner {
     is_running: bool,
-    /// When the current template was made.
-    since: Time,
-    /// Whether there are new transactions, and [`Timer::Mine`] is set.
-    has_new_transactions: bool,
+    /// From when the template may be renewed.
+    renewable: Time,
+    /// The time of [`Timer::Template`], if the template lacks transactions.
+    renewal: Option<Time>,
+    /// When the block will be found, if the driver knows that; see [`Input::BlockDue`](super::Input::BlockDue).
+    due: Option<Time>,
     started: Option<Time>,
     /// How many blocks are still to be mined as fast as possible; see [`Command::MineBlock`](super::Command::MineBlock).
     requested: u32,
@@ -128,6 +130,24 @@ impl Miner {
 
     /// Makes a new template for the current tip, or stops mining.
     pub(super) fn update(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
+        // Most simulated miners lose the race, and never need transactions.
+        self.make_template(cx, ledger, mempool, conditions, self.due.is_none());
+    }
+
+    /// Handles [`Timer::Template`].
+    pub(super) fn renew_template(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
+        self.make_template(cx, ledger, mempool, conditions, true);
+    }
+
+    fn make_template(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        conditions: &Conditions,
+        with_transactions: bool,
+    ) {
+        self.cancel_renewal(cx);
         let wait = self.time_to_lower_difficulty(cx, ledger, conditions);
         if let Some(wait) = wait.filter(|wait| !wait.is_zero()) {
             cx.set_timer(wait, Timer::Mine);
@@ -156,8 +176,13 @@ impl Miner {
             cx.set_timer(ahead.saturating_sub(Duration::from_millis(MAX_FUTURE_MS)), Timer::Mine);
             return self.stop(cx);
         }
-        job.transactions = mempool.best(ledger.spec().most_transactions());
-        (self.is_running, self.since) = (true, cx.now);
+        (self.is_running, self.renewable) = (true, cx.now);
+        if with_transactions {
+            job.transactions = mempool.best(ledger.spec().most_transactions());
+            self.renewable = cx.now + TEMPLATE_RENEWAL;
+        } else if !mempool.is_empty() {
+            self.schedule_renewal(cx);
+        }
         cx.event(Event::Mining { height: job.parent.height.saturating_add(1), difficulty: job.difficulty(0) });
         cx.out.push(Output::Mine(Some(Box::new(job))));
     }
@@ -168,17 +193,42 @@ impl Miner {
         }
     }
 
+    /// The node did not run for this long, and its timers were postponed.
+    pub(super) fn extend_deadlines(&mut self, pause: Duration) {
+        [&mut self.renewal, &mut self.due].into_iter().flatten().for_each(|time| *time = *time + pause);
+    }
+
     /// There are new transactions. The template is renewed soon, but not too often.
     pub(super) fn on_new_transactions(&mut self, cx: &mut Context) {
-        if self.is_running && !self.has_new_transactions {
-            self.has_new_transactions = true;
-            cx.timers.set((self.since + TEMPLATE_RENEWAL).max(cx.now), Timer::Mine);
+        if self.is_running && self.renewal.is_none() {
+            self.schedule_renewal(cx);
+        }
+    }
+
+    /// The driver will find the block of the current template at this time.
+    pub(super) fn on_block_due(&mut self, cx: &mut Context, due: Time) {
+        self.due = Some(due);
+        if self.renewal.is_some() {
+            self.schedule_renewal(cx);
+        }
+    }
+
+    fn schedule_renewal(&mut self, cx: &mut Context) {
+        self.cancel_renewal(cx);
+        // When the block is found, its template is as old as one that is renewed all the time is on average.
+        let last_moment = cx.now + self.due.map_or(Duration::ZERO, |due| due.since(cx.now + TEMPLATE_RENEWAL / 2));
+        cx.timers.set(*self.renewal.insert(last_moment.max(self.renewable)), Timer::Template);
+    }
+
+    fn cancel_renewal(&mut self, cx: &mut Context) {
+        if let Some(time) = self.renewal.take() {
+            cx.timers.cancel(time, Timer::Template);
         }
     }
 
     pub(super) fn on_timer(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
         let lowers_difficulty = self.time_to_lower_difficulty(cx, ledger, conditions) == Some(Duration::ZERO);
-        if std::mem::take(&mut self.has_new_transactions) || !self.is_running || lowers_difficulty {
+        if !self.is_running || lowers_difficulty {
             self.update(cx, ledger, mempool, conditions);
         }
     }
@@ -267,7 +317,7 @@ mod tests {
     #[test]
     fn template_is_renewed_at_most_once_per_second() {
         let (mut cx, ledger, mut mempool, mut miner) = fixture();
-        miner.start(&mut cx, &ledger, &mut mempool, &READY);
+        miner.start(&mut cx, &ledger, &mut mempool, &Conditions { has_bootstrap: false, ..READY });
         let started = cx.now;
         assert_eq!(job(&mut cx), Some(0));
         for nonce in 0..5 {
@@ -276,11 +326,29 @@ mod tests {
         }
         assert_eq!(cx.timers.pop_due(started + TEMPLATE_RENEWAL / 2), None);
         cx.now = started + TEMPLATE_RENEWAL;
-        assert_eq!(cx.timers.pop_due(cx.now), Some(Timer::Mine));
-        miner.on_timer(&mut cx, &ledger, &mut mempool, &READY);
+        assert_eq!(cx.timers.pop_due(cx.now), Some(Timer::Template));
+        miner.renew_template(&mut cx, &ledger, &mut mempool, &READY);
         assert_eq!(job(&mut cx), Some(5));
-        miner.on_timer(&mut cx, &ledger, &mut mempool, &READY);
-        assert_eq!(job(&mut cx), None, "nothing is new");
+        assert_eq!(cx.timers.next(), Time::MAX, "nothing is new");
+    }
+
+    #[test]
+    fn transactions_are_selected_only_shortly_before_a_block_that_is_due() {
+        let (mut cx, ledger, mut mempool, mut miner) = fixture();
+        miner.start(&mut cx, &ledger, &mut mempool, &Conditions { has_bootstrap: false, ..READY });
+        let (late, soon) = (cx.now + TEMPLATE_RENEWAL * 60, cx.now + TEMPLATE_RENEWAL * 5);
+        miner.on_block_due(&mut cx, late);
+        mempool.insert(pay(0, 0, 1, 1), 0).unwrap();
+        miner.on_new_transactions(&mut cx);
+        assert_eq!(late.since(cx.timers.next()), TEMPLATE_RENEWAL / 2);
+        // A new tip.
+        miner.update(&mut cx, &ledger, &mut mempool, &READY);
+        assert_eq!(job(&mut cx), Some(0));
+        miner.on_block_due(&mut cx, soon);
+        cx.now = cx.timers.next();
+        assert_eq!((soon.since(cx.now), cx.timers.pop_due(cx.now)), (TEMPLATE_RENEWAL / 2, Some(Timer::Template)));
+        miner.renew_template(&mut cx, &ledger, &mut mempool, &READY);
+        assert_eq!((job(&mut cx), cx.timers.next()), (Some(1), Time::MAX));
     }
 
     #[test]

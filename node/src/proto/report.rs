@@ -29,7 +29,7 @@ pub(super) struct Report {
 
 impl Report {
     pub(super) fn new(ledger: &Ledger, now: Time) -> Self {
-        let transactions = count_transactions(ledger);
+        let transactions = ledger.state().transfers();
         Self { transactions, tip_since: now, stall: None, unstored: 0, connectivity: None, knows_others: false }
     }
 
@@ -80,7 +80,7 @@ impl Report {
 
     /// The node continues from a downloaded state.
     pub(super) fn on_snapshot(&mut self, cx: &mut Context, ledger: &Ledger) {
-        self.transactions = count_transactions(ledger);
+        self.transactions = ledger.state().transfers();
         self.on_new_tip(cx, ledger, &[], &[]);
     }
 
@@ -191,15 +191,6 @@ fn stall_time(ledger: &Ledger) -> (Duration, Duration) {
 pub(super) fn ahead_of_clock(cx: &Context, earliest_time: u64) -> Option<Duration> {
     let allowed = cx.clock().saturating_add(MAX_FUTURE_MS);
     (earliest_time > allowed).then(|| Duration::from_millis(earliest_time - cx.clock()))
-}
-
-/// Transactions on the main chain.
-fn count_transactions(ledger: &Ledger) -> u64 {
-    // Without blocks there are none. Skipping the sum makes a simulation of many nodes start faster.
-    match ledger.tip().height {
-        0 => 0,
-        _ => ledger.state().iter().fold(0u64, |sum, (_, account)| sum.saturating_add(account.nonce)),
-    }
 }
 
 /// Balance of a node's account at the tip.

@@ -86,9 +86,14 @@ impl Storage {
         }
     }
 
+    /// Whether the store has confirmed everything.
+    pub(super) fn is_complete(&self) -> bool {
+        self.unconfirmed.is_empty() && !self.lacks_headers && self.payments.is_empty() && self.error.is_none()
+    }
+
     /// Stores all unconfirmed blocks again.
     pub(super) fn store_unconfirmed(&mut self, cx: &mut Context, ledger: &Ledger) {
-        if !self.unconfirmed.is_empty() || self.lacks_headers || !self.payments.is_empty() || self.error.is_some() {
+        if !self.is_complete() {
             self.write(cx, ledger, self.unconfirmed.values().cloned().collect());
         }
     }

@@ -60,8 +60,10 @@ pub(super) enum Timer {
     Unban(NodeId),
     /// End of an IP address's ban.
     UnbanAddress(IpAddr),
-    /// The miner may need a new template.
+    /// The miner may start, stop, or lower the difficulty.
     Mine,
+    /// The miner gets a template with the newest transactions.
+    Template,
     /// Removes old transactions from the mempool.
     ExpireMempool,
     /// Timer of the custom protocol at a position.

@@ -78,7 +78,7 @@ impl Host {
             Output::CheckTransactions { request, transactions } => {
                 Input::TransactionsChecked { request, results: cx.worker.check(cx.world.genesis.spec.chain, transactions) }
             }
-            Output::Mine(job) => return self.mine(job, cx.now),
+            Output::Mine(job) => return cx.worker.answers.extend(self.mine(job, cx.now)),
             Output::Store(batch) => self.commit(batch),
             Output::SaveAddresses(addresses) => {
                 let result = self.check_disk().map(|()| self.addresses = Some(addresses));

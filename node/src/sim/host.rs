@@ -3,10 +3,11 @@
 use super::connections::ConnectionEnd;
 use super::downlink::Downlink;
 use super::mailbox::Mailbox;
+use super::miner::Miner;
 use super::queue::{Numbers, Queue, RemoteEvent, SimEvent};
 use super::worker::Worker;
-use super::world::World;
-use crate::chain::{Block, BlockId, KeyPair, Ledger, MiningJob, PaymentChanges, Plot, SealKind, Template};
+use super::world::{Genesis, World};
+use crate::chain::{KeyPair, Ledger, MiningJob, PaymentChanges, StoredPayments};
 use crate::proto::{
     Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Pacer, State, Time,
 };
@@ -16,102 +17,6 @@ use crate::util::derived_seed;
 use std::hash::{DefaultHasher, Hash};
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// How far ahead of virtual time a miner searches. Tries for a template that is replaced in the meantime are wasted.
-const MINING_SLICE: Duration = Duration::from_millis(50);
-const MICROS_PER_SECOND: u128 = 1_000_000;
-
-/// The work on a mining job: a search in each stream with proof of work, and the wait for the others.
-struct Mining {
-    job: u64,
-    parent: BlockId,
-    /// When the miner began with this parent.
-    began: Time,
-    searches: Vec<Search>,
-    /// The first block for which the miner only has to wait, and when its turn comes.
-    turn: Option<(Time, Block)>,
-    found: Option<Block>,
-}
-
-impl Mining {
-    fn new(number: u64, job: &MiningJob, plot: Option<&Plot>, began: Time) -> Self {
-        let templates = job.build_all(began.as_millis());
-        let turns = templates.iter().filter_map(|template| template.wait(plot.map(|plot| plot as _)).ok().flatten());
-        let turn = turns.min_by_key(|(time, _)| *time).map(|(time, block)| (Time(time.saturating_mul(1_000)), block));
-        let templates: Vec<_> = templates.into_iter().filter(Template::needs_work).collect();
-        let rate = job.tries_per_second / templates.len().max(1) as u64;
-        let searches = templates.into_iter().map(|template| Search::new(template, rate)).collect();
-        Self { job: number, parent: job.parent_id, began, searches, turn, found: None }
-    }
-
-    /// Continues all searches up to the first block that is found, or for a slice. Returns the time of the next call.
-    fn advance(&mut self, now: Time) -> Time {
-        let mut next = (Time::MAX, None);
-        if let Some((time, block)) = &self.turn {
-            next = ((*time).max(now), Some(block.clone()));
-        }
-        for search in &mut self.searches {
-            let result = search.advance(now);
-            if result.0 < next.0 {
-                next = result;
-            }
-        }
-        self.found = next.1;
-        next.0
-    }
-
-    /// The miner did not run for this long.
-    fn postpone(&mut self, pause: Duration) {
-        self.began = self.began + pause;
-        if let Some((time, block)) = &mut self.turn {
-            *time = *time + pause;
-            block.header.time = block.header.time.saturating_add(pause.as_millis() as u64);
-            self.found = None;
-        }
-    }
-}
-
-/// A search for a proof of work. Tries are numbered from the Unix epoch, and a try's number is its nonce.
-struct Search {
-    template: Template,
-    rate: u64,
-    /// Offset of the tries within their interval, in millionths. Without it, miners that start on a block at the same time
-    /// would make each try at the same time.
-    phase: u64,
-}
-
-impl Search {
-    fn new(template: Template, rate: u64) -> Self {
-        // Any uniformly distributed number that differs between miners and jobs will do.
-        let id = template.block.id();
-        let phase = id.0.iter().fold(0, |number, byte| (number << 8 | u64::from(*byte)) % 1_000_000);
-        Self { template, rate: rate.max(1), phase }
-    }
-
-    /// The time of a try.
-    fn time_of(&self, nonce: u64) -> Time {
-        let micros = (u128::from(nonce) * MICROS_PER_SECOND + u128::from(self.phase)) / u128::from(self.rate);
-        Time(u64::try_from(micros).unwrap_or(u64::MAX))
-    }
-
-    /// The first try after `now`.
-    fn next_try(&self, now: Time) -> u64 {
-        let tries = (u128::from(now.0) + 1) * u128::from(self.rate);
-        u64::try_from(tries.saturating_sub(u128::from(self.phase)).div_ceil(MICROS_PER_SECOND)).unwrap_or(u64::MAX)
-    }
-
-    /// Makes the tries after `now`, at least one, up to the first that finds a block. Returns the time of the last.
-    fn advance(&mut self, now: Time) -> (Time, Option<Block>) {
-        let first = self.next_try(now);
-        let count = self.next_try(now + MINING_SLICE).saturating_sub(first).max(1);
-        self.template.set_time(self.time_of(first).as_millis());
-        match self.template.search(first, count) {
-            Some(block) => (self.time_of(block.header.seal.number()), Some(block)),
-            None => (self.time_of(first + count - 1).max(now + MINING_SLICE), None),
-        }
-    }
-}
 
 /// What a node needs to process an event.
 pub(super) struct Context<'a> {
@@ -153,10 +58,11 @@ pub(super) struct Host {
     pub(super) uploading: Option<ConnectionId>,
     /// When the peers that wait for theirs were last notified.
     pub(super) notified: Time,
-    mining: Option<Box<Mining>>,
-    /// The miner's plot, on a chain with proofs of space.
-    plot: Option<Box<Plot>>,
-    jobs: u64,
+    miner: Box<Miner>,
+    /// When the miner finds a block, unless the node is paused.
+    block_due: Time,
+    /// The ledger of a node that has stopped, if the store has all of it.
+    stored_ledger: Option<Box<Ledger>>,
     /// Whether writes to the store fail.
     pub(super) disk_full: bool,
     paused_since: Option<Time>,
@@ -169,7 +75,7 @@ pub(super) struct Host {
 }
 
 impl Host {
-    pub(super) fn new(index: usize, config: Config, keys: KeyPair, store: Box<dyn Store>) -> Self {
+    pub(super) fn new(index: usize, config: Config, keys: KeyPair, store: Box<dyn Store>, seed: u64) -> Self {
         Self {
             index,
             node: None,
@@ -191,9 +97,9 @@ impl Host {
             uploading: None,
             notified: Time(0),
             config: Box::new(config),
-            mining: None,
-            plot: None,
-            jobs: 0,
+            miner: Box::new(Miner::new(seed, index)),
+            block_due: Time::MAX,
+            stored_ledger: None,
             disk_full: false,
             paused_since: None,
             backlog: Vec::new(),
@@ -205,21 +111,13 @@ impl Host {
     /// Starts the node from what the store holds.
     pub(super) fn start(&mut self, cx: &mut Context<'_>) -> Result<(), StoreError> {
         self.starts += 1;
-        let genesis = &cx.world.genesis;
-        let mut stored = self.store.load()?;
-        let payments = stored.as_mut().map(|stored| std::mem::take(&mut stored.payments));
-        let ledger = match stored {
-            Some(stored) => {
-                Ledger::restore(genesis.spec.clone(), stored).map_err(|error| StoreError::Damaged(error.to_string()))?
-            }
-            None => Ledger::with_genesis(genesis.spec.clone(), genesis.block.clone(), genesis.state.clone()),
-        };
+        let (ledger, payments) = self.load(&cx.world.genesis)?;
         // Each start has another seed.
         let seed = derived_seed(cx.world.seed, self.index as u64) ^ self.starts.wrapping_mul(0xd1b5_4a32_d192_ed03);
         let mut state = State::new((*self.config).clone(), (*self.keys).clone(), ledger, seed, cx.now);
         state.set_block_padding(cx.world.block_padding);
         state.share_records(&cx.world.records);
-        state.restore_payments(payments.unwrap_or_default());
+        state.restore_payments(payments);
         if let Some(saved) = &self.addresses {
             state.restore_addresses(saved, cx.now);
         }
@@ -235,11 +133,28 @@ impl Host {
         Ok(())
     }
 
+    /// What the store holds.
+    fn load(&mut self, genesis: &Genesis) -> Result<(Ledger, StoredPayments), StoreError> {
+        // To read the whole chain at each start would take longer and longer.
+        if let Some(ledger) = self.stored_ledger.take()
+            && let Some(stored) = self.store.load_without_headers()?
+            && let Some(ledger) = ledger.reopen(&stored)
+        {
+            return Ok((ledger, stored.payments));
+        }
+        let ledger = Ledger::with_genesis(genesis.spec.clone(), genesis.block.clone(), genesis.state.clone());
+        let Some(mut stored) = self.store.load()? else { return Ok((ledger, StoredPayments::default())) };
+        let payments = std::mem::take(&mut stored.payments);
+        Ok((ledger.with_stored(stored).map_err(|error| StoreError::Damaged(error.to_string()))?, payments))
+    }
+
     /// Ends the node's process. Only its store and the system's connections remain.
     pub(super) fn stop(&mut self) {
-        self.node = None;
+        let state = self.node.take().and_then(NodeBehavior::into_state);
+        self.stored_ledger = state.and_then(State::into_stored_ledger).map(Box::new);
         self.unstored = None;
-        self.mining = None;
+        self.miner.stop();
+        self.block_due = Time::MAX;
         self.paused_since = None;
         self.backlog.clear();
         self.dials = SmallMap::new();
@@ -261,9 +176,10 @@ impl Host {
         }
         let since = std::mem::replace(&mut self.paused_since, paused.then_some(cx.now));
         self.trace(cx.now, "pause", paused);
-        if let (Some(since), Some(mining)) = (since, &mut self.mining) {
-            mining.postpone(cx.now.since(since));
+        if let Some(since) = since {
+            self.miner.postpone(cx.now.since(since));
         }
+        self.block_due = if paused { Time::MAX } else { self.miner.due() };
         for input in std::mem::take(&mut self.backlog) {
             self.handle(input, cx);
         }
@@ -277,14 +193,26 @@ impl Host {
 
     /// Time of the next event.
     pub(super) fn next(&self) -> Time {
-        self.queue.next().min(self.deadline)
+        self.queue.next().min(self.deadline).min(self.block_due)
+    }
+
+    /// Processes all events before `end`, and returns their number.
+    pub(super) fn run_before(&mut self, end: Time, cx: &mut Context<'_>) -> u64 {
+        let mut count = 0;
+        while self.next() < end {
+            self.step(cx);
+            count += 1;
+        }
+        count
     }
 
     /// Processes the next event.
     pub(super) fn step(&mut self, cx: &mut Context<'_>) {
-        let Some((time, event)) = self.queue.pop(self.deadline) else {
-            cx.now = self.deadline;
-            return self.handle(Input::Deadline, cx);
+        let own = self.deadline.min(self.block_due);
+        let Some((time, event)) = self.queue.pop(own) else {
+            cx.now = own;
+            // The deadline comes first, because the node may have transactions for the block.
+            return if own == self.deadline { self.handle(Input::Deadline, cx) } else { self.finish_block(cx) };
         };
         cx.now = time;
         let input = match event {
@@ -299,7 +227,6 @@ impl Host {
             SimEvent::DownlinkFree => self.on_downlink_free(cx),
             SimEvent::LinkFree(connection) => return self.on_link_free(connection, cx),
             SimEvent::Validated(verdict) => Some(Input::Validated(verdict)),
-            SimEvent::MineSlice { job } => self.continue_mining(job, time),
         };
         if let Some(input) = input {
             self.handle(input, cx);
@@ -359,37 +286,21 @@ impl Host {
         (now, what, details).hash(&mut self.trace);
     }
 
-    /// Replaces the mining job.
-    pub(super) fn mine(&mut self, job: Option<Box<MiningJob>>, now: Time) {
-        self.jobs += 1;
-        let previous = self.mining.take();
-        self.mining = job.map(|job| {
-            if self.plot.is_none() && job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space) {
-                self.plot = Some(Box::new(Plot::new(job.miner, 0..job.tries_per_second)));
-            }
-            // Other transactions do not make the miner wait again.
-            let began = previous.filter(|mining| mining.parent == job.parent_id).map_or(now, |mining| mining.began);
-            Box::new(Mining::new(self.jobs, &job, self.plot.as_deref(), began))
-        });
-        if let Some(mining) = &mut self.mining {
-            let time = mining.advance(now);
-            self.schedule(time, SimEvent::MineSlice { job: self.jobs });
+    /// Replaces the mining job. Returns the answer to a new one.
+    pub(super) fn mine(&mut self, job: Option<Box<MiningJob>>, now: Time) -> Option<Input> {
+        let is_job = job.is_some();
+        match job {
+            Some(job) => self.miner.start(job, now),
+            None => self.miner.stop(),
         }
+        self.block_due = self.miner.due();
+        is_job.then_some(Input::BlockDue(self.block_due))
     }
 
-    /// Returns the block that was found at this time, or continues. Does nothing if the job was replaced.
-    fn continue_mining(&mut self, job: u64, now: Time) -> Option<Input> {
-        let mining = self.mining.as_mut().filter(|mining| mining.job == job)?;
-        let next = match mining.found.take() {
-            // A paused machine makes no tries.
-            _ if self.paused_since.is_some() => now + MINING_SLICE,
-            Some(block) => {
-                self.mining = None;
-                return Some(Input::Mined(Arc::new(block)));
-            }
-            None => mining.advance(now),
-        };
-        self.schedule(next, SimEvent::MineSlice { job });
-        None
+    fn finish_block(&mut self, cx: &mut Context<'_>) {
+        self.block_due = Time::MAX;
+        if let Some(block) = self.miner.finish() {
+            self.handle(Input::Mined(Arc::new(block)), cx);
+        }
     }
 }

@@ -10,20 +10,22 @@
 //!
 //! | File | Topic |
 //! |---|---|
-//! | `windows` | runs the nodes on several threads |
+//! | `windows`, `agenda` | runs the nodes, on one thread or several; whose event is next |
 //! | `mailbox` | events between the threads |
-//! | `host`, `queue` | one machine: node, store, miner, and their events |
+//! | `host`, `miner`, `queue` | one machine: node, store, miner, and their events |
 //! | `execute` | executes the outputs of a node |
 //! | `connections`, `link`, `downlink` | connections, and how messages travel over them |
 //! | `world` | addresses, names and link conditions |
 //! | `worker` | shared results of validations and signature checks |
 
+mod agenda;
 mod connections;
 mod downlink;
 mod execute;
 mod host;
 mod link;
 mod mailbox;
+mod miner;
 mod queue;
 mod windows;
 mod worker;
@@ -33,6 +35,7 @@ use crate::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, NodeId};
 use crate::link::LinkConditions;
 use crate::proto::{BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, NodeBehavior, State, Time};
 use crate::store::{MemoryStore, SavedAddresses, Store, StoreError};
+use agenda::Agenda;
 use downlink::Downlink;
 use host::{Context, Host};
 use mailbox::Mailbox;
@@ -55,8 +58,7 @@ pub struct Simulation {
     now: Time,
     started: Time,
     hosts: Vec<Host>,
-    /// When the next event of each node is due.
-    next: Vec<Time>,
+    agenda: Agenda,
     world: World,
     /// One for each thread.
     workers: Vec<Worker>,
@@ -88,7 +90,7 @@ impl Simulation {
             now,
             started: now,
             hosts: Vec::new(),
-            next: Vec::new(),
+            agenda: Agenda::default(),
             world: World::new(spec, seed),
             workers: vec![Worker::default()],
             mailboxes: vec![mailbox],
@@ -168,8 +170,8 @@ impl Simulation {
         }
         let index = self.hosts.len();
         self.world.add(keys.node_id());
-        self.hosts.push(Host::new(index, Config { port: PORT, ..config }, keys, store));
-        self.next.push(Time::MAX);
+        self.hosts.push(Host::new(index, Config { port: PORT, ..config }, keys, store, self.world.seed));
+        self.agenda.set(index, Time::MAX);
         index
     }
 
@@ -351,14 +353,14 @@ impl Simulation {
 
     /// Time of the next event, if there is one.
     pub fn next(&self) -> Option<Time> {
-        self.next.iter().copied().min().filter(|next| *next < Time::MAX)
+        Some(self.agenda.first()).filter(|next| *next < Time::MAX)
     }
 
     /// Processes the next event. Returns false if there is none.
     pub fn step(&mut self) -> bool {
         let Some(next) = self.next() else { return false };
         self.now = next;
-        let first = self.next.iter().position(|other| *other == next);
+        let first = self.agenda.before(next + Duration::from_micros(1));
         first.and_then(|index| self.with_host(index, Host::step)).is_some()
     }
 
@@ -389,15 +391,22 @@ impl Simulation {
     fn with_host<T>(&mut self, index: usize, action: impl FnOnce(&mut Host, &mut Context<'_>) -> T) -> Option<T> {
         let (host, worker, mailbox) = (self.hosts.get_mut(index)?, self.workers.first_mut()?, self.mailboxes.first_mut()?);
         let result = action(host, &mut Context { now: self.now, world: &self.world, worker, mailbox });
-        self.next[index] = host.next();
+        self.agenda.set(index, host.next());
+        self.deliver();
+        Some(result)
+    }
+
+    /// Delivers what the nodes have sent and reported on this thread.
+    fn deliver(&mut self) {
+        let Some(mailbox) = self.mailboxes.first_mut() else { return };
         for event in mailbox.sent.iter_mut().flat_map(|sent| sent.drain(..)) {
-            if let (Some(next), Some(host)) = (self.next.get_mut(event.to), self.hosts.get_mut(event.to)) {
-                *next = event.key.0.min(*next);
+            let index = event.to;
+            if let Some(host) = self.hosts.get_mut(index) {
                 host.receive(event);
+                self.agenda.set(index, host.next());
             }
         }
         self.world.report(&mut mailbox.reported);
-        Some(result)
     }
 }
 

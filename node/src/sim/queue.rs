@@ -35,10 +35,6 @@ pub(super) enum SimEvent {
     DownlinkFree,
     /// A block is validated.
     Validated(Arc<Verdict>),
-    /// The miner has found a block, or continues its search.
-    MineSlice {
-        job: u64,
-    },
 }
 
 /// When an event happens, and a unique number that orders events at the same time.
@@ -102,7 +98,7 @@ mod tests {
     /// The number that an event was added with.
     fn number(event: SimEvent) -> usize {
         match event {
-            SimEvent::MineSlice { job } => job as usize,
+            SimEvent::LinkFree(ConnectionId(number)) => number as usize,
             _ => unreachable!("no other event was added"),
         }
     }
@@ -117,7 +113,7 @@ mod tests {
             let (mut queue, mut plain, mut now) = (Queue::default(), Vec::new(), 0);
             for (number_in, (delay, own, take)) in steps.into_iter().enumerate() {
                 let time = now + DELAYS.get(delay).copied().unwrap_or(own * 7);
-                queue.push((Time(time), number_in as u64), SimEvent::MineSlice { job: number_in as u64 });
+                queue.push((Time(time), number_in as u64), SimEvent::LinkFree(ConnectionId(number_in as u64)));
                 plain.push((time, number_in));
                 if take {
                     plain.sort_unstable();

@@ -1,6 +1,8 @@
 use super::*;
-use crate::proto::{DisconnectReason, Event, NodeEvent};
+use crate::chain::Stored;
+use crate::proto::{DisconnectReason, Event, Mining, NodeEvent};
 use crate::sim::world::Genesis;
+use crate::store::Batch;
 use crate::wire::ErrorCode;
 use std::sync::Mutex;
 
@@ -48,4 +50,47 @@ fn the_trace_does_not_depend_on_the_version_of_the_crate() {
     let with_agent = |agent: &str| trace(Config { agent: agent.to_owned(), ..Config::default() });
     assert_eq!(trace(Config::default()), with_agent("rumormill/0.1.0"));
     assert_ne!(trace(Config::default()), with_agent("another/1"));
+}
+
+/// Counts how often all headers are read.
+struct CountingStore(MemoryStore, Arc<Mutex<usize>>);
+
+impl Store for CountingStore {
+    fn load(&mut self) -> Result<Option<Stored>, StoreError> {
+        *self.1.lock().unwrap() += 1;
+        self.0.load()
+    }
+
+    fn load_without_headers(&mut self) -> Result<Option<Stored>, StoreError> {
+        self.0.load_without_headers()
+    }
+
+    fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {
+        self.0.block(id)
+    }
+
+    fn commit(&mut self, batch: &Batch) -> Result<(), StoreError> {
+        self.0.commit(batch)
+    }
+}
+
+#[test]
+fn restart_reads_the_whole_chain_only_if_the_store_has_missed_blocks() {
+    let (mut sim, loads) = (Simulation::new(Arc::new(ChainSpec::lab().with_miners(1_000, 50)), 11), Arc::default());
+    let config = Config { mining: Some(Mining { tries_per_second: 50 }), ..Config::default() };
+    sim.add(config, KeyPair::from_seed([1; 32]), Box::new(CountingStore(MemoryStore::new(), Arc::clone(&loads)))).unwrap();
+    let restart_later = |sim: &mut Simulation| {
+        sim.run_for(Duration::from_secs(20));
+        let before = sim.node(0).unwrap().ledger().tip();
+        sim.kill(0);
+        sim.restart(0).unwrap();
+        let ledger = sim.node(0).unwrap().ledger();
+        assert_eq!(ledger.bodies_in_memory(), 1, "only genesis");
+        (before, ledger.tip(), *loads.lock().unwrap())
+    };
+    let (stored, restored, loads) = restart_later(&mut sim);
+    assert_eq!((stored.height > 0, restored, loads), (true, stored, 1));
+    sim.set_disk_full(0, true);
+    let (unstored, restored, loads) = restart_later(&mut sim);
+    assert_eq!((unstored.height > stored.height, restored, loads), (true, stored, 2));
 }

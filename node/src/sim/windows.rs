@@ -2,6 +2,7 @@
 //! each can run alone, on any thread, with the same result.
 
 use super::Simulation;
+use super::agenda::Agenda;
 use super::host::{Context, Host};
 use super::mailbox::Mailbox;
 use super::worker::Worker;
@@ -51,10 +52,9 @@ impl<'a> Partition<'a> {
         self.receive();
         let cx = &mut Context { now: end, world, worker, mailbox: self.mailbox };
         for (next, host) in self.next.iter_mut().zip(&mut self.hosts) {
-            while *next < end {
-                host.step(cx);
+            if *next < end {
+                self.events += host.run_before(end, cx);
                 *next = host.next();
-                self.events += 1;
             }
         }
         self.first = self.next.iter().copied().min().unwrap_or(Time::MAX);
@@ -133,7 +133,10 @@ impl Simulation {
         while proceeds && self.next().is_some_and(|next| next <= end) {
             let automatic = if self.load < MIN_THREADED { 1 } else { self.cores };
             let threads = self.threads.unwrap_or(automatic).clamp(1, self.len().max(1));
-            proceeds = self.run_windows(end, window, threads, &mut proceed);
+            proceeds = match threads {
+                1 => self.run_alone(end, window, &mut proceed),
+                _ => self.run_threads(end, window, threads, &mut proceed),
+            };
         }
         if proceeds {
             self.now = end.max(self.now);
@@ -141,16 +144,36 @@ impl Simulation {
         proceeds
     }
 
-    /// Processes the events of some windows on this number of threads. Returns false if `proceed` did.
-    fn run_windows(&mut self, end: Time, window: Duration, threads: usize, proceed: &mut impl FnMut() -> bool) -> bool {
-        let count = if threads == 1 { 1 } else { (threads * PARTITIONS).min(self.len()) };
+    /// Processes the events of some windows on this thread. A node without events takes no time. Returns false if `proceed` did.
+    fn run_alone(&mut self, end: Time, window: Duration, proceed: &mut impl FnMut() -> bool) -> bool {
+        let (mut windows, mut events, mut proceeds) = (0, 0, true);
+        while proceeds && windows < WINDOWS && self.agenda.first() <= end {
+            let window_end = (self.agenda.first() + window).min(end + Duration::from_micros(1));
+            let (Some(worker), Some(mailbox)) = (self.workers.first_mut(), self.mailboxes.first_mut()) else { return false };
+            let cx = &mut Context { now: window_end, world: &self.world, worker, mailbox };
+            while let Some(index) = self.agenda.before(window_end) {
+                events += self.hosts[index].run_before(window_end, cx);
+                self.agenda.set(index, self.hosts[index].next());
+            }
+            self.deliver();
+            self.now = Time(window_end.0 - 1);
+            windows += 1;
+            proceeds = proceed();
+        }
+        self.load = events / windows.max(1);
+        proceeds
+    }
+
+    /// The same on this number of threads.
+    fn run_threads(&mut self, end: Time, window: Duration, threads: usize, proceed: &mut impl FnMut() -> bool) -> bool {
+        let (nodes, count) = (self.len(), (threads * PARTITIONS).min(self.len()));
         self.workers.resize_with(threads.max(self.workers.len()), Worker::default);
         let Some((own, others)) = self.workers.split_first_mut() else { return false };
         let world = &self.world;
         self.mailboxes.resize_with(count.max(self.mailboxes.len()), Mailbox::default);
         let mailboxes = self.mailboxes.iter_mut().take(count).enumerate();
         let mut partitions: Vec<_> = mailboxes.map(|(index, mailbox)| Partition::new(index, count, mailbox)).collect();
-        for (index, (host, next)) in self.hosts.iter_mut().zip(&self.next).enumerate() {
+        for (index, (host, next)) in self.hosts.iter_mut().zip(self.agenda.times()).enumerate() {
             partitions[index % count].next.push(*next);
             partitions[index % count].hosts.push(host);
         }
@@ -160,7 +183,7 @@ impl Simulation {
         thread::scope(|scope| {
             let others = others.iter_mut().take(threads - 1);
             let threads: Vec<_> = others.map(|worker| spawn(scope, &waiting, world, worker)).collect();
-            let (mut windows, mut next) = (0, self.next.iter().copied().min().unwrap_or(Time::MAX));
+            let (mut windows, mut next) = (0, self.agenda.first());
             while proceeds && windows < WINDOWS && next <= end {
                 let window_end = (next + window).min(end + Duration::from_micros(1));
                 lock(&waiting).extend(partitions.drain(..));
@@ -184,9 +207,7 @@ impl Simulation {
         });
         world.report(&mut events);
         partitions.iter_mut().for_each(Partition::receive);
-        for (index, next) in self.next.iter_mut().enumerate() {
-            *next = partitions[index % count].next[index / count];
-        }
+        self.agenda = Agenda::new((0..nodes).map(|index| partitions[index % count].next[index / count]));
         proceeds
     }
 }

@@ -29,14 +29,16 @@ impl MemoryStore {
 
 impl Store for MemoryStore {
     fn load(&mut self) -> Result<Option<Stored>, StoreError> {
-        let Some((tip, state)) = self.tip.clone() else {
-            return Ok(None);
-        };
         let mut headers: Vec<_> = self.headers.values().copied().chain(self.blocks.values().map(|block| block.header)).collect();
         // The sort is stable and the map is ordered by id, so the order depends on the set of blocks only.
         headers.sort_by_key(|header| header.height);
+        Ok(self.load_without_headers()?.map(|stored| Stored { headers, ..stored }))
+    }
+
+    fn load_without_headers(&mut self) -> Result<Option<Stored>, StoreError> {
+        let Some((tip, state)) = self.tip.clone() else { return Ok(None) };
         let (snapshot, payments) = (self.snapshot.clone(), self.payments.clone());
-        Ok(Some(Stored { headers, tip, state, first_block: self.first_block, snapshot, payments }))
+        Ok(Some(Stored { headers: Vec::new(), tip, state, first_block: self.first_block, snapshot, payments }))
     }
 
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {
@@ -129,6 +131,10 @@ impl SharedStore {
 impl Store for SharedStore {
     fn load(&mut self) -> Result<Option<Stored>, StoreError> {
         lock(&self.store).load()
+    }
+
+    fn load_without_headers(&mut self) -> Result<Option<Stored>, StoreError> {
+        lock(&self.store).load_without_headers()
     }
 
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {

@@ -78,6 +78,10 @@ impl Batch {
 pub trait Store: Send {
     /// Loads everything but the transactions of blocks. Returns `None` if the store is new.
     fn load(&mut self) -> Result<Option<Stored>, StoreError>;
+    /// The same without headers, for a caller that has them. A store can answer it faster.
+    fn load_without_headers(&mut self) -> Result<Option<Stored>, StoreError> {
+        Ok(self.load()?.map(|stored| Stored { headers: Vec::new(), ..stored }))
+    }
     /// Loads a block.
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError>;
     /// Stores a batch atomically. It survives a crash once this returns `Ok`.

@@ -54,8 +54,8 @@ pub fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<
     match preset {
         Some(preset) if report.is_empty() => Ok(Preset { changes: changes.to_vec(), warnings: render(warnings), ..preset }),
         _ => {
-            let mistakes = render(report);
-            Err(PresetError::Wrong { name: origin.to_owned(), mistakes: mistakes.len(), report: mistakes.join("\n\n") })
+            let mistakes = report.count_distinct();
+            Err(PresetError::Wrong { name: origin.to_owned(), mistakes, report: render(report).join("\n\n") })
         }
     }
 }

@@ -262,9 +262,9 @@ pub(super) mod tests {
         let good = BUILT_IN.iter().find(|(name, _)| *name == "partition-heal").unwrap().1;
         assert_eq!(check_text(good), Vec::<String>::new());
         for (from, to) in [
-            ("seed = 26", "seed = -1"),
-            ("seed = 26", ""),
-            ("seed = 26", "seed = 26\nsead = 3"),
+            ("seed = 48", "seed = -1"),
+            ("seed = 48", ""),
+            ("seed = 48", "seed = 48\nsead = 3"),
             ("\"simulation\"", "\"sim\""),
             ("\"3m\"", "\"3\""),
             ("count = 12", "count = 12.5"),
@@ -280,7 +280,7 @@ pub(super) mod tests {
             ("for = \"60s\"", "for = \"60s\", latency = \"3s\""),
             ("[[\"n0..n5\"], [\"n6..n11\"]]", "\"n0\""),
             ("\"reorg-depth\"", "\"reorgs\""),
-            ("transactions_per_second = 5", "transactions_per_second = 5000"),
+            ("transactions_per_second = 5", "transactions_per_second = 500000"),
         ] {
             assert!(good.contains(from), "{from}");
             let text = good.replacen(from, to, 1);

@@ -371,7 +371,7 @@ mod tests {
         vec![
             RunEvent::Faults { faults: vec![fault.clone(), FaultLine { nodes: Vec::new(), until: None, ..fault }] },
             RunEvent::Cuts { pairs: vec![(0, 1), (3, 2)] },
-            RunEvent::Timeline { lines: vec![TimelineLine { at, text: text.clone(), done: true }] },
+            RunEvent::Timeline { lines: vec![TimelineLine { at, text: text.clone(), done: true, more: 0 }] },
             RunEvent::Expectations {
                 lines: vec![ExpectationLine { text: text.clone(), verdict: Verdict::Missed, measured: text.clone() }],
             },

@@ -3,6 +3,7 @@
 use super::RunReport;
 use serde::Serialize;
 use serde_json::Value;
+use serde_json::value::RawValue;
 
 /// Why a text is no report.
 #[derive(Debug, thiserror::Error)]
@@ -24,13 +25,20 @@ pub fn to_json(reports: &(impl Serialize + ?Sized)) -> String {
 /// # Errors
 /// If the text is not JSON, has no run, or has a field of another type.
 pub fn from_json(text: &str) -> Result<Vec<RunReport>, ReadError> {
-    let runs = match serde_json::from_str(text)? {
-        Value::Array(runs) => runs,
-        run => vec![run],
+    from_json_with(text, |report| report)
+}
+
+/// Reads the same one at a time, and keeps only what `keep` returns for each.
+///
+/// # Errors
+/// Those of [`from_json`].
+pub fn from_json_with<T>(text: &str, keep: impl Fn(RunReport) -> T) -> Result<Vec<T>, ReadError> {
+    let is_list = text.trim_start().starts_with('[');
+    let runs: Vec<&RawValue> = if is_list { serde_json::from_str(text)? } else { vec![serde_json::from_str(text)?] };
+    let read = |run: &&RawValue| {
+        let run: Value = serde_json::from_str(run.get())?;
+        // All other fields may be missing.
+        if run["figures"].is_object() { Ok(keep(serde_json::from_value(run)?)) } else { Err(ReadError::NoRun) }
     };
-    // All other fields may be missing.
-    if runs.is_empty() || runs.iter().any(|run| !run["figures"].is_object()) {
-        return Err(ReadError::NoRun);
-    }
-    Ok(runs.into_iter().map(serde_json::from_value).collect::<Result<_, _>>()?)
+    if runs.is_empty() { Err(ReadError::NoRun) } else { runs.iter().map(read).collect() }
 }

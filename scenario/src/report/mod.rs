@@ -28,7 +28,7 @@ pub use data::{
 pub use dot::to_dot;
 pub(crate) use html::html_page;
 pub use html::to_html;
-pub use json::{ReadError, from_json, to_json};
+pub use json::{ReadError, from_json, from_json_with, to_json};
 pub use load::load_limits;
 pub use runs_csv::{ABSENT_EVENTS, csv_cells, csv_line, text_cell, to_csv};
 pub use text::{format_build, format_expectation};

@@ -97,7 +97,7 @@ fn texts_without_a_run_are_no_reports() {
 #[test]
 fn report_has_the_faults_the_spread_of_a_block_and_the_block_tree() {
     let pause = UserCommand::inject(Fault::Pause(1.into()), Some(Duration::from_secs(2)));
-    let run = simulate(SMALL, 8, Speed::FULL, vec![pause]);
+    let run = simulate(SMALL, 9, Speed::FULL, vec![pause]);
     let preset = Preset::parse("small", SMALL).unwrap();
     let plan = Plan::new(&preset);
     let data = Report { preset: &preset, plan: &plan, outcome: &run.outcome, facts: run.checker.facts() }.data();

@@ -34,19 +34,21 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 /// Intervals between readings of the nodes' counters, in time of the run.
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
 const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
-/// Least number of points in the charts of a long run.
+/// Least number of points in the charts of a long run, and of lines with the statistics of a node.
 const CHART_SAMPLES: u32 = 200;
 /// Real time between progress messages without a dashboard.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// Real time between readings of the process's memory.
 const MEMORY_INTERVAL: Duration = Duration::from_millis(500);
+/// Entries of a long timeline that are published with each fault: a screenful before the present and one after it.
+const TIMELINE_EXCERPT: usize = 60;
 /// By how much a run is extended at a time if its nodes do not agree at the end.
 const EXTENSION: Duration = Duration::from_millis(100);
 
 /// Receives the state of a run that its events do not contain.
 pub trait RunListener: Send + Sync {
     fn control(&self, _at: Time, _control: RunEvent) {}
-    /// Whether [`control`](Self::control) needs the state of the expectations several times a second.
+    /// Whether [`control`](Self::control) needs the events that describe a state, such as the expectations and the faults.
     fn follows_expectations(&self) -> bool {
         true
     }
@@ -154,7 +156,9 @@ impl<'a> ScenarioRunner<'a> {
             (false, true) => Some(TRAFFIC_INTERVAL.max(chart_interval)),
             (false, false) => None,
         };
-        let statistics = (observers || lines).then_some(STATISTICS_INTERVAL);
+        let can_be_sparse = !observers && backend.kind() == EngineKind::Simulation;
+        let statistics = if can_be_sparse { STATISTICS_INTERVAL.max(chart_interval) } else { STATISTICS_INTERVAL };
+        let statistics = (observers || lines).then_some(statistics);
         Self {
             faults: FaultScheduler::new(plan),
             story: Story::new(plan),
@@ -541,9 +545,9 @@ impl<'a> ScenarioRunner<'a> {
         self.backend.start_time() + self.backend.elapsed()
     }
 
-    fn publish_all(&self) {
+    fn publish_all(&mut self) {
         self.publish_clock();
-        self.publish_faults();
+        self.publish_faults_with(usize::MAX);
         self.publish_expectations();
     }
 
@@ -556,12 +560,24 @@ impl<'a> ScenarioRunner<'a> {
         self.listener.control(self.now(), RunEvent::Clock { mode, speed_percent });
     }
 
-    fn publish_faults(&self) {
-        let now = self.now();
+    fn publish_faults(&mut self) {
+        self.publish_faults_with(TIMELINE_EXCERPT);
+    }
+
+    /// With so many entries of the timeline.
+    fn publish_faults_with(&mut self, entries: usize) {
+        if !self.listener.follows_expectations() {
+            return;
+        }
+        let (now, has_changed_links) = (self.now(), std::mem::take(&mut self.faults.has_changed_links));
         self.listener.control(now, RunEvent::Faults { faults: self.faults.faults() });
-        self.listener.control(now, RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() });
-        self.listener.control(now, RunEvent::Timeline { lines: self.faults.timeline_lines(self.backend.elapsed()) });
-        self.listener.control(now, RunEvent::Links { links: self.faults.link_lines() });
+        if has_changed_links {
+            self.listener.control(now, RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() });
+        }
+        self.listener.control(now, RunEvent::Timeline { lines: self.faults.timeline_excerpt(self.backend.elapsed(), entries) });
+        if has_changed_links {
+            self.listener.control(now, RunEvent::Links { links: self.faults.link_lines() });
+        }
     }
 
     fn publish_expectations(&self) {

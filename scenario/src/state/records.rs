@@ -82,7 +82,7 @@ pub enum RunEvent {
     Faults { faults: Vec<FaultLine> },
     /// All pairs of nodes whose link is cut by a fault.
     Cuts { pairs: Vec<(u32, u32)> },
-    /// The whole timeline of the scenario.
+    /// The timeline of the scenario: all of it at the start and the end, and in between what is near the present.
     Timeline { lines: Vec<TimelineLine> },
     /// All expectations of the scenario.
     Expectations { lines: Vec<ExpectationLine> },

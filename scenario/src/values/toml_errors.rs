@@ -2,6 +2,7 @@
 
 use rumormill_node::util::{is_unprintable, sanitize};
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use toml::de::DeValue;
 
@@ -81,6 +82,9 @@ impl Diagnostic {
     }
 }
 
+/// Mistakes of a file that are shown. More than these usually have the same cause.
+const SHOWN: usize = 20;
+
 /// Longest line that is shown, in characters.
 const WIDTH: usize = 160;
 
@@ -116,12 +120,13 @@ impl Report {
         if errors.is_empty() {
             return;
         }
-        let line = |at: usize| source.as_bytes()[..at.min(source.len())].iter().filter(|byte| **byte == b'\n').count();
+        let ends: Vec<usize> = source.match_indices('\n').map(|(at, _)| at).collect();
+        let line = |at: usize| ends.partition_point(|end| *end < at);
         let syntax = errors.iter().map(|error| {
             Diagnostic::new(error.span().unwrap_or(0..0), "invalid TOML").label(error.message().replace('\n', "; "))
         });
         let syntax: Vec<_> = syntax.collect();
-        let broken: Vec<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
+        let broken: BTreeSet<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
         let others = self.0.get_mut();
         others.retain(|other| !other.may_follow && !broken.contains(&line(other.span.start)));
         others.extend(syntax);
@@ -153,12 +158,19 @@ impl Report {
         self.0.into_inner().into_iter().map(sentence).collect::<Vec<_>>().join("; ")
     }
 
-    /// The mistakes as texts, in the order of the file.
-    pub fn render(self, origin: &str, source: &str) -> Vec<String> {
-        let mut mistakes = self.0.into_inner();
+    /// The first mistakes as texts, in the order of the file. If there are more, a last text has their number.
+    pub fn render(mut self, origin: &str, source: &str) -> Vec<String> {
+        let (omitted, mistakes) = (self.count_distinct().saturating_sub(SHOWN), self.0.into_inner());
+        let shown = mistakes.iter().take(SHOWN).map(|mistake| mistake.render(origin, source));
+        shown.chain((omitted > 0).then(|| format!("and {omitted} more in {}", printable(origin)))).collect()
+    }
+
+    /// The number of different mistakes.
+    pub fn count_distinct(&mut self) -> usize {
+        let mistakes = self.0.get_mut();
         mistakes.sort_by_key(|mistake| (mistake.span.start, mistake.span.end));
         mistakes.dedup_by(|a, b| (&a.span, &a.what, &a.label) == (&b.span, &b.what, &b.label));
-        mistakes.iter().map(|mistake| mistake.render(origin, source)).collect()
+        mistakes.len()
     }
 }
 

@@ -14,8 +14,10 @@ const TIME: usize = 8;
 /// `offset` is the number of rows scrolled away from the current time.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) {
     let lines = &ctx.snapshot.timeline;
-    let done = lines.iter().filter(|line| line.done).count();
-    let note = if lines.is_empty() { String::new() } else { format!("{done} of {} begun", lines.len()) };
+    let entries = |line: &TimelineLine| line.more.saturating_add(1);
+    let done = lines.iter().filter(|line| line.done).map(entries).fold(0, usize::saturating_add);
+    let all = lines.iter().map(entries).fold(0, usize::saturating_add);
+    let note = if lines.is_empty() { String::new() } else { format!("{done} of {all} begun") };
     let inside = ctx.frame(area, "Timeline", &note);
     if lines.is_empty() {
         return ctx.placeholder(inside, "no planned faults");
@@ -23,7 +25,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) 
     // The row of the current time comes before the first entry that is not done, even if that entry is overdue.
     let now_row = lines.iter().position(|line| !line.done).unwrap_or(lines.len());
     let count = lines.len() + 1;
-    let inside = ctx.column_titles(inside, count, "       time fault", if done < lines.len() { "starts" } else { "" });
+    let inside = ctx.column_titles(inside, count, "       time fault", if done < all { "starts" } else { "" });
     let visible = usize::from(inside.height);
     let last_first = count.saturating_sub(visible);
     let centered = now_row.saturating_sub(visible / 2).min(last_first);

@@ -53,6 +53,10 @@ impl Bodies {
         self.bodies.get(&index).map(|body| &body.block)
     }
 
+    pub(super) fn indexes(&self) -> impl Iterator<Item = Index> {
+        self.bodies.keys().copied()
+    }
+
     pub(super) fn insert(&mut self, index: Index, block: Arc<Block>, stage: Stage) {
         self.remove(index);
         self.inserted += 1;

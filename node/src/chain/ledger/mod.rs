@@ -199,12 +199,21 @@ impl Ledger {
     /// Checks that the headers form a tree and the states belong to their blocks, but not the rules for headers. Only the states of
     /// genesis, tip and snapshot are available, so a reorg shortly afterwards may replay many blocks.
     pub fn restore(spec: Arc<ChainSpec>, stored: Stored) -> Result<Self, RestoreError> {
-        let Stored { headers, tip, state, first_block, snapshot, .. } = stored;
-        let mut ledger = Self::new(spec);
+        Self::new(spec).with_stored(stored)
+    }
+
+    /// [`Ledger::restore`] for a ledger that has only the genesis block.
+    pub(crate) fn with_stored(self, mut stored: Stored) -> Result<Self, RestoreError> {
+        let headers = std::mem::take(&mut stored.headers);
+        self.with_headers(headers.into_iter().map(|header| (header.id(), header)), &stored)
+    }
+
+    /// The same with headers whose ids are known, in place of the stored ones.
+    fn with_headers(self, headers: impl Iterator<Item = (BlockId, Header)>, stored: &Stored) -> Result<Self, RestoreError> {
+        let (mut ledger, &Stored { tip, first_block, .. }) = (self, stored);
         let expected = ledger.tip().id;
         let damaged = |what: String| Err(RestoreError::Damaged(what));
-        for header in headers {
-            let id = header.id();
+        for (id, header) in headers {
             if ledger.tree.find(&id).is_some() {
                 return damaged(format!("duplicate block {id}"));
             }
@@ -226,20 +235,20 @@ impl Ledger {
                 _ => damaged(format!("missing tip {tip}")),
             };
         };
-        if state.root() != ledger.tree.get(index).header.state_root {
+        if stored.state.root() != ledger.tree.get(index).header.state_root {
             return damaged(format!("the state does not match the tip {tip}"));
         }
         ledger.main.set_last(&ledger.tree, index);
         for index in ledger.main.from(1) {
             ledger.tree.update(*index, |entry| entry.validated = true);
         }
-        ledger.states.insert(index, state.clone(), 0);
-        (ledger.state, ledger.first_block) = (state, first_block);
-        if let Some(Snapshot { id, state }) = snapshot
-            && let Some(index) = ledger.tree.find(&id)
+        ledger.states.insert(index, stored.state.clone(), 0);
+        (ledger.state, ledger.first_block) = (stored.state.clone(), first_block);
+        if let Some(Snapshot { id, state }) = &stored.snapshot
+            && let Some(index) = ledger.tree.find(id)
             && ledger.tree.get(index).header.state_root == state.root()
         {
-            ledger.states.insert(index, state, 0);
+            ledger.states.insert(index, state.clone(), 0);
         }
         // Stored blocks of other branches may still become part of a better chain.
         let tip_work = ledger.tip().work;
@@ -247,6 +256,22 @@ impl Ledger {
             ledger.paths.add(&ledger.tree, index, tip_work);
         }
         Ok(ledger)
+    }
+
+    /// Forgets the unvalidated headers and the bodies in memory, as a restart does. Unlike [`Ledger::restore`], it does not take longer
+    /// for a longer chain: it does not read `stored.headers`, and keeps the states that a reorg would have to compute again.
+    ///
+    /// All validated blocks must be in the store. Returns `None` if the store has another tip, or lacks old blocks.
+    pub(crate) fn reopen(mut self, stored: &Stored) -> Option<Self> {
+        if stored.tip != self.tip().id || stored.first_block > 1 || self.first_block > 1 {
+            return None;
+        }
+        let in_memory: Vec<_> = self.bodies.indexes().filter(|index| *index != GENESIS).collect();
+        in_memory.into_iter().for_each(|index| self.drop_body(index));
+        (self.job, self.replay, self.loads) = Default::default();
+        self.prune([]);
+        let has_all_bodies = self.tree.without_body(GENESIS..=Index::MAX, true).next().is_none();
+        has_all_bodies.then_some(self)
     }
 
     /// Sets whose blocks win when two branches have equal work, sorted by account. By default, the first block wins.
@@ -384,9 +409,11 @@ impl Ledger {
     /// A ledger that ends at this height of the main chain; `None` if the state there is not kept any more.
     pub fn truncated(&self, height: u64) -> Option<Self> {
         let last = self.main.at(height)?;
-        let headers = self.main.from(1).iter().take(height as usize).map(|index| self.tree.get(*index).header).collect();
-        let stored = Stored::new(headers, self.tree.get(last).id, self.states.get(last)?.clone());
-        Self::restore(Arc::clone(&self.spec), stored).ok()
+        let entries = self.main.from(1).iter().take(height as usize).map(|index| self.tree.get(*index));
+        let stored = Stored::new(Vec::new(), self.tree.get(last).id, self.states.get(last)?.clone());
+        let genesis = Block::clone(self.bodies.get(GENESIS)?);
+        let ledger = Self::with_genesis(Arc::clone(&self.spec), genesis, self.states.get(GENESIS)?.clone());
+        ledger.with_headers(entries.map(|entry| (entry.id, entry.header)), &stored).ok()
     }
 
     /// The input for building the next block of the first stream at once, without transactions. The block's time is chosen so that the

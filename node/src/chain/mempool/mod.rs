@@ -6,16 +6,17 @@
 mod queue;
 
 use super::limits::{POOL_ACCOUNT_CHAIN, POOL_BYTES, POOL_EXPIRY_MS, POOL_TRANSACTIONS, REPLACEMENT_FEE_DIVISOR};
+use super::shared::{Identified, share};
 use super::{AccountId, PoolError, State, Transaction, Transfer, TxId};
 use queue::{Indexes, Pending, Queue};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
+use std::sync::Arc;
 
 /// The mempool. Does not verify signatures.
 pub struct Mempool {
     queues: BTreeMap<AccountId, Queue>,
-    /// Account and nonce of each transaction.
-    positions: BTreeMap<TxId, (AccountId, u64)>,
+    by_id: BTreeMap<TxId, Arc<Identified>>,
     indexes: Indexes,
     /// The state after the tip.
     state: State,
@@ -31,7 +32,7 @@ impl Mempool {
     }
 
     pub(super) fn with_capacity(state: State, capacity: usize) -> Self {
-        Self { queues: BTreeMap::new(), positions: BTreeMap::new(), indexes: Indexes::default(), state, arrivals: 0, capacity }
+        Self { queues: BTreeMap::new(), by_id: BTreeMap::new(), indexes: Indexes::default(), state, arrivals: 0, capacity }
     }
 
     /// Adds a transaction whose signature was verified. `now` is Unix milliseconds.
@@ -45,7 +46,7 @@ impl Mempool {
     /// [`Mempool::insert`] with a computed id.
     pub(crate) fn insert_known(&mut self, id: TxId, transaction: Transaction, now: u64) -> Result<(), PoolError> {
         let transfer = transaction.transfer;
-        if self.positions.contains_key(&id) {
+        if self.by_id.contains_key(&id) {
             return Err(PoolError::Known);
         }
         let account = self.state.get(&transfer.from).unwrap_or_default();
@@ -57,7 +58,7 @@ impl Mempool {
         if nonce - next >= POOL_ACCOUNT_CHAIN {
             return Err(PoolError::TooFarAhead { nonce, account: next });
         }
-        let replaced = queue.and_then(|queue| queue.get(nonce)).map(|pending| pending.transaction.transfer);
+        let replaced = queue.and_then(|queue| queue.get(nonce)).map(|pending| *pending.transfer());
         if let Some(old) = replaced {
             let min_fee = Self::replacement_fee(old.fee);
             if transfer.fee < min_fee || transfer.fee == old.fee {
@@ -76,22 +77,22 @@ impl Mempool {
             }
         }
         self.arrivals += 1;
-        let pending = Pending { transaction, id, added: now, arrival: self.arrivals };
+        let shared = share(id, transaction);
+        self.by_id.insert(id, Arc::clone(&shared));
+        let pending = Pending { shared, added: now, arrival: self.arrivals };
         self.queues.entry(transfer.from).or_insert_with(|| Queue::new(account));
         self.edit(transfer.from, |queue| queue.put(pending));
-        self.positions.insert(id, (transfer.from, nonce));
         Ok(())
     }
 
     /// The transaction with this id.
     pub fn get(&self, id: &TxId) -> Option<&Transaction> {
-        let (from, nonce) = self.positions.get(id)?;
-        self.queues.get(from)?.get(*nonce).map(|pending| &pending.transaction)
+        self.by_id.get(id).map(|shared| &shared.transaction)
     }
 
     /// The transaction of an account with this nonce, and its id.
     pub fn with_nonce(&self, from: &AccountId, nonce: u64) -> Option<(TxId, &Transaction)> {
-        self.queues.get(from)?.get(nonce).map(|pending| (pending.id, &pending.transaction))
+        self.queues.get(from)?.get(nonce).map(|pending| (pending.shared.id, &pending.shared.transaction))
     }
 
     /// The lowest fee that replaces a pending transaction with this fee.
@@ -101,7 +102,7 @@ impl Mempool {
 
     /// Whether the pool contains the transaction.
     pub fn contains(&self, id: &TxId) -> bool {
-        self.positions.contains_key(id)
+        self.by_id.contains_key(id)
     }
 
     /// All transactions, by account and nonce.
@@ -111,12 +112,20 @@ impl Mempool {
 
     /// The same with their ids.
     pub fn entries(&self) -> impl Iterator<Item = (TxId, &Transaction)> {
-        self.queues.values().flat_map(|queue| &queue.transactions).map(|pending| (pending.id, &pending.transaction))
+        self.queues.values().flat_map(|queue| &queue.transactions).map(|pending| (pending.shared.id, &pending.shared.transaction))
+    }
+
+    /// The first `count` transactions of each account. The next blocks with so many transactions can contain no others.
+    pub(crate) fn first_of_each_account(&self, count: usize) -> impl Iterator<Item = &Transaction> {
+        self.queues
+            .values()
+            .flat_map(move |queue| queue.transactions.iter().take(count))
+            .map(|pending| &pending.shared.transaction)
     }
 
     /// Number of transactions.
     pub fn len(&self) -> usize {
-        self.positions.len()
+        self.by_id.len()
     }
 
     /// Whether the pool is empty.
@@ -139,12 +148,12 @@ impl Mempool {
     ///
     /// Leaves out transactions after a missing nonce.
     pub fn best(&mut self, count: usize) -> Vec<Transaction> {
-        self.best_by(count, |pending| pending.transaction)
+        self.best_by(count, |pending| pending.shared.transaction)
     }
 
     /// The ids of [`Mempool::best`].
     pub fn best_ids(&mut self, count: usize) -> Vec<TxId> {
-        self.best_by(count, |pending| pending.id)
+        self.best_by(count, |pending| pending.shared.id)
     }
 
     fn best_by<T>(&mut self, count: usize, map: impl Fn(&Pending) -> T) -> Vec<T> {
@@ -163,7 +172,7 @@ impl Mempool {
             if let Some(follower) = transactions.get(position + 1)
                 && follower.nonce() - transactions[position].nonce() == 1
             {
-                next.push((follower.transaction.transfer.fee, Reverse(follower.arrival), id, position + 1));
+                next.push((follower.transfer().fee, Reverse(follower.arrival), id, position + 1));
             }
         }
         best
@@ -203,7 +212,7 @@ impl Mempool {
     pub fn expire(&mut self, now: u64) {
         let pending = self.queues.values().flat_map(|queue| &queue.transactions);
         let old = pending.filter(|pending| now.saturating_sub(pending.added) > POOL_EXPIRY_MS);
-        let old: Vec<_> = old.map(|pending| pending.transaction.transfer).collect();
+        let old: Vec<_> = old.map(|pending| *pending.transfer()).collect();
         for Transfer { from, nonce, .. } in old {
             self.edit(from, |queue| queue.remove(nonce));
         }
@@ -223,7 +232,7 @@ impl Mempool {
             self.queues.remove(&id);
         }
         for pending in removed {
-            self.positions.remove(&pending.id);
+            self.by_id.remove(&pending.shared.id);
         }
     }
 }

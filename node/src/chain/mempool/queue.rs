@@ -1,13 +1,15 @@
 //! The pending transactions of each account, sorted by nonce, and indexes over them.
 
 use crate::chain::limits::POOL_ACCOUNT_CHAIN;
-use crate::chain::{Account, AccountId, Transaction, Transfer, TxId};
-use std::cmp::Reverse;
+use crate::chain::shared::Identified;
+use crate::chain::{Account, AccountId, Transfer};
+use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
+use std::sync::Arc;
 
 pub(super) struct Pending {
-    pub(super) transaction: Transaction,
-    pub(super) id: TxId,
+    pub(super) shared: Arc<Identified>,
     /// Unix milliseconds.
     pub(super) added: u64,
     /// Number of the transaction in the order of arrival.
@@ -21,6 +23,25 @@ pub(super) struct Queue {
     pub(super) transactions: Vec<Pending>,
     /// Total cost of all transactions.
     pub(super) cost: u128,
+    lowest: LowestFee,
+}
+
+/// The lowest fee in a queue, and how many transactions have it. So the queue is searched only when the last of them leaves.
+#[derive(Clone, Copy, Default)]
+struct LowestFee {
+    fee: u64,
+    count: usize,
+}
+
+impl LowestFee {
+    fn with(self, fee: u64) -> Self {
+        match fee.cmp(&self.fee) {
+            _ if self.count == 0 => Self { fee, count: 1 },
+            Ordering::Less => Self { fee, count: 1 },
+            Ordering::Equal => Self { fee, count: self.count + 1 },
+            Ordering::Greater => self,
+        }
+    }
 }
 
 /// Amount and fee.
@@ -30,32 +51,39 @@ pub(super) fn cost(transfer: &Transfer) -> u128 {
 
 /// Value of the last transaction with this transfer in the queue; see [`Queue::last`].
 pub(super) fn value_with(queue: Option<&Queue>, account_nonce: u64, transfer: &Transfer) -> u64 {
-    let others = queue.into_iter().flat_map(|queue| &queue.transactions).map(|pending| &pending.transaction.transfer);
-    value(account_nonce, others.chain([transfer]))
+    let Some(queue) = queue else { return value(transfer.fee, transfer.nonce - account_nonce, 1) };
+    let last = queue.last_nonce().unwrap_or_default().max(transfer.nonce);
+    value(queue.lowest.with(transfer.fee).fee, last - account_nonce, queue.transactions.len() + 1)
 }
 
-/// The lowest fee, or 0 if a nonce is missing.
-fn value<'a>(account_nonce: u64, transfers: impl Iterator<Item = &'a Transfer>) -> u64 {
-    let (mut count, mut last, mut lowest) = (0, account_nonce, u64::MAX);
-    for Transfer { nonce, fee, .. } in transfers {
-        (count, last, lowest) = (count + 1, last.max(*nonce), lowest.min(*fee));
-    }
-    if last - account_nonce < count.max(1) { lowest } else { 0 }
+/// The lowest fee of `count` transactions, or 0 if a nonce is missing. The last one is `ahead` of its account.
+fn value(lowest_fee: u64, ahead: u64, count: usize) -> u64 {
+    if ahead < count as u64 { lowest_fee } else { 0 }
 }
 
 impl Pending {
+    pub(super) fn transfer(&self) -> &Transfer {
+        &self.shared.transaction.transfer
+    }
+
     pub(super) fn nonce(&self) -> u64 {
-        self.transaction.transfer.nonce
+        self.transfer().nonce
     }
 }
 
 impl Queue {
     pub(super) fn new(account: Account) -> Self {
-        Self { account, transactions: Vec::new(), cost: 0 }
+        Self { account, transactions: Vec::new(), cost: 0, lowest: LowestFee::default() }
     }
 
     fn position(&self, nonce: u64) -> Result<usize, usize> {
-        self.transactions.binary_search_by_key(&nonce, Pending::nonce)
+        // Most queues lack no nonce.
+        let guess = usize::try_from(nonce.wrapping_sub(self.account.nonce)).unwrap_or(usize::MAX);
+        match (self.transactions.get(guess), self.last_nonce()) {
+            (Some(pending), _) if pending.nonce() == nonce => Ok(guess),
+            (_, Some(last)) if last < nonce => Err(self.transactions.len()),
+            _ => self.transactions.binary_search_by_key(&nonce, Pending::nonce),
+        }
     }
 
     pub(super) fn get(&self, nonce: u64) -> Option<&Pending> {
@@ -68,32 +96,36 @@ impl Queue {
 
     /// The first free nonce from `nonce` on.
     pub(super) fn next_nonce(&self, nonce: u64) -> u64 {
-        let later = &self.transactions[self.transactions.partition_point(|pending| pending.nonce() < nonce)..];
+        let (Ok(first) | Err(first)) = self.position(nonce);
+        let later = &self.transactions[first..];
+        if later.last().is_some_and(|last| last.nonce() - nonce < later.len() as u64) {
+            return nonce.saturating_add(later.len() as u64);
+        }
         let taken = later.iter().enumerate().take_while(|(index, pending)| pending.nonce() - nonce == *index as u64);
         nonce.saturating_add(taken.count() as u64)
     }
 
     /// Fee and arrival of the transaction that can be mined now.
     pub(super) fn first(&self) -> Option<(u64, u64)> {
-        self.get(self.account.nonce).map(|first| (first.transaction.transfer.fee, first.arrival))
+        self.get(self.account.nonce).map(|first| (first.transfer().fee, first.arrival))
     }
 
     /// Value and arrival of the last transaction. The value is the lowest fee in the queue, since the last transaction can only
     /// be mined after all others, or 0 if a nonce is missing.
     pub(super) fn last(&self) -> Option<(u64, u64)> {
         let last = self.transactions.last()?;
-        let transfers = self.transactions.iter().map(|pending| &pending.transaction.transfer);
-        Some((value(self.account.nonce, transfers), last.arrival))
+        Some((value(self.lowest.fee, last.nonce() - self.account.nonce, self.transactions.len()), last.arrival))
     }
 
     /// Adds a transaction, and returns the one that it replaces.
     pub(super) fn put(&mut self, pending: Pending) -> Option<Pending> {
-        let transfer = pending.transaction.transfer;
+        let transfer = *pending.transfer();
         self.cost += cost(&transfer);
+        self.lowest = self.lowest.with(transfer.fee);
         match self.position(transfer.nonce) {
             Ok(position) => {
                 let old = std::mem::replace(&mut self.transactions[position], pending);
-                self.cost -= cost(&old.transaction.transfer);
+                self.subtract(slice::from_ref(&old));
                 Some(old)
             }
             Err(position) => {
@@ -109,20 +141,28 @@ impl Queue {
 
     pub(super) fn remove(&mut self, nonce: u64) -> Option<Pending> {
         let removed = self.transactions.remove(self.position(nonce).ok()?);
-        self.cost -= cost(&removed.transaction.transfer);
+        self.subtract(slice::from_ref(&removed));
         Some(removed)
+    }
+
+    /// Updates cost and lowest fee for transactions that have left.
+    fn subtract(&mut self, removed: &[Pending]) {
+        for transfer in removed.iter().map(Pending::transfer) {
+            self.cost -= cost(transfer);
+            self.lowest.count -= usize::from(transfer.fee == self.lowest.fee);
+        }
+        if self.lowest.count == 0 {
+            self.lowest = self.transactions.iter().map(|pending| pending.transfer().fee).fold(self.lowest, LowestFee::with);
+        }
     }
 
     /// Updates the account. Returns the transactions that are not valid any more: those with used nonces, and from the end those
     /// that are too far ahead or too expensive.
     pub(super) fn set_account(&mut self, account: Account) -> Vec<Pending> {
         self.account = account;
-        let mut removed = Vec::new();
         let used = self.transactions.partition_point(|pending| pending.nonce() < account.nonce);
-        for pending in self.transactions.drain(..used) {
-            self.cost -= cost(&pending.transaction.transfer);
-            removed.push(pending);
-        }
+        let mut removed: Vec<_> = self.transactions.drain(..used).collect();
+        self.subtract(&removed);
         while let Some(nonce) = self.last_nonce() {
             if nonce - account.nonce < POOL_ACCOUNT_CHAIN && self.cost <= u128::from(account.balance) {
                 break;

@@ -46,6 +46,11 @@ impl State {
         self.root.len()
     }
 
+    /// The number of transfers that all accounts have made. Takes constant time.
+    pub fn transfers(&self) -> u64 {
+        self.root.transfers()
+    }
+
     /// The root hash. Equal for equal sets of accounts. Takes constant time.
     pub fn root(&self) -> Hash256 {
         Hash256(*self.root.hash())

@@ -35,6 +35,8 @@ pub(super) enum Node {
 
 pub(super) struct Bucket {
     hash: [u8; 32],
+    /// The sum of all nonces.
+    transfers: u64,
     /// Sorted by id.
     pub(super) accounts: Box<[(AccountId, Account)]>,
 }
@@ -42,6 +44,8 @@ pub(super) struct Bucket {
 pub(super) struct Branch {
     hash: [u8; 32],
     count: usize,
+    /// The sum of all nonces.
+    transfers: u64,
     pub(super) children: [Option<Node>; FANOUT],
 }
 
@@ -81,7 +85,8 @@ fn bucket(accounts: Vec<(AccountId, Account)>) -> Node {
         bytes[40..].copy_from_slice(&account.nonce.to_le_bytes());
         hasher.update(bytes);
     }
-    Node::Bucket(Arc::new(Bucket { hash: hasher.finalize().into(), accounts: accounts.into() }))
+    let transfers = accounts.iter().map(|(_, account)| account.nonce).fold(0, u64::saturating_add);
+    Node::Bucket(Arc::new(Bucket { hash: hasher.finalize().into(), transfers, accounts: accounts.into() }))
 }
 
 /// Hashes a branch from the hashes of its children; zeros for missing ones.
@@ -94,7 +99,8 @@ pub(super) fn branch_hash<'a>(children: impl Iterator<Item = &'a [u8; 32]>) -> [
 pub(super) fn branch(children: [Option<Node>; FANOUT]) -> Node {
     let hash = branch_hash(children.iter().map(|child| child.as_ref().map_or(&[0; 32], Node::hash)));
     let count = children.iter().flatten().map(Node::len).sum();
-    Node::Branch(Arc::new(Branch { hash, count, children }))
+    let transfers = children.iter().flatten().map(Node::transfers).fold(0, u64::saturating_add);
+    Node::Branch(Arc::new(Branch { hash, count, transfers, children }))
 }
 
 impl Node {
@@ -109,6 +115,14 @@ impl Node {
         match self {
             Self::Bucket(bucket) => bucket.accounts.len(),
             Self::Branch(branch) => branch.count,
+        }
+    }
+
+    /// The sum of all nonces.
+    pub(super) fn transfers(&self) -> u64 {
+        match self {
+            Self::Bucket(bucket) => bucket.transfers,
+            Self::Branch(branch) => branch.transfers,
         }
     }
 
@@ -222,13 +236,21 @@ pub(super) fn diff(new: &Node, old: &Node, changes: &mut Vec<(AccountId, Option<
                 }
             }
         }
+        (Node::Bucket(new), Node::Bucket(old)) => compare(&new.accounts, &old.accounts, changes),
         _ => compare(&new.accounts(), &old.accounts(), changes),
     }
 }
 
 /// Appends the differences between two lists that are sorted by id.
 fn compare(new: &[(AccountId, Account)], old: &[(AccountId, Account)], changes: &mut Vec<(AccountId, Option<Account>)>) {
-    let changed = new.iter().filter(|(id, account)| find(old, id) != Some(*account));
-    changes.extend(changed.map(|(id, account)| (*id, Some(*account))));
-    changes.extend(old.iter().filter(|(id, _)| find(new, id).is_none()).map(|(id, _)| (*id, None)));
+    let mut old = old.iter().peekable();
+    for (id, account) in new {
+        while let Some((removed, _)) = old.next_if(|(other, _)| other < id) {
+            changes.push((*removed, None));
+        }
+        if old.next_if(|(other, _)| other == id).is_none_or(|(_, before)| before != account) {
+            changes.push((*id, Some(*account)));
+        }
+    }
+    changes.extend(old.map(|(removed, _)| (*removed, None)));
 }

@@ -79,7 +79,7 @@ impl Payments {
         }
         let mut back: Vec<_> = returned.iter().map(Transaction::id).filter(|id| mempool.contains(id)).collect();
         let spent = self.spent_in(connected);
-        back.extend(self.review(cx, ledger, mempool, &spent));
+        back.extend(self.review(cx, ledger, mempool, &spent, !returned.is_empty()));
         back
     }
 

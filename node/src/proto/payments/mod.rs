@@ -198,7 +198,7 @@ impl Payments {
 
     /// Updates all payments without a change of the chain. Returns those that came back to the mempool.
     pub(super) fn refresh(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) -> Vec<TxId> {
-        self.review(cx, ledger, mempool, &BTreeMap::new())
+        self.review(cx, ledger, mempool, &BTreeMap::new(), false)
     }
 
     /// Handles [`Timer::Reannounce`]: returns the payments to announce. The next [`Payments::refresh`] sets the timer again.

@@ -1,6 +1,6 @@
 //! Derives the status of each payment from the main chain and the mempool, and returns valid payments to the mempool.
 
-use super::{Key, Payments, is_own, is_stored, key, keys};
+use super::{Entry, Key, Payments, is_own, is_stored, key, keys};
 use crate::chain::limits::POOL_EXPIRY_MS;
 use crate::chain::{AccountId, BlockId, Ledger, Mempool, Payment, PaymentStatus, PoolError, Rival, Transaction, TxId};
 use crate::proto::context::Context;
@@ -32,8 +32,17 @@ struct Payer {
 
 impl Payments {
     /// Updates the status of all payments. Returns those that it has added to the mempool.
-    pub(super) fn review(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, spent: &Spent<'_>) -> Vec<TxId> {
-        let payments: Vec<(Key, Payment)> = self.entries.iter().map(|(key, entry)| (*key, entry.payment)).collect();
+    ///
+    /// `has_returned`: transactions of dropped blocks have just entered the mempool, where they may have replaced others.
+    pub(super) fn review(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        spent: &Spent<'_>,
+        has_returned: bool,
+    ) -> Vec<TxId> {
+        let payments = self.possibly_changed(ledger, mempool, has_returned);
         let is_unspent = |(from, nonce, _): &Key| *nonce >= ledger.state().get(from).unwrap_or_default().nonce;
         let is_returned =
             |payment: &Payment| payment.status == PaymentStatus::Returned || dropped_height(ledger, payment).is_some();
@@ -73,6 +82,21 @@ impl Payments {
         failed.sort_unstable();
         failed.iter().rev().skip(FAILED_PAYMENTS).for_each(|(.., key)| self.forget(key));
         added
+    }
+
+    /// All payments but those that only wait for their turn in the mempool, as thousands do when blocks are full.
+    fn possibly_changed(&self, ledger: &Ledger, mempool: &Mempool, has_returned: bool) -> Vec<(Key, Payment)> {
+        let (mut payments, mut payer, mut in_mempool) = (Vec::new(), None, 0..0);
+        for (key @ (from, nonce, _), Entry { payment, .. }) in &self.entries {
+            if payer.replace(from) != Some(from) {
+                in_mempool = ledger.state().get(from).unwrap_or_default().nonce..mempool.next_nonce(from);
+            }
+            // Any other rival in the mempool has changed the status already.
+            if has_returned || payment.status != PaymentStatus::Pending || is_stored(payment) || !in_mempool.contains(nonce) {
+                payments.push((*key, *payment));
+            }
+        }
+        payments
     }
 
     /// The status of a payment whose nonce the main chain has not used. Adds it to the mempool and to `added` if it is valid again.

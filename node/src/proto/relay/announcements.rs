@@ -23,13 +23,13 @@ impl Relay {
     pub(super) fn announce(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool, ids: &[TxId], is_own: bool) {
         let (mixed, mut any, mut late) = (cx.config.relay.is_mixed(), false, false);
         for id in ids {
-            let entry = self.inventory.entry(*id, cx.now);
+            let mut holders = self.inventory.entry(*id, cx.now);
             for (connection, peer) in peers.iter_mut().filter(|(_, peer)| relays(peer)) {
                 // More bytes would only delay a slow peer, and the end of a dead connection.
                 let is_slow = peer.ping.is_overdue(cx.now, LATE_ANNOUNCEMENT);
                 if mixed && (is_slow || peer.relay.announce_only && !is_own) {
                     late = true;
-                } else if entry.add_holder(*connection) {
+                } else if holders.add(*connection) {
                     let in_full =
                         cx.config.relay.push_transactions || mixed && peer.capabilities.has(Capabilities::ANNOUNCE_ONLY);
                     let queue = if in_full { &mut peer.relay.transactions } else { &mut peer.relay.announcements };
@@ -53,7 +53,7 @@ impl Relay {
     pub(crate) fn announce_to(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, ids: &[TxId]) {
         let Some(peer) = peers.get_mut(&connection) else { return };
         for id in ids {
-            if self.inventory.entry(*id, cx.now).add_holder(connection) {
+            if self.inventory.entry(*id, cx.now).add(connection) {
                 peer.relay.announcements.push(*id);
             }
         }
@@ -121,9 +121,9 @@ impl Relay {
         let waits = late_time(cx) / 2;
         let due = self.late.partition_point(|(accepted, _)| cx.now.since(*accepted) >= waits);
         for (_, id) in self.late.drain(..due) {
-            let Some(entry) = self.inventory.get_mut(&id) else { continue };
+            let Some(mut holders) = self.inventory.holders(&id) else { continue };
             for (connection, peer) in peers.iter_mut().filter(|(_, peer)| relays(peer)) {
-                if entry.add_holder(*connection) {
+                if holders.add(*connection) {
                     peer.relay.announcements.push(id);
                 }
             }

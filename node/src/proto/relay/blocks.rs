@@ -202,14 +202,16 @@ fn short_id(transaction: &Transaction, key: u64) -> u32 {
 impl PartialBlock {
     /// Takes the transactions with these short ids from the mempool. If several have the same one, it counts as missing.
     pub(crate) fn new(header: Header, key: u64, ids: &[u32], mempool: &Mempool) -> Self {
-        let mut found: BTreeMap<u32, Vec<&Transaction>> = ids.iter().map(|id| (*id, Vec::new())).collect();
-        for transaction in mempool.transactions() {
+        // How many transactions have each short id, and the last of them.
+        let mut found: BTreeMap<u32, (usize, Option<&Transaction>)> = ids.iter().map(|id| (*id, (0, None))).collect();
+        // Twice as many, in case the block before this one is not validated yet.
+        for transaction in mempool.first_of_each_account(2 * ids.len()) {
             if let Some(found) = found.get_mut(&short_id(transaction, key)) {
-                found.push(transaction);
+                *found = (found.0 + 1, Some(transaction));
             }
         }
-        let only = |id| match found.get(id).map(Vec::as_slice) {
-            Some([transaction]) => Some(**transaction),
+        let only = |id| match found.get(id) {
+            Some((1, transaction)) => transaction.copied(),
             _ => None,
         };
         Self { header, transactions: ids.iter().map(only).collect() }

@@ -27,14 +27,14 @@ impl Relay {
         let Some(peer) = peers.get_mut(&connection) else { return };
         let (mut wanted, mut useful) = (Vec::new(), false);
         for id in ids {
-            if let Some(entry) = self.inventory.get_mut(id) {
-                useful |= entry.add_holder(connection);
+            if let Some(mut holders) = self.inventory.holders(id) {
+                useful |= holders.add(connection);
                 cx.metrics.count_drop(DropReason::Duplicate);
             } else if mempool.contains(id) {
-                useful |= self.inventory.entry(*id, cx.now).add_holder(connection);
+                useful |= self.inventory.entry(*id, cx.now).add(connection);
                 cx.metrics.count_drop(DropReason::Duplicate);
             } else if peer.relay.requested + wanted.len() < TRANSACTIONS_IN_FLIGHT {
-                self.inventory.request(*id, connection, cx.now + TRANSACTION_REQUEST, cx.now);
+                self.inventory.request(*id, connection, cx.now + TRANSACTION_REQUEST);
                 wanted.push(*id);
             }
         }
@@ -69,22 +69,17 @@ impl Relay {
 
     /// Requests a transaction that was requested from `failed` from another peer that has it.
     fn request_elsewhere(&mut self, cx: &mut Context, peers: &mut Peers, id: TxId, failed: ConnectionId) {
-        if self.inventory.requested(&id).is_none_or(|(peer, _)| peer != failed) {
-            return;
-        }
+        let Some(request) = self.inventory.request_to(&id, failed) else { return };
         if let Some(peer) = peers.get_mut(&failed) {
             peer.relay.requested = peer.relay.requested.saturating_sub(1);
         }
-        let next = self.inventory.get_mut(&id).and_then(|entry| {
-            entry.holders.retain(|holder| *holder != failed);
-            // The healthiest peer; of equal ones the first to announce it.
-            let ready = |holder: &ConnectionId| peers.get(holder).filter(|peer| peer.is_ready());
-            let scored = entry.holders.iter().rev().filter_map(|holder| Some((ready(holder)?.health.score(), *holder)));
-            scored.max_by_key(|(score, _)| *score).map(|(_, holder)| holder)
-        });
-        match next {
+        request.holders.retain(|holder| *holder != failed);
+        // The healthiest peer; of equal ones the first to announce it.
+        let ready = |holder: &ConnectionId| peers.get(holder).filter(|peer| peer.is_ready());
+        let scored = request.holders.iter().rev().filter_map(|holder| Some((ready(holder)?.health.score(), *holder)));
+        match scored.max_by_key(|(score, _)| *score).map(|(_, holder)| holder) {
             Some(next) => {
-                self.inventory.request(id, next, cx.now + TRANSACTION_REQUEST, cx.now);
+                self.inventory.request(id, next, cx.now + TRANSACTION_REQUEST);
                 send_request(cx, peers, next, vec![id]);
             }
             None => self.inventory.forget(&id),
@@ -93,6 +88,7 @@ impl Relay {
 
     /// A connection was closed: what was requested over it is requested from other peers.
     pub(crate) fn release_requests(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+        self.inventory.forget_holder(connection);
         let requested: Vec<_> = self.inventory.all_requested().copied().collect();
         for id in requested {
             self.request_elsewhere(cx, peers, id, connection);

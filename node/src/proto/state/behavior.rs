@@ -14,6 +14,10 @@ pub trait NodeBehavior: Send {
     fn next_deadline(&self) -> Time;
     /// The state machine, or the wrapped one.
     fn state(&self) -> &State;
+    /// The same when the node has stopped. With it, a simulation starts the node again without reading its whole chain.
+    fn into_state(self: Box<Self>) -> Option<State> {
+        None
+    }
 }
 
 /// Wraps a [`State`], or returns it as it is.

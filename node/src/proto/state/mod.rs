@@ -158,6 +158,11 @@ impl State {
         self.discovery.kademlia.verified = Arc::clone(records);
     }
 
+    /// The ledger, if the store has all of its validated blocks.
+    pub(crate) fn into_stored_ledger(self) -> Option<Ledger> {
+        self.storage.is_complete().then_some(self.sync.ledger)
+    }
+
     fn run(&mut self, now: Time, out: &mut Vec<Output>, work: impl FnOnce(&mut Self)) {
         self.cx.now = now;
         std::mem::swap(&mut self.cx.out, out);
@@ -176,6 +181,7 @@ impl State {
             self.peers.iter_mut().for_each(|(_, peer)| peer.extend_deadlines(pause));
             self.sync.extend_deadlines(pause);
             self.discovery.extend_deadlines(pause);
+            self.miner.extend_deadlines(pause);
         }
     }
 
@@ -238,6 +244,7 @@ impl State {
                 self.cx.metrics.assign_drops_to(MessageKind::Transactions);
             }
             Input::Mined(block) => self.on_mined(&block),
+            Input::BlockDue(time) => self.miner.on_block_due(cx, time),
             Input::Submitted(block) => self.add_own_block(&block),
             Input::Loaded { request, blocks } if self.sync.loading == Some(request) => self.sync.on_loaded(cx, peers, blocks),
             Input::Loaded { request, blocks } if self.payments.loading == Some(request) => {
@@ -290,6 +297,7 @@ impl State {
             Timer::FindNode(nonce) => self.discovery.on_query_timer(cx, peers, nonce),
             Timer::Unban(peer) => self.unban(peer, false),
             Timer::UnbanAddress(address) => self.unban_address(address, false),
+            Timer::Template => self.run_miner(Miner::renew_template),
             Timer::Mine => self.run_miner(Miner::on_timer),
             Timer::ExpireMempool => self.expire_mempool(),
             Timer::Reannounce => self.announce_payments_again(),
@@ -552,5 +560,9 @@ impl NodeBehavior for State {
 
     fn state(&self) -> &State {
         self
+    }
+
+    fn into_state(self: Box<Self>) -> Option<State> {
+        Some(*self)
     }
 }

@@ -95,11 +95,13 @@ fn record(seed: u64, seconds: u32, snapshots: u32) -> Recorded {
             match second {
                 2 => {
                     let text = "n0 cut off".to_owned();
-                    let line = TimelineLine { at, text: text.clone(), done: true };
+                    let line = TimelineLine { at, text: text.clone(), done: true, more: 0 };
                     apply(&mut run_state, &sim, RunEvent::Timeline { lines: vec![line] });
                     for pair in [(0, 1), (0, 5)] {
                         sim.set_cut(pair.0, pair.1, true);
                     }
+                    // A block on each side, so that every seed has a reorg.
+                    [0, 2].into_iter().for_each(|node| sim.command(node, Command::MineBlock));
                     apply(&mut run_state, &sim, RunEvent::Cuts { pairs: vec![(0, 1), (0, 5)] });
                     let until = Some(at + 10 * SECOND);
                     let fault = FaultLine { number: 1, text, since: at, until, ..FaultLine::default() };
@@ -162,7 +164,7 @@ fn replay_shows_the_same_as_the_run() {
     for (seed, snapshots) in [(1, 1), (2, 4), (4, 7)] {
         let run = record(seed, 30, snapshots);
         let mut player = open(&run.path);
-        assert!(run.live.iter().any(|(_, snapshot)| snapshot.totals.reorgs > 0), "seed {seed} has no reorg: choose another");
+        assert!(run.live.iter().any(|(_, snapshot)| snapshot.totals.reorgs > 0), "seed {seed} has no reorg");
         for (at, live) in &run.live {
             while player.at + SECOND / 5 < *at {
                 player.advance(SECOND / 5).unwrap();

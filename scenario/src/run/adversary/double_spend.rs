@@ -68,7 +68,7 @@ impl Race {
             reward: block.transactions.iter().fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee)),
         };
         let balance = state.get(&header.miner).map_or(0, |account| account.balance);
-        let transactions = state.iter().map(|(_, account)| account.nonce).sum();
+        let transactions = state.transfers();
         Some([mined, Event::TipChanged { id, height: header.height, balance, transactions }])
     }
 
@@ -251,5 +251,9 @@ impl NodeBehavior for DoubleSpender {
 
     fn state(&self) -> &State {
         &self.node
+    }
+
+    fn into_state(self: Box<Self>) -> Option<State> {
+        Some(self.node)
     }
 }

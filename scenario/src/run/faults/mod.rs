@@ -22,6 +22,7 @@ use edits::Edits;
 use network_state::{NetworkState, links_with_faults, nodes_with_faults};
 use random::RandomFaults;
 use rumormill_node::link::LinkConditions;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use traffic::Traffic;
@@ -49,6 +50,10 @@ pub struct FaultScheduler {
     default_links: BTreeMap<(u32, u32), LinkConditions>,
     /// The pairs that are or were linked, or may connect by themselves.
     linked: BTreeSet<(u32, u32)>,
+    /// Those that no fault cuts, each once. Nodes come and go far more often than they change.
+    uncut_links: OnceCell<Vec<(u32, u32)>>,
+    /// Whether links or their conditions have changed, until the caller takes it.
+    pub(super) has_changed_links: bool,
     /// Nodes may make links that no partition cuts.
     partitions_leak: bool,
     timeline: Vec<TimelineEntry>,
@@ -88,6 +93,8 @@ impl FaultScheduler {
             count: plan.count,
             default_links: plan.links.iter().chain(&plan.others).map(|(pair, conditions)| (*pair, *conditions)).collect(),
             linked: plan.links.keys().copied().collect(),
+            uncut_links: OnceCell::new(),
+            has_changed_links: false,
             partitions_leak: plan.seeks_peers && plan.count > MAX_MESHED,
             timeline,
             next_entry: 0,
@@ -145,7 +152,15 @@ impl FaultScheduler {
             self.applied.links.entry(pair).or_insert(*conditions);
             self.linked.insert(pair)
         };
-        add((a, b)) | add((b, a))
+        let is_new = add((a, b)) | add((b, a));
+        if is_new {
+            self.note_changed_links();
+        }
+        is_new
+    }
+
+    fn note_changed_links(&mut self) {
+        (self.uncut_links, self.has_changed_links) = (OnceCell::new(), true);
     }
 
     /// When [`FaultScheduler::advance`] has to be called next.
@@ -398,6 +413,7 @@ impl FaultScheduler {
         let mut links = changes_links.then(|| links_with_faults(self.count, self.default_links.clone(), &self.active));
         if let Some(links) = &mut links {
             self.edits.removed_links.iter().for_each(|pair| links.entry(*pair).or_default().cut = true);
+            self.note_changed_links();
         }
         let first = self.actions.len();
         self.applied.change_to(nodes, links, &mut self.actions);

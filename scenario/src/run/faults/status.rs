@@ -5,7 +5,7 @@ use crate::preset::{Fault, TimelineEntry};
 use crate::state::LinkLine;
 use crate::state::model::{self, FaultKind, TimelineLine};
 use crate::topology::lowest_reachable;
-use crate::values::format::truncate;
+use crate::values::format::{exact, truncate};
 use crate::values::{LinkChange, format_duration};
 use rumormill_node::link::LinkConditions;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,21 +60,39 @@ impl FaultScheduler {
 
     /// The scenario's timeline and the manual faults, by time.
     pub fn timeline_lines(&self, elapsed: Duration) -> Vec<TimelineLine> {
+        self.timeline_excerpt(elapsed, usize::MAX)
+    }
+
+    /// The same, but of each list only `count` entries around the present. One line stands for those before them, and one for those after.
+    pub(crate) fn timeline_excerpt(&self, elapsed: Duration, count: usize) -> Vec<TimelineLine> {
         // Tenths of a second, to save room in a table.
         let shorten = |time| if time < Duration::from_secs(1) { time } else { truncate(time, Duration::from_millis(100)) };
         let line = |entry: &TimelineEntry, suffix: &str| {
             let duration =
                 entry.fault.duration.map_or_else(String::new, |duration| format!(" for {}", format_duration(shorten(duration))));
             let text = format!("{}{duration}{suffix}", entry.fault.kind.named(&self.names));
-            TimelineLine { at: entry.at, text, done: entry.at <= elapsed }
+            TimelineLine { at: entry.at, text, done: entry.at <= elapsed, more: 0 }
         };
-        let scheduled = self.timeline.iter().chain(&self.triggered).map(|entry| line(entry, ""));
+        let excerpt = |entries: &[TimelineEntry], suffix: &str| {
+            let present = entries.partition_point(|entry| entry.at <= elapsed);
+            let first = present.saturating_sub(count / 2).min(entries.len().saturating_sub(count));
+            let (earlier, rest) = entries.split_at(first);
+            let (shown, later) = rest.split_at(count.min(rest.len()));
+            let summary = |omitted: &[TimelineEntry], when| {
+                let text = format!("{when} faults: {}", exact(omitted.len() as u64));
+                Some(TimelineLine { text, more: omitted.len().checked_sub(1)?, ..line(omitted.first()?, "") })
+            };
+            let shown = shown.iter().map(|entry| line(entry, suffix));
+            summary(earlier, "earlier").into_iter().chain(shown).chain(summary(later, "later")).collect::<Vec<_>>()
+        };
+        let scheduled = [excerpt(&self.timeline, ""), excerpt(&self.triggered, "")].into_iter().flatten();
         let random = self.random.faults().iter().map(|fault| TimelineLine {
             at: fault.at,
             text: fault.to_string(),
             done: fault.until.is_some_and(|until| until <= elapsed),
+            more: 0,
         });
-        let manual = self.manual.iter().map(|entry| line(entry, ", manual"));
+        let manual = excerpt(&self.manual, ", manual");
         let mut lines: Vec<_> = scheduled.chain(random).chain(manual).collect();
         lines.sort_by_key(|line| line.at);
         lines
@@ -94,11 +112,12 @@ impl FaultScheduler {
     /// The group of each node: nodes of different groups cannot reach each other, not even through others. A node that is down or
     /// paused is alone in its group.
     pub fn groups(&self) -> Vec<u32> {
-        let cut = self.cut_links();
-        let works = |(from, to): &(u32, u32)| {
-            from < to && self.applied.is_responsive(*from) && self.applied.is_responsive(*to) && !cut.contains(&(*from, *to))
-        };
-        let links: Vec<_> = self.existing_links().map(|(pair, _)| *pair).filter(works).collect();
+        let uncut = self.uncut_links.get_or_init(|| {
+            let cut = self.cut_links();
+            self.existing_links().map(|(pair, _)| *pair).filter(|(from, to)| from < to && !cut.contains(&(*from, *to))).collect()
+        });
+        let works = |(from, to): &(u32, u32)| self.applied.is_responsive(*from) && self.applied.is_responsive(*to);
+        let links: Vec<_> = uncut.iter().copied().filter(works).collect();
         lowest_reachable(&links, self.count)
     }
 

@@ -588,3 +588,15 @@ fn runs_on_sockets_start_after_their_chain_is_mined() {
     let (mining, behind) = (system_time().since(before), system_time().since(now));
     assert!(behind * 2 < mining, "{behind:?} behind after mining for {mining:?}");
 }
+
+#[test]
+fn what_is_published_of_a_timeline_grows_no_faster_than_the_timeline() {
+    let published = |entries: usize| {
+        let entry =
+            |number| format!(r#"{{ at = "{}ms", fault = {{ latency = "9ms", from = "n0", for = "5ms" }} }},"#, 10 * number);
+        let text = format!("timeline = [{}]\n{}", (1..=entries).map(entry).collect::<String>(), quiet());
+        let lines = |control: &RunEvent| if let RunEvent::Timeline { lines } = control { lines.len() } else { 0 };
+        simulate(&text, 7, Speed::FULL, Vec::new()).observer.controls.lock().unwrap().iter().map(lines).sum::<usize>()
+    };
+    assert!(published(1_000) < 11 * published(100));
+}

@@ -34,7 +34,7 @@ fn random_faults_repeat_and_are_part_of_the_report() {
 #[test]
 fn measures_leave_out_the_start() {
     let text = with("measure_from = \"20s\"", "");
-    let (all, measured) = (simulate(SMALL, 7, Speed::FULL, Vec::new()), simulate(&text, 7, Speed::FULL, Vec::new()));
+    let (all, measured) = (simulate(SMALL, 9, Speed::FULL, Vec::new()), simulate(&text, 9, Speed::FULL, Vec::new()));
     assert_eq!(all.outcome.trace_hash, measured.outcome.trace_hash, "measuring changes nothing");
     assert_eq!(counts(&all.outcome), counts(&measured.outcome));
     let (all, figures) = (report(SMALL, &all, |_| {}), report(&text, &measured, |_| {}));
@@ -84,7 +84,7 @@ fn published_messages_reach_all_nodes() {
 #[test]
 fn all_blocks_are_listed_with_their_arrivals() {
     for (from, text) in [(Duration::ZERO, SMALL.to_owned()), (20 * S, with("measure_from = \"20s\"", ""))] {
-        let preset = Preset { engine: EngineKind::Simulation, ..Preset::parse("small", &text).unwrap() };
+        let preset = Preset { engine: EngineKind::Simulation, seed: 9, ..Preset::parse("small", &text).unwrap() };
         let plan = Plan { keeps_arrivals: true, keeps_tree: true, ..Plan::new(&preset) };
         let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
         let run = run(&mut backend, &plan, Speed::FULL, Vec::new());
@@ -104,7 +104,7 @@ fn all_blocks_are_listed_with_their_arrivals() {
             run.events.iter().filter(|event| matches!(&event.event, BlockReceived { id, .. } if mined.contains(id))).count();
         assert_eq!(csv.lines().count(), mined.len() + received);
         let columns = crate::report::ARRIVAL_COLUMNS.split(',').count();
-        assert!(csv.lines().all(|line| line.split(',').count() == columns && line.starts_with("7,")), "{csv}");
+        assert!(csv.lines().all(|line| line.split(',').count() == columns && line.starts_with("9,")), "{csv}");
         assert!(csv.lines().filter(|line| line.contains(",,0,")).count() == mined.len(), "{csv}");
         let ids: BTreeSet<_> = csv.lines().filter_map(|line| line.split(',').nth(2)).collect();
         let parents: BTreeSet<_> = csv.lines().filter_map(|line| line.split(',').next_back()).collect();
@@ -115,7 +115,7 @@ fn all_blocks_are_listed_with_their_arrivals() {
         let all = run.events.iter().filter(|event| matches!(event.event, BlockMined { .. })).count();
         assert_eq!(data.tree.as_ref().unwrap().len(), all, "the whole tree");
         let dot = crate::report::to_dot(&[data]);
-        assert!(dot.starts_with("digraph \"Small, seed 7\" {\n") && dot.ends_with("}\n"), "{dot}");
+        assert!(dot.starts_with("digraph \"Small, seed 9\" {\n") && dot.ends_with("}\n"), "{dot}");
         assert_eq!((dot.matches(" -> ").count(), dot.matches("[label=").count()), (all, all));
         assert!(dot.contains("style=dashed"), "the partition left a branch: {dot}");
     }

@@ -364,6 +364,13 @@ pub struct TimelineLine {
     pub at: Duration,
     pub text: String,
     pub done: bool,
+    /// The number of further entries that it stands for, in an excerpt of a long timeline.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub more: usize,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 /// An expectation of the scenario.

@@ -18,7 +18,7 @@ fn controls_appear_in_snapshots() {
     let mut run = Run::new(2);
     run.connect(10, 0, 1, 1);
     let text = "n0 killed".to_owned();
-    let timeline = vec![TimelineLine { at: SECOND, text: text.clone(), done: false }];
+    let timeline = vec![TimelineLine { at: SECOND, text: text.clone(), done: false, more: 0 }];
     let expectations = vec![ExpectationLine { text: "one tip".to_owned(), verdict: Verdict::Met, measured: "3 s".to_owned() }];
     let fault = FaultLine { number: 1, nodes: vec![0], text, since: SECOND, until: Some(SECOND * 3), ..FaultLine::default() };
     let there = LinkConditions { latency: SECOND, ..LinkConditions::default() };

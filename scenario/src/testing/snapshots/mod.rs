@@ -459,7 +459,7 @@ fn timeline(tick: u64) -> Vec<TimelineLine> {
         (570, "undo: everything"),
     ]
     .into_iter()
-    .map(|(at, text)| TimelineLine { at: seconds(at), text: text.into(), done: at <= tick })
+    .map(|(at, text)| TimelineLine { at: seconds(at), text: text.into(), done: at <= tick, more: 0 })
     .collect()
 }
 

@@ -136,7 +136,10 @@ fn values() {
             mining("block_time = \"5s\", tries_per_second = 0"),
             "`tries_per_second` is 0 | 0 | wanted: a whole number, 1 to 10000000",
         ),
-        (add("[traffic]\ntransactions_per_second = nan"), "`transactions_per_second` is nan | nan | wanted: a number, 0 to 1000"),
+        (
+            add("[traffic]\ntransactions_per_second = nan"),
+            "`transactions_per_second` is nan | nan | wanted: a number, 0 to 100000",
+        ),
         (add("[links]\nloss = \"200%\""), r#"`loss` is "200%" | "200%" | wanted: a share such as "2%" or 0.02, 0% to 100%"#),
         (
             add("[links]\nbandwidth = \"10 MB\""),
@@ -543,4 +546,12 @@ fn file_has_its_path_in_errors_and_its_stem_as_name() {
     assert!(error.contains(&format!("--> {path}:10:8")), "{error}");
     std::fs::File::create(path).unwrap().set_len(MAX_FILE + 1).unwrap();
     assert!(Preset::find(path).unwrap_err().to_string().contains("longer than 67108864 bytes"));
+}
+
+#[test]
+fn only_the_first_of_many_mistakes_are_shown() {
+    let text = add(&"[[timeline]]\nat = \"1s\"\nfault = { kill = \"n99\" }\n".repeat(500));
+    let Err(PresetError::Wrong { report, mistakes, .. }) = Preset::parse("mine.toml", &text) else { panic!("it is accepted") };
+    assert_eq!((mistakes, report.matches("error: ").count()), (500, 20));
+    assert!(report.ends_with("\n\nand 480 more in mine.toml"), "{report}");
 }

@@ -23,8 +23,8 @@ fn mistakes_in_stories() {
             "no entry before this one is named \"spilt\" | \"spilt\" | did you mean `split`? | allowed: split",
         ),
         (
-            entries(r#"{ when = "fork", before = "heal", note = "N" }, { when = "healed", name = "healed" }"#),
-            "no entry is named \"heal\" | \"heal\" | did you mean `healed`? | allowed: healed",
+            entries(r#"{ when = "fork", before = "heald", note = "N" }, { when = "healed", name = "healed" }"#),
+            "no entry is named \"heald\" | \"heald\" | did you mean `healed`? | allowed: healed",
         ),
         (
             entries(r#"{ when = "fork", name = "a" }, { when = "reorg", after = "a", before = "a", note = "N" }"#),

@@ -373,3 +373,19 @@ fn history_has_the_real_time_of_each_fault() {
     ];
     assert_eq!(history.collect::<Vec<_>>(), expected);
 }
+
+#[test]
+fn excerpt_of_a_long_timeline_counts_what_it_leaves_out() {
+    let mut plan = plan();
+    plan.timeline = (1..=100).map(|second| entry(second, Fault::Pause(nodes([2])), Some(1))).collect();
+    let scheduler = started(&plan);
+    let excerpt = |second: u32| {
+        let lines = scheduler.timeline_excerpt(second * S, 2);
+        lines.into_iter().map(|line| (line.at.as_secs(), line.more, line.done)).collect::<Vec<_>>()
+    };
+    assert_eq!(excerpt(0), [(1, 0, false), (2, 0, false), (3, 97, false)]);
+    assert_eq!(excerpt(40), [(1, 38, true), (40, 0, true), (41, 0, false), (42, 58, false)]);
+    assert_eq!(excerpt(200), [(1, 97, true), (99, 0, true), (100, 0, true)]);
+    assert_eq!(scheduler.timeline_excerpt(40 * S, 2)[0].text, "earlier faults: 39");
+    assert_eq!(scheduler.timeline_lines(40 * S).len(), 100);
+}

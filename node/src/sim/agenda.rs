@@ -1,0 +1,80 @@
+//! When the next event of each node is due, in a tournament tree: the earliest one is found without looking at all nodes.
+
+use crate::proto::Time;
+
+/// A complete binary tree in an array. The second half has the times of the nodes, and each other place the earlier of its children.
+pub(super) struct Agenda {
+    tree: Vec<Time>,
+}
+
+const ROOT: usize = 1;
+
+impl Default for Agenda {
+    fn default() -> Self {
+        Self::new(std::iter::empty())
+    }
+}
+
+impl Agenda {
+    /// An agenda with these times, by index.
+    pub(super) fn new(times: impl ExactSizeIterator<Item = Time>) -> Self {
+        let leaves = times.len().next_power_of_two();
+        let mut tree = vec![Time::MAX; leaves];
+        tree.extend(times);
+        tree.resize(2 * leaves, Time::MAX);
+        for place in (ROOT..leaves).rev() {
+            tree[place] = tree[2 * place].min(tree[2 * place + 1]);
+        }
+        Self { tree }
+    }
+
+    /// The times by index, followed by any number of [`Time::MAX`].
+    pub(super) fn times(&self) -> &[Time] {
+        &self.tree[self.tree.len() / 2..]
+    }
+
+    /// The earliest time; [`Time::MAX`] if nothing is due.
+    pub(super) fn first(&self) -> Time {
+        self.tree[ROOT]
+    }
+
+    /// The lowest index whose time is before `end`.
+    pub(super) fn before(&self, end: Time) -> Option<usize> {
+        let leaves = self.times().len();
+        let mut place = (self.first() < end).then_some(ROOT)?;
+        while place < leaves {
+            place = 2 * place + usize::from(self.tree[2 * place] >= end);
+        }
+        Some(place - leaves)
+    }
+
+    pub(super) fn set(&mut self, index: usize, mut time: Time) {
+        if index >= self.times().len() {
+            *self = Self::new((0..index + 1).map(|index| self.times().get(index).copied().unwrap_or(Time::MAX)));
+        }
+        let mut place = self.times().len() + index;
+        while std::mem::replace(&mut self.tree[place], time) != time && place > ROOT {
+            time = time.min(self.tree[place ^ 1]);
+            place /= 2;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn agenda_agrees_with_a_list(changes in proptest::collection::vec((0usize..40, 0u64..30, 0u64..30), 1..200)) {
+            let (mut agenda, mut list) = (Agenda::default(), [Time::MAX; 40]);
+            for (index, time, end) in changes {
+                list[index] = Time(time);
+                agenda.set(index, Time(time));
+                prop_assert_eq!(Some(agenda.first()), list.iter().copied().min());
+                prop_assert_eq!(agenda.before(Time(end)), list.iter().position(|time| *time < Time(end)));
+            }
+        }
+    }
+}

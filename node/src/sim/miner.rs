@@ -1,0 +1,171 @@
+//! A simulated miner. It first works out when it will find its block, and builds and seals that block only then.
+//!
+//! In a large network, nearly every job is replaced before it yields a block, so these jobs cost next to nothing. The wait for a proof
+//! of space or for the lottery does not depend on the block's content. For a proof of work, the miner draws the number of tries from
+//! their geometric distribution. The search has no memory, so that number stays valid when the transactions change. The proof itself is
+//! real: the miner whose time has come searches for it, in no virtual time.
+
+use crate::chain::{Block, MiningJob, Plot, PlotSource, SealKind, Stream, seal};
+use crate::proto::Time;
+use crate::util::derived_seed;
+use rand::rngs::ChaCha8Rng;
+use rand::{Rng, RngExt, SeedableRng};
+use std::time::Duration;
+
+const MICROS_PER_SECOND: u128 = 1_000_000;
+
+/// When a block of which stream is found.
+type Turn = (Time, u8);
+
+pub(super) struct Miner {
+    task: Option<Task>,
+    /// The miner's plot, on a chain with proofs of space.
+    plot: Option<Plot>,
+    random: ChaCha8Rng,
+}
+
+struct Task {
+    job: Box<MiningJob>,
+    /// When the miner began with this parent.
+    began: Time,
+    /// The first success of the searches in all streams with proof of work.
+    search: Option<Turn>,
+    /// The first turn in all other streams.
+    wait: Option<Turn>,
+}
+
+impl Task {
+    fn turn(&self) -> Option<Turn> {
+        self.search.into_iter().chain(self.wait).min()
+    }
+}
+
+impl Miner {
+    /// The miner of the node with this index.
+    pub(super) fn new(seed: u64, index: usize) -> Self {
+        // Other users of the same seed get other numbers.
+        let seed = derived_seed(seed ^ u64::from_le_bytes(*b"miners  "), index as u64);
+        Self { task: None, plot: None, random: ChaCha8Rng::seed_from_u64(seed) }
+    }
+
+    /// When the next block is found; [`Time::MAX`] for never.
+    pub(super) fn due(&self) -> Time {
+        self.task.as_ref().and_then(Task::turn).map_or(Time::MAX, |(time, _)| time)
+    }
+
+    /// Replaces the job.
+    pub(super) fn start(&mut self, job: Box<MiningJob>, now: Time) {
+        if self.plot.is_none() && job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space) {
+            self.plot = Some(Plot::new(job.miner, 0..job.tries_per_second));
+        }
+        // Other transactions do not make the miner begin again.
+        let previous = self.task.take().filter(|task| task.job.parent_id == job.parent_id);
+        let began = previous.as_ref().map_or(now, |task| task.began);
+        let has_same_odds =
+            |task: &Task| task.job.tries_per_second == job.tries_per_second && task.job.difficulties == job.difficulties;
+        let search = previous.filter(has_same_odds).map_or_else(|| self.draw_search(&job, now), |task| task.search);
+        let wait = self.first_wait(&job, began).map(|(time, stream)| (time.max(now), stream));
+        self.task = Some(Task { job, began, search, wait });
+    }
+
+    pub(super) fn stop(&mut self) {
+        self.task = None;
+    }
+
+    /// The miner did not run for this long.
+    pub(super) fn postpone(&mut self, pause: Duration) {
+        let Some(Task { began, search, wait, .. }) = &mut self.task else { return };
+        for time in [search, wait].into_iter().flatten().map(|(time, _)| time).chain([began]) {
+            *time = *time + pause;
+        }
+    }
+
+    /// Builds and seals the block that is [due](Self::due), which ends the job.
+    pub(super) fn finish(&mut self) -> Option<Block> {
+        let task = self.task.take()?;
+        let (now, number) = task.turn()?;
+        let stream = task.job.spec.stream(number)?;
+        if stream.seal == SealKind::Work {
+            return task.job.build_for(number, &stream, now.as_millis()).search(0, u64::MAX);
+        }
+        let (_, block) = task.job.build_for(number, &stream, task.began.as_millis()).wait(self.plot()).ok()??;
+        Some(block)
+    }
+
+    fn plot(&self) -> Option<&dyn PlotSource> {
+        self.plot.as_ref().map(|plot| plot as _)
+    }
+
+    fn first_wait(&self, job: &MiningJob, began: Time) -> Option<Turn> {
+        let turn = |(number, stream): (u8, Stream)| {
+            let (millis, _) = job.draft(number, &stream, began.as_millis()).wait(self.plot()).ok()??;
+            Some((Time::from_millis(millis), number))
+        };
+        job.spec.streams().filter(|(_, stream)| stream.seal != SealKind::Work).filter_map(turn).min()
+    }
+
+    fn draw_search(&mut self, job: &MiningJob, now: Time) -> Option<Turn> {
+        let streams = || job.spec.streams().filter(|(_, stream)| stream.seal == SealKind::Work).map(|(number, _)| number);
+        // The streams share the tries.
+        let rate = u128::from(job.tries_per_second.checked_div(streams().count() as u64)?.max(1));
+        let turn = |number| {
+            let tries = seal::tries_until_found(job.difficulty(number), self.random.next_u64());
+            // Without this, miners that begin at the same time would make each try at the same time.
+            let head_start = u128::from(self.random.random_range(0..MICROS_PER_SECOND as u64));
+            let micros = (tries * MICROS_PER_SECOND - head_start).div_ceil(rate);
+            (now + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX)), number)
+        };
+        streams().map(turn).min()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chain::{ChainSpec, Ledger, Transaction};
+    use crate::testing::chain::{easy_spec, pay};
+    use std::sync::Arc;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    /// A ledger whose only miner finds a block every 100 s, with one try a second.
+    fn ledger(seal: SealKind) -> (Ledger, Time) {
+        let initial_difficulty = if seal == SealKind::Work { 100 } else { 1 };
+        let spec = ChainSpec { seal, initial_difficulty, block_time_ms: 100_000, ..(*easy_spec()).clone() };
+        let start = Time::from_millis(spec.genesis_time) + SECOND;
+        (Ledger::new(Arc::new(spec)), start)
+    }
+
+    fn job(ledger: &Ledger, transactions: Vec<Transaction>) -> Box<MiningJob> {
+        Box::new(MiningJob { transactions, tries_per_second: 1, ..ledger.mining_job(pay(1, 0, 1, 1).transfer.from) })
+    }
+
+    #[test]
+    fn new_transactions_change_the_block_but_not_its_time() {
+        for seal in [SealKind::Work, SealKind::Space, SealKind::Clock] {
+            let ((mut ledger, start), mut miner) = (ledger(seal), Miner::new(7, 0));
+            miner.start(job(&ledger, Vec::new()), start);
+            let due = miner.due();
+            miner.start(job(&ledger, vec![pay(0, 0, 1, 1)]), start + due.since(start) / 2);
+            assert_eq!(miner.due(), due, "{seal:?}");
+            miner.postpone(SECOND);
+            let block = miner.finish().unwrap();
+            assert_eq!((block.header.time, &block.transactions[..]), ((due + SECOND).as_millis(), &[pay(0, 0, 1, 1)][..]));
+            assert!(block.body_matches() && miner.due() == Time::MAX);
+            assert_eq!(ledger.insert_header(&block.header, block.header.time), Ok(()), "{seal:?}");
+        }
+    }
+
+    #[test]
+    fn search_takes_the_difficulty_over_the_hash_rate_on_average() {
+        let (ledger, start) = ledger(SealKind::Work);
+        let mut miner = Miner::new(7, 0);
+        // Each speed replaces the search before it.
+        let mut seconds = |tries_per_second| {
+            miner.start(Box::new(MiningJob { tries_per_second, ..*job(&ledger, Vec::new()) }), start);
+            miner.due().since(start).as_secs_f64()
+        };
+        let (slow, fast) = (0..4_000).fold((0.0, 0.0), |(slow, fast), _| (slow + seconds(1), fast + seconds(50)));
+        assert!((slow / 4_000.0 - 100.0).abs() < 5.0 && (fast / 4_000.0 - 2.0).abs() < 0.1, "{slow} {fast}");
+    }
+}
