@@ -8,6 +8,7 @@ mod adversary;
 mod backend;
 mod commands;
 mod faults;
+mod listener;
 mod node_factory;
 mod pace;
 #[cfg(feature = "tcp")]
@@ -22,10 +23,11 @@ pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, sy
 pub use backend::{CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_setup, run_child};
 pub use commands::{CommandRequest, NodeCommand, node_command, supported_controls};
 pub use faults::FaultScheduler;
+pub use listener::RunListener;
 pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;
-pub use runner::{RunListener, SavePreset, ScenarioRunner};
+pub use runner::{SavePreset, ScenarioRunner};
 pub use save::{preset_with_faults, save_preset};
 pub use settings::{Readers, RunSettings};
 

@@ -6,13 +6,13 @@
 use super::backend::{Action, Backend, NodeAction};
 use super::commands::CommandRequest;
 use super::faults::FaultScheduler;
+use super::listener::RunListener;
 use super::pace::Pace;
 use super::settings::{Readers, RunSettings};
 use super::story::{Stage, Story};
 use crate::limits::AGREEMENT_GRACE;
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
 use crate::preset::{EngineKind, Plan, Scene, TimelineEntry};
-use crate::state::model::{ClockMode, LogLevel};
 use crate::state::{RunEvent, tee};
 use crate::values::Speed;
 use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
@@ -40,34 +40,8 @@ const CHART_SAMPLES: u32 = 200;
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// Real time between readings of the process's memory.
 const MEMORY_INTERVAL: Duration = Duration::from_millis(500);
-/// Entries of a long timeline that are published with each fault: a screenful before the present and one after it.
-const TIMELINE_EXCERPT: usize = 60;
 /// By how much a run is extended at a time if its nodes do not agree at the end.
 const EXTENSION: Duration = Duration::from_millis(100);
-
-/// Receives the state of a run that its events do not contain.
-pub trait RunListener: Send + Sync {
-    fn control(&self, _at: Time, _control: RunEvent) {}
-    /// Whether [`control`](Self::control) needs the events that describe a state, such as the expectations and the faults.
-    fn follows_expectations(&self) -> bool {
-        true
-    }
-    /// The run has reached `_now`, and is behind its own clock by `_lag` of real time.
-    fn set_time(&self, _now: Time, _lag: Duration) {}
-    /// Blocks until those who follow the run have processed the events so far, so that virtual time does not get ahead of them.
-    fn wait_until_caught_up(&self) {}
-    /// Reports the state of the run so far, and when its expectations are evaluated.
-    fn progress(&self, _so_far: &Outcome, _end: Option<Duration>) {}
-    /// The run failed, and its nodes keep running because of [`RunSettings::keep_if_failed`].
-    fn on_failed_run_kept(&self, _outcome: &Outcome) {}
-}
-
-/// Observes nothing.
-impl RunListener for () {
-    fn follows_expectations(&self) -> bool {
-        false
-    }
-}
 
 /// Something that is done at intervals of the run.
 struct Repeated {
@@ -97,7 +71,7 @@ pub struct ScenarioRunner<'a> {
     pub(super) backend: &'a mut dyn Backend,
     pub(super) faults: FaultScheduler,
     story: Story,
-    checker: ExpectationChecker,
+    pub(super) checker: ExpectationChecker,
     min_height: u64,
     /// Mines a block at the start, so that users see one soon. In simulation, which measures, all blocks take their time.
     first_miner: Option<u32>,
@@ -543,52 +517,6 @@ impl<'a> ScenarioRunner<'a> {
 
     pub(super) fn now(&self) -> Time {
         self.backend.start_time() + self.backend.elapsed()
-    }
-
-    fn publish_all(&mut self) {
-        self.publish_clock();
-        self.publish_faults_with(usize::MAX);
-        self.publish_expectations();
-    }
-
-    pub(super) fn publish_clock(&self) {
-        let mode = if self.pace.is_paused { ClockMode::Paused } else { ClockMode::Live };
-        let speed_percent = match self.backend.kind() {
-            EngineKind::Simulation => self.pace.speed.percent(),
-            EngineKind::Sockets => Speed::REAL.percent(),
-        };
-        self.listener.control(self.now(), RunEvent::Clock { mode, speed_percent });
-    }
-
-    fn publish_faults(&mut self) {
-        self.publish_faults_with(TIMELINE_EXCERPT);
-    }
-
-    /// With so many entries of the timeline.
-    fn publish_faults_with(&mut self, entries: usize) {
-        if !self.listener.follows_expectations() {
-            return;
-        }
-        let (now, has_changed_links) = (self.now(), std::mem::take(&mut self.faults.has_changed_links));
-        self.listener.control(now, RunEvent::Faults { faults: self.faults.faults() });
-        if has_changed_links {
-            self.listener.control(now, RunEvent::Cuts { pairs: self.faults.cut_links().into_iter().collect() });
-        }
-        self.listener.control(now, RunEvent::Timeline { lines: self.faults.timeline_excerpt(self.backend.elapsed(), entries) });
-        if has_changed_links {
-            self.listener.control(now, RunEvent::Links { links: self.faults.link_lines() });
-        }
-    }
-
-    fn publish_expectations(&self) {
-        if self.listener.follows_expectations() {
-            self.listener.control(self.now(), RunEvent::Expectations { lines: self.checker.lines() });
-        }
-    }
-
-    fn log_fault(&self, message: &str) {
-        let (target, text) = ("faults".to_owned(), message.to_owned());
-        self.listener.control(self.now(), RunEvent::Log { level: LogLevel::Warn, node: None, target, text });
     }
 }
 

@@ -1,5 +1,6 @@
 use super::faults::FaultScheduler;
-use super::runner::{RunListener, SavePreset, ScenarioRunner};
+use super::listener::RunListener;
+use super::runner::{SavePreset, ScenarioRunner};
 use super::settings::RunSettings;
 use crate::measure::{ExpectationChecker, Outcome};
 use crate::preset::{EngineKind, Fault};

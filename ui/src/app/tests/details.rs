@@ -124,6 +124,16 @@ fn seek_bar_keeps_its_length() {
 }
 
 #[test]
+fn row_of_a_slow_stream_says_where_its_last_block_is() {
+    let mut snapshot = snapshots::cluster(5, snapshots::TICK);
+    snapshot.chain.iter_mut().for_each(|block| block.stream = 2);
+    snapshot.chain[0].stream = 1;
+    let oldest = format!("the last block of this stream is {}, by {}", snapshot.chain[0].height, snapshot.chain[0].miner);
+    let page = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 100, 30));
+    assert!(page.contains("this stream has no recent block") && page.contains(&oldest), "{page}");
+}
+
+#[test]
 fn last_stream_has_its_cards_at_every_height() {
     let mut snapshot = snapshots::cluster(6, snapshots::TICK);
     snapshot.chain.iter_mut().for_each(|block| block.stream = 2);

@@ -49,7 +49,26 @@ impl<'a> Window<'a> {
 
     /// The number of lanes that must be visible: a third branch can be left out, but not a stream.
     fn required_lanes(&self) -> u16 {
-        if self.blocks.iter().any(|block| block.stream > 0) { self.lane_count() } else { self.lane_count().min(2) }
+        if self.has_streams() { self.lane_count() } else { self.lane_count().min(2) }
+    }
+
+    fn has_streams(&self) -> bool {
+        self.blocks.iter().any(|block| block.stream > 0)
+    }
+
+    /// What a lane without a visible block has before the first column.
+    fn behind(&self, ctx: &RenderContext<'_>, lane: usize) -> Option<(String, Style)> {
+        let blocks = || self.placed().filter(move |(_, its)| *its == lane).map(|(block, _)| block);
+        let text = match blocks().last() {
+            Some(last) if last.height >= self.first => return None,
+            Some(last) if self.has_streams() => format!("the last block of this stream is {}, by {}", last.height, last.miner),
+            None if self.has_streams() => "this stream has no recent block".to_owned(),
+            _ => {
+                let tip = blocks().filter(|block| is_branch_tip(block)).last()?;
+                return Some((format!("this branch ends at block {}", tip.height), block_style(ctx, tip, false)));
+            }
+        };
+        Some((text, ctx.theme.label))
     }
 }
 
@@ -98,11 +117,11 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
         draw_card(ctx, card, ["next", &waiting, "waiting"], ctx.theme.label, true);
     }
     joints.draw(ctx, inside);
-    for (block, lane) in window.placed().filter(|(block, _)| is_branch_tip(block) && block.height < window.first) {
-        if window.placed().all(|(other, its)| its != lane || other.height < window.first) {
-            let (arrow, style) = (ctx.glyphs.set.choose("◂", "<"), block_style(ctx, block, false));
+    for lane in 0..usize::from(window.lane_count()) {
+        if let Some((text, style)) = window.behind(ctx, lane) {
             let row = layout::row(inside, lane * usize::from(rows) + usize::from(rows / 2));
-            ctx.line(row).skip(1).put(&format!("{arrow} this branch ends at block {}", block.height), style);
+            let arrow = ctx.glyphs.set.choose("◂", "<");
+            ctx.line(row).skip(1).put(&format!("{arrow} {text}"), style);
         }
     }
 }
