@@ -516,7 +516,7 @@ mod tests {
     fn written_preset_is_readable() {
         let wanted = r#"title = "Partition and heal"
 about = "Two halves of the network mine separately for a minute and then reconnect. The lighter branch is dropped, all nodes agree on one tip, and no node is banned."
-seed = 26
+seed = 48
 engine = "simulation"
 duration = "3m"
 
