@@ -25,7 +25,7 @@ pub trait RunListener: Send + Sync {
     fn wait_until_caught_up(&self) {}
     /// Reports the state of the run so far, and when its expectations are evaluated.
     fn progress(&self, _so_far: &Outcome, _end: Option<Duration>) {}
-    /// The run failed, and its nodes keep running because of [`RunSettings::keep_if_failed`].
+    /// The run failed, and its nodes keep running because of [`keep_if_failed`](super::RunSettings::keep_if_failed).
     fn on_failed_run_kept(&self, _outcome: &Outcome) {}
 }
 
