@@ -218,6 +218,10 @@ impl RunListener for ClusterListener {
         self.outputs.records_state()
     }
 
+    fn follows_faults(&self) -> bool {
+        self.outputs.records_state()
+    }
+
     fn control(&self, at: Time, control: RunEvent) {
         self.outputs.control_at(at, control);
     }

@@ -97,6 +97,10 @@ impl RunListener for SeedProgress {
         false
     }
 
+    fn follows_faults(&self) -> bool {
+        false
+    }
+
     fn progress(&self, so_far: &Outcome, end: Option<Duration>) {
         let part = end.map_or(0.0, |end| so_far.elapsed.as_secs_f64() / end.as_secs_f64().max(0.001));
         self.set(((part * 100.0) as u64).min(100));

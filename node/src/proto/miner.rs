@@ -134,7 +134,7 @@ impl Miner {
         self.make_template(cx, ledger, mempool, conditions, self.due.is_none());
     }
 
-    /// Handles [`Timer::Template`].
+    /// Makes a template with the best transactions, when [`Timer::Template`] is due.
     pub(super) fn renew_template(&mut self, cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool, conditions: &Conditions) {
         self.make_template(cx, ledger, mempool, conditions, true);
     }

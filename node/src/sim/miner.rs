@@ -53,7 +53,7 @@ impl Miner {
         self.task.as_ref().and_then(Task::turn).map_or(Time::MAX, |(time, _)| time)
     }
 
-    /// Replaces the job.
+    /// Begins a job. If it has the parent and the odds of the one before it, the time of the block stays the same.
     pub(super) fn start(&mut self, job: Box<MiningJob>, now: Time) {
         if self.plot.is_none() && job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space) {
             self.plot = Some(Plot::new(job.miner, 0..job.tries_per_second));

@@ -24,9 +24,9 @@ pub struct Trigger {
     pub at_least: u64,
     /// The `name` of an earlier entry. Only what happens after that one counts. Default: all since the start of the run.
     pub after: Option<String>,
-    /// The `name` of another entry. Once that one has occurred, this one no longer does. Default: until the end of the run.
+    /// The `name` of another entry. This one can occur only before that one. Default: until the end of the run.
     pub before: Option<String>,
-    /// The least time between that entry, or the start of the run, and this one.
+    /// The least time between the entry that `after` names, or the start of the run, and this one.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("default" = "0s"))]
     pub delay: Duration,

@@ -31,7 +31,7 @@ pub fn from_json(text: &str) -> Result<Vec<RunReport>, ReadError> {
 /// Reads the same one at a time, and keeps only what `keep` returns for each.
 ///
 /// # Errors
-/// Those of [`from_json`].
+/// If the text is not JSON, has no run, or has a field of another type.
 pub fn from_json_with<T>(text: &str, keep: impl Fn(RunReport) -> T) -> Result<Vec<T>, ReadError> {
     let is_list = text.trim_start().starts_with('[');
     let runs: Vec<&RawValue> = if is_list { serde_json::from_str(text)? } else { vec![serde_json::from_str(text)?] };

@@ -15,8 +15,12 @@ const TIMELINE_EXCERPT: usize = 60;
 /// Receives the state of a run that its events do not contain.
 pub trait RunListener: Send + Sync {
     fn control(&self, _at: Time, _control: RunEvent) {}
-    /// Whether [`control`](Self::control) needs the events that describe a state, such as the expectations and the faults.
+    /// Whether [`control`](Self::control) needs the state of the expectations several times a second.
     fn follows_expectations(&self) -> bool {
+        true
+    }
+    /// Whether it needs the active faults, the timeline and the links whenever they change.
+    fn follows_faults(&self) -> bool {
         true
     }
     /// The run has reached `_now`, and is behind its own clock by `_lag` of real time.
@@ -29,9 +33,12 @@ pub trait RunListener: Send + Sync {
     fn on_failed_run_kept(&self, _outcome: &Outcome) {}
 }
 
-/// Observes nothing.
 impl RunListener for () {
     fn follows_expectations(&self) -> bool {
+        false
+    }
+
+    fn follows_faults(&self) -> bool {
         false
     }
 }
@@ -56,9 +63,9 @@ impl ScenarioRunner<'_> {
         self.publish_faults_with(TIMELINE_EXCERPT);
     }
 
-    /// With so many entries of the timeline.
+    /// Publishes the faults and links, with an excerpt of this many entries of the timeline.
     fn publish_faults_with(&mut self, entries: usize) {
-        if !self.listener.follows_expectations() {
+        if !self.listener.follows_faults() {
             return;
         }
         let (now, has_changed_links) = (self.now(), std::mem::take(&mut self.faults.has_changed_links));

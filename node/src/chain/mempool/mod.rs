@@ -115,7 +115,7 @@ impl Mempool {
         self.queues.values().flat_map(|queue| &queue.transactions).map(|pending| (pending.shared.id, &pending.shared.transaction))
     }
 
-    /// The first `count` transactions of each account. The next blocks with so many transactions can contain no others.
+    /// The first `count` transactions of each account. The next block of this size can contain no others, because nonces are used in order.
     pub(crate) fn first_of_each_account(&self, count: usize) -> impl Iterator<Item = &Transaction> {
         self.queues
             .values()

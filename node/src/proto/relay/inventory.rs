@@ -31,7 +31,7 @@ type Bits = SmallMap<ConnectionId, Vec<u64>>;
 #[derive(Default)]
 #[allow(clippy::disallowed_types, reason = "never iterated")]
 struct Generation {
-    /// By [`id_prefix`].
+    /// The number of each transaction, by its [`id_prefix`]. The map is never iterated, so its order has no effect.
     numbers: HashMap<u64, usize>,
     /// Numbers are not reused when their transactions are forgotten.
     next_number: usize,
