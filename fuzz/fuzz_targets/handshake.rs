@@ -12,7 +12,7 @@ use tokio::runtime::{Builder, Runtime};
 
 static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Builder::new_current_thread().enable_time().build().unwrap());
 static CREDENTIALS: LazyLock<[Credentials; 3]> =
-    LazyLock::new(|| Transport::ALL.map(|transport| Credentials::new(transport, &KeyPair::from_seed([1; 32])).unwrap()));
+    LazyLock::new(|| Transport::OVER_TCP.map(|transport| Credentials::new(transport, &KeyPair::from_seed([1; 32])).unwrap()));
 
 fuzz_target!(|data: &[u8]| {
     let Some((control, bytes)) = data.split_first() else { return };

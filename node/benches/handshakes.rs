@@ -1,6 +1,6 @@
 //! Accepting and refusing connections at a node on loopback: `cargo bench --bench handshakes -- [rate|memory|refusals|flood]`
 //!
-//! * `rate`: complete handshakes (TCP, transport, node) per second, next to Noise handshakes in memory on as many threads. Clients run on the
+//! * `rate`: complete handshakes (TCP or UDP, transport, node) per second, next to Noise handshakes in memory on as many threads. Clients run on the
 //!   same cores. Rounds alternate; compare the ratio of the medians, by the clock and by processor time of both sides.
 //! * `memory`: resident memory of the node for each of 5,000 idle connections. The client is another process, and each transport has its own
 //!   node process, because memory freed by one would hide what the next takes.
@@ -115,7 +115,7 @@ fn rate() {
     println!("\ncomplete handshakes, {ROUND} in each of {ROUNDS} rounds, {CONCURRENT} clients, all on two threads");
     print!("{:<12}{:>14}{:>22}{:>10}", "transport", "at a node, /s", "Noise in memory, /s", "ratio");
     println!("{:>16}{:>16}{:>10}", "processor, us", "in memory, us", "ratio");
-    for transport in Transport::ALL {
+    for &transport in Transport::VARIANTS {
         let runtime = runtime();
         let (noise, complete) = runtime.block_on(async {
             let node = start(transport, usize::MAX, None).await;
@@ -164,7 +164,7 @@ fn resident_memory() -> u64 {
 
 fn memory() {
     println!("\nresident memory of the node for each of {OPEN} idle peers");
-    for transport in Transport::ALL {
+    for &transport in Transport::VARIANTS {
         let program = std::env::current_exe().unwrap();
         assert!(Command::new(program).args(["node", &transport.to_string()]).status().unwrap().success());
     }

@@ -26,6 +26,7 @@
 //!
 //! - `tcp`: the TCP driver and the database. Without it, the crate does no I/O and compiles to WebAssembly.
 //! - `tls`: `tcp` with [`Transport::Tls`](net::Transport::Tls).
+//! - `quic`: `tls` with [`Transport::Quic`](net::Transport::Quic).
 //! - `net` (default): all of the above.
 //! - `upnp`: `net`, and asks the gateway to forward the node's port.
 //!

@@ -49,6 +49,11 @@ impl TokenBucket {
         }
     }
 
+    /// Returns tokens that were taken.
+    pub(crate) fn give_back(&mut self, count: u64) {
+        self.used = self.used.saturating_sub(count);
+    }
+
     /// Takes `count` tokens, or none if there are fewer. Returns whether it took them.
     pub fn take(&mut self, count: u64, rate: &Rate, now: Time) -> bool {
         self.refill(rate, now);

@@ -12,7 +12,7 @@ use crate::session::{signals, start_runtime, thread_count};
 use crate::study;
 use crate::study::seed_list::Seeds;
 use rumormill_node::proto::ProtocolFactories;
-use rumormill_scenario::preset::EngineKind;
+use rumormill_scenario::preset::{EngineKind, TransportKind};
 use rumormill_scenario::{DEFAULT, Preset, Speed, preset_change};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -27,6 +27,10 @@ pub struct ClusterArguments {
     /// Run the nodes in a simulation (virtual time, reproducible) or on real sockets [default: the preset's engine]
     #[arg(long, value_name = "ENGINE", value_parser = engine)]
     engine: Option<EngineKind>,
+    /// Transport of the nodes on sockets [default: the preset's transport]
+    #[arg(long, value_name = "NAME")]
+    transport: Option<TransportKind>,
+
     /// Change a value of the preset, such as relay.fan_out=5 or links.latency=100ms; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = preset_change)]
     set: Vec<String>,
@@ -74,6 +78,7 @@ Examples:
   rumormill cluster mesh-16 --seeds 1..5 --report runs.json  for `rumormill compare`
   rumormill cluster churn --record run.jsonl             for `rumormill replay run.jsonl`
   rumormill cluster churn --processes                    one process per node: kill one and watch
+  rumormill cluster ring-8 --transport quic              over QUIC instead of TCP
   rumormill cluster my-preset.toml --seed 7 --report report.json --junit report.xml";
 
 fn engine(text: &str) -> Result<EngineKind, String> {
@@ -99,6 +104,7 @@ pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: 
     let files = Files::default().reads_preset(&arguments.preset, &preset).writes("--record", arguments.record.as_deref());
     arguments.reports.check(files)?;
     preset.engine = arguments.engine.unwrap_or(preset.engine);
+    preset.transport = arguments.transport.unwrap_or(preset.transport);
     arguments.check(&preset)?;
     let cluster = Cluster {
         protocols: &protocols,
@@ -131,6 +137,8 @@ impl ClusterArguments {
             format!("--engine: {error}")
         } else if self.processes && preset.engine == EngineKind::Simulation {
             "--processes: a simulation runs in one process. Use --engine sockets, or omit --processes".to_owned()
+        } else if self.transport.is_some() && preset.engine == EngineKind::Simulation {
+            "--transport: a simulation has no sockets. Use --engine sockets, or omit --transport".to_owned()
         } else if self.speed.is_some() && preset.engine == EngineKind::Sockets {
             let fix = match preset.rejected_by(EngineKind::Simulation) {
                 None => "Use --engine simulation, or omit --speed",

@@ -56,7 +56,8 @@ Configuration:
   ...), which override a file: the one given by --config or RUMORMILL_CONFIG, or
   else node.toml in the data directory. A list (PEER, --dns-seed) replaces the
   whole list of an overridden source. To override a boolean in a file, use one of:
-  --mine, --no-ephemeral, --bootstrap, --peer-exchange, --kademlia, --no-upnp.
+  --mine, --no-ephemeral, --bootstrap, --peer-exchange, --kademlia, --no-upnp,
+  --hole-punching.
   All keys: docs/configuration.md";
 
 pub fn run(

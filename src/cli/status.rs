@@ -54,6 +54,15 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
     };
     let sync = &status.sync;
     line("address", status.address.clone());
+    let external = status.external_address.as_deref().unwrap_or_default();
+    line(
+        "inbound",
+        match status.reachability.as_deref() {
+            Some("reachable") => format!("reachable at {external}"),
+            Some("behind-router") => format!("behind a router or firewall, seen as {external}"),
+            _ => "unknown: no peer has tested whether the node can be dialed".to_owned(),
+        },
+    );
     line("rpc", format!("http://{rpc}"));
     line("id", status.id.clone());
     line("version", status.agent.clone());
@@ -73,7 +82,8 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
             }
         },
     );
-    line("peers", format!("{} of {}", status.peers, status.max_peers));
+    let punched = if status.punched_peers > 0 { format!(", {} by hole punching", status.punched_peers) } else { String::new() };
+    line("peers", format!("{} of {}{punched}", status.peers, status.max_peers));
     if !status.peer_labels.is_empty() {
         line("", status.peer_labels.join(", "));
     }

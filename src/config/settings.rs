@@ -6,7 +6,7 @@ use crate::rpc::{ListenAddress, PORT_OFFSET};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use rumormill_node::net::Transport;
-use rumormill_node::proto::{AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, Timing};
+use rumormill_node::proto::{AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, NatTraversal, Timing};
 use rumormill_scenario::limits::MAX_TRIES;
 use rumormill_scenario::{NetworkProfile, SharedKey};
 use serde::{Deserialize, Serialize};
@@ -48,7 +48,7 @@ pub struct Settings {
     #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
     pub listen: IpAddr,
 
-    /// Encryption of connections: noise, tls or plain (none, for labs). Both ends must use the same
+    /// Encryption of connections: noise, tls, quic (over UDP) or plain (none, for labs). Both ends must use the same
     #[arg(long, value_name = "NAME", default_value = "noise")]
     pub transport: Transport,
 
@@ -123,6 +123,15 @@ pub struct Settings {
     #[arg(long, overrides_with = "kademlia")]
     #[serde(skip)]
     no_kademlia: bool,
+
+    /// Behind a router, connect to other such nodes by hole punching; introduce such peers to each other. Not over QUIC
+    #[arg(long, hide = true, default_value = "true", overrides_with = "no_hole_punching")]
+    pub hole_punching: bool,
+
+    /// Do not connect through routers by hole punching, and do not help peers to
+    #[arg(long, overrides_with = "hole_punching")]
+    #[serde(skip)]
+    no_hole_punching: bool,
 
     /// Ask the gateway by UPnP to forward the port. Needs a build with the cargo feature `upnp`
     #[arg(long, default_value = "false", overrides_with = "no_upnp")]
@@ -246,6 +255,11 @@ impl Settings {
             },
             bandwidth,
             timing,
+            // A node that looks for no peers stays with the given ones.
+            traversal: match self.hole_punching && (self.peer_exchange || self.kademlia) {
+                true => NatTraversal::Punching,
+                false => NatTraversal::Checks,
+            },
             ..Config::default()
         }
     }
@@ -266,7 +280,7 @@ impl Settings {
         let unused_peers = !self.bootstrap && !self.peers.is_empty();
         let readable = self.profile == NetworkProfile::Public && self.transport == Transport::Plain;
         let unreachable = self.upnp && self.listen.is_loopback();
-        let encrypt = "use --transport noise or tls, or --profile lab";
+        let encrypt = "use --transport noise, tls or quic, or --profile lab";
         let unused_plot = self.plot.is_some() && self.chain != ChainName::Space;
         let other_chain = self.network.is_some() && self.join.is_some();
         let conflicts = [

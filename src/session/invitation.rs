@@ -5,6 +5,7 @@
 
 use crate::error::CliError;
 use rumormill_node::chain::ChainSpec;
+use rumormill_node::net::Transport;
 use rumormill_node::proto::{Event, EventSink};
 use rumormill_node::store::text_file::read_text;
 use rumormill_scenario::limits::MAX_FILE;
@@ -59,8 +60,8 @@ impl Invitation {
     }
 }
 
-/// The chain of the cluster that a process runs, and the address of one of its nodes.
-pub fn accept(process: u32) -> Result<(Arc<ChainSpec>, SocketAddr), CliError> {
+/// The chain of the cluster that a process runs, the address of one of its nodes, and their transport.
+pub fn accept(process: u32) -> Result<(Arc<ChainSpec>, SocketAddr, Transport), CliError> {
     let text = RunDirectory::of_process(&std::env::temp_dir(), process)
         .find_map(|directory| read_text(&directory.join(FILE), MAX_FILE).ok());
     let Some(Content { preset, start_ms, port }) = text.and_then(|text| serde_json::from_str(&text).ok()) else {
@@ -69,5 +70,5 @@ pub fn accept(process: u32) -> Result<(Arc<ChainSpec>, SocketAddr), CliError> {
         )));
     };
     let preset = Preset::parse("cluster", &preset).map_err(|error| CliError::Runtime(format!("--cluster {process}: {error}")))?;
-    Ok((NodeFactory::new(&preset, Some(start_ms)).spec, SocketAddr::from((Ipv4Addr::LOCALHOST, port))))
+    Ok((NodeFactory::new(&preset, Some(start_ms)).spec, SocketAddr::from((Ipv4Addr::LOCALHOST, port)), preset.transport.into()))
 }

@@ -241,13 +241,14 @@ async fn start(
     let follower = Follower::new(config.mining);
     let (listen, occupied) = free_address(settings.listen_address()).await;
     failures.extend("port", occupied);
-    config.bootstrap.extend(cluster.as_ref().map(|(_, address)| *address));
-    let spec = cluster.map_or_else(|| chain_spec(settings.chain, settings.network.as_ref()).into(), |(spec, _)| spec);
+    config.bootstrap.extend(cluster.as_ref().map(|(_, address, _)| *address));
+    let transport = cluster.as_ref().map_or(settings.transport, |(.., transport)| *transport);
+    let spec = cluster.map_or_else(|| chain_spec(settings.chain, settings.network.as_ref()).into(), |(spec, ..)| spec);
     let mut builder = Node::builder(spec)
         .config(config)
         .miner_threads(miner_threads)
         .keys(keys.clone())
-        .transport(settings.transport)
+        .transport(transport)
         .listen(listen)
         .event_sink(0, tee(sinks))
         .workers(Workers::new(thread_count()));

@@ -151,6 +151,9 @@ pub const fn style(figure: Figure) -> (&'static str, Format) {
         Figure::BytesSent => ("bytes sent", bytes),
         Figure::Deliveries => ("deliveries", count),
         Figure::Duplicates => ("duplicates", count),
+        Figure::ReachableShare => ("reachable nodes", percent),
+        Figure::PunchAttempts => ("attempts at hole punching", count),
+        Figure::PunchRate => ("  success rate", percent),
     }
 }
 

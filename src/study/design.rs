@@ -24,8 +24,19 @@ const HASH: &str = "preset_hash";
 /// Values of a report that a row does not have. The hash there is that of one setting. Several runs share the memory of the process.
 /// Without the commit, a study can be continued by another build of the same version. The files of version 0.1.0 must have all
 /// columns, so they include no count of a newer kind of event.
-const LEFT_OUT: [&str; 8] =
-    [VERSION, "commit", HASH, "memory_bytes", "events_payment", "events_relayed", "events_balances", "events_double_spend"];
+const LEFT_OUT: &[&str] = &[
+    VERSION,
+    "commit",
+    HASH,
+    "memory_bytes",
+    "events_payment",
+    "events_relayed",
+    "events_balances",
+    "events_double_spend",
+    "events_reachability",
+    "events_punched",
+    "events_punch_failed",
+];
 
 /// The version in new rows.
 pub const THIS_VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -316,7 +327,7 @@ fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>
     Ok(Setting { values, preset })
 }
 
-/// Empty figures. Those about double spends and fees are columns only where a run can have them, so that other files of earlier
+/// Empty figures. Those about double spends, fees and routers are columns only where a run can have them, so that other files of earlier
 /// releases can be continued.
 fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     let faults =
@@ -324,7 +335,13 @@ fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     let has_attack = preset.adversaries.iter().any(|some| matches!(some.attack, AttackKind::DoubleSpend { .. }))
         || faults.into_iter().any(|fault| matches!(fault.kind, Fault::DoubleSpend { .. }));
     let has_fees = preset.traffic.own_fees().is_some() || vary.iter().any(|vary| vary.key.ends_with("_fee"));
-    Figures { double_spend: has_attack.then(Default::default), wait: has_fees.then(Default::default), ..Figures::default() }
+    let has_routers = preset.nodes.have_routers() || vary.iter().any(|vary| vary.key.ends_with(".nat"));
+    Figures {
+        double_spend: has_attack.then(Default::default),
+        wait: has_fees.then(Default::default),
+        nat: has_routers.then(Default::default),
+        ..Figures::default()
+    }
 }
 
 /// The columns of an empty report or of its figures, and one for each kind of events that a run can count.

@@ -3,7 +3,9 @@
 use rumormill_scenario::measure::Sample;
 
 /// The most important figures in their order, with their titles. A table in a terminal has only these.
-pub const MAIN: [(&str, &str); 8] = [
+pub const MAIN: &[(&str, &str)] = &[
+    ("nat_reachable_share", "Reachable nodes"),
+    ("nat_punch_rate", "Successful hole punching"),
     ("double_spend_rate", "Successful double spends"),
     ("wait_low_fee_us", "Wait with a low fee"),
     ("wait_high_fee_us", "Wait with a high fee"),

@@ -129,7 +129,7 @@ fn errors_of_file_and_variables_are_shown_together() {
     node(&[], &["--max-inbound", "10001"]).code(2).stderr(contains("--max-inbound <N>").and(contains("from 0 to 10000")));
     node(&[], &["--max-inbund", "1"]).code(2).stderr(contains("--max-inbund").and(contains("--max-inbound")));
     assert_usage_error(&["node", "--config", "/no/such.toml"], &["--config", "/no/such.toml", "no file"]);
-    assert_usage_error(&["node", "--transport", "ssl"], &["--transport", "ssl", "noise, tls or plain"]);
+    assert_usage_error(&["node", "--transport", "ssl"], &["--transport", "ssl", "noise, tls, quic or plain"]);
     assert_usage_error(
         &["node", "--ephemeral", "--profile", "public", "--transport", "plain"],
         &["--transport", "--profile", "noise"],

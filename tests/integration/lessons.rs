@@ -34,9 +34,9 @@ fn lessons_are_listed() {
     };
     let (code, list, _) = lesson(&[]);
     assert!(code == Some(0) && list.contains("6  Partition") && list.contains("10  Eclipse"), "{list}");
-    for number in ["0", "12"] {
+    for number in ["0", "13"] {
         let (code, _, errors) = lesson(&[number]);
-        assert!(code == Some(2) && errors.contains("choose 1 to 11"), "{errors}");
+        assert!(code == Some(2) && errors.contains("choose 1 to 12"), "{errors}");
     }
 }
 
@@ -75,4 +75,6 @@ lessons! {
     eclipse: "10-eclipse.md",
     #[ignore = "takes long: `.ci/run` plays it"]
     double_spend: "11-double-spend.md",
+    #[ignore = "takes long: `.ci/run` plays it"]
+    routers: "12-routers.md",
 }

@@ -95,6 +95,7 @@ presets! {
     hello: "hello", [];
     double_spend: "double-spend", [];
     majority_attack: "majority-attack", [];
+    behind_routers: "behind-routers", [];
     fee_market: "fee-market", [];
 }
 

@@ -60,6 +60,7 @@ fn is_shown(&Trigger { when, ref nodes, at_least, .. }: &Trigger, snapshot: &Sna
         When::Fork => snapshot.fork().is_some(),
         When::Agreement => subjects().map(|node| &node.tip).collect::<BTreeSet<_>>().len() == 1,
         When::Reorg => snapshot.reorgs.iter().any(|reorg| reorg.deepest >= at_least),
+        When::Punched => snapshot.links.iter().filter(|link| link.is_punched).count() as u64 >= at_least,
         When::Healed => snapshot.faults.is_empty(),
         When::Ban => running().flat_map(|node| &node.bans).any(|ban| is_subject(&ban.name)),
         When::Penalty => running()

@@ -1,8 +1,10 @@
 //! Configures and starts a node.
 
+use super::carrier::{Carrier, Listener};
 use super::clock::Clock;
 use super::dns::DnsResolver;
 use super::driver::{Driver, Shared, Sources};
+use super::inbox;
 use super::links::LinkTable;
 use super::miner::MinerOptions;
 use super::node::EventPublisher;
@@ -12,9 +14,8 @@ use super::port_mapping::{Upnp, UpnpError};
 use super::secure::{Credentials, SecureError, Transport};
 use super::store_thread::{Storage, StoreThread};
 use super::workers::Workers;
-use super::{inbox, listener};
 use crate::chain::{ChainSpec, KeyPair, Ledger, PlotSource, RestoreError, StoredPayments};
-use crate::proto::{BehaviorWrapper, Command, Config, EventSink, Input, Mining, NodeBehavior, Protocol, State};
+use crate::proto::{BehaviorWrapper, Command, Config, EventSink, Input, Mining, NatTraversal, NodeBehavior, Protocol, State};
 use crate::store::{AddressFile, DataDirectory, DiskStore, MemoryStore, SavedAddresses, Store, StoreError, identity};
 use crate::wire::block_payload;
 use std::io;
@@ -233,12 +234,15 @@ impl NodeBuilder {
 
     async fn start(self) -> Result<Node, StartError> {
         let Self { spec, mut config, transport, seed, event_sink, behavior, .. } = self;
+        if transport == Transport::Quic && config.traversal == NatTraversal::Punching {
+            config.traversal = NatTraversal::Checks;
+        }
         // Before the store is opened: a port in use is the more likely mistake, and found faster.
         let listener = match self.listen {
-            Some(address) => Some(listener::bind(address).await?),
+            Some(address) => Some(Listener::bind(address, transport, config.traversal).await?),
             None => None,
         };
-        let address = listener.as_ref().map(|(_, bound)| *bound);
+        let address = listener.as_ref().map(|listener| listener.address);
         let mapping = self.upnp.map(|upnp| upnp.check(address)).transpose()?;
         if config.port == 0 {
             config.port = address.map_or(0, |address| address.port());
@@ -260,7 +264,8 @@ impl NodeBuilder {
         let store = store.map_err(|error| StartError::System(format!("thread for the store: {error}")))?;
 
         let seed = seed.map_or_else(getrandom::u64, Ok).map_err(SecureError::from)?;
-        let credentials = Credentials::new(transport, &keys)?;
+        let carrier = Carrier::new(Credentials::new(transport, &keys)?, address)?;
+        let listener = listener.map(|listener| carrier.listen(listener)).transpose()?;
         let clock = self.clock.unwrap_or_else(Clock::of_process);
         let (timing, bandwidth) = (config.timing, config.bandwidth);
         let mut state = State::new(config, keys, ledger, seed, clock.now());
@@ -285,7 +290,7 @@ impl NodeBuilder {
         let links = Arc::new(LinkTable::new(seed, id, Arc::clone(&pause), bandwidth));
         let (inbox, received) = inbox::inbox();
         let shared = Arc::new(Shared {
-            credentials,
+            carrier,
             chain,
             largest_block,
             timing,

@@ -158,3 +158,15 @@ pub const MINING_TIME: Duration = Duration::from_secs(1);
 const _: () = assert!(VALIDATION_SHUTDOWN.as_millis() + UNMAP_TIMEOUT.as_millis() < STATE_SHUTDOWN.as_millis());
 // `Node::stop` takes at most 5 s.
 const _: () = assert!(STATE_SHUTDOWN.as_millis() + CONNECTION_SHUTDOWN.as_millis() + STORE_SHUTDOWN.as_millis() < 5_000);
+
+/// Bytes on their way in one direction of a QUIC connection: enough for 10 MiB/s with a round trip of 100 ms.
+pub const QUIC_WINDOW: u32 = 1 << 20;
+
+/// Interval between packets on an idle QUIC connection. Many routers forget a UDP flow after 30 s.
+pub const QUIC_KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+/// How long a node that stops waits for its last QUIC packets to be sent.
+pub const QUIC_CLOSE: Duration = Duration::from_millis(100);
+
+/// Ports that a node with QUIC tries, if it may take any: the one that the system chooses for TCP can be taken for UDP.
+pub const QUIC_PORT_TRIES: usize = 8;

@@ -1,4 +1,4 @@
-//! Runs a node over TCP: the tokio driver of the state machine in [`proto`](crate::proto).
+//! Runs a node over TCP or QUIC: the tokio driver of the state machine in [`proto`](crate::proto).
 //!
 //! [`Node`] is the handle to a running node, and [`NodeBuilder`] starts it. The driver passes inputs to the state machine and
 //! executes its outputs. It knows no rules of the protocol.
@@ -8,7 +8,8 @@
 //! | `node`, `builder` | the public interface |
 //! | `driver`, `clock` | the node's task, and the tasks it spawns; its time |
 //! | `listener`, `pending_inbound` | accepts connections, and limits those whose handshake is not complete |
-//! | `secure` | transports: Noise, TLS or plain |
+//! | `carrier`, `shared_port`, `stream` | the sockets; dials from the listening port; the bytes of a connection |
+//! | `secure`, `quic` | transports: Noise, TLS or plain over TCP, and QUIC |
 //! | `websocket` | peers in web pages |
 //! | `connection`, `connection_handle`, `inbox` | one task per connection; what it shares with the node's task; backpressure |
 //! | `links` | link conditions: latency, loss, bandwidth |
@@ -18,6 +19,7 @@
 //! | [`limits`] | every limit with its reason |
 
 mod builder;
+mod carrier;
 mod clock;
 #[doc(hidden)] // For benchmarks.
 pub mod connection;
@@ -35,9 +37,13 @@ mod node;
 mod pause_control;
 mod pending_inbound;
 mod port_mapping;
+#[cfg(feature = "quic")]
+pub(crate) mod quic;
 #[doc(hidden)] // For clients in tests.
 pub mod secure;
+mod shared_port;
 mod store_thread;
+pub(crate) mod stream;
 #[doc(hidden)] // For the fuzz targets.
 pub mod websocket;
 mod workers;

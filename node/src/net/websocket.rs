@@ -2,6 +2,8 @@
 //!
 //! Its messages have no meaning. The handshake, the encryption and the limits are those of other connections.
 
+pub use super::stream::Stream;
+
 use super::connection::Socket;
 use super::limits::UPGRADE_REQUEST;
 use std::io::{self, ErrorKind, IoSlice};
@@ -30,78 +32,17 @@ const NORMAL_CLOSURE: u16 = 1_000;
 const PROTOCOL_ERROR: u16 = 1_002;
 const UNSUPPORTED_DATA: u16 = 1_003;
 
-/// A connection to a peer.
-pub enum Stream {
-    Tcp(TcpStream),
-    WebSocket(Box<WebSocket<TcpStream>>),
-}
-
-impl Stream {
-    /// Accepts a WebSocket if the dialer requests one.
-    ///
-    /// # Errors
-    /// The request was refused, with a reason for people who open the address in a browser.
-    pub async fn accept(stream: TcpStream) -> io::Result<Self> {
-        let mut first = [0];
-        let length = stream.peek(&mut first).await?;
-        // No transport begins with a letter of "GET".
-        if length == 1 && first == *b"G" {
-            return Ok(Self::WebSocket(Box::new(WebSocket::accept(stream).await?)));
-        }
-        Ok(Self::Tcp(stream))
-    }
-
-    fn tcp(&self) -> &TcpStream {
-        match self {
-            Self::Tcp(stream) => stream,
-            Self::WebSocket(socket) => socket.stream.get_ref(),
-        }
-    }
-}
-
-impl Socket for Stream {
+impl Socket for WebSocket<TcpStream> {
     fn reset_on_drop(&self) {
-        self.tcp().reset_on_drop();
+        self.stream.get_ref().reset_on_drop();
     }
 
     fn limit_buffer(&self, bytes: u32) {
-        self.tcp().limit_buffer(bytes);
+        self.stream.get_ref().limit_buffer(bytes);
     }
 
     fn set_send_timeout(&self, timeout: Duration) {
-        self.tcp().set_send_timeout(timeout);
-    }
-}
-
-impl AsyncRead for Stream {
-    fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Tcp(stream) => Pin::new(stream).poll_read(cx, buf),
-            Self::WebSocket(socket) => Pin::new(socket).poll_read(cx, buf),
-        }
-    }
-}
-
-impl AsyncWrite for Stream {
-    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
-            Self::Tcp(stream) => Pin::new(stream).poll_write(cx, buf),
-            Self::WebSocket(socket) => Pin::new(socket).poll_write(cx, buf),
-        }
-    }
-
-    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Tcp(stream) => Pin::new(stream).poll_flush(cx),
-            Self::WebSocket(socket) => Pin::new(socket).poll_flush(cx),
-        }
-    }
-
-    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Tcp(stream) => Pin::new(stream).poll_shutdown(cx),
-            Self::WebSocket(socket) => Pin::new(socket).poll_shutdown(cx),
-        }
+        self.stream.get_ref().set_send_timeout(timeout);
     }
 }
 

@@ -60,6 +60,20 @@ pub struct Config {
     pub reports_transfers: bool,
     /// Intervals and deadlines.
     pub timing: Timing,
+    /// What the node does about routers between it and others.
+    pub traversal: NatTraversal,
+}
+
+/// What a node does about network address translation, for itself and for its peers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum NatTraversal {
+    /// Nothing: it assumes that all nodes can dial each other.
+    #[default]
+    Off,
+    /// It has peers check whether it can be dialed, and spreads no address that fails such a check.
+    Checks,
+    /// In addition, it connects to other nodes behind routers by hole punching. That takes TCP.
+    Punching,
 }
 
 /// Limits of what a node sends, in bytes per second; `None` for no limit. Below 35,000 they are inexact.
@@ -247,6 +261,8 @@ pub struct Timing {
     /// Intervals at which the node reports [`Counters::Traffic`](super::Counters) and [`Counters::Statistics`](super::Counters) by
     /// itself. Zero: only on [`Command::Read`](super::Command::Read).
     pub report: (Duration, Duration),
+    /// Interval between requests for introductions, and the pause after failed hole punching and between checks of the address.
+    pub traversal: (Duration, Duration),
 }
 
 impl Timing {
@@ -276,6 +292,7 @@ impl Timing {
         bans: [Duration::from_secs(10), Duration::from_secs(60), Duration::from_secs(600)],
         announce: Duration::from_millis(5),
         report: (Duration::from_secs(1), Duration::from_secs(10)),
+        traversal: (Duration::from_secs(2), Duration::from_secs(60)),
     };
 
     /// For the Internet, where traffic costs more.
@@ -308,6 +325,7 @@ impl Timing {
         bans: [Duration::from_secs(600), Duration::from_secs(86_400), Duration::from_secs(7 * 86_400)],
         announce: Duration::from_secs(2),
         report: (Duration::from_secs(1), Duration::from_secs(10)),
+        traversal: (Duration::from_secs(15), Duration::from_secs(1_800)),
     };
 }
 
@@ -360,6 +378,7 @@ impl Default for Config {
             preferred_miners: Arc::default(),
             reports_transfers: false,
             timing: Timing::LAB,
+            traversal: NatTraversal::Off,
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, KindCount, NamedCount, OutboxStats,
-    PeerTraffic, ReputationReason, Requested, SubmitError,
+    PeerTraffic, PunchError, Reachability, ReputationReason, Requested, SubmitError,
 };
 use crate::chain::{AccountId, BlockError, BlockId, Hash256, NodeId, PaymentStatus, Transfer, TxId};
 use std::fmt;
@@ -494,6 +494,38 @@ pub enum Event {
     },
     /// The node has stopped. This is its last event.
     Stopped,
+    /// Peers have tested whether the node can be dialed, with a new result.
+    Reachability {
+        /// The result.
+        #[serde(flatten)]
+        reachability: Reachability,
+    },
+    /// Hole punching has made a connection. Emitted after its [`Event::Connected`].
+    Punched {
+        /// The connection.
+        connection: ConnectionId,
+        /// The remote node id.
+        peer: NodeId,
+        /// Outbound at the initiator.
+        direction: Direction,
+        /// The common peer that introduced the two nodes.
+        via: NodeId,
+    },
+    /// An attempt at hole punching failed.
+    PunchFailed {
+        /// The other node.
+        peer: NodeId,
+        /// The address that was dialed.
+        address: SocketAddr,
+        /// Outbound at the initiator.
+        direction: Direction,
+        /// The common peer that introduced the two nodes.
+        via: NodeId,
+        /// Why it failed.
+        reason: PunchError,
+        /// How long no further attempt with this node is made, if this was the last one.
+        pause: Option<Duration>,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {
@@ -530,6 +562,7 @@ impl Event {
     pub fn reason(&self) -> Option<&dyn fmt::Display> {
         match self {
             Self::DialFailed { reason, .. } => Some(reason),
+            Self::PunchFailed { reason, .. } => Some(reason),
             Self::Disconnected { reason, .. } => Some(reason),
             Self::Reputation { reason, .. } => Some(reason),
             Self::Banned { reason, .. } | Self::AddressBanned { reason, .. } => Some(reason),

@@ -328,6 +328,14 @@ pub enum Output {
     },
     /// Something happened.
     Event(Event),
+    /// Dial an address from the listening port, as hole punching needs it. `Connected` follows if a connection results.
+    DialFromPort {
+        /// The address.
+        address: SocketAddr,
+        /// The role in the handshakes. An outbound dial uses another port if the system does not allow this one, and `DialFailed`
+        /// reports its failure. An inbound one fails silently.
+        direction: Direction,
+    },
 }
 
 /// An event with its time and node.

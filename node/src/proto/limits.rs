@@ -415,3 +415,24 @@ pub const UNCONFIRMED_MESSAGES: usize = 1_024;
 /// Received messages that are remembered, so that a repeated one is not delivered again. One peer cannot replace them before the
 /// last repetition.
 pub const CONFIRMED_MESSAGES: usize = 100_000;
+
+/// Peers that check a node's address at a time. One honest peer among them is enough.
+pub const CHECKING_PEERS: usize = 3;
+
+/// Intervals of the traversal after which a check without a result is requested again.
+pub const CHECK_RETRY_INTERVALS: u32 = 2;
+
+/// Checks that a node makes for its peers at a time. Each holds a socket until its dial times out.
+pub const DIAL_BACKS: usize = 16;
+
+/// Checks that a peer may request at once: one, and another after its port has changed.
+pub const DIAL_BACK_BURST: u64 = 2;
+
+/// Attempts at hole punching with one node before a long pause. If the routers allow it at all, the first one usually succeeds.
+pub const PUNCH_ATTEMPTS: u32 = 3;
+
+/// Failed attempts that one common peer can cause at once, and in each long pause: all those with two nodes.
+pub const PUNCH_BUDGET_OF_PEER: u64 = 2 * PUNCH_ATTEMPTS as u64;
+
+/// The same for all peers together, because a peer that connects again has a new budget.
+pub const PUNCH_BUDGET: u64 = 3 * PUNCH_BUDGET_OF_PEER;

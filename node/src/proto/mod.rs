@@ -9,7 +9,7 @@
 //! | Component | Topic |
 //! |---|---|
 //! | `peers` | connections, handshake, slots, health, reputation, bans |
-//! | `discovery` | address book, peer exchange, DNS seeds, Kademlia, dialer |
+//! | `discovery` | address book, peer exchange, DNS seeds, Kademlia, dialer, NAT traversal |
 //! | `relay` | announces and serves blocks and transactions |
 //! | `payments` | keeps the payments of users, and reports what becomes of them |
 //! | `sync` | downloads and validates chains |
@@ -44,7 +44,7 @@ mod time;
 mod timers;
 
 pub use config::Mining;
-pub use config::{AddressScope, Bandwidth, Config, Discovery, Relay, Reputation, Sync, SyncMode, Timing};
+pub use config::{AddressScope, Bandwidth, Config, Discovery, NatTraversal, Relay, Reputation, Sync, SyncMode, Timing};
 pub use connection::ReceiveLimits;
 pub use connection::{ConnectionId, Direction, HostPeer};
 pub use discovery::kademlia::LookedUp;
@@ -54,10 +54,10 @@ pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSin
 pub use outbox::{Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub use peers::reputation::decayed;
 pub use protocols::{Protocol, ProtocolContext, ProtocolFactories};
-pub use readings::{Condition, Counters, Failure, KindCount, NamedCount, PeerTraffic};
+pub use readings::{Condition, Counters, Failure, KindCount, NamedCount, PeerTraffic, Reachability};
 pub use reason::{
-    BanReason, ChainTag, Contribution, DialError, DisconnectReason, DropReason, Misbehavior, ReputationReason, Requested,
-    SubmitError,
+    BanReason, ChainTag, Contribution, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, ReputationReason,
+    Requested, SubmitError,
 };
 pub use scope::{canonical, host, host_name};
 pub use state::{BehaviorWrapper, NodeBehavior, State};

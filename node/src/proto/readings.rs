@@ -3,6 +3,8 @@
 use super::DropReason;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::fmt;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 /// What [`Command::Read`](super::Command::Read) reports.
@@ -29,6 +31,61 @@ pub struct Condition {
 impl Condition {
     pub(super) fn is_default(&self) -> bool {
         *self == Self::default()
+    }
+}
+
+/// Whether others can dial a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(tag = "state", rename_all = "kebab-case")]
+pub enum Reachability {
+    /// No peer has tested it.
+    #[default]
+    Unknown,
+    /// A peer has dialed the node.
+    Reachable {
+        /// Where.
+        address: SocketAddr,
+    },
+    /// Peers have failed to dial the node. A firewall has the same effect as a router.
+    BehindRouter {
+        /// Where a peer sees the node's connection come from.
+        address: SocketAddr,
+        /// Whether that is the port on which the node listens.
+        keeps_port: bool,
+    },
+}
+
+impl Reachability {
+    /// The name of the state, as in JSON.
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Unknown => "unknown",
+            Self::Reachable { .. } => "reachable",
+            Self::BehindRouter { .. } => "behind-router",
+        }
+    }
+
+    /// The address at which peers see the node.
+    pub const fn address(&self) -> Option<SocketAddr> {
+        match self {
+            Self::Unknown => None,
+            Self::Reachable { address } | Self::BehindRouter { address, .. } => Some(*address),
+        }
+    }
+
+    /// Whether peers have failed to dial the node.
+    pub const fn is_behind_router(&self) -> bool {
+        matches!(self, Self::BehindRouter { .. })
+    }
+}
+
+impl fmt::Display for Reachability {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unknown => f.write_str("unknown: no peer has tested it"),
+            Self::Reachable { address } => write!(f, "reachable at {address}"),
+            Self::BehindRouter { address, .. } => write!(f, "behind a router or firewall at {}", address.ip()),
+        }
     }
 }
 

@@ -314,6 +314,24 @@ pub enum DialError {
     /// The transport's handshake or something else failed.
     #[error("{0}")]
     Failed(String),
+    /// The dial used QUIC, which can fail where TCP works.
+    #[error("over QUIC (UDP): {0}")]
+    OverQuic(Box<DialError>),
+}
+
+/// Why an attempt at hole punching failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PunchError {
+    /// The common peer sees another port than the one that this node dials from.
+    #[error("this node's router changes the port of each connection: forward a port to this node, or use --upnp")]
+    OwnPortChanges,
+    /// The same is true of the other node.
+    #[error("its router changes the port of each connection")]
+    OtherPortChanges,
+    /// Both routers keep the port, and the dial failed all the same.
+    #[error("{0}")]
+    Dial(DialError),
 }
 
 /// Why a submitted transaction was rejected.

@@ -16,6 +16,24 @@ pub(crate) const SUBNET: Prefix = [24, 48];
 /// What one host has: it chooses the last 64 bits of an IPv6 address freely (RFC 4291, section 2.5.4).
 const HOST: Prefix = [32, 64];
 
+/// How far away the owner of an address can be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Range {
+    Machine,
+    PrivateNetwork,
+    Internet,
+}
+
+impl Range {
+    pub(crate) fn of(ip: IpAddr) -> Self {
+        match ip.to_canonical() {
+            ip if ip.is_loopback() => Self::Machine,
+            ip if is_local(ip) => Self::PrivateNetwork,
+            _ => Self::Internet,
+        }
+    }
+}
+
 impl AddressScope {
     /// Whether an address can be dialed and is in scope.
     pub(crate) fn takes(self, address: &SocketAddr) -> bool {

@@ -86,6 +86,10 @@ pub(super) enum Timer {
     Stalled,
     /// Announces payments again that are still in no block.
     Reannounce,
+    /// Has the node's address checked, and asks for introductions, if that is due.
+    Traversal,
+    /// The moment or the deadline of this attempt at hole punching.
+    Punch(u64),
 }
 
 #[derive(Default)]

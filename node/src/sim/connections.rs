@@ -5,24 +5,19 @@
 use super::host::{Context, Host};
 use super::link::{Payload, Sent, SimLink};
 use super::queue::SimEvent;
-use super::world::{DIAL_TIMEOUT, LOOPBACK};
+use super::world::LOOPBACK;
 use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, Input, OutboxFull, Pacer, Priority, Time};
 use crate::util::derived_seed;
 use crate::wire::encoded_len;
-use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Latencies until the dialer's end is encrypted: one round trip for TCP, one for the first two messages of Noise XX.
-const DIALER_TRIPS: u32 = 4;
 /// Time between the notices to peers that wait for an upload: much less than the longest time for an answer.
 const UPLOAD_NOTICE: Duration = Duration::from_secs(1);
-/// The port of outbound connections, on which no node listens.
-const EPHEMERAL_PORT: u16 = 49_152;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Phase {
-    /// A listener's end that is not encrypted yet.
-    Handshake,
+pub(super) enum Phase {
+    /// A listener's end that is not encrypted yet, with the port that the dial came from.
+    Handshake { port: u16 },
     /// The node got `Connected`, and not yet `Disconnected`.
     Open,
     /// Closed by the node, or the node was killed. Messages may still wait.
@@ -38,65 +33,12 @@ pub(super) struct ConnectionEnd {
 }
 
 /// The other end of a connection. The dialer's end has an even number, the listener's the next one.
-fn other(connection: ConnectionId) -> ConnectionId {
+pub(super) fn other(connection: ConnectionId) -> ConnectionId {
     ConnectionId(connection.0 ^ 1)
 }
 
 impl Host {
-    pub(super) fn dial(&mut self, address: SocketAddr, now: Time) {
-        let connection = ConnectionId(self.connection_numbers.next() << 1);
-        self.dials.insert(connection, address);
-        // In a separate event, because the node at this address may be added later at the same virtual time.
-        self.schedule(now, SimEvent::Dial(connection));
-    }
-
-    pub(super) fn on_dial(&mut self, connection: ConnectionId, cx: &mut Context<'_>) {
-        let Some(address) = self.dials.get(&connection) else { return };
-        let Some(target) = cx.world.find(*address) else {
-            let failed = SimEvent::DialFailed { connection, error: DialError::Refused };
-            return self.schedule(cx.now + LOOPBACK * 2, failed);
-        };
-        match cx.world.trip(self.index, target) {
-            Some(trip) => {
-                self.send_event(target, cx.now + trip, SimEvent::Dialed { connection: other(connection), from: self.index }, cx);
-            }
-            None => self.schedule(cx.now + DIAL_TIMEOUT, SimEvent::DialFailed { connection, error: DialError::TimedOut }),
-        }
-    }
-
-    /// Answers a dial.
-    pub(super) fn on_dialed(&mut self, connection: ConnectionId, from: usize, cx: &mut Context<'_>) {
-        let back = cx.world.trip(self.index, from);
-        let (wait, error) = match back {
-            None => (DIAL_TIMEOUT, DialError::TimedOut),
-            Some(back) if self.node.is_none() => (back, DialError::Refused),
-            Some(_) => {
-                self.connect(connection, from, Phase::Handshake, cx);
-                // Half of the messages go each way. The first trip, the dial itself, is already over.
-                let latencies = cx.world.conditions(from, self.index).latency + cx.world.conditions(self.index, from).latency;
-                let time = cx.now + (latencies / 2 + LOOPBACK) * (DIALER_TRIPS - 1);
-                return self.send_event(from, time, SimEvent::Accepted { connection: other(connection), by: self.index }, cx);
-            }
-        };
-        self.send_event(from, cx.now + wait, SimEvent::DialFailed { connection: other(connection), error }, cx);
-    }
-
-    /// The dialer's end is encrypted. The listener's end follows when the last message of the handshake arrives.
-    pub(super) fn on_accepted(&mut self, connection: ConnectionId, by: usize, cx: &mut Context<'_>) -> Option<Input> {
-        let Some(address) = self.dials.remove(&connection) else {
-            // This node was killed since, and the listener waits in vain.
-            let reset = Payload::End(Box::new(DisconnectReason::ConnectionReset));
-            let event = SimEvent::Deliver { connection: other(connection), payload: reset };
-            self.send_event(by, cx.now + DIAL_TIMEOUT, event, cx);
-            return None;
-        };
-        self.connect(connection, by, Phase::Open, cx);
-        self.send(connection, Payload::LastHandshake, Priority::Critical, cx).ok()?;
-        let peer = *cx.world.ids.get(by)?;
-        Some(Input::Connected { connection, address, direction: Direction::Outbound, peer })
-    }
-
-    fn connect(&mut self, connection: ConnectionId, peer: usize, phase: Phase, cx: &Context<'_>) {
+    pub(super) fn connect(&mut self, connection: ConnectionId, peer: usize, phase: Phase, cx: &Context<'_>) {
         let seed = derived_seed(cx.world.seed, connection.0);
         let link = SimLink::new(cx.world.conditions(self.index, peer), self.config.bandwidth.peer, seed);
         self.connections.insert(connection, ConnectionEnd { peer, phase, link });
@@ -198,8 +140,8 @@ impl Host {
     fn on_payload(&mut self, id: ConnectionId, payload: Payload, cx: &mut Context<'_>) -> Option<Input> {
         if let Payload::End(reason) = payload {
             self.trace(cx.now, "end", id.0);
-            if let Some(address) = self.dials.remove(&id) {
-                return Some(Input::DialFailed { address, error: DialError::ConnectionReset });
+            if let Some(failed) = self.on_dial_failed(id, DialError::ConnectionReset) {
+                return Some(failed);
             }
             let was_open = self.connections.remove(&id)?.phase == Phase::Open;
             self.start_next_uploads(cx);
@@ -207,10 +149,10 @@ impl Host {
         }
         let connection = self.connections.get_mut(&id)?;
         match payload {
-            Payload::LastHandshake if connection.phase == Phase::Handshake => {
+            Payload::LastHandshake if let Phase::Handshake { port } = connection.phase => {
                 connection.phase = Phase::Open;
                 let mut address = cx.world.address_of(connection.peer);
-                address.set_port(EPHEMERAL_PORT);
+                address.set_port(port);
                 let peer = *cx.world.ids.get(connection.peer)?;
                 Some(Input::Connected { connection: id, address, direction: Direction::Inbound, peer })
             }

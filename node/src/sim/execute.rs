@@ -33,7 +33,8 @@ impl Host {
 
     fn execute(&mut self, output: Output, cx: &mut Context<'_>) {
         let answer = match output {
-            Output::Dial(address) => return self.dial(address, cx.now),
+            Output::Dial(address) => return self.dial(address, None, cx),
+            Output::DialFromPort { address, direction } => return self.dial(address, Some(direction), cx),
             Output::Resolve(name) => {
                 let addresses = cx.world.names.get(&name).cloned().ok_or_else(|| "no such name".to_owned());
                 Input::Resolved { name, addresses }

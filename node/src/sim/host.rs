@@ -1,6 +1,7 @@
 //! One machine: its node, its store, its miner.
 
 use super::connections::ConnectionEnd;
+use super::dials::Dial;
 use super::downlink::Downlink;
 use super::mailbox::Mailbox;
 use super::miner::Miner;
@@ -15,7 +16,6 @@ use crate::small_map::SmallMap;
 use crate::store::{SavedAddresses, Store, StoreError};
 use crate::util::derived_seed;
 use std::hash::{DefaultHasher, Hash};
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 /// What a node needs to process an event.
@@ -46,8 +46,7 @@ pub(super) struct Host {
     deadline: Time,
     pub(super) connections: SmallMap<ConnectionId, ConnectionEnd>,
     pub(super) connection_numbers: Numbers,
-    /// Addresses of unanswered dials.
-    pub(super) dials: SmallMap<ConnectionId, SocketAddr>,
+    pub(super) dials: SmallMap<ConnectionId, Dial>,
     /// The bandwidth for all peers; `None` if there is no limit, not even for one peer.
     pub(super) uplink: Option<Box<Pacer>>,
     /// The line on which the node receives, if its bandwidth is limited.
@@ -218,11 +217,9 @@ impl Host {
         let input = match event {
             SimEvent::Command(command) => Some(Input::Command(*command)),
             SimEvent::Dial(connection) => return self.on_dial(connection, cx),
-            SimEvent::Dialed { connection, from } => return self.on_dialed(connection, from, cx),
+            SimEvent::Dialed { connection, syn } => return self.on_dialed(connection, syn, cx),
             SimEvent::Accepted { connection, by } => self.on_accepted(connection, by, cx),
-            SimEvent::DialFailed { connection, error } => {
-                self.dials.remove(&connection).map(|address| Input::DialFailed { address, error })
-            }
+            SimEvent::DialFailed { connection, error } => self.on_dial_failed(connection, error),
             SimEvent::Deliver { connection, payload } => self.on_arrival(connection, payload, cx),
             SimEvent::DownlinkFree => self.on_downlink_free(cx),
             SimEvent::LinkFree(connection) => return self.on_link_free(connection, cx),

@@ -14,12 +14,14 @@
 //! | `mailbox` | events between the threads |
 //! | `host`, `miner`, `queue` | one machine: node, store, miner, and their events |
 //! | `execute` | executes the outputs of a node |
+//! | `dials`, `router` | how connections begin, and routers that prevent it |
 //! | `connections`, `link`, `downlink` | connections, and how messages travel over them |
 //! | `world` | addresses, names and link conditions |
 //! | `worker` | shared results of validations and signature checks |
 
 mod agenda;
 mod connections;
+mod dials;
 mod downlink;
 mod execute;
 mod host;
@@ -27,9 +29,12 @@ mod link;
 mod mailbox;
 mod miner;
 mod queue;
+mod router;
 mod windows;
 mod worker;
 mod world;
+
+pub use router::Router;
 
 use crate::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, NodeId};
 use crate::link::LinkConditions;
@@ -123,6 +128,12 @@ impl Simulation {
     /// Gives a node that has not been started yet an address in a public network, a /16. Numbers beyond 20,000 repeat.
     pub fn set_network(&mut self, index: usize, network: u32) {
         self.world.set_network(index, network);
+    }
+
+    /// Puts a node that has not been started yet behind a router. See [`NatTraversal`](crate::proto::NatTraversal) for what it does
+    /// about that.
+    pub fn set_router(&mut self, index: usize, router: Router) {
+        self.world.routers.insert(index, router);
     }
 
     /// Has a node send long messages to one peer after the other, and not to several at a time.

@@ -1,5 +1,6 @@
 //! The future events of a node.
 
+use super::dials::Syn;
 use super::link::Payload;
 use crate::chain::Verdict;
 use crate::proto::{Command, ConnectionId, DialError, Time};
@@ -13,7 +14,7 @@ pub(super) enum SimEvent {
     /// A dial arrives. `connection` is the listener's end.
     Dialed {
         connection: ConnectionId,
-        from: usize,
+        syn: Syn,
     },
     /// The listener at the other end of a dial answered, and the dialer's end is encrypted.
     Accepted {

@@ -1,5 +1,6 @@
 //! The simulated network: addresses, DNS names and link conditions. It does not change while the nodes run.
 
+use super::router::Router;
 use crate::chain::{self, Block, ChainSpec, NodeId};
 use crate::link::LinkConditions;
 use crate::proto::{EventFilter, EventSink, NodeEvent, VerifiedRecords};
@@ -50,6 +51,8 @@ pub(super) struct World {
     public: BTreeMap<SocketAddr, usize>,
     /// Their addresses.
     addresses: BTreeMap<usize, SocketAddr>,
+    /// The routers that nodes are behind.
+    pub(super) routers: BTreeMap<usize, Router>,
     /// Verified node records, shared by all nodes.
     pub(super) records: Arc<VerifiedRecords>,
     /// DNS names.
@@ -75,6 +78,7 @@ impl World {
             ids: Vec::new(),
             public: BTreeMap::new(),
             addresses: BTreeMap::new(),
+            routers: BTreeMap::new(),
             records: Arc::new(VerifiedRecords::new(VERIFIED_RECORDS)),
             names: BTreeMap::new(),
             validation_time: Duration::ZERO,
@@ -142,6 +146,15 @@ impl World {
         let index = u32::from(*v4.ip()).checked_sub(FIRST_ADDRESS)? as usize;
         let here = v4.port() == PORT && index < self.ids.len() && self.address_of(index) == address;
         here.then_some(index)
+    }
+
+    pub(super) fn router(&self, index: usize) -> Option<Router> {
+        self.routers.get(&index).copied()
+    }
+
+    /// The node behind the router at an IP address.
+    pub(super) fn find_router(&self, ip: IpAddr) -> Option<usize> {
+        self.find(SocketAddr::new(ip, PORT)).filter(|index| self.routers.contains_key(index))
     }
 
     /// The conditions of the link from one node to another.

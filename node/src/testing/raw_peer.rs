@@ -2,7 +2,9 @@
 
 use crate::chain::{ChainSpec, KeyPair, NodeId};
 use crate::net::Transport;
+use crate::net::quic::Endpoints;
 use crate::net::secure::{Channel, Credentials, SecureError, Secured, secure};
+use crate::net::stream::Stream;
 use crate::proto::Direction;
 use crate::wire::{Capabilities, Frame, FrameReader, GoodbyeReason, Hello, Message, decode, encode};
 use bytes::BytesMut;
@@ -32,6 +34,7 @@ pub fn hello(spec: &ChainSpec, node: NodeId) -> Hello {
 
 pub struct RawPeer {
     credentials: Credentials,
+    quic: Option<Endpoints>,
     hello: bytes::Bytes,
 }
 
@@ -39,15 +42,25 @@ impl RawPeer {
     pub fn new(seed: [u8; 32], transport: Transport, spec: &ChainSpec) -> Self {
         let keys = KeyPair::from_seed(seed);
         let hello = encode(&Message::Handshake { hello: hello(spec, keys.node_id()) });
-        Self { credentials: Credentials::new(transport, &keys).unwrap(), hello }
+        let credentials = Credentials::new(transport, &keys).unwrap();
+        let quic = if let Credentials::Quic(identity) = &credentials { Some(Endpoints::new(identity).unwrap()) } else { None };
+        Self { credentials, quic, hello }
+    }
+
+    async fn secure(&self, node: SocketAddr) -> Result<(Stream, Secured), SecureError> {
+        if let Some(endpoints) = &self.quic {
+            return endpoints.connect(node).await;
+        }
+        let mut stream = TcpStream::connect(node).await.expect("a TCP connection");
+        stream.set_nodelay(true).unwrap();
+        let secured = secure(&mut stream, &self.credentials, Direction::Outbound).await?;
+        Ok((Stream::Tcp(stream), secured))
     }
 
     /// Connects to a node. Returns `None` if the node is full, whether it said so before or after the transport's handshake.
-    pub async fn connect(&self, node: SocketAddr) -> Option<(TcpStream, Box<Channel>)> {
-        let mut stream = TcpStream::connect(node).await.expect("a TCP connection");
-        stream.set_nodelay(true).unwrap();
-        let mut channel = match secure(&mut stream, &self.credentials, Direction::Outbound).await {
-            Ok(Secured { channel, .. }) => Box::new(channel),
+    pub async fn connect(&self, node: SocketAddr) -> Option<(Stream, Box<Channel>)> {
+        let (mut stream, mut channel) = match self.secure(node).await {
+            Ok((stream, Secured { channel, .. })) => (stream, Box::new(channel)),
             Err(SecureError::Full) => return None,
             Err(error) => panic!("{error}"),
         };

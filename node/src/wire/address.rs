@@ -12,6 +12,11 @@ pub fn mapped(ip: IpAddr) -> [u8; 16] {
     }
 }
 
+/// The socket address of an encoded IP address and a port.
+pub(crate) fn unmapped(ip: [u8; 16], port: u16) -> SocketAddr {
+    SocketAddr::new(IpAddr::from(ip).to_canonical(), port)
+}
+
 /// An address that a peer reports. Not authenticated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct PeerAddress {
@@ -33,7 +38,31 @@ impl PeerAddress {
 
     /// The socket address. Mapped IPv4 addresses become IPv4 again.
     pub fn socket(&self) -> SocketAddr {
-        SocketAddr::new(IpAddr::from(self.ip).to_canonical(), self.port)
+        unmapped(self.ip, self.port)
+    }
+}
+
+/// Where and when to dial a node behind a router, which dials the receiver at the same moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
+pub struct Introduction {
+    /// The node.
+    pub node: NodeId,
+    /// The IP address that its connection with the sender comes from: IPv6, or IPv4 mapped into it.
+    pub ip: [u8; 16],
+    /// The port that this connection comes from.
+    pub port: u16,
+    /// Whether that is the port on which the node listens. It only explains a failure.
+    pub keeps_port: bool,
+    /// Whether the receiver has the role of the dialer in the handshakes.
+    pub initiator: bool,
+    /// Milliseconds until the receiver dials.
+    pub delay: u16,
+}
+
+impl Introduction {
+    /// The socket address. Mapped IPv4 addresses become IPv4 again.
+    pub fn socket(&self) -> SocketAddr {
+        unmapped(self.ip, self.port)
     }
 }
 
@@ -72,7 +101,7 @@ impl NodeRecord {
 
     /// The socket address. Mapped IPv4 addresses become IPv4 again.
     pub fn socket(&self) -> SocketAddr {
-        SocketAddr::new(IpAddr::from(self.ip).to_canonical(), self.port)
+        unmapped(self.ip, self.port)
     }
 
     fn signed_bytes(&self, chain: ChainId, genesis: &BlockId) -> Vec<u8> {

@@ -29,6 +29,12 @@ impl Capabilities {
     pub const REFERRALS: Self = Self(1 << 10);
     /// Takes new transactions without a request, until it sends `AnnounceOnly`.
     pub const ANNOUNCE_ONLY: Self = Self(1 << 11);
+    /// Answers `CheckAddress`.
+    pub const ADDRESS_CHECKS: Self = Self(1 << 12);
+    /// The sender does not know that the port of this Hello can be dialed. A receiver that checks addresses waits for the result.
+    pub const UNCHECKED_PORT: Self = Self(1 << 13);
+    /// Takes part in hole punching, and introduces its peers to each other.
+    pub const PUNCHING: Self = Self(1 << 14);
     /// What every peer of this version supports.
     pub const PEER: Self = Self(
         Self::RELAY.0

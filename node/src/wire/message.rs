@@ -2,7 +2,7 @@
 
 use super::codec::{DecodeError, Decoder, Encoding};
 use super::limits::{MAX_PAYLOAD, MAX_UNREQUESTED_BLOCK};
-use super::{Capabilities, NodeRecord, PeerAddress};
+use super::{Capabilities, Introduction, NodeRecord, PeerAddress};
 use crate::chain::{Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Transaction, TxId};
 use bytes::Bytes;
 use std::sync::Arc;
@@ -470,6 +470,34 @@ messages! {
 
     /// Asks the receiver to announce published messages instead of sending them.
     Prune = 0x55 { name: "prune", max_payload: 0, priority: Normal, unrequested: Never, request: false }
+
+    /// Asks the receiver to dial the sender, at the IP address of this connection.
+    CheckAddress {
+        /// The port to dial.
+        port: u16,
+    } = 0x60 { name: "check-address", max_payload: 2, priority: Normal, unrequested: Always, request: false }
+
+    /// Answers a [`CheckAddress`](Message::CheckAddress).
+    AddressChecked {
+        /// The IP address at which the sender sees the receiver, in the form of a [`PeerAddress`].
+        ip: [u8; 16],
+        /// The port at which the sender has reached the receiver, or else the one that this connection comes from.
+        port: u16,
+        /// Whether the sender has reached the receiver.
+        reachable: bool,
+    } = 0x61 { name: "address-checked", max_payload: 19, priority: Normal, unrequested: Always, request: false }
+
+    /// Asks the receiver to introduce the sender to another peer behind a router.
+    GetIntroduction {
+        /// Nodes that the sender does not want, at most [`MAX_IDS`](super::limits::MAX_IDS).
+        except: Vec<NodeId>,
+    } = 0x62 { name: "get-introduction", max_payload: 33 * KIB, priority: Normal, unrequested: Always, request: false }
+
+    /// Begins an attempt at hole punching. The other node gets one too.
+    Introduce {
+        /// The other node.
+        introduction: Introduction,
+    } = 0x63 { name: "introduce", max_payload: 54, priority: Critical, unrequested: Always, request: false }
 
     /// The last message before the sender closes a connection that has no error.
     Goodbye {

@@ -12,7 +12,8 @@ mod frame;
 pub mod limits;
 mod message;
 
-pub use address::{NodeRecord, PeerAddress, mapped};
+pub(crate) use address::unmapped;
+pub use address::{Introduction, NodeRecord, PeerAddress, mapped};
 pub use capabilities::Capabilities;
 pub use codec::{DecodeError, WireError, append, block_payload, decode, encode, encoded_len};
 #[cfg(feature = "tcp")]

@@ -9,6 +9,7 @@ mod examples;
 mod memory;
 mod plots;
 mod protocol;
+mod quic;
 mod simulation;
 mod sockets;
 mod stale_blocks;

@@ -56,7 +56,7 @@ fn peers(log: &[LoggedEvent]) -> usize {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_synchronize_over_each_transport() {
-    for transport in Transport::ALL {
+    for &transport in Transport::VARIANTS {
         let lab = Lab::new();
         let (first, one) = start(&lab, 1, transport, &[], true).await;
         let (second, two) = start(&lab, 2, transport, &[address(&first)], false).await;
@@ -78,7 +78,7 @@ async fn nodes_synchronize_over_each_transport() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_synchronize_over_a_websocket() {
-    for transport in Transport::ALL {
+    for transport in Transport::OVER_TCP {
         let lab = Lab::new();
         let (first, one) = start(&lab, 1, transport, &[], true).await;
         one.reaches_height(3).await;
@@ -94,8 +94,8 @@ async fn nodes_synchronize_over_a_websocket() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn different_transports_are_reported_by_both_nodes() {
-    for listens in Transport::ALL {
-        for dials in Transport::ALL.into_iter().filter(|dials| *dials != listens) {
+    for &listens in Transport::VARIANTS {
+        for dials in Transport::VARIANTS.iter().copied().filter(|dials| *dials != listens) {
             let lab = Lab::new();
             let (listener, listener_events) = start(&lab, 1, listens, &[], false).await;
             let (dialer, dialer_events) = start(&lab, 2, dials, &[address(&listener)], false).await;
@@ -142,7 +142,7 @@ async fn first_answer(node: SocketAddr) -> Vec<u8> {
 
 #[tokio::test]
 async fn full_node_refuses_connections_before_any_cryptography() {
-    for transport in Transport::ALL {
+    for transport in Transport::OVER_TCP {
         let lab = Lab::new();
         let full = start_with_admission(&lab, transport, Admission { full: true, ..Admission::default() }).await;
         // It accepts some, to name other nodes to them.

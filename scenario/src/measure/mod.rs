@@ -18,6 +18,7 @@ mod series;
 mod statistics;
 mod tallies;
 mod tip_status;
+mod traversal;
 
 pub use block_history::{Arrival, Block, BlockHistory, Branch, TreeRow};
 pub use checker::ExpectationChecker;
@@ -32,3 +33,4 @@ pub(crate) use statistics::student_t;
 pub use statistics::{Sample, may_be_chance, may_be_chance_in_pairs};
 pub use tallies::{RoundTrips, Tallies};
 pub use tip_status::TipStatus;
+pub use traversal::Traversal;

@@ -7,6 +7,7 @@ use super::payments::{DoubleSpends, FeeWaits};
 use super::propagation::Propagation;
 use super::series::{ChartPoint, Charts, Series, Spread};
 use super::tallies::{RoundTrips, Tallies};
+use super::traversal::Traversal;
 use crate::preset::{Moment, Plan};
 use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
 use rumormill_node::chain::{BlockId, NodeId, PoolError};
@@ -124,6 +125,8 @@ pub struct RunFacts {
     pub block_history: BlockHistory,
     pub double_spends: DoubleSpends,
     pub fee_waits: FeeWaits,
+    /// Only in a run with routers.
+    pub traversal: Option<Traversal>,
     /// The scenes that the run has reached, with the values of their notes. Known at its end.
     pub story: Vec<Moment>,
     /// Known at the end of the run.
@@ -143,6 +146,7 @@ impl RunFacts {
             published: Propagation::new(regions()),
             tallies: Arc::new(Tallies::new(plan.count)),
             fee_waits: plan.traffic.own_fees().map(FeeWaits::new).unwrap_or_default(),
+            traversal: plan.has_routers.then(Traversal::default),
             block_history: BlockHistory::new(plan.keeps_tree, plan.keeps_arrivals),
             ..Self::default()
         }
@@ -212,6 +216,7 @@ impl RunFacts {
         }
         self.miners.restart();
         self.fee_waits.restart();
+        self.traversal.iter_mut().for_each(Traversal::restart);
         self.double_spends = DoubleSpends::default();
         self.series.restart();
         self.planned_transfers = PlannedTransfers::default();
@@ -301,6 +306,7 @@ impl RunFacts {
             *self.event_counts.entry(event.event.name()).or_default() += 1;
         }
         let index = event.node;
+        self.traversal.iter_mut().for_each(|traversal| traversal.on_event(index, &event.event));
         let is_honest = self.is_honest(index);
         let Some(node) = self.nodes.get_mut(index as usize) else { return Traffic::default() };
         let mut traffic = Traffic::default();
@@ -427,6 +433,7 @@ impl RunFacts {
     }
 
     pub(super) fn set_down(&mut self, node: u32) {
+        self.traversal.iter_mut().for_each(|traversal| traversal.on_node_down(node));
         if let Some(node) = self.nodes.get_mut(node as usize) {
             node.is_running = false;
             node.is_expected = false;

@@ -22,6 +22,7 @@ built_in! {
     "late-joiner": "A new node downloads 20,000 blocks from all of its peers.",
     "spam": "A node floods its peers, loses its reputation, and is banned.",
     "eclipse": "Nine colluding nodes try to surround the honest ones.",
+    "behind-routers": "The public nodes fail, and hole punching holds the network together.",
     "tristream": "Slow, medium and fast blocks share one chain.",
     "hello": "One node mines, and its blocks pass along a line of three.",
     "ring-8": "Eight real nodes mine and pay each other in a ring.",

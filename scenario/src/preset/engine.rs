@@ -1,4 +1,4 @@
-//! The engine of a run: the simulation, or sockets.
+//! The engine of a run: the simulation, or sockets with their transport.
 
 use crate::limits::{MAX_NODES, MAX_SIMULATED_NODES};
 use schemars::JsonSchema;
@@ -23,6 +23,30 @@ impl EngineKind {
         match self {
             Self::Simulation => (MAX_SIMULATED_NODES, "all nodes share the memory of one process"),
             Self::Sockets => (MAX_NODES, "each node has its own sockets and tasks; engine = \"simulation\" runs more"),
+        }
+    }
+}
+
+/// The transport of nodes on sockets.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
+#[serde(rename_all = "kebab-case")]
+pub enum TransportKind {
+    #[default]
+    Noise,
+    Tls,
+    Quic,
+    Plain,
+}
+
+#[cfg(feature = "tcp")]
+impl From<TransportKind> for rumormill_node::net::Transport {
+    fn from(kind: TransportKind) -> Self {
+        match kind {
+            TransportKind::Noise => Self::Noise,
+            TransportKind::Tls => Self::Tls,
+            TransportKind::Quic => Self::Quic,
+            TransportKind::Plain => Self::Plain,
         }
     }
 }

@@ -51,4 +51,10 @@ pub enum Figure {
     Deliveries,
     /// Messages whose content the receiver knew already.
     Duplicates,
+    /// The share of the nodes that can be dialed, in a run with routers.
+    ReachableShare,
+    /// Attempts at hole punching.
+    PunchAttempts,
+    /// The share of them that succeeded.
+    PunchRate,
 }

@@ -7,7 +7,8 @@ use super::timeline::TimelineItem;
 use super::traffic::TrafficRate;
 use super::tuning::{self, SyncMode, Tuning};
 use super::{
-    Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, Scene, TimedFault, TimelineEntry, Trigger,
+    Adversaries, AttackKind, EngineKind, Fault, Moment, NodeRole, Profile, RandomFault, Scene, TimedFault, TimelineEntry,
+    TransportKind, Trigger,
 };
 use crate::limits::*;
 use crate::topology::{AdditionalLinks, Topology, TopologyTable};
@@ -19,6 +20,7 @@ use rumormill_node::chain::SealKind;
 use rumormill_node::chain::limits::{MAX_BLOCK_BYTES, MAX_STREAMS};
 use rumormill_node::link::{LinkConditions, MILLION};
 use rumormill_node::proto;
+use rumormill_node::sim::Router;
 use rumormill_node::util::derived_seed;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -51,6 +53,9 @@ pub struct Preset {
     /// What runs the nodes.
     #[serde(default)]
     pub engine: EngineKind,
+    /// How nodes on sockets secure their connections: "noise", "tls", "quic" or "plain". The simulation has no encryption.
+    #[serde(default)]
+    pub transport: TransportKind,
     /// Length of the run. Default: until it is stopped.
     #[serde(default)]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
@@ -136,8 +141,18 @@ pub struct Nodes {
 impl Nodes {
     /// Whether any node connects to peers beyond the links of the topology.
     pub fn seek_peers(&self) -> bool {
-        let settings = std::iter::once(&self.settings).chain(self.groups.iter().map(|group| &group.settings));
-        settings.into_iter().any(|settings| settings.peer_exchange == Some(true) || settings.kademlia == Some(true))
+        self.all_settings().any(|settings| settings.peer_exchange == Some(true) || settings.kademlia == Some(true))
+            // Also without hole punching, so that the setting changes nothing else about a run.
+            || self.have_routers()
+    }
+
+    /// Whether any node is behind a router.
+    pub fn have_routers(&self) -> bool {
+        self.all_settings().any(|settings| settings.router().is_some())
+    }
+
+    fn all_settings(&self) -> impl Iterator<Item = &Settings> {
+        std::iter::once(&self.settings).chain(self.groups.iter().map(|group| &group.settings))
     }
 
     /// The `hash_power` of all groups, in parts per million, and the number of miners without one.
@@ -207,6 +222,31 @@ pub struct Settings {
     /// Whether a node sends long messages to several peers at a time ("shared"), or one after the other ("sequential"). Only in
     /// simulation; default: shared.
     pub uploads: Option<Uploads>,
+    /// The router before each of these nodes, which lets no dial in: one that keeps ports ("home"), one with a random port for each
+    /// connection ("strict"), or "none". Only in simulation; default: none.
+    pub nat: Option<Nat>,
+    /// Nodes behind routers connect to each other by hole punching, and other nodes introduce them. Default: true.
+    pub hole_punching: Option<bool>,
+}
+
+impl Settings {
+    /// The router before these nodes, if they have one.
+    pub fn router(&self) -> Option<Router> {
+        match self.nat? {
+            Nat::None => None,
+            Nat::Home => Some(Router::Home),
+            Nat::Strict => Some(Router::Strict),
+        }
+    }
+}
+
+/// Network address translation between a node and the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Nat {
+    None,
+    Home,
+    Strict,
 }
 
 /// How a node uses its bandwidth for several peers.
@@ -520,6 +560,8 @@ impl Preset {
             bandwidth: own.bandwidth.or_else(|| self.topology.file()?.node(node)?.upload).or(all.bandwidth),
             download: own.download.or_else(|| self.topology.file()?.node(node)?.download).or(all.download),
             uploads: own.uploads.or(all.uploads),
+            nat: own.nat.or(all.nat),
+            hole_punching: own.hole_punching.or(all.hole_punching),
         }
     }
 
@@ -553,9 +595,10 @@ impl Preset {
     /// Why this preset cannot run on `engine`, if it cannot.
     pub fn rejected_by(&self, engine: EngineKind) -> Option<String> {
         let spread = |settings: &Settings| settings.networks.is_some();
-        if engine == EngineKind::Sockets
-            && (spread(&self.nodes.settings) || self.nodes.groups.iter().any(|group| spread(&group.settings)))
-        {
+        if engine == EngineKind::Sockets && self.nodes.have_routers() {
+            return Some(format!("{} puts nodes behind routers (`nat`), which only the simulation has", self.name));
+        }
+        if engine == EngineKind::Sockets && self.nodes.all_settings().any(spread) {
             return Some(format!(
                 "{} spreads its nodes over several networks, which only the simulation has: on sockets all nodes are on loopback",
                 self.name
@@ -567,9 +610,7 @@ impl Preset {
         let is_simulated = |settings: &Settings| {
             settings.uploads == Some(Uploads::Sequential) || settings.download.is_some_and(|rate| rate != UNLIMITED)
         };
-        if engine == EngineKind::Sockets
-            && (is_simulated(&self.nodes.settings) || self.nodes.groups.iter().any(|group| is_simulated(&group.settings)))
-        {
+        if engine == EngineKind::Sockets && self.nodes.all_settings().any(is_simulated) {
             return Some(format!("{} sets `uploads` or `download`, which only the simulation has", self.name));
         }
         let (name, count, engine, (most, reason)) = (&self.name, self.nodes.count, engine.into_str(), engine.max_nodes());

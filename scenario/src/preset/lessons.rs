@@ -36,6 +36,7 @@ pub const ALL: &[Page] = &pages! {
     "9-selfish-mining" "2x" [ChainGrowth, AdversaryShare, StaleRate],
     "10-eclipse" "20x" [ChainGrowth, LowestHeight],
     "11-double-spend" "4x" [DoubleSpendAttempts, DoubleSpends, DoubleSpendRate],
+    "12-routers" "4x" [ChainGrowth, StaleBlocks, ReorgDepth, PunchAttempts],
 };
 
 /// The first ten lessons.

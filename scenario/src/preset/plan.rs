@@ -55,6 +55,8 @@ pub struct Plan {
     pub keeps_tree: bool,
     /// Keep when each node got each block, for [`Report::write_arrivals`](crate::report::Report::write_arrivals).
     pub keeps_arrivals: bool,
+    /// Whether any node is behind a router.
+    pub has_routers: bool,
 }
 
 /// Shortest default duration of a run.
@@ -110,6 +112,7 @@ impl Plan {
             regions: preset.topology.regions().iter().map(|region| region.name.clone()).collect(),
             keeps_tree: false,
             keeps_arrivals: false,
+            has_routers: preset.nodes.have_routers(),
         }
     }
 

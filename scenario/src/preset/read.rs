@@ -178,6 +178,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         timeline.extend(entries.into_iter().map(|(entry, _)| entry));
         timeline.sort_by_key(|entry| entry.at);
         story.sort_by_key(|moment| moment.at);
+        let transport = self.read("transport").unwrap_or_default();
         let preset = Preset {
             name: name.to_owned(),
             changes: Vec::new(),
@@ -188,6 +189,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             speed,
             seed: seed?,
             engine: self.engine,
+            transport,
             duration: self.duration,
             measure_from,
             nodes: nodes?,

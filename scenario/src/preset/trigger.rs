@@ -19,7 +19,7 @@ pub struct Trigger {
     /// For `when` about a payment: the nodes that pay.
     #[serde(default)]
     pub payers: Selection,
-    /// The height, or the number of blocks, confirmations or points, that `when` needs.
+    /// The height, or the number of blocks, confirmations, points or links, that `when` needs.
     #[serde(default = "one")]
     pub at_least: u64,
     /// The `name` of an earlier entry. Only what happens after that one counts. Default: all since the start of the run.
@@ -86,6 +86,8 @@ pub enum When {
     DoubleSpend,
     /// One of the nodes gives a double spend up.
     GaveUp,
+    /// Hole punching has made this many links that are still open.
+    Punched,
 }
 
 impl When {
@@ -93,7 +95,7 @@ impl When {
     pub(crate) fn variables(self) -> &'static [Variable] {
         use Variable::*;
         match self {
-            Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed => &[],
+            Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed | Self::Punched => &[],
             Self::Fork => &[Fork, Branches],
             Self::Lead => &[Node, Lead],
             Self::Reorg => &[Node, Fork, Depth],
@@ -122,6 +124,8 @@ pub(crate) enum Variable {
     Successes,
     HighFeeWait,
     LowFeeWait,
+    Reachable,
+    Punched,
     // These depend on what the entry has waited for.
     Node,
     Peer,

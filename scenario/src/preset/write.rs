@@ -340,7 +340,7 @@ mod tests {
     prop_compose! {
         fn settings()(max_inbound in option::of(0_u32..1_000), max_outbound in option::of(0_u32..1_000), peer_exchange: Option<bool>, kademlia: Option<bool>, public: Option<bool>, networks in option::of(1_u32..1_000), bandwidth in option::of(32_000_u64..1_000_000)) -> Settings {
             let profile = public.map(|public| if public { NetworkProfile::Public } else { NetworkProfile::Lab });
-            Settings { max_inbound, max_outbound, peer_exchange, kademlia, profile, networks, sync: bandwidth.map(|_| SyncMode::Full), bandwidth, download: bandwidth.map(|rate| rate * 2), uploads: bandwidth.map(|_| Uploads::Sequential) }
+            Settings { max_inbound, max_outbound, peer_exchange, kademlia, profile, networks, sync: bandwidth.map(|_| SyncMode::Full), bandwidth, download: bandwidth.map(|rate| rate * 2), uploads: bandwidth.map(|_| Uploads::Sequential), nat: networks.map(|_| crate::preset::Nat::Home), hole_punching: kademlia }
         }
     }
 
@@ -406,6 +406,7 @@ mod tests {
                 title,
                 about,
                 seed,
+                transport: if simulated { crate::preset::TransportKind::Noise } else { crate::preset::TransportKind::Quic },
                 engine: if simulated { EngineKind::Simulation } else { EngineKind::Sockets },
                 duration: Some(Duration::from_millis(RUN)),
                 measure_from,

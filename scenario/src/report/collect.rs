@@ -2,7 +2,8 @@
 
 use super::{
     ArrivalTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes,
-    MessageTotals, MinerTotals, PropagationTimes, Report, RoundTripTimes, RunReport, VerdictCounts, WaitingTimes, load_limits,
+    MessageTotals, MinerTotals, PropagationTimes, Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
+    WaitingTimes, load_limits,
 };
 use crate::measure::{DoubleSpends, FeeBand, FeeWaits, Histogram, Outcome, PastFault, Propagation, RunFacts};
 use crate::preset::{Moment, Plan, Preset};
@@ -89,6 +90,12 @@ fn figures(facts: &RunFacts) -> Figures {
         memory_bytes: Some(facts.memory),
         double_spend: (attempts > 0).then(|| DoubleSpendTotals { attempts, successes, rate: facts.double_spends.rate() }),
         wait: (!facts.fee_waits.bands.is_empty()).then(|| waiting_times(&facts.fee_waits)),
+        nat: facts.traversal.as_ref().map(|traversal| TraversalTotals {
+            reachable_share: traversal.reachable_share(),
+            punch_attempts: traversal.attempts,
+            punch_successes: traversal.successes,
+            punch_rate: traversal.success_rate(),
+        }),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
     }
 }

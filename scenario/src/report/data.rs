@@ -129,6 +129,9 @@ pub struct Figures {
     /// Only if the preset sets the fees of its traffic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait: Option<WaitingTimes>,
+    /// Only if a node is behind a router.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub nat: Option<TraversalTotals>,
     /// The number of events of each kind that occurred.
     pub events: BTreeMap<String, u64>,
 }
@@ -144,6 +147,9 @@ impl Figures {
             Figure::DoubleSpends => Some(self.double_spend?.successes),
             Figure::HighFeeWait => self.wait.as_ref()?.high_fee_us,
             Figure::LowFeeWait => self.wait.as_ref()?.low_fee_us,
+            Figure::ReachableShare => return self.nat?.reachable_share,
+            Figure::PunchRate => return self.nat?.punch_rate,
+            Figure::PunchAttempts => Some(self.nat?.punch_attempts),
             Figure::Blocks => self.blocks.count,
             Figure::ChainGrowth => self.chain_growth,
             Figure::StaleBlocks => self.stale,
@@ -182,6 +188,16 @@ pub struct PropagationTimes {
     pub worst_us: Option<u64>,
     /// The median number of hops to the most distant node.
     pub hops: Option<u8>,
+}
+
+/// Which nodes can be dialed, and the attempts at hole punching.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct TraversalTotals {
+    /// The share of the nodes that a peer has dialed.
+    pub reachable_share: Option<f64>,
+    pub punch_attempts: u64,
+    pub punch_successes: u64,
+    pub punch_rate: Option<f64>,
 }
 
 /// Attempts to spend coins twice.

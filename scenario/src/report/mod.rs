@@ -23,7 +23,7 @@ pub use arrivals_csv::ARRIVAL_COLUMNS;
 pub use collect::preset_hash;
 pub use data::{
     ArrivalTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes, MessageTotals,
-    MinerTotals, PropagationTimes, RankedMember, RoundTripTimes, RunReport, VerdictCounts, WaitingTimes,
+    MinerTotals, PropagationTimes, RankedMember, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts, WaitingTimes,
 };
 pub use dot::to_dot;
 pub(crate) use html::html_page;

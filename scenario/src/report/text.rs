@@ -64,6 +64,14 @@ impl Report<'_> {
         if let DoubleSpends { attempts: attempts @ 1.., successes, .. } = self.facts.double_spends {
             let _ = writeln!(text, "double spends: {successes} of {} succeeded", format::plural(attempts, "attempt", "attempts"));
         }
+        if let Some(traversal) = &self.facts.traversal {
+            let reachable = traversal.reachable_share().unwrap_or_default() * 100.0;
+            let (successes, attempts) = (traversal.successes, format::plural(traversal.attempts, "attempt", "attempts"));
+            let _ = writeln!(
+                text,
+                "routers: {reachable:.0}% of the nodes are reachable; hole punching: {successes} of {attempts} succeeded"
+            );
+        }
         if self.facts.published.created > 0 {
             let _ = writeln!(text, "published messages: {}", format_propagation(&self.facts.published));
         }

@@ -9,7 +9,7 @@ use crate::topology::components;
 use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
 use rumormill_node::chain::{AccountId, Block, ChainSpec, KeyPair, Ledger, MiningJob, Need, NodeId, Snapshot, Stream};
 use rumormill_node::link::MILLION;
-use rumormill_node::proto::{BehaviorWrapper, Config, Discovery, Mining, ProtocolFactories, Relay, Timing};
+use rumormill_node::proto::{BehaviorWrapper, Config, Discovery, Mining, NatTraversal, ProtocolFactories, Relay, Timing};
 use rumormill_node::store::{Batch, MemoryStore, Store, StoreError};
 use rumormill_node::util::derived_seed;
 use sha2::{Digest, Sha256};
@@ -292,6 +292,11 @@ impl NodeFactory {
             preferred_miners: self.preferred_miners.get(&node).map(Arc::clone).unwrap_or_default(),
             // Without discovery, nodes connect only along the topology's links.
             discovery: Discovery { exchange, kademlia, ..Discovery::FIXED },
+            traversal: match (self.preset.nodes.have_routers(), settings.hole_punching) {
+                (false, _) => NatTraversal::Off,
+                (true, Some(false)) => NatTraversal::Checks,
+                (true, _) => NatTraversal::Punching,
+            },
             ..defaults
         };
         let mut tuning = self.preset.tuning();

@@ -26,6 +26,14 @@ pub(super) fn update(view: &mut NodeView, at: Duration, event: &Event) {
             let next_attempt = Some(at.saturating_add(*retry_in));
             note_attempt(absent, AbsentPeer { next_attempt, ..dialed(address, Absence::Refused(reason.to_string())) });
         }
+        Event::PunchFailed { peer, address, reason, pause, .. } => {
+            let (id, next_attempt) = (Some(peer.to_string()), pause.map(|pause| at.saturating_add(pause)));
+            absent.retain(|known| known.id != id);
+            insert(
+                absent,
+                AbsentPeer { id, next_attempt, ..dialed(address, Absence::Refused(format!("hole punching failed: {reason}"))) },
+            );
+        }
         Event::NewPeer { peer, address, .. } => {
             let (id, address) = (Some(peer.to_string()), address.to_string());
             absent.retain(|known| known.id != id && known.address != address);

@@ -52,6 +52,7 @@ impl RunState {
                 }
             }
             Event::Listening { address } => view.node.address = address.to_string(),
+            Event::Reachability { reachability } => view.node.reachability = *reachability,
             Event::MiningChanged { tries_per_second } => {
                 view.node.mining = tries_per_second.map(|tries| Mining { tries_per_second: tries, ..Mining::default() });
             }
@@ -243,7 +244,8 @@ impl RunState {
                     Direction::Inbound if peer.node.is_none() => vec![peer.name.clone(), name.clone()],
                     Direction::Inbound => return,
                 };
-                self.relays.add_note(at, RelayKind::Connect, path, peer.agent.clone());
+                let note = if peer.is_punched { "by hole punching".to_owned() } else { peer.agent.clone() };
+                self.relays.add_note(at, RelayKind::Connect, path, note);
                 // The node reports its address book only every ten seconds, but it has reached the addresses that it dialed.
                 let peers = view.connections.list.iter().map(|connection| &connection.peer);
                 let reached = peers.filter(|peer| peer.is_ready && peer.direction == Direction::Outbound).count();
@@ -266,6 +268,9 @@ impl RunState {
                 if is_first && peer.is_ready {
                     self.relays.add_note(at, RelayKind::Disconnect, path, reason.to_string());
                 }
+            }
+            Event::Punched { connection, .. } => {
+                view.connections.get_mut(*connection).into_iter().for_each(|connection| connection.peer.is_punched = true);
             }
             Event::Connecting { .. } => view.node.known_addresses = view.node.known_addresses.max(1),
             Event::Health { scores } => {

@@ -76,6 +76,7 @@ impl CurrentEvents {
                         return self.add_payment(node, *id, is_rare, line);
                     }
                     Event::Connected { connection, .. }
+                    | Event::Punched { connection, .. }
                     | Event::NewPeer { connection, .. }
                     | Event::RoundTrip { connection, .. }
                     | Event::PeerHeight { connection, .. }
@@ -86,6 +87,7 @@ impl CurrentEvents {
                     Event::AddressBanned { address, .. } => Subject::Address(*address),
                     Event::StoredBlocks { .. }
                     | Event::Listening { .. }
+                    | Event::Reachability { .. }
                     | Event::Health { .. }
                     | Event::Connectivity { .. }
                     | Event::TipChanged { .. }

@@ -24,7 +24,8 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
     Some(match event {
         Event::Started { .. } | Event::Stopped | Event::Statistics { .. } => (Info, "node"),
         Event::Warning { .. } => (Warn, "node"),
-        Event::Listening { .. } | Event::Mapped { .. } => (Info, "net"),
+        Event::Listening { .. } | Event::Mapped { .. } | Event::Reachability { .. } | Event::Punched { .. } => (Info, "net"),
+        Event::PunchFailed { pause, .. } => (if pause.is_some() { Warn } else { Info }, "net"),
         Event::Unmapped { .. } | Event::DialFailed { .. } => (Warn, "net"),
         Event::Connecting { .. } => (Debug, "net"),
         // An inbound connection is reported as a new peer, or with the reason for its end. Queries are not.
@@ -88,6 +89,14 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::Listening { address } => format!("listening on {address}"),
         Event::Mapped { address } => format!("reachable from outside at {address}"),
         Event::Unmapped { address } => format!("no longer reachable from outside at {address}"),
+        Event::Reachability { reachability } => reachability.to_string(),
+        Event::Punched { peer, via, .. } => {
+            format!("hole punching to {} succeeded, with the help of {}", names.peer(peer), names.peer(via))
+        }
+        Event::PunchFailed { peer, address, reason, pause, .. } => {
+            let pause = pause.map_or_else(String::new, |pause| format!("; trying again in {}", duration(pause)));
+            format!("hole punching to {} ({address}) failed: {reason}{pause}", names.peer(peer))
+        }
         Event::Connecting { address } => format!("connecting to {address}"),
         Event::DialFailed { address, reason, retry_in } => {
             format!("cannot connect to {address}: {reason}; trying again in {}", duration(*retry_in))

@@ -76,6 +76,15 @@ pub struct NodeStatus {
     pub agent: String,
     /// The address that it listens on.
     pub address: String,
+    /// Whether others can dial it: `reachable`, `behind-router` or `unknown`.
+    #[serde(default)]
+    pub reachability: Option<String>,
+    /// Where a peer has dialed it, or behind a router, where a peer sees its connection come from.
+    #[serde(default)]
+    pub external_address: Option<String>,
+    /// Connected peers that it has reached by hole punching.
+    #[serde(default)]
+    pub punched_peers: usize,
     /// `starting`, `ok`, `syncing`, `lagging` or `down`.
     pub state: String,
     /// Whether nothing is wrong with the node or the network around it.
@@ -171,6 +180,9 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
         id: node.id.clone(),
         agent: concat!("rumormill/", env!("CARGO_PKG_VERSION")).to_owned(),
         address: node.address.clone(),
+        reachability: Some(node.reachability.name().to_owned()),
+        external_address: node.reachability.address().map(|address| address.to_string()),
+        punched_peers: node.peers.iter().filter(|peer| peer.is_ready && peer.is_punched).count(),
         state: state.to_owned(),
         healthy: severity.is_none_or(|severity| severity < Severity::Warning),
         health,

@@ -50,7 +50,7 @@ pub fn text(snapshot: &Snapshot) -> String {
         text.add("process_resident_memory_bytes", "Resident memory of the process.", [(Vec::new(), bytes as f64)]);
     }
 
-    let nodes: [Metric<Node, f64>; 18] = [
+    let nodes: [Metric<Node, f64>; 19] = [
         ("rumormill_up", "Whether the node runs.", |node| f64::from(u8::from(node.is_running()))),
         ("rumormill_block_height", "Height of the tip.", |node| node.height as f64),
         ("rumormill_chain_stalled", "Whether there was no new block for much longer than the block time.", |node| {
@@ -67,6 +67,9 @@ pub fn text(snapshot: &Snapshot) -> String {
         ("rumormill_bans", "Banned peers and IP addresses.", |node| node.bans.len() as f64),
         ("rumormill_unstored_blocks", "Blocks that wait because they cannot be stored.", |node| node.unstored_blocks as f64),
         ("rumormill_warnings_total", "Warnings in the log.", |node| node.warning_count as f64),
+        ("rumormill_punched_peers", "Connected peers that were reached by hole punching.", |node| {
+            node.peers.iter().filter(|peer| peer.is_ready && peer.is_punched).count() as f64
+        }),
         ("rumormill_peers_limit", "Limit of connections with peers.", |node| f64::from(node.max_peers)),
         ("rumormill_mining_hashes_per_second", "Speed of the miner; 0 if the node does not mine.", |node| {
             node.mining.map_or(0.0, |mining| mining.tries_per_second as f64)
@@ -91,6 +94,12 @@ pub fn text(snapshot: &Snapshot) -> String {
         })
     });
     text.add("rumormill_peers", "Connected peers.", peers);
+    let reachability = snapshot.nodes.iter().flat_map(|node| {
+        ["reachable", "behind-router", "unknown"].map(|state| {
+            (vec![("node", node.stable_name()), ("state", state)], f64::from(u8::from(node.reachability.name() == state)))
+        })
+    });
+    text.add("rumormill_reachability", "Whether others can dial the node: 1 for the state that it is in.", reachability);
     let failures = snapshot
         .nodes
         .iter()

@@ -103,6 +103,7 @@ impl Scenario {
             about: "Generated from a seed: the honest nodes agree in the end.".to_owned(),
             seed: self.seed,
             engine: EngineKind::Simulation,
+            transport: Default::default(),
             duration: Some(end),
             measure_from: None,
             nodes: Nodes {

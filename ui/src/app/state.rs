@@ -340,6 +340,12 @@ impl RenderContext<'_> {
         }
     }
 
+    /// The symbol of a node in the topology, which also shows who is behind a router.
+    pub fn topology_symbol(&self, node: &Node) -> (&'static str, Style) {
+        let (symbol, _, style) = self.node_state(node);
+        (if symbol == self.glyphs.ok && node.reachability.is_behind_router() { self.glyphs.router } else { symbol }, style)
+    }
+
     pub fn node_state<'a>(&self, node: &'a Node) -> (&'static str, &'a str, Style) {
         self.describe(self.condition(node))
     }

@@ -131,10 +131,7 @@ fn cell(ctx: &RenderContext<'_>, node: &Node, content: CellContent) -> (&'static
                 (Some(false), ..) => (ctx.glyphs.separator, theme.label),
                 (_, _, Condition::Branch(branch)) => theme.branch(branch),
                 (_, Some(hops), Condition::State(NodeState::Ok)) => wave(ctx, hops),
-                (.., condition) => {
-                    let (symbol, _, style) = ctx.describe(condition);
-                    (symbol, style)
-                }
+                _ => ctx.topology_symbol(node),
             }
         }
         CellContent::Lag if node.lag == 0 => (ctx.glyphs.ok, theme.ok),

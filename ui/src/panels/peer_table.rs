@@ -52,6 +52,7 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
         let (symbol, word, state_style) = match adversary {
             _ if !peer.is_ready => (glyphs.syncing, "handshake", theme.busy),
             Some(behavior) => (glyphs.adversary, behavior, theme.bad),
+            None if peer.is_punched => (glyphs.router, "punched", theme.ok),
             None => (glyphs.ok, "ready", theme.ok),
         };
         let reputation_style = peer_details::reputation_style(theme, peer.reputation);

@@ -25,6 +25,7 @@ pub(crate) const WORDS: &[(&str, &str)] = &[
     ("ban", "A node refuses a peer that broke the rules"),
     ("adversary", "A node that breaks the rules on purpose"),
     ("eclipse", "All peers of a node belong to one attacker, who hides blocks from it"),
+    ("punched", "Two nodes behind routers connected by dialing each other at once"),
     ("hops", "How many nodes a message has passed"),
     ("adv", "Peers of the node that break the rules on purpose"),
     ("in/s", "Bytes that a node receives in a second"),

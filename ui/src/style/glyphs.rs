@@ -27,6 +27,8 @@ pub(crate) struct Glyphs {
     pub paused: &'static str,
     pub adversary: &'static str,
     pub external_peer: &'static str,
+    /// A node behind a router.
+    pub router: &'static str,
     pub notice: &'static str,
     pub ellipsis: &'static str,
     pub arrow: &'static str,
@@ -60,6 +62,7 @@ impl Glyphs {
             paused: set.choose("‖", "="),
             adversary: set.choose("◆", "!"),
             external_peer: set.choose("○", "@"),
+            router: set.choose("⌂", "h"),
             notice: set.choose("◦", "-"),
             ellipsis: set.choose("…", "~"),
             arrow: set.choose("→", ">"),

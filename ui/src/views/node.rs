@@ -15,7 +15,7 @@ use crate::widgets::layout::{self, Size};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{self, NodeState, SyncPhase};
+use rumormill_scenario::state::model::{self, NodeState, Reachability, SyncPhase};
 use rumormill_scenario::values::format::{self, short_id};
 use std::time::Duration;
 
@@ -210,6 +210,17 @@ fn draw_identity(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         // In a simulation, no one can dial it.
         if !node.address.is_empty() {
             writer.skip(3).put("dial ", theme.label).put(&node.address, theme.accent);
+        }
+        let (reachability, style) = match node.reachability {
+            Reachability::Reachable { address } if address.to_string() == node.address => ("reachable".to_owned(), theme.ok),
+            Reachability::Reachable { .. } => (node.reachability.to_string(), theme.ok),
+            Reachability::BehindRouter { .. } => ("behind a router".to_owned(), theme.warn),
+            Reachability::Unknown => ("reachability unknown".to_owned(), theme.label),
+        };
+        // The nodes of a cluster test it only if some are behind routers.
+        let is_tested = snapshot.is_single() || node.reachability != Reachability::Unknown;
+        if is_tested && writer.room() > position.len() + reachability.len() + 4 {
+            writer.skip(2).put(&reachability, style);
         }
         if !node.id.is_empty() && writer.room() > position.len() + ID_COLUMNS {
             writer.skip(3).put("id ", theme.label).put(short_id(&node.id), theme.text);

@@ -55,6 +55,11 @@ pub trait Socket: AsyncRead + AsyncWrite + Unpin {
     /// Makes the system reset the connection once the peer has accepted no data for this long. Otherwise it tries for some
     /// minutes.
     fn set_send_timeout(&self, _: Duration) {}
+
+    /// Ends the connection as a changed record does, if the stream is encrypted below the records. Returns whether it did.
+    fn corrupt(&self) -> bool {
+        false
+    }
 }
 
 impl Socket for TcpStream {
@@ -101,6 +106,9 @@ impl From<io::Error> for DisconnectReason {
         match error.kind() {
             io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionAborted => {
                 Self::ConnectionReset
+            }
+            io::ErrorKind::InvalidData if error.get_ref().is_some_and(|inner| inner.is::<SecureError>()) => {
+                Self::Encryption(error.to_string())
             }
             _ => Self::Network(error.to_string()),
         }

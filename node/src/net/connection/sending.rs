@@ -121,7 +121,10 @@ impl<S: Socket> Task<S> {
             }
             self.conn.channel.seal(&self.staging, &mut self.outgoing)?;
         }
-        if corrupted && let Some(byte) = self.outgoing.get_mut(self.conn.channel.header()) {
+        if corrupted
+            && !self.conn.socket.corrupt()
+            && let Some(byte) = self.outgoing.get_mut(self.conn.channel.header())
+        {
             // One bit of the content, as if no checksum had caught it.
             *byte ^= 1;
         }

@@ -6,6 +6,7 @@ mod shutdown;
 mod tasks;
 
 use super::StopError;
+use super::carrier::{Acceptor, Carrier};
 use super::clock::Clock;
 use super::connection_handle::ConnectionHandle;
 use super::dns::DnsResolver;
@@ -18,14 +19,14 @@ use super::node::RequestError;
 use super::node::{EventPublisher, Subscriber};
 use super::pause_control::{PauseControl, RunMode};
 use super::port_mapping::MappingRequest;
-use super::secure::{Credentials, Transport};
+use super::secure::Transport;
 use super::store_thread::{StoreRequest, StoreThread};
 use super::workers::Workers;
 use crate::chain::{Block, BlockId, ChainId, TxId};
 use crate::link::Packets;
 use crate::proto::{
-    CloseReason, Command, ConnectionId, Direction, DisconnectReason, Event, Failure, Input, NodeBehavior, OutboxStats, Output,
-    Priority, State, Time, Timing, shortened,
+    CloseReason, Command, ConnectionId, DisconnectReason, Event, Failure, Input, NodeBehavior, OutboxStats, Output, Priority,
+    State, Time, Timing, shortened,
 };
 use crate::util::LogThrottle;
 use crate::wire::{Message, compress, encode};
@@ -36,7 +37,6 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::net::TcpListener;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, Sleep, sleep_until};
@@ -56,7 +56,7 @@ pub type SubmitReply = oneshot::Sender<Result<TxId, RequestError>>;
 
 /// What the driver shares with its tasks.
 pub struct Shared {
-    pub credentials: Credentials,
+    pub carrier: Carrier,
     pub chain: ChainId,
     /// Longest payload of a block on this chain, in bytes.
     pub largest_block: usize,
@@ -93,7 +93,7 @@ pub struct Sources {
     pub requests: mpsc::UnboundedReceiver<Request>,
     pub results: mpsc::UnboundedReceiver<Input>,
     pub inbox: InboxReceiver,
-    pub listener: Option<(TcpListener, SocketAddr)>,
+    pub listener: Option<Acceptor>,
     pub mapping: Option<MappingRequest>,
 }
 
@@ -110,7 +110,7 @@ struct OpenConnection {
 /// Work whose results are pending.
 #[derive(Default)]
 struct Pending {
-    dials: usize,
+    dials: Arc<AtomicUsize>,
     lookups: usize,
     validations: usize,
     /// Transactions in signature checks.
@@ -176,11 +176,11 @@ impl Driver {
     /// Runs until the node is shut down or killed, or its handle is dropped.
     pub async fn run(mut self, sources: Sources, warnings: Vec<String>) -> Result<(), StopError> {
         let Sources { mut requests, mut results, mut inbox, listener, mapping } = sources;
-        self.start(listener.as_ref().map(|(_, address)| *address), warnings);
+        self.start(listener.as_ref().map(|listener| listener.address), warnings);
         // After the start, because the state machine then determines which connections to accept.
         let (accepted_sender, mut accepted) = mpsc::channel(PENDING_INBOUND);
         let mut listening = JoinSet::new();
-        if let Some((listener, _)) = listener {
+        if let Some(listener) = listener {
             let (filter, pause, shared) = (Arc::clone(&self.filter), Arc::clone(&self.shared.pause), Arc::clone(&self.shared));
             let report = move |error| {
                 shared.send_result(Input::Command(Command::Report { part: Failure::LISTENER.into(), error }));
@@ -241,7 +241,7 @@ impl Driver {
         let started = self.outputs.iter().position(|output| matches!(output, Output::Event(Event::Started { .. })));
         let position = started.map_or(0, |at| at + 1);
         let listening = address.map(|address| Event::Listening { address });
-        let plain = (self.shared.credentials.transport() == Transport::Plain)
+        let plain = (self.shared.carrier.credentials.transport() == Transport::Plain)
             .then(|| "connections are not secured (--transport plain): others can read and change them".to_owned());
         let warnings = warnings.into_iter().chain(plain).map(|text| Event::Warning { text });
         self.outputs.splice(position..position, listening.into_iter().chain(warnings).map(Output::Event));
@@ -321,9 +321,6 @@ impl Driver {
         for QueuedItem { item, permit: _permit } in items.drain(..) {
             match item {
                 Item::Connected { connection, address, direction, peer, handle } => {
-                    if direction == Direction::Outbound {
-                        self.pending.dials = self.pending.dials.saturating_sub(1);
-                    }
                     if self.stopping {
                         handle.close(CloseReason::Abrupt(DisconnectReason::ShuttingDown));
                         continue;
@@ -358,7 +355,6 @@ impl Driver {
         for input in batch.drain(..) {
             let pending = &mut self.pending;
             match input {
-                Input::DialFailed { .. } => pending.dials = pending.dials.saturating_sub(1),
                 Input::Validated(_) => pending.validations = pending.validations.saturating_sub(1),
                 Input::Resolved { .. } => pending.lookups = pending.lookups.saturating_sub(1),
                 _ => {}
@@ -371,9 +367,10 @@ impl Driver {
         let mut outputs = std::mem::take(&mut self.outputs);
         for output in outputs.drain(..) {
             match output {
-                Output::Dial(address) if !self.stopping => self.dial(address),
+                Output::Dial(address) if !self.stopping => self.dial(address, None),
+                Output::DialFromPort { address, direction } if !self.stopping => self.dial(address, Some(direction)),
                 Output::Resolve(name) if !self.stopping => self.resolve(name),
-                Output::Dial(_) | Output::Resolve(_) => {}
+                Output::Dial(_) | Output::DialFromPort { .. } | Output::Resolve(_) => {}
                 Output::Admit(admission) => self.filter.set_admission(admission),
                 Output::Send { to, message, priority } => {
                     if !to.is_empty() {

@@ -1,6 +1,7 @@
 //! Tasks that the driver spawns: dials, handshakes and connections, DNS lookups, port mapping.
 
 use super::{Driver, Shared};
+use crate::net::carrier::Incoming;
 use crate::net::connection::Connection;
 use crate::net::connection_handle::ConnectionHandle;
 use crate::net::inbox::Item;
@@ -9,37 +10,32 @@ use crate::net::listener::Accepted;
 use crate::net::pending_inbound::PendingSlot;
 use crate::net::port_mapping::MappingRequest;
 use crate::net::secure::{SecureError, Secured, Transport, secure_until};
-use crate::net::websocket::Stream;
+use crate::net::stream::Stream;
 use crate::proto::{ConnectionId, DialError, Direction, Event, Input};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio::time::Instant;
 
 type SecuredStream = (Stream, Secured, Arc<ConnectionHandle>);
 
 impl Driver {
     /// Secures an inbound connection and runs it.
-    pub(super) fn accept(&mut self, accepted: Accepted) {
+    pub(super) fn accept(&mut self, accepted: Accepted<Incoming>) {
         let Accepted { stream, address, pending_slot, address_slot } = accepted;
         let shared = Arc::clone(&self.shared);
         self.tasks.spawn(async move {
             // Held until the connection has ended.
             let _address_slot = address_slot;
-            // Without it, the connection is only slower.
-            let _ = stream.set_nodelay(true);
             let deadline = shared.pause.deadline(shared.transport_timeout());
             let securing = async {
-                let mut stream = tokio::select! {
+                tokio::select! {
                     biased;
-                    stream = Stream::accept(stream) => stream?,
-                    () = deadline.passed() => return Err(SecureError::TimedOut),
-                };
-                let secured = secure_until(&mut stream, &shared.credentials, Direction::Inbound, deadline.passed()).await?;
-                Ok((stream, secured))
+                    secured = shared.carrier.accept(stream) => secured,
+                    () = deadline.passed() => Err(SecureError::TimedOut),
+                }
             };
             let secured = tokio::select! {
                 biased;
@@ -68,19 +64,21 @@ impl Driver {
         });
     }
 
-    /// Dials an address, secures the connection and runs it.
-    pub(super) fn dial(&mut self, address: SocketAddr) {
-        self.pending.dials += 1;
-        if self.pending.dials > PENDING_DIALS {
-            let error = DialError::Failed("too many concurrent dials".to_owned());
-            return self.shared.send_result(Input::DialFailed { address, error });
-        }
-        let shared = Arc::clone(&self.shared);
+    /// Dials an address, secures the connection and runs it. `from_port` is the role in a dial from the listening port.
+    pub(super) fn dial(&mut self, address: SocketAddr, from_port: Option<Direction>) {
+        let (shared, dials) = (Arc::clone(&self.shared), Arc::clone(&self.pending.dials));
+        let has_room = dials.fetch_add(1, Ordering::Relaxed) < PENDING_DIALS;
+        let direction = from_port.unwrap_or(Direction::Outbound);
         self.tasks.spawn(async move {
-            match shared.until_stopped(shared.dial(address)).await {
-                None => {}
-                Some(Ok(stream)) => shared.run_connection(stream, address, Direction::Outbound, None).await,
-                Some(Err(error)) => shared.send_result(Input::DialFailed { address, error }),
+            let dialed = match has_room {
+                true => shared.until_stopped(shared.dial(address, from_port)).await,
+                false => Some(Err(DialError::Failed("too many concurrent dials".to_owned()))),
+            };
+            dials.fetch_sub(1, Ordering::Relaxed);
+            match dialed {
+                Some(Ok(stream)) => shared.run_connection(stream, address, direction, None).await,
+                Some(Err(error)) if direction == Direction::Outbound => shared.send_result(Input::DialFailed { address, error }),
+                Some(Err(_)) | None => {}
             }
         });
     }
@@ -88,7 +86,7 @@ impl Driver {
     /// Warns that a node with another transport has dialed this one.
     pub(super) fn warn_of_mismatch(&mut self, address: SocketAddr, theirs: Transport) {
         let Some(suppressed) = self.mismatch_warnings.check(self.now) else { return };
-        let ours = self.shared.credentials.transport();
+        let ours = self.shared.carrier.credentials.transport();
         let text = format!("{address} uses {theirs}, this node uses {ours}: start both with the same --transport{suppressed}");
         self.publish(Event::Warning { text });
     }
@@ -131,32 +129,62 @@ impl Shared {
         }
     }
 
-    async fn dial(&self, address: SocketAddr) -> Result<SecuredStream, DialError> {
+    async fn dial(&self, address: SocketAddr, from_port: Option<Direction>) -> Result<SecuredStream, DialError> {
+        #[cfg(feature = "quic")]
+        if let Some(endpoints) = &self.carrier.quic {
+            // Boxed, so that the connection's task does not keep the memory of its handshake.
+            return Box::pin(self.dial_quic(endpoints, address)).await.map_err(|error| match error {
+                DialError::Full | DialError::Incompatible(_) => error,
+                other => DialError::OverQuic(Box::new(other)),
+            });
+        }
         let began = Instant::now();
+        let (stream, secured) = self.dial_tcp(address, from_port).await?;
+        self.apply_link(stream, secured, began).await
+    }
+
+    async fn dial_tcp(&self, address: SocketAddr, from_port: Option<Direction>) -> Result<(Stream, Secured), DialError> {
         let deadline = self.pause.deadline(self.timing.connect);
         let mut stream = tokio::select! {
             biased;
-            connected = TcpStream::connect(address) => connected.map_err(|error| dial_error(&error))?,
+            connected = self.carrier.connect(address, from_port) => connected.map_err(|error| dial_error(&error))?,
             () = deadline.passed() => return Err(DialError::TimedOut),
         };
-        // Connections gather frames into large writes, so the system must not delay them.
-        stream.set_nodelay(true).map_err(|error| dial_error(&error))?;
+        let (deadline, direction) = (self.pause.deadline(self.transport_timeout()), from_port.unwrap_or(Direction::Outbound));
+        let secured = secure_until(&mut stream, &self.carrier.credentials, direction, deadline.passed()).await;
+        Ok((Stream::Tcp(stream), secured.map_err(handshake_error)?))
+    }
+
+    #[cfg(feature = "quic")]
+    async fn dial_quic(&self, endpoints: &crate::net::quic::Endpoints, address: SocketAddr) -> Result<SecuredStream, DialError> {
+        let began = Instant::now();
         let deadline = self.pause.deadline(self.transport_timeout());
-        let securing = secure_until(&mut stream, &self.credentials, Direction::Outbound, deadline.passed());
-        let secured = securing.await.map_err(|error| match error {
-            SecureError::TimedOut => DialError::TimedOut,
-            SecureError::Full => DialError::Full,
-            SecureError::Incompatible { .. } => DialError::Incompatible(error.to_string()),
-            SecureError::Io(error) if error.kind() == io::ErrorKind::ConnectionReset => DialError::ConnectionReset,
-            other => DialError::Failed(other.to_string()),
-        })?;
+        // UDP does not say why nothing answers, so the node asks over TCP when an answer is late.
+        let explained = async {
+            self.pause.deadline(self.timing.connect).passed().await;
+            let error = self.dial_tcp(address, None).await.err().unwrap_or(DialError::TimedOut);
+            if !matches!(error, DialError::Refused | DialError::Incompatible(_)) {
+                deadline.passed().await;
+            }
+            error
+        };
+        let (stream, secured) = tokio::select! {
+            biased;
+            connected = endpoints.connect(address) => connected.map_err(handshake_error)?,
+            error = explained => return Err(error),
+        };
+        self.apply_link(stream, secured, began).await
+    }
+
+    /// Gives a dialed connection the conditions of its link.
+    async fn apply_link(&self, stream: Stream, secured: Secured, began: Instant) -> Result<SecuredStream, DialError> {
         let Some(handle) = self.links.connect(secured.peer) else {
             // The link is cut, which is known only now that the peer is. Without an answer, the dial would have timed out.
             drop(stream);
             tokio::time::sleep_until(began + self.timing.connect).await;
             return Err(DialError::TimedOut);
         };
-        Ok((Stream::Tcp(stream), secured, handle))
+        Ok((stream, secured, handle))
     }
 
     /// Timeout of the transport's handshake. A user who allows more time for the whole handshake allows it for this part too.
@@ -176,6 +204,16 @@ impl Shared {
         let (timing, largest_block) = (self.timing, self.largest_block);
         let connection = Connection { id, direction, channel, socket, handle, inbox, pending_slot: slot, timing, largest_block };
         connection.run().await;
+    }
+}
+
+fn handshake_error(error: SecureError) -> DialError {
+    match error {
+        SecureError::TimedOut => DialError::TimedOut,
+        SecureError::Full => DialError::Full,
+        SecureError::Incompatible { .. } => DialError::Incompatible(error.to_string()),
+        SecureError::Io(error) if error.kind() == io::ErrorKind::ConnectionReset => DialError::ConnectionReset,
+        other => DialError::Failed(other.to_string()),
     }
 }
 

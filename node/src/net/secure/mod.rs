@@ -22,6 +22,8 @@ mod without_tls;
 
 pub use channel::Channel;
 pub use negotiation::{REFUSAL, Refusal};
+#[cfg(feature = "quic")]
+pub(crate) use tls::Identity as TlsIdentity;
 
 use super::limits::HANDSHAKE_TIMEOUT;
 use crate::chain::{KeyPair, NodeId, Signature};
@@ -49,11 +51,18 @@ pub enum Transport {
     Tls,
     /// No encryption, and node ids are not proven. For experiments that inspect the traffic.
     Plain,
+    /// QUIC on the UDP port of the same number, with the certificates of TLS. Needs the cargo feature `quic`.
+    Quic,
 }
 
 impl Transport {
     /// All transports.
-    pub const ALL: [Self; 3] = [Self::Noise, Self::Tls, Self::Plain];
+    pub const VARIANTS: &[Self] = &[Self::Noise, Self::Tls, Self::Plain, Self::Quic];
+    /// The transports over TCP.
+    pub const OVER_TCP: [Self; 3] = [Self::Noise, Self::Tls, Self::Plain];
+    /// The transports over TCP.
+    #[deprecated(note = "use `VARIANTS` or `OVER_TCP`")]
+    pub const ALL: [Self; 3] = Self::OVER_TCP;
 
     /// The name that [`FromStr`] parses.
     pub const fn name(self) -> &'static str {
@@ -61,6 +70,7 @@ impl Transport {
             Self::Noise => "noise",
             Self::Tls => "tls",
             Self::Plain => "plain",
+            Self::Quic => "quic",
         }
     }
 }
@@ -73,14 +83,14 @@ impl fmt::Display for Transport {
 
 /// The name is not that of a [`Transport`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown transport \"{0}\"; use noise, tls or plain")]
+#[error("unknown transport \"{0}\"; use noise, tls, quic or plain")]
 pub struct UnknownTransport(pub String);
 
 impl FromStr for Transport {
     type Err = UnknownTransport;
 
     fn from_str(name: &str) -> Result<Self, UnknownTransport> {
-        let found = Self::ALL.into_iter().find(|transport| transport.name() == name);
+        let found = Self::VARIANTS.iter().copied().find(|transport| transport.name() == name);
         found.ok_or_else(|| UnknownTransport(name.to_owned()))
     }
 }
@@ -136,6 +146,15 @@ pub enum SecureError {
     /// The operating system provides no randomness.
     #[error("the operating system provides no randomness: {0}")]
     Randomness(#[from] getrandom::Error),
+    /// The crate was compiled without QUIC.
+    #[error("this program was built without QUIC: enable the cargo feature `quic`, or use another transport")]
+    WithoutQuic,
+    /// Both nodes use QUIC, so that nothing follows on their TCP connection.
+    #[error("it uses QUIC too, but answers only over TCP: check that firewalls let UDP through")]
+    OnlyTcp,
+    /// A simulated link has changed a record of QUIC.
+    #[error("the encryption failed: a record was changed")]
+    Changed,
 }
 
 /// What a node secures its connections with.
@@ -146,18 +165,22 @@ pub enum Credentials {
     Tls(tls::Identity),
     /// For [`Transport::Plain`].
     Plain(NodeId),
+    /// For [`Transport::Quic`].
+    Quic(tls::Identity),
 }
 
 impl Credentials {
     /// Creates a new key for the transport, signed by the node's.
     ///
     /// # Errors
-    /// Fails only without randomness.
+    /// Fails without randomness, and for a transport that the crate was compiled without.
     pub fn new(transport: Transport, keys: &KeyPair) -> Result<Self, SecureError> {
         Ok(match transport {
             Transport::Noise => Self::Noise(Box::new(noise::Identity::generate(keys)?)),
             Transport::Tls => Self::Tls(tls::Identity::new(keys)?),
             Transport::Plain => Self::Plain(keys.node_id()),
+            Transport::Quic if cfg!(feature = "quic") => Self::Quic(tls::Identity::new(keys)?),
+            Transport::Quic => return Err(SecureError::WithoutQuic),
         })
     }
 
@@ -167,6 +190,7 @@ impl Credentials {
             Self::Noise(_) => Transport::Noise,
             Self::Tls(_) => Transport::Tls,
             Self::Plain(_) => Transport::Plain,
+            Self::Quic(_) => Transport::Quic,
         }
     }
 }
@@ -225,6 +249,7 @@ pub async fn secure_until(
                 Credentials::Noise(identity) => noise::handshake(stream, identity, direction).await,
                 Credentials::Tls(identity) => tls::handshake(stream, identity, direction).await,
                 Credentials::Plain(node) => channel::plain_handshake(stream, *node, direction).await,
+                Credentials::Quic(_) => Err(negotiation::compare_with_quic(stream, direction).await),
             }
         };
         tokio::select! {

@@ -6,6 +6,7 @@
 
 use super::{ByteStream, SecureError, Transport};
 use crate::net::limits::{REFUSAL_DRAIN_BYTES, REFUSAL_DRAIN_TIMEOUT};
+use crate::proto::Direction;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
@@ -22,8 +23,9 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    const ALL: [Self; 4] =
-        [Self::Transport(Transport::Noise), Self::Transport(Transport::Tls), Self::Transport(Transport::Plain), Self::Full];
+    fn all() -> impl Iterator<Item = Self> {
+        Transport::VARIANTS.iter().copied().map(Self::Transport).chain([Self::Full])
+    }
 
     /// What the listener sends.
     pub const fn bytes(self) -> [u8; REFUSAL] {
@@ -31,12 +33,13 @@ impl Refusal {
             Self::Transport(Transport::Noise) => b"refused:n\n",
             Self::Transport(Transport::Tls) => b"refused:t\n",
             Self::Transport(Transport::Plain) => b"refused:p\n",
+            Self::Transport(Transport::Quic) => b"refused:q\n",
             Self::Full => b"refused:f\n",
         }
     }
 
     fn parse(bytes: &[u8; REFUSAL]) -> Option<Self> {
-        Self::ALL.into_iter().find(|refusal| refusal.bytes() == *bytes)
+        Self::all().find(|refusal| refusal.bytes() == *bytes)
     }
 
     /// The error of a dialer that uses `ours`.
@@ -56,6 +59,8 @@ const fn first_bytes(transport: Transport) -> [u8; 2] {
         // A handshake record of version 3.
         Transport::Tls => [0x16, 3],
         Transport::Plain => *b"ru",
+        // Only to ask for the listener's transport.
+        Transport::Quic => *b"qu",
     }
 }
 
@@ -63,7 +68,7 @@ const fn first_bytes(transport: Transport) -> [u8; 2] {
 pub async fn read_dialer(stream: &mut impl ByteStream, ours: Transport) -> Result<[u8; 2], SecureError> {
     let mut first = [0; 2];
     stream.read_exact(&mut first).await?;
-    let theirs = Transport::ALL.into_iter().find(|transport| first_bytes(*transport) == first);
+    let theirs = Transport::VARIANTS.iter().copied().find(|transport| first_bytes(*transport) == first);
     match theirs {
         Some(theirs) if theirs == ours => Ok(first),
         Some(theirs) => {
@@ -101,6 +106,24 @@ pub async fn write_first(stream: &mut impl ByteStream, ours: Transport, message:
     }
 }
 
+/// All that a node with QUIC does on a TCP connection: it finds out which transport the other end has, and names its own.
+pub async fn compare_with_quic(stream: &mut impl ByteStream, direction: Direction) -> SecureError {
+    let ours = Transport::Quic;
+    let exchange = async {
+        if direction == Direction::Inbound {
+            read_dialer(stream, ours).await?;
+            refuse(stream, Refusal::Transport(ours)).await;
+            return Ok(SecureError::OnlyTcp);
+        }
+        write_first(stream, ours, &first_bytes(ours)).await?;
+        read_listener(stream, ours).await.map(|[first, second]| SecureError::UnknownProtocol(first, second))
+    };
+    match exchange.await {
+        Err(SecureError::Incompatible { theirs: Transport::Quic, .. }) => SecureError::OnlyTcp,
+        Ok(error) | Err(error) => error,
+    }
+}
+
 /// Sends a refusal and reads what is still on its way: closing with unread data would reset the connection and discard the
 /// refusal (RFC 1122, section 4.2.2.13).
 async fn refuse(stream: &mut impl ByteStream, refusal: Refusal) {
@@ -128,10 +151,10 @@ mod tests {
 
     #[test]
     fn refusals_are_as_documented() {
-        let bytes: Vec<_> = Refusal::ALL.iter().map(|refusal| refusal.bytes()).collect();
-        assert_eq!(bytes, [*b"refused:n\n", *b"refused:t\n", *b"refused:p\n", *b"refused:f\n"]);
+        let bytes: Vec<_> = Refusal::all().map(|refusal| refusal.bytes()).collect();
+        assert_eq!(bytes, [*b"refused:n\n", *b"refused:t\n", *b"refused:p\n", *b"refused:q\n", *b"refused:f\n"]);
         let document = include_str!("../../../../docs/protocol.md");
-        for refusal in Refusal::ALL {
+        for refusal in Refusal::all() {
             assert_eq!(Refusal::parse(&refusal.bytes()), Some(refusal));
             let hex = refusal.bytes().map(|byte| hex::encode([byte])).join(" ");
             let row = format!("| `{}` | `{hex}` |", char::from(refusal.bytes()[8]));
@@ -141,7 +164,7 @@ mod tests {
 
     #[tokio::test]
     async fn refusals_are_parsed_and_similar_bytes_are_not() {
-        for theirs in Transport::ALL {
+        for theirs in Transport::OVER_TCP {
             let refusal = Refusal::Transport(theirs).bytes();
             let read = read(&refusal, Transport::Noise).await;
             assert!(
@@ -158,8 +181,8 @@ mod tests {
 
     #[tokio::test]
     async fn listener_refuses_dialers_with_another_transport() {
-        for ours in Transport::ALL {
-            for theirs in Transport::ALL {
+        for ours in Transport::OVER_TCP {
+            for theirs in Transport::OVER_TCP {
                 let (mut near, mut far) = duplex(100);
                 far.write_all(&first_bytes(theirs)).await.unwrap();
                 let (result, received) = tokio::join!(

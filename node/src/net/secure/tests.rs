@@ -41,17 +41,17 @@ async fn connect(dialer: Transport, listener: Transport) -> (Result<Secured, Sec
 
 #[test]
 fn transport_names_are_parsed_and_unknown_ones_rejected_with_a_list() {
-    for transport in Transport::ALL {
+    for transport in Transport::OVER_TCP {
         assert_eq!(transport.to_string().parse(), Ok(transport));
     }
     let error = "ssl".parse::<Transport>().unwrap_err().to_string();
-    assert!(error.contains("\"ssl\"") && Transport::ALL.iter().all(|transport| error.contains(transport.name())), "{error}");
+    assert!(error.contains("\"ssl\"") && Transport::OVER_TCP.iter().all(|transport| error.contains(transport.name())), "{error}");
 }
 
 #[tokio::test(start_paused = true)]
 async fn different_transports_are_reported_to_both_sides() {
-    for dials in Transport::ALL {
-        for listens in Transport::ALL {
+    for dials in Transport::OVER_TCP {
+        for listens in Transport::OVER_TCP {
             let began = Instant::now();
             let (dialer, listener) = connect(dials, listens).await;
             assert!(began.elapsed() < Duration::from_secs(1));
@@ -68,7 +68,7 @@ async fn different_transports_are_reported_to_both_sides() {
 /// The listener may refuse and close before the dialer has written anything.
 #[tokio::test]
 async fn refusal_is_read_even_if_writing_fails() {
-    for transport in Transport::ALL {
+    for transport in Transport::OVER_TCP {
         let (mut near, mut far) = duplex(10_000);
         far.write_all(&Refusal::Full.bytes()).await.unwrap();
         drop(far);
@@ -80,7 +80,7 @@ async fn refusal_is_read_even_if_writing_fails() {
 /// Silent peers, and peers that send a byte now and then.
 #[tokio::test(start_paused = true)]
 async fn slow_handshake_times_out() {
-    for transport in Transport::ALL {
+    for transport in Transport::OVER_TCP {
         for direction in [Direction::Inbound, Direction::Outbound] {
             for sends in [false, true] {
                 let begin: &[u8] = match (transport, direction) {
@@ -88,6 +88,7 @@ async fn slow_handshake_times_out() {
                     (Transport::Noise, Direction::Outbound) => &[0, 192],
                     (Transport::Tls, _) => &[0x16, 3, 3, 1, 0],
                     (Transport::Plain, _) => b"rumormill/plain/1",
+                    (Transport::Quic, _) => b"qu",
                 };
                 let (mut attacker, mut victim) = duplex(10_000);
                 let began = Instant::now();
@@ -113,7 +114,7 @@ async fn slow_handshake_times_out() {
 
 #[tokio::test(start_paused = true)]
 async fn incomplete_handshake_authenticates_no_node() {
-    for transport in Transport::ALL {
+    for transport in Transport::OVER_TCP {
         for length in [0, 1, 2, 10, 30, 40, 48] {
             let (mut left, mut middle) = duplex(10_000);
             let (mut forward, mut right) = duplex(10_000);
@@ -137,7 +138,7 @@ async fn incomplete_handshake_authenticates_no_node() {
 
 #[tokio::test(start_paused = true)]
 async fn pause_does_not_end_a_handshake() {
-    for transport in Transport::ALL {
+    for transport in Transport::OVER_TCP {
         for paused in [Direction::Inbound, Direction::Outbound] {
             let control = Arc::<PauseControl>::default();
             let deadline = control.deadline(HANDSHAKE_TIMEOUT);

@@ -20,8 +20,6 @@ use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 const PROTOCOL: &[u8] = b"rumormill/1";
-/// The certificate identifies the server, not its name.
-const SERVER_NAME: &str = "rumormill.invalid";
 /// Maximum number of bytes of content in a record (RFC 8446, section 5.1).
 const MAX_CONTENT: usize = 1 << 14;
 /// Maximum number of bytes that encryption adds to it (section 5.2).
@@ -29,11 +27,19 @@ const MAX_EXPANSION: usize = 256;
 
 /// A node's certificate, for both directions.
 pub struct Identity {
-    client: Arc<ClientConfig>,
-    server: Arc<ServerConfig>,
+    pub(crate) client: Arc<ClientConfig>,
+    pub(crate) server: Arc<ServerConfig>,
 }
 
 impl Identity {
+    /// The certificate identifies the server, not its name.
+    pub(crate) const SERVER_NAME: &str = "rumormill.invalid";
+
+    /// The node that has presented a certificate. `Verifier` has verified it before.
+    pub(crate) fn owner(certificate: Option<&CertificateDer<'_>>) -> Result<NodeId, SecureError> {
+        Ok(certificate::verify(certificate.ok_or(SecureError::Identity)?)?)
+    }
+
     /// Creates a certificate for the node with these keys.
     pub fn new(keys: &KeyPair) -> Result<Self, SecureError> {
         let (certificate, key) = certificate::generate(keys)?;
@@ -74,7 +80,7 @@ pub async fn handshake(stream: &mut impl ByteStream, identity: &Identity, direct
     let mut first = Vec::new();
     let mut connection = match direction {
         Direction::Outbound => {
-            let name = ServerName::try_from(SERVER_NAME).map_err(std::io::Error::other)?;
+            let name = ServerName::try_from(Identity::SERVER_NAME).map_err(std::io::Error::other)?;
             Connection::from(ClientConnection::new(Arc::clone(&identity.client), name)?)
         }
         Direction::Inbound => {
@@ -105,9 +111,7 @@ fn peer_id(connection: &Connection) -> Result<NodeId, SecureError> {
     if connection.alpn_protocol() != Some(PROTOCOL) {
         return Err(rustls::Error::NoApplicationProtocol.into());
     }
-    let certificate = connection.peer_certificates().and_then(|certificates| certificates.first());
-    // `Verifier` has verified it before.
-    Ok(certificate::verify(certificate.ok_or(SecureError::Identity)?)?)
+    Identity::owner(connection.peer_certificates().and_then(|certificates| certificates.first()))
 }
 
 /// Reads one record. Its first two bytes may have been read already; `left` is what remains of [`MAX_TLS_HANDSHAKE`].

@@ -7,6 +7,7 @@
 use super::Discovery;
 use super::address_book::{AddressBook, ConnectionEnd, Source};
 use super::exchange::announce;
+use super::traversal::Traversal;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
@@ -15,8 +16,8 @@ use crate::proto::peer_data::Known;
 use crate::proto::peers::{Peer, Peers, Purpose};
 use crate::proto::scope::{canonical, group};
 use crate::proto::timers::Timer;
-use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, Output, Time};
-use crate::wire::GoodbyeReason;
+use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, NatTraversal, Output, Time};
+use crate::wire::{Capabilities, GoodbyeReason};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -50,10 +51,16 @@ impl Discovery {
         self.dialer.next = self.dialer.next.map(|next| next + pause);
     }
 
-    /// A dial succeeded. Returns what the connection is for.
+    /// A dial succeeded. Returns what the connection is for. If an address is dialed for several purposes, each takes one result.
     pub(crate) fn on_dialed(&mut self, cx: &mut Context, connection: ConnectionId, address: SocketAddr, id: NodeId) -> Purpose {
         if self.kademlia.is_dialing(&address) {
             return Purpose::OutboundQuery;
+        }
+        if self.is_checking(&address) {
+            return Purpose::Check;
+        }
+        if self.is_punching(address) {
+            return Purpose::Peer;
         }
         if self.book.is_bootstrap(&address) {
             cx.metrics.count(Metric::BootstrapAnswers);
@@ -74,20 +81,31 @@ impl Discovery {
         let Some(peer) = peers.get(&connection) else { return };
         let (id, listens) = (peer.id, peer.listens);
         self.duplicate_key.refusing.remove(&id);
+        let awaits_check = cx.config.traversal != NatTraversal::Off && peer.capabilities.has(Capabilities::UNCHECKED_PORT);
         match (peer.direction, listens) {
-            (Direction::Outbound, _) => {
-                let address = peer.address;
+            (Direction::Outbound, Some(address)) => {
                 self.book.answered(address, cx.now);
                 self.settle_host(address);
             }
-            (Direction::Inbound, Some(listens)) => {
-                if self.learn(cx, &Source::Inbound, listens, Some(id), cx.now) {
-                    announce(cx, peers, connection, Known { address: listens, node: id, seen: cx.now });
-                }
-                self.book.note_inbound(listens, id, cx.now);
-            }
-            (Direction::Inbound, None) => {}
+            (Direction::Inbound, Some(listens)) if !awaits_check => self.learn_from_inbound(cx, peers, connection, listens, id),
+            _ => {}
         }
+        self.request_due_check(cx, peers, connection);
+    }
+
+    /// Stores and announces the address at which an inbound peer listens.
+    pub(super) fn learn_from_inbound(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        address: SocketAddr,
+        node: NodeId,
+    ) {
+        if self.learn(cx, &Source::Inbound, address, Some(node), cx.now) {
+            announce(cx, peers, connection, Known { address, node, seen: cx.now });
+        }
+        self.book.note_inbound(address, node, cx.now);
     }
 
     pub(crate) fn on_dial_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
@@ -104,7 +122,8 @@ impl Discovery {
         if cx.stopping {
             return;
         }
-        let mut free = cx.config.connection_limits().0.saturating_sub(peers.outbound_slots() + self.book.dials());
+        let taken = peers.outbound_slots() + self.book.dials() + self.traversal.reserved_slots();
+        let mut free = cx.config.connection_limits().0.saturating_sub(taken);
         if free == 0 {
             return;
         }
@@ -133,7 +152,7 @@ impl Discovery {
         for address in due {
             free -= 1;
             groups.extend(group(address.ip()));
-            dial(cx, book, &mut self.dialer, address, false);
+            dial(cx, book, &mut self.dialer, &self.traversal, address, false);
         }
         let permanent = peers.values().filter(|peer| peer.is_permanent()).count();
         let mut too_few = neighbors.is_some() || permanent + book.dials() < cx.config.min_peers;
@@ -145,7 +164,7 @@ impl Discovery {
             let Some(address) = chosen else { break };
             free -= 1;
             groups.extend(group(address.ip()));
-            dial(cx, book, &mut self.dialer, address, false);
+            dial(cx, book, &mut self.dialer, &self.traversal, address, false);
             too_few = neighbors.is_some() || (too_few && permanent + book.dials() < cx.config.min_peers);
         }
         if free > 0 {
@@ -181,7 +200,7 @@ impl Discovery {
             // The query connection ends soon.
             return;
         } else {
-            return dial(cx, book, &mut self.dialer, address, false);
+            return dial(cx, book, &mut self.dialer, &self.traversal, address, false);
         };
         cx.warn(format!("{address} is not dialed yet: {reason}"));
     }
@@ -190,6 +209,9 @@ impl Discovery {
         if self.on_query_dial_failed(cx, peers, &address) {
             // Meanwhile the address could not be dialed for a connection.
             return self.dial_soon(cx);
+        }
+        if self.on_check_failed(cx, peers, address, &error) || self.on_punch_failed(cx, address, &error) {
+            return self.dial_due(cx, peers);
         }
         let book = &mut self.book;
         if book.is_bootstrap(&address) {
@@ -223,6 +245,8 @@ impl Discovery {
             Direction::Outbound if peer.purpose == Purpose::Feeler && peer.times.ready.is_some() => {
                 book.feeler_succeeded(cx, peer.address);
             }
+            // Hole punching made the connection.
+            Direction::Outbound if peer.listens.is_none() => {}
             Direction::Outbound => {
                 book.ended(cx, peer.address, connection_end(peer, cx.now), peers.last_online());
             }
@@ -258,7 +282,7 @@ impl Discovery {
         };
         if let Some(address) = book.choose_feeler(now, cx.config.timing.feeler.is_some(), &wanted) {
             cx.metrics.count(Metric::Feelers);
-            dial(cx, book, &mut self.dialer, address, true);
+            dial(cx, book, &mut self.dialer, &self.traversal, address, true);
         }
     }
 
@@ -273,7 +297,7 @@ impl Discovery {
 }
 
 /// Dials an address. A feeler is not reported: it is no connection to a peer, and its failure no problem.
-fn dial(cx: &mut Context, book: &mut AddressBook, dialer: &mut Dialer, address: SocketAddr, feeler: bool) {
+fn dial(cx: &mut Context, book: &mut AddressBook, dialer: &mut Dialer, traversal: &Traversal, address: SocketAddr, feeler: bool) {
     if book.is_bootstrap(&address) {
         cx.metrics.count(Metric::BootstrapDials);
         if !dialer.bootstrap_dialed.insert(address) {
@@ -284,7 +308,8 @@ fn dial(cx: &mut Context, book: &mut AddressBook, dialer: &mut Dialer, address: 
     if !feeler {
         cx.event(Event::Connecting { address });
     }
-    cx.out.push(Output::Dial(address));
+    let from_port = !feeler && traversal.dials_from_port(cx, address);
+    cx.out.push(if from_port { Output::DialFromPort { address, direction: Direction::Outbound } } else { Output::Dial(address) });
 }
 
 /// How a connection that this node dialed ended.

@@ -3,7 +3,7 @@
 use super::Discovery;
 use crate::proto::context::Context;
 use crate::proto::limits::OWN_ADDRESS_VOTES;
-use crate::proto::peers::{Peers, Purpose};
+use crate::proto::peers::Peers;
 use crate::proto::scope::{GROUP, span};
 use crate::proto::{AddressScope, ConnectionId, Direction, Event, Failure};
 use crate::wire::mapped;
@@ -61,6 +61,7 @@ impl Discovery {
             self.book.remove_own(&old);
         }
         if self.own_address(cx) != before {
+            self.traversal.check_soon();
             self.announce_address(cx);
         }
     }
@@ -74,7 +75,7 @@ impl Discovery {
         let mut votes: BTreeMap<IpAddr, BTreeSet<[u8; 16]>> = BTreeMap::new();
         let dialed = peers
             .values()
-            .filter(|peer| peer.direction == Direction::Outbound && peer.purpose != Purpose::OutboundQuery && !peer.is_closing());
+            .filter(|peer| peer.direction == Direction::Outbound && peer.purpose.is_reported() && !peer.is_closing());
         for peer in dialed {
             let Some(ip) = peer.discovery.observed_ip else { continue };
             // On the Internet, peers in the same network count as one.

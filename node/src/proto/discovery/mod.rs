@@ -19,6 +19,7 @@
 //! | `seeds` | DNS seeds |
 //! | `kademlia` | lookups of nodes by their ids |
 //! | `external_address` | this node's own address as others reach it |
+//! | `traversal` | whether others can dial this node; hole punching |
 //! | `duplicate_key` | connections to this node's own id: to itself, or to a node with a copy of its key |
 //! | `persistence` | saves the address book |
 
@@ -31,6 +32,7 @@ mod hosts;
 pub(crate) mod kademlia;
 mod persistence;
 mod seeds;
+mod traversal;
 
 use super::context::Context;
 use super::counters::Metric;
@@ -50,11 +52,13 @@ use kademlia::Kademlia;
 use persistence::AddressBookSaver;
 use seeds::Seed;
 use std::net::SocketAddr;
+use traversal::Traversal;
 
 /// Finds and dials other nodes.
 pub(crate) struct Discovery {
     pub(crate) book: AddressBook,
     external: ExternalAddress,
+    traversal: Traversal,
     dialer: Dialer,
     answers: Answers,
     hosts: Vec<Host>,
@@ -69,6 +73,7 @@ impl Discovery {
         Self {
             book: AddressBook::new(config, seed, now),
             external: ExternalAddress::default(),
+            traversal: Traversal::default(),
             dialer: Dialer::default(),
             answers: Answers::default(),
             hosts: if config.discovery.bootstrap { hosts::hosts(&config.hosts, now) } else { Vec::new() },
@@ -118,6 +123,7 @@ impl Discovery {
             cx.set_timer(cx.config.timing.gossip.0, Timer::Gossip);
         }
         self.kademlia.start(cx);
+        self.start_traversal(cx);
         self.dial_due(cx, peers);
         self.on_hosts_timer(cx, peers);
         self.start_seeds(cx, peers);
@@ -130,7 +136,7 @@ impl Discovery {
             ("addresses announced to one peer", gossip, GOSSIP_KNOWN),
             ("addresses in an answer", self.answers.longest(), MAX_PEERS),
         ];
-        own.into_iter().chain(self.kademlia.sizes()).chain(self.book.sizes())
+        own.into_iter().chain(self.kademlia.sizes()).chain(self.book.sizes()).chain(self.traversal.sizes())
     }
 }
 

@@ -246,7 +246,7 @@ impl Peers {
 
     /// Traffic of all connections, except query connections that this node opened.
     pub(super) fn traffic(&self, now: Time) -> Vec<PeerTraffic> {
-        let reported = self.connections.iter().filter(|(_, peer)| peer.purpose != Purpose::OutboundQuery);
+        let reported = self.connections.iter().filter(|(_, peer)| peer.purpose.is_reported());
         reported.map(|(connection, peer)| peer.traffic(*connection, now)).collect()
     }
 

@@ -8,6 +8,7 @@ use crate::proto::limits::{
     UNKNOWN_MESSAGES,
 };
 use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync};
+use crate::proto::scope::Range;
 use crate::proto::{ConnectionId, Contribution, Direction, DisconnectReason, HostPeer, PeerTraffic, Time};
 use crate::util::{Rate, TokenBucket};
 use crate::wire::{Capabilities, GoodbyeReason, Message, MessageKind, Unrequested};
@@ -37,6 +38,15 @@ pub(crate) enum Purpose {
     OutboundQuery,
     /// The other node queries this one.
     InboundQuery,
+    /// To test for a peer whether it can be dialed.
+    Check,
+}
+
+impl Purpose {
+    /// Whether events report the connection. The others are frequent and short, and no address in the book belongs to them.
+    pub(crate) fn is_reported(self) -> bool {
+        !matches!(self, Self::OutboundQuery | Self::Check)
+    }
 }
 
 /// Which side ended a connection on purpose.
@@ -147,6 +157,10 @@ impl Peer {
             relay: PeerRelay::default(),
             discovery: PeerDiscovery::default(),
         }
+    }
+
+    pub(crate) fn range(&self) -> Range {
+        Range::of(self.address.ip())
     }
 
     pub(crate) fn is_ready(&self) -> bool {

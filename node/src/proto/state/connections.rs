@@ -24,10 +24,19 @@ impl State {
             Direction::Outbound => (address, discovery.on_dialed(cx, connection, address, id)),
         };
         peers.insert(connection, Peer::new(id, address, direction, purpose, cx.now));
-        if purpose != Purpose::OutboundQuery {
+        if purpose.is_reported() {
             cx.event(Event::Connected { connection, address, direction, peer: id });
-        } else if !discovery.on_query_connected(connection, &address, &id) && id != cx.id {
+        }
+        let is_expected = match purpose {
+            Purpose::OutboundQuery => discovery.on_query_connected(connection, &address, &id) || id == cx.id,
+            Purpose::Check => discovery.on_check_connected(cx, peers, address, id),
+            _ => discovery.on_punch_connected(cx, peers, connection),
+        };
+        if !is_expected {
             return peers.close(cx, connection, CloseReason::Abrupt(DisconnectReason::UnexpectedNode));
+        }
+        if direction == Direction::Inbound {
+            discovery.note_dialed_by(peers, id);
         }
         if let Some(expected) =
             cx.config.pinned_at(address).filter(|expected| direction == Direction::Outbound && *expected != id)
@@ -50,14 +59,15 @@ impl State {
         cx.set_timer(cx.config.timing.handshake, Timer::Handshake(connection));
         self.release_closed();
         if direction == Direction::Outbound {
-            let hello = self.hello(purpose);
+            let hello = self.hello(connection, purpose);
             self.peers.send(&mut self.cx, connection, Message::Handshake { hello });
         }
     }
 
     /// This node's Hello.
-    fn hello(&mut self, purpose: Purpose) -> Hello {
+    fn hello(&mut self, connection: ConnectionId, purpose: Purpose) -> Hello {
         let cx = &mut self.cx;
+        let (port, traversal) = self.discovery.introduce_self(cx, &self.peers, connection);
         let dht = if cx.config.discovery.kademlia { Capabilities::DHT.0 } else { 0 };
         let compact = if cx.config.relay.compact_blocks { Capabilities::COMPACT_BLOCKS.0 } else { 0 };
         let mixed = if cx.config.relay.is_mixed() { Capabilities::ANNOUNCE_ONLY.0 } else { 0 };
@@ -70,11 +80,11 @@ impl State {
             genesis: cx.genesis,
             node: cx.id,
             agent: cx.config.agent.clone(),
-            port: self.discovery.port(cx),
+            port,
             height: tip.height,
             work: tip.work,
             tip: tip.id,
-            capabilities: Capabilities(purpose | dht),
+            capabilities: Capabilities(purpose | dht | traversal.0),
             time: cx.clock(),
             nonce: cx.rng.next_u64(),
         }
@@ -104,7 +114,7 @@ impl State {
                     return;
                 }
                 self.release_closed();
-                let (hello_back, seen) = (self.hello(Purpose::Peer), mapped(address.ip()));
+                let (hello_back, seen) = (self.hello(connection, Purpose::Peer), mapped(address.ip()));
                 let Self { cx, peers, .. } = self;
                 peers.send(cx, connection, Message::HandshakeAck { hello: hello_back, version, seen });
                 if is_query {
@@ -118,6 +128,7 @@ impl State {
                 };
                 match purpose {
                     Purpose::OutboundQuery => discovery.on_query_ready(cx, peers, connection, hello),
+                    Purpose::Check => discovery.on_check_ready(cx, peers, connection),
                     Purpose::Feeler => discovery.on_feeler_ready(cx, peers, connection),
                     Purpose::Peer | Purpose::InboundQuery => {
                         discovery.on_observed_ip(cx, peers, connection, *seen);
@@ -189,14 +200,15 @@ impl State {
         }
         self.release_requests(connection);
         let Self { cx, peers, discovery, .. } = self;
+        discovery.forget_connection(connection);
         let Some(peer) = peers.remove(&connection) else { return };
         let Stage::Closing(reason) = &peer.stage else { return };
         let mut reason = reason.clone();
-        if peer.id == cx.id && !peer.was_dismissed() && !cx.stopping {
+        if peer.id == cx.id && peer.purpose != Purpose::Check && !peer.was_dismissed() && !cx.stopping {
             discovery.on_duplicate_key(cx, &peer);
             reason = DisconnectReason::DuplicateKey;
         }
-        if peer.purpose == Purpose::OutboundQuery {
+        if !peer.purpose.is_reported() {
             // The address may be dialed for a permanent connection now.
             return discovery.dial_soon(cx);
         }

@@ -7,7 +7,7 @@ use crate::proto::peers::Allowance;
 use crate::proto::sync::answer_state_part;
 use crate::proto::{ConnectionId, DropReason, Misbehavior};
 use crate::wire::limits::{MAX_BLOCKS, MAX_HEADERS};
-use crate::wire::{ErrorCode, Message};
+use crate::wire::{ErrorCode, Message, unmapped};
 
 impl State {
     pub(super) fn on_received(&mut self, connection: ConnectionId, message: &Message, bytes: usize) {
@@ -56,6 +56,12 @@ impl State {
             Message::GetPeers => discovery.on_get_peers(cx, peers, connection, usize::MAX, &[]),
             Message::GetPeersExcept { limit, known } => discovery.on_get_peers(cx, peers, connection, *limit as usize, known),
             Message::Peers { answer, addresses } => discovery.on_peers(cx, peers, connection, *answer, addresses),
+            Message::CheckAddress { port } => discovery.on_check_address(cx, peers, connection, *port),
+            Message::AddressChecked { ip, port, reachable } => {
+                discovery.on_address_checked(cx, peers, connection, unmapped(*ip, *port), *reachable);
+            }
+            Message::GetIntroduction { except } => discovery.on_get_introduction(cx, peers, connection, except),
+            Message::Introduce { introduction } => discovery.on_introduce(cx, peers, connection, *introduction),
             Message::GetHeaders { locator } => {
                 let headers = sync.ledger.headers_after(locator, MAX_HEADERS);
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });

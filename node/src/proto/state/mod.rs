@@ -28,7 +28,8 @@ use super::storage::Storage;
 use super::sync::Sync;
 use super::timers::Timer;
 use super::{
-    Command, Config, ConnectionId, Counters, DropReason, Event, Failure, Input, LookedUp, Mining, Output, Time, VerifiedRecords,
+    Command, Config, ConnectionId, Counters, DropReason, Event, Failure, Input, LookedUp, Mining, Output, Reachability, Time,
+    VerifiedRecords,
 };
 use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{Block, Connected, KeyPair, Ledger, Mempool, NodeId, Reorg, Verdict};
@@ -125,6 +126,11 @@ impl State {
     /// The address at which others can dial this node, if it is known.
     pub fn own_address(&self) -> Option<SocketAddr> {
         self.discovery.own_address(&self.cx)
+    }
+
+    /// Whether others can dial this node, as far as its peers have tested that.
+    pub fn reachability(&self) -> Reachability {
+        self.discovery.reachability()
     }
 
     /// The address book: where nodes listen, their ids, and when they were last seen.
@@ -272,7 +278,7 @@ impl State {
 
     fn on_timer(&mut self, timer: Timer) {
         let Self { cx, peers, .. } = self;
-        cx.is_idle &= matches!(timer, Timer::Ping | Timer::Pong | Timer::ExpireMempool);
+        cx.is_idle &= matches!(timer, Timer::Ping | Timer::Pong | Timer::ExpireMempool | Timer::Traversal);
         match timer {
             Timer::Handshake(connection) => peers.on_handshake_timer(cx, connection),
             Timer::Ping => peers.on_ping_timer(cx),
@@ -291,6 +297,8 @@ impl State {
             Timer::Feeler => self.discovery.on_feeler_timer(cx, peers),
             Timer::SaveAddresses => self.discovery.on_save_timer(cx, peers),
             Timer::Gossip => self.discovery.on_gossip_timer(cx, peers),
+            Timer::Traversal => self.discovery.on_traversal_timer(cx, peers),
+            Timer::Punch(number) => self.discovery.on_punch_timer(cx, number),
             Timer::Hosts => self.discovery.on_hosts_timer(cx, peers),
             Timer::Seeds => self.discovery.on_seeds_timer(cx, peers),
             Timer::Lookup => self.discovery.on_refresh_timer(cx, peers),

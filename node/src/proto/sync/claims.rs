@@ -10,6 +10,7 @@ use crate::proto::context::Context;
 use crate::proto::limits::CLAIM_TIMEOUT;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{Direction, Time};
+use crate::wire::Capabilities;
 use std::time::Duration;
 
 fn is_unproven(peer: &Peer) -> bool {
@@ -46,7 +47,10 @@ impl Sync {
 
     /// Whether a peer is another node of the network: it has sent a new header, or it listens and all that it claims is proven.
     pub(crate) fn is_member(&self, peer: &Peer) -> bool {
-        let listens = peer.direction == Direction::Outbound || peer.listens.is_some();
+        // A node behind a router listens too, although it names no port.
+        let listens = peer.direction == Direction::Outbound
+            || peer.listens.is_some()
+            || peer.capabilities.has(Capabilities::ADDRESS_CHECKS);
         peer.sync.has_proved || listens && !peer.sync.has_boasted && !Self::claims_more_work(peer, &self.ledger)
     }
 

@@ -26,6 +26,7 @@ mod outbound;
 mod payments;
 mod query_connections;
 mod slots;
+mod traversal;
 mod withheld_bodies;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -112,7 +113,7 @@ impl TestNode {
                     self.saved.extend(result.is_ok().then_some(*addresses));
                     self.handle(Input::AddressesSaved(result));
                 }
-                Output::Dial(address) => self.dialed.push(address),
+                Output::Dial(address) | Output::DialFromPort { address, .. } => self.dialed.push(address),
                 Output::Resolve(name) => self.resolved.push(name),
                 Output::Mine(_) | Output::Load { .. } => {}
             }

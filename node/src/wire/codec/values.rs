@@ -8,7 +8,9 @@ use crate::chain::{
 use crate::wire::limits::{
     MAX_ACCOUNTS, MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS, MAX_RECORDS, MAX_TEXT,
 };
-use crate::wire::{Capabilities, ErrorCode, GoodbyeReason, Hello, MessageKind, NodeRecord, PeerAddress, StateEntry};
+use crate::wire::{
+    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, MessageKind, NodeRecord, PeerAddress, StateEntry,
+};
 use bincode::de::Decoder as _;
 use bincode::de::read::Reader;
 use bincode::error::{DecodeError as BincodeError, EncodeError};
@@ -107,6 +109,7 @@ fixed! {
     Signature { 0 }
     TxId { 0 }
     Header { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, seal }
+    Introduction { node, ip, port, keeps_port, initiator, delay }
     NodeRecord { node, ip, port, sequence, signature }
     PeerAddress { ip, port, node, age }
     Prefix { digits, key }
@@ -192,6 +195,7 @@ elements! {
     BlockId: MAX_LOCATOR,
     Hash256: MAX_IDS,
     Header: MAX_HEADERS,
+    NodeId: MAX_IDS,
     NodeRecord: MAX_RECORDS,
     PeerAddress: MAX_PEERS,
     StateEntry: MAX_ACCOUNTS,

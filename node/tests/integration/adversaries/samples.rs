@@ -6,7 +6,7 @@ use rumormill_node::chain::{
 };
 use rumormill_node::wire::limits::MAX_RECORDS;
 use rumormill_node::wire::{
-    Capabilities, ErrorCode, GoodbyeReason, Hello, Message, MessageKind, NodeRecord, PeerAddress, StateEntry,
+    Capabilities, ErrorCode, GoodbyeReason, Hello, Introduction, Message, MessageKind, NodeRecord, PeerAddress, StateEntry,
 };
 use std::sync::Arc;
 
@@ -105,6 +105,19 @@ pub fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: usize) -
         Message::AnnouncePublished { ids: vec![Hash256(id); elements] },
         Message::GetPublished { ids: vec![Hash256(id); elements] },
         Message::Prune,
+        Message::CheckAddress { port: number as u16 },
+        Message::AddressChecked { ip: [number as u8; 16], port: number as u16, reachable: true },
+        Message::GetIntroduction { except: vec![NodeId(id); elements] },
+        Message::Introduce {
+            introduction: Introduction {
+                node: NodeId(id),
+                ip: [number as u8; 16],
+                port: number as u16,
+                keeps_port: true,
+                initiator: false,
+                delay: number as u16,
+            },
+        },
         Message::Goodbye { reason: GoodbyeReason::Idle },
         Message::Error { code: ErrorCode::BadMessage, text: "x".repeat(elements) },
     ];

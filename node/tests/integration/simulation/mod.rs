@@ -18,6 +18,7 @@ mod events;
 mod partitions;
 mod payments;
 mod peers;
+mod routers;
 mod slow_lines;
 mod snapshot;
 mod threads;

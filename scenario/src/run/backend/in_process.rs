@@ -62,6 +62,7 @@ impl LocalNode {
         let mut builder = Node::builder(factory.spec.clone())
             .config(config)
             .keys(keys)
+            .transport(factory.preset.transport.into())
             .listen(start.address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))))
             .store(Box::new(store))
             .address_file(addresses)

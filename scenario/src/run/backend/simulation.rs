@@ -120,9 +120,15 @@ impl Backend for SimulationBackend {
     fn add_node(&mut self) {
         let Self { simulation, factory, stores, .. } = self;
         let index = stores.len() as u32;
-        // Of two linked nodes the one with the higher index dials.
-        let dialed = factory.neighbors(index).iter().filter(|peer| **peer < index);
-        let bootstrap = dialed.map(|peer| simulation.address_of(*peer as usize)).collect();
+        // Of two linked nodes, the one behind a router dials, or else the one with the higher index.
+        let rank = |node: u32| (factory.preset.settings(node).router().is_some(), node);
+        let mut bootstrap = Vec::new();
+        for &peer in factory.neighbors(index).iter().filter(|peer| rank(**peer) < rank(index)) {
+            if let Some(network) = factory.preset.network(peer).filter(|_| peer > index) {
+                simulation.set_network(peer as usize, network);
+            }
+            bootstrap.push(simulation.address_of(peer as usize));
+        }
         let NodePlan { config, keys, behavior, .. } = factory.node(index, bootstrap);
         let store = SharedStore::new(Box::new(factory.store(index)));
         stores.push(store.clone());
@@ -130,7 +136,10 @@ impl Backend for SimulationBackend {
         if let Some(network) = factory.preset.network(index) {
             simulation.set_network(place, network);
         }
-        let Settings { uploads, download, .. } = factory.preset.settings(index);
+        let settings @ Settings { uploads, download, .. } = factory.preset.settings(index);
+        if let Some(router) = settings.router() {
+            simulation.set_router(place, router);
+        }
         simulation.set_sequential_uploads(place, uploads == Some(Uploads::Sequential));
         simulation.set_download_bandwidth(place, download.filter(|rate| *rate != UNLIMITED));
         simulation.set_behavior(place, behavior);

@@ -90,6 +90,7 @@ pub(super) fn check(trigger: &Trigger, sighting: Option<&Sighting>, stage: Stage
     let holds = match trigger.when {
         When::Time => true,
         When::Healed => !stage.has_faults,
+        When::Punched => facts.traversal.as_ref()?.links() >= at_least,
         When::Height => tips().map(|(_, height, ..)| height).min()? >= at_least,
         When::Synced => {
             let best = facts.running_tips().filter(|(node, ..)| facts.is_honest(*node)).map(|(_, height, ..)| height).max()?;

@@ -62,6 +62,8 @@ fn general(variable: Variable, Stage { facts, .. }: Stage<'_>) -> Option<String>
         Variable::Successes => facts.double_spends.successes.to_string(),
         Variable::HighFeeWait => format::millis(facts.fee_waits.of_high_fees()?),
         Variable::LowFeeWait => format::millis(facts.fee_waits.of_low_fees()?),
+        Variable::Reachable => percent(facts.traversal.as_ref()?.reachable_share()?),
+        Variable::Punched => format::plural(facts.traversal.as_ref()?.links(), "link", "links"),
         _ => return None,
     })
 }

@@ -19,6 +19,8 @@ pub struct Link {
     pub lost: Option<u32>,
     /// Configured conditions: `from` to `to`, and back.
     pub configured: Option<(LinkConditions, LinkConditions)>,
+    /// Whether hole punching made the connection.
+    pub is_punched: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

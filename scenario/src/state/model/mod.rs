@@ -30,7 +30,7 @@ pub use payment::{Payment, PaymentStep};
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
-pub use rumormill_node::proto::{Direction, SyncPhase};
+pub use rumormill_node::proto::{Direction, Reachability, SyncPhase};
 
 /// The state of a run at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -186,6 +186,8 @@ pub struct Node {
     pub tried_addresses: u32,
     /// Counters of peer discovery by name: `exchange addresses`, `links recovered`.
     pub connectivity: Vec<(String, u64)>,
+    /// Whether others can dial it.
+    pub reachability: Reachability,
 }
 
 /// Ordered from good to bad.
@@ -314,6 +316,8 @@ pub struct Peer {
     pub health: Option<u8>,
     /// Used percentage of the messages that the peer may send without a request.
     pub rate_used: u8,
+    /// Whether hole punching made the connection.
+    pub is_punched: bool,
 }
 
 /// Messages that wait for a peer.

@@ -359,6 +359,7 @@ impl RunState {
                 link.rate = link.rate.saturating_add(bytes_in).saturating_add(bytes_out);
             }
             link.rtt = link.rtt.or(connection.peer.rtt);
+            link.is_punched |= connection.peer.is_punched;
             // Losses are counted by the sender, so both ends are added.
             if let Some((sent, lost)) = connection.losses.recent() {
                 *packets_sent = packets_sent.saturating_add(sent);

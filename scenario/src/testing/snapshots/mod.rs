@@ -250,6 +250,7 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
                 cut: has_problems && (from, to) == (4, 5),
                 lost: has_problems.then_some(if (from, to) == (5, 6) { 187_000 } else { 0 }),
                 configured: has_problems.then(|| configured(from, to)),
+                is_punched: false,
             });
         }
     }

@@ -41,6 +41,9 @@ pub(crate) fn draw_states(ctx: &mut RenderContext<'_>, area: Rect) {
     for (symbol, style, text) in described {
         writer.put(symbol, style).put(&text, theme.text).skip(gap);
     }
+    if let count @ 1.. = snapshot.nodes.iter().filter(|node| node.is_running() && node.reachability.is_behind_router()).count() {
+        writer.put(writer.glyphs.router, theme.ok).put(&format!(" {count} behind routers"), theme.text).skip(gap);
+    }
     if !snapshot.external_peers.is_empty() {
         let text = format!(" {} external", snapshot.external_peers.len());
         writer.put(writer.glyphs.external_peer, theme.accent).put(&text, theme.text);
@@ -52,6 +55,7 @@ pub(super) fn draw_links(ctx: &mut RenderContext<'_>, area: Rect, links: &[Drawn
     let [normal, slow, cut, busy] = ctx.glyphs.set.choose(["──", "··", "╌╌", "━━"], ["---", "- -", "- -", "==="]);
     let kinds = [
         (Kind::Normal, normal, link),
+        (Kind::Punched, ctx.glyphs.set.choose("┄┄", "- -"), "punched"),
         (Kind::Slow, slow, "slow"),
         (Kind::Hostile, normal, "to an adversary"),
         (Kind::Busy, busy, "busy"),

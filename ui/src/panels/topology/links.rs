@@ -27,6 +27,8 @@ pub(super) const MAX_LINKS: usize = 60;
 pub(super) enum Kind {
     Slow,
     Normal,
+    /// Hole punching made it.
+    Punched,
     /// It leads to an adversary.
     Hostile,
     Busy,
@@ -40,6 +42,7 @@ impl Kind {
             // During a fork, the colors are for the branches.
             Self::Slow | Self::Normal if ctx.ui.summary.has_fork => ctx.theme.border,
             Self::Slow | Self::Normal => ctx.theme.link,
+            Self::Punched => ctx.theme.warn,
             Self::Busy => ctx.theme.hot,
             Self::Hostile | Self::Cut => ctx.theme.bad,
             Self::Selected => ctx.theme.title,
@@ -83,6 +86,7 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
             _ if link.cut => Kind::Cut,
             _ if link.rate >= BUSY_RATE && link.rate.saturating_mul(100) >= max_rate.saturating_mul(BUSY_SHARE) => Kind::Busy,
             _ if is_hostile(ends.0) != is_hostile(ends.1) => Kind::Hostile,
+            _ if link.is_punched => Kind::Punched,
             _ if latency(link).is_some_and(|latency| latency > slow) => Kind::Slow,
             _ => Kind::Normal,
         };
@@ -124,12 +128,14 @@ fn draw_line(dots: &mut Dots, area: Rect, from: (u16, u16), to: (u16, u16), kind
     let dot = |(x, y): (u16, u16)| (i32::from(x.saturating_sub(area.x)) * 2, i32::from(y.saturating_sub(area.y)) * 4 + 1);
     let (from, to) = (dot(from), dot(to));
     let is_flat = (to.0 - from.0).abs() > (to.1 - from.1).abs();
-    // A cut link omits every other cell, and a slow one has every third dot.
+    // A cut link omits every other cell, a slow one has every third dot, and a punched one every other dot.
     let keep = |x: i32, y: i32| match (kind, is_flat) {
         (Kind::Cut, true) => x / 2 % 2 == 0,
         (Kind::Cut, false) => y / 4 % 2 == 0,
         (Kind::Slow, true) => x % 3 == 0,
         (Kind::Slow, false) => y % 3 == 0,
+        (Kind::Punched, true) => x % 2 == 0,
+        (Kind::Punched, false) => y % 2 == 0,
         _ => true,
     };
     dots.line(from, to, kind as u8, keep);

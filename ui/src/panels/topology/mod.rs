@@ -114,7 +114,7 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric) {
 
 fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place) {
     let (theme, condition) = (ctx.theme, ctx.condition(node));
-    let (symbol, _, style) = ctx.describe(condition);
+    let (symbol, style) = ctx.topology_symbol(node);
     let symbol = match condition {
         Condition::Branch(branch) => theme.branch(branch).0,
         _ if node.is_running() && node.adversary.is_none() && ctx.ui.spread.has_arrived(node.index) == Some(false) => {

@@ -1,0 +1,160 @@
+//! The sockets of a node: those of TCP, and with the transport QUIC also those of UDP.
+//!
+//! A node with QUIC still listens on TCP, only to tell a dialer with another transport what is wrong.
+
+use super::StartError;
+use super::limits::QUIC_PORT_TRIES;
+use super::listener::{self, Source};
+use super::secure::{Credentials, Refusal, SecureError, Secured, Transport, secure_until};
+use super::shared_port;
+use super::stream::Stream;
+use crate::proto::{Direction, NatTraversal};
+use std::io;
+use std::net::{SocketAddr, UdpSocket};
+use tokio::net::{TcpListener, TcpStream};
+
+/// Makes and secures the connections of a node.
+pub struct Carrier {
+    pub credentials: Credentials,
+    /// Where the node listens.
+    listening: Option<SocketAddr>,
+    #[cfg(feature = "quic")]
+    pub quic: Option<super::quic::Endpoints>,
+}
+
+/// The port of a node, which it takes before it has its keys.
+pub struct Listener {
+    pub address: SocketAddr,
+    tcp: TcpListener,
+    #[cfg_attr(not(feature = "quic"), expect(dead_code, reason = "the node does not start"))]
+    udp: Option<UdpSocket>,
+}
+
+/// A connection before its handshake.
+pub enum Incoming {
+    Tcp(TcpStream),
+    #[cfg(feature = "quic")]
+    Quic(Box<quinn::Incoming>),
+}
+
+impl Listener {
+    /// Takes the port: for TCP, and with QUIC for UDP too.
+    pub async fn bind(wanted: SocketAddr, transport: Transport, traversal: NatTraversal) -> Result<Self, StartError> {
+        let mut tries_left = if wanted.port() == 0 { QUIC_PORT_TRIES } else { 1 };
+        loop {
+            let (tcp, address) = listener::bind(wanted).await?;
+            if traversal == NatTraversal::Punching {
+                shared_port::share(&tcp);
+            }
+            tries_left -= 1;
+            match (transport == Transport::Quic).then(|| UdpSocket::bind(address)).transpose() {
+                Ok(udp) => return Ok(Self { address, tcp, udp }),
+                Err(source) if tries_left == 0 => return Err(StartError::Listen { address, source }),
+                Err(_) => {}
+            }
+        }
+    }
+}
+
+/// A listener that has all that it needs to accept connections.
+pub struct Acceptor {
+    pub address: SocketAddr,
+    tcp: TcpListener,
+    #[cfg(feature = "quic")]
+    quic: Option<quinn::Endpoint>,
+}
+
+impl Carrier {
+    pub fn new(credentials: Credentials, listening: Option<SocketAddr>) -> Result<Self, SecureError> {
+        Ok(Self {
+            #[cfg(feature = "quic")]
+            quic: if let Credentials::Quic(identity) = &credentials {
+                Some(super::quic::Endpoints::new(identity)?)
+            } else {
+                None
+            },
+            credentials,
+            listening,
+        })
+    }
+
+    pub fn listen(&self, listener: Listener) -> Result<Acceptor, StartError> {
+        let address = listener.address;
+        Ok(Acceptor {
+            address,
+            tcp: listener.tcp,
+            #[cfg(feature = "quic")]
+            quic: (self.quic.as_ref().zip(listener.udp).map(|(endpoints, udp)| endpoints.listen(udp)).transpose())
+                .map_err(|source| StartError::Listen { address, source })?,
+        })
+    }
+
+    /// Makes a TCP connection: from any port, or as [`Output::DialFromPort`](crate::proto::Output::DialFromPort) says.
+    pub async fn connect(&self, address: SocketAddr, from_port: Option<Direction>) -> io::Result<TcpStream> {
+        let shared = match self.listening.filter(|_| from_port.is_some()) {
+            Some(listening) => shared_port::connect(listening, address).await,
+            None => None,
+        };
+        let stream = match shared {
+            Some(result) => result?,
+            None if from_port == Some(Direction::Inbound) => return Err(io::ErrorKind::AddrInUse.into()),
+            None => TcpStream::connect(address).await?,
+        };
+        // Connections gather frames into large writes, so the system must not delay them.
+        stream.set_nodelay(true)?;
+        Ok(stream)
+    }
+
+    /// Performs the handshake of an inbound connection. It has no timeout.
+    pub async fn accept(&self, incoming: Incoming) -> Result<(Stream, Secured), SecureError> {
+        match incoming {
+            Incoming::Tcp(stream) => {
+                // Without it, the connection is only slower.
+                let _ = stream.set_nodelay(true);
+                let mut stream = Stream::accept(stream).await?;
+                let secured = secure_until(&mut stream, &self.credentials, Direction::Inbound, std::future::pending()).await?;
+                Ok((stream, secured))
+            }
+            // Boxed, so that the connection's task does not keep the memory of its handshake.
+            #[cfg(feature = "quic")]
+            Incoming::Quic(incoming) => Box::pin(super::quic::accept(*incoming)).await,
+        }
+    }
+
+    /// Closes what outlasts the listener and the connections.
+    pub async fn close(&self) {
+        #[cfg(feature = "quic")]
+        if let Some(endpoints) = &self.quic {
+            endpoints.close().await;
+        }
+    }
+}
+
+impl Source for Acceptor {
+    type Stream = Incoming;
+
+    async fn accept(&mut self) -> io::Result<(Incoming, SocketAddr)> {
+        let tcp = async { self.tcp.accept().await.map(|(stream, address)| (Incoming::Tcp(stream), address)) };
+        #[cfg(feature = "quic")]
+        if let Some(endpoint) = &self.quic {
+            return tokio::select! {
+                accepted = tcp => accepted,
+                Some(incoming) = super::quic::next_incoming(endpoint) => {
+                    let address = incoming.remote_address();
+                    Ok((Incoming::Quic(Box::new(incoming)), address))
+                }
+            };
+        }
+        tcp.await
+    }
+
+    fn refuse(&mut self, incoming: Incoming, refusal: Option<Refusal>) {
+        match incoming {
+            Incoming::Tcp(stream) => self.tcp.refuse(stream, refusal),
+            #[cfg(feature = "quic")]
+            Incoming::Quic(incoming) if refusal.is_some() => incoming.refuse(),
+            #[cfg(feature = "quic")]
+            Incoming::Quic(incoming) => incoming.ignore(),
+        }
+    }
+}

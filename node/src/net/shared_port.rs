@@ -1,0 +1,62 @@
+//! Dials from the port on which the node listens.
+
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+
+/// Lets dials use the port of a listener.
+///
+/// The option is set only after the listener is bound, and no other listener sets it before it binds. So a port that a node has taken
+/// is still an error for the next one, which would otherwise get half of its connections.
+#[cfg_attr(not(unix), expect(unused_variables, reason = "there, the option of the dial is enough"))]
+pub fn share(listener: &TcpListener) {
+    // Without it, dials use other ports.
+    #[cfg(unix)]
+    let _ = socket2::SockRef::from(listener).set_reuse_port(true);
+}
+
+/// Connects from the port of `listening`. `None`: the system does not allow that, or these two ports are connected already.
+pub async fn connect(listening: SocketAddr, address: SocketAddr) -> Option<io::Result<TcpStream>> {
+    let result = bind(listening, address).ok()?.connect(address).await;
+    let is_taken = |error: &io::Error| matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::AddrNotAvailable);
+    (!result.as_ref().is_err_and(is_taken)).then_some(result)
+}
+
+fn bind(listening: SocketAddr, address: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+    socket.set_reuseaddr(true)?;
+    #[cfg(unix)]
+    socket.set_reuseport(true)?;
+    socket.bind(SocketAddr::new(any_source(address), listening.port()))?;
+    Ok(socket)
+}
+
+/// The local IP address that lets the system choose the route to an address.
+pub fn any_source(address: SocketAddr) -> IpAddr {
+    match (address.is_ipv4(), address.ip().is_loopback()) {
+        (true, true) => Ipv4Addr::LOCALHOST.into(),
+        (true, false) => Ipv4Addr::UNSPECIFIED.into(),
+        (false, true) => Ipv6Addr::LOCALHOST.into(),
+        (false, false) => Ipv6Addr::UNSPECIFIED.into(),
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+    use crate::net::{StartError, listener};
+
+    #[tokio::test]
+    async fn dials_share_the_port_and_a_second_listener_does_not() {
+        let (own, listening) = listener::bind((Ipv4Addr::LOCALHOST, 0).into()).await.unwrap();
+        let (other, address) = listener::bind((Ipv4Addr::LOCALHOST, 0).into()).await.unwrap();
+        assert!(connect(listening, address).await.is_none(), "the port is not shared yet");
+
+        share(&own);
+        let _stream = connect(listening, address).await.unwrap().unwrap();
+        assert_eq!(other.accept().await.unwrap().1, listening);
+        assert!(connect(listening, address).await.is_none(), "these ports are connected already");
+        let second = listener::bind(listening).await;
+        assert!(matches!(second, Err(StartError::Listen { source, .. }) if source.kind() == io::ErrorKind::AddrInUse));
+    }
+}

@@ -1,0 +1,94 @@
+//! NAT traversal: whether others can dial this node, and how two nodes connect if neither can be dialed.
+//!
+//! | File | Topic |
+//! |---|---|
+//! | `reachability` | this node asks peers to dial it, and concludes whether it is behind a router |
+//! | `dial_back` | this node does that for its peers |
+//! | `punching` | this node connects through its router |
+//! | `introduction` | this node tells two of its peers where and when to dial each other |
+
+mod dial_back;
+mod introduction;
+mod punching;
+mod reachability;
+
+use super::Discovery;
+use crate::proto::context::Context;
+use crate::proto::limits::{DIAL_BACKS, PUNCH_BUDGET};
+use crate::proto::peers::Peers;
+use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, NatTraversal, Time};
+use crate::util::TokenBucket;
+use dial_back::DialBacks;
+use punching::Punching;
+use reachability::{Check, Verdict};
+use std::collections::BTreeMap;
+
+#[derive(Default)]
+pub(super) struct Traversal {
+    peers: BTreeMap<ConnectionId, PeerState>,
+    /// What the checks of this node's address have shown. It outlasts the peers that made them.
+    verdict: Option<Verdict>,
+    /// When the address is checked again.
+    next_checks: Time,
+    dial_backs: DialBacks,
+    punching: Punching,
+}
+
+/// What is remembered about one connection.
+#[derive(Default)]
+struct PeerState {
+    /// The peer's check of this node's address.
+    check: Check,
+    /// Checks that the peer may request.
+    dial_backs: TokenBucket,
+    /// The port at which this node could not dial the peer.
+    blocked_port: Option<u16>,
+    /// The peer is not introduced to another one before this time.
+    introduced_until: Time,
+    /// Whether this node has asked the peer for an introduction.
+    awaits_introduction: bool,
+    /// Attempts that the peer has caused, and that have not succeeded.
+    punches: TokenBucket,
+    /// Whether hole punching made the connection.
+    is_punched: bool,
+}
+
+impl Traversal {
+    fn peer(&mut self, connection: ConnectionId) -> &mut PeerState {
+        self.peers.entry(connection).or_default()
+    }
+
+    fn is_punched(&self, connection: ConnectionId) -> bool {
+        self.peers.get(&connection).is_some_and(|peer| peer.is_punched)
+    }
+
+    /// Sizes against their limits: name, size, limit.
+    pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 2] {
+        [
+            ("checks of addresses", self.dial_backs.len(), DIAL_BACKS),
+            ("attempts at hole punching", self.punching.len(), PUNCH_BUDGET as usize),
+        ]
+    }
+}
+
+impl Discovery {
+    pub(super) fn start_traversal(&mut self, cx: &mut Context) {
+        if cx.config.traversal != NatTraversal::Off {
+            // Two nodes that ask for each other at the same moment would both be initiators.
+            let first = cx.jitter(cx.config.timing.traversal.0);
+            cx.set_timer(first, Timer::Traversal);
+        }
+    }
+
+    pub(crate) fn on_traversal_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
+        cx.set_timer_with_jitter(cx.config.timing.traversal.0, Timer::Traversal);
+        self.renew_checks(cx, peers);
+        self.request_introduction(cx, peers);
+    }
+
+    /// A connection has ended.
+    pub(crate) fn forget_connection(&mut self, connection: ConnectionId) {
+        self.traversal.peers.remove(&connection);
+    }
+}

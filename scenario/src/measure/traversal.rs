@@ -1,0 +1,57 @@
+//! Which nodes can be dialed, and what hole punching achieves.
+
+use rumormill_node::proto::{ConnectionId, Direction, Event, Reachability};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// NAT traversal in a run with routers. Attempts and links are counted at their initiators.
+#[derive(Clone, Debug, Default)]
+pub struct Traversal {
+    /// What each node that has started knew last.
+    reachability: BTreeMap<u32, Reachability>,
+    pub attempts: u64,
+    pub successes: u64,
+    /// The open connections that hole punching made, with their nodes.
+    links: BTreeSet<(u32, ConnectionId)>,
+}
+
+impl Traversal {
+    pub(super) fn on_event(&mut self, node: u32, event: &Event) {
+        match *event {
+            Event::Started { .. } => drop(self.reachability.entry(node).or_default()),
+            Event::Reachability { reachability } => drop(self.reachability.insert(node, reachability)),
+            Event::PunchFailed { direction: Direction::Outbound, .. } => self.attempts += 1,
+            Event::Punched { connection, direction: Direction::Outbound, .. } => {
+                self.attempts += 1;
+                self.successes += 1;
+                self.links.insert((node, connection));
+            }
+            Event::Disconnected { connection, .. } => drop(self.links.remove(&(node, connection))),
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_node_down(&mut self, node: u32) {
+        self.links.retain(|(of, _)| *of != node);
+    }
+
+    /// Forgets what `measure_from` leaves out.
+    pub(super) fn restart(&mut self) {
+        (self.attempts, self.successes) = (0, 0);
+    }
+
+    /// The share of the nodes that a peer has dialed.
+    pub fn reachable_share(&self) -> Option<f64> {
+        let reachable = self.reachability.values().filter(|known| matches!(known, Reachability::Reachable { .. }));
+        (!self.reachability.is_empty()).then(|| reachable.count() as f64 / self.reachability.len() as f64)
+    }
+
+    /// The share of the attempts that succeeded.
+    pub fn success_rate(&self) -> Option<f64> {
+        (self.attempts > 0).then(|| self.successes as f64 / self.attempts as f64)
+    }
+
+    /// The number of open connections that hole punching made.
+    pub fn links(&self) -> u64 {
+        self.links.len() as u64
+    }
+}
