@@ -1,0 +1,150 @@
+"""Runs small programs on the Python module, and checks the lines that they write."""
+
+import json
+import os
+import subprocess
+import sys
+import textwrap
+import unittest
+from pathlib import Path
+
+EXAMPLES = Path(__file__).resolve().parents[2] / "examples" / "protocols"
+A, B, C = "a" * 64, "b" * 64, "c" * 64
+DONE = {"do": "done"}
+TRANSFER = {"id": "p", "from": A, "to": B, "amount": 250, "fee": 1}
+
+
+def event(event, node=A, **fields):
+    return {"event": event, "node": node, "time": 100.5, **fields}
+
+
+def start(node=A, seed=1):
+    return event("start", node, seed=seed)
+
+
+def serve(body, *lines, before=""):
+    """Runs a class with this body until its input ends."""
+    body = textwrap.indent(textwrap.dedent(body), "    ")
+    source = f"from rumormill import Protocol, run\n{before}\nclass Test(Protocol):\n{body}\nrun(Test)"
+    result = subprocess.run(
+        [sys.executable, "-B", "-c", source],
+        input="".join(json.dumps(line) + "\n" for line in lines),
+        cwd=EXAMPLES,
+        env={name: value for name, value in os.environ.items() if name != "PYTHONUNBUFFERED"},
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=False,
+    )
+    result.actions = [json.loads(line) for line in result.stdout.splitlines()]
+    result.reports = [action["text"] for action in result.actions if action["do"] == "report"]
+    return result
+
+
+class ModuleTest(unittest.TestCase):
+    def test_each_action_is_a_line_and_done_is_last(self):
+        body = """
+            def on_start(self):
+                data = [1]
+                self.send("b", "ping", data)
+                data.append(2)
+                self.publish("news")
+                self.set_timer(0.5, "tick", data)
+                self.report("two\\nlines")
+                self.set("round", 7)
+                self.pay("b", 250)
+        """
+        result = serve(body, start())
+        expected = [
+            {"do": "send", "to": "b", "kind": "ping", "data": [1]},
+            {"do": "publish", "kind": "news", "data": None},
+            {"do": "timer", "after": 0.5, "name": "tick", "data": [1, 2]},
+            {"do": "report", "text": "two\nlines"},
+            {"do": "set", "name": "round", "value": 7},
+            {"do": "pay", "to": "b", "amount": 250, "fee": 1},
+            DONE,
+        ]
+        self.assertEqual((result.returncode, result.stderr, result.actions), (0, "", expected))
+
+    def test_each_event_calls_its_method(self):
+        body = """
+            def record(self, *arguments):
+                self.report([list(vars(a).values()) if hasattr(a, "__dict__") else a for a in arguments])
+            on_peer_connected = on_peer_disconnected = on_message = on_published = record
+            on_timer = on_tip = on_reorg = on_payment = record
+        """
+        cases = [
+            (event("peer-connected", peer=B), [B]),
+            (event("peer-disconnected", peer=B), [B]),
+            (event("message", kind="ping", data=1, **{"from": B}), [B, "ping", 1]),
+            (event("published", origin=C, kind="news", data=None), [C, "news", None]),
+            (event("timer", name="tick", data=[2]), ["tick", [2]]),
+            (event("tip", id="t", height=3), ["t", 3]),
+            (event("reorg", depth=2, fork_height=1, old_tip="o", new_tip="n"), [[2, 1, "o", "n"]]),
+            (event("payment", state="confirmed", height=4, **TRANSFER), [["p", A, B, 250, 1, "confirmed", 4]]),
+        ]
+        result = serve(body, start(), *({**line, "later_field": 0} for line, _ in cases))
+        self.assertEqual(result.reports, [str(arguments) for _, arguments in cases])
+
+    def test_an_unknown_event_is_answered(self):
+        self.assertEqual(serve("pass", start(), event("later-event")).actions, [DONE, DONE])
+
+    def test_nodes_have_their_own_state_and_lose_it_in_a_restart(self):
+        body = """
+            def __init__(self):
+                self.name, self.count = self.id[0], 0
+            def on_peer_connected(self, peer):
+                self.count += 1
+                self.report(f"{self.name} {self.count} {''.join(peer[0] for peer in self.peers)} {self.now}")
+            on_peer_disconnected = on_peer_connected
+        """
+        lines = [start(), start(B), event("peer-connected", peer=C), event("peer-connected", peer=B, time=101)]
+        lines += [
+            event("peer-connected", B, peer=A),
+            event("peer-disconnected", peer=B),
+            start(),
+            event("peer-connected", peer=B),
+        ]
+        self.assertEqual(serve(body, *lines).reports, ["a 1 c 100.5", "a 2 bc 101", "b 1 a 100.5", "a 3 c 100.5", "a 1 b 100.5"])
+
+    def test_randomness_follows_from_the_seed(self):
+        result = serve("def on_start(self): self.report(self.random.random())", start(A, 5), start(B, 6), start(C, 5))
+        self.assertEqual(result.reports[0], result.reports[2])
+        self.assertNotEqual(result.reports[0], result.reports[1])
+
+    def test_questions_are_answered_in_place(self):
+        body = """
+            def on_start(self):
+                block = self.block(3)
+                self.report((block.parent, block.payments[0].amount, self.block("x"), self.block(0).payments, self.balance()))
+        """
+        block = {"id": "i", "parent": "h", "height": 3, "time": 9.0, "miner": B, "on_main_chain": True, "payments": [TRANSFER]}
+        answers = [block, None, {**block, "payments": None}, 1250]
+        result = serve(body, start(), *({"answer": answer} for answer in answers))
+        self.assertEqual(result.actions[:2], [{"do": "block", "height": 3}, {"do": "block", "id": "x"}])
+        self.assertEqual(result.reports, ["('h', 250, None, None, 1250)"])
+
+    def test_input_that_closes_during_a_question_ends_the_program_quietly(self):
+        result = serve("def on_start(self): self.balance()", start())
+        self.assertEqual((result.returncode, result.stderr), (0, ""))
+
+    def test_all_other_output_goes_to_standard_error(self):
+        result = serve("def on_start(self): print('late'); os.write(1, b'raw')", start(), before="import os; print('early')")
+        self.assertEqual((result.actions, result.stderr), ([DONE], "early\nlate\nraw"))
+
+    def test_an_exception_shows_only_the_frames_of_the_protocol(self):
+        result = serve("def on_start(self): 1 / 0", start())
+        self.assertEqual((result.returncode, result.actions), (1, []))
+        self.assertRegex(result.stderr, "(?s)in on_start.*ZeroDivisionError")
+        self.assertNotIn("rumormill.py", result.stderr)
+
+    def test_data_that_is_not_json_is_an_error_of_the_caller(self):
+        for data in "{1}", "float('nan')":
+            result = serve(f"def on_start(self): self.publish('news', {data})", start())
+            self.assertEqual(result.returncode, 1)
+            self.assertRegex(result.stderr, "(?s)in on_start.*`publish` takes only what JSON can hold")
+
+    def test_a_misspelled_method_is_a_warning(self):
+        result = serve("def on_mesage(self): pass", start())
+        self.assertEqual(result.actions, [DONE])
+        self.assertIn("no event calls Test.on_mesage", result.stderr)
