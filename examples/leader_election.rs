@@ -3,7 +3,7 @@
 //     cargo run --example leader_election -- cluster partition-heal
 //
 // The running node with the highest id is the leader and publishes a heartbeat every second. A node that receives none for some
-// time becomes the leader until it receives a heartbeat from a higher id. The Logs page shows the leader of each node.
+// time becomes the leader until it receives a heartbeat from a higher id. The topology colors each node by its leader.
 
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, ProtocolFactories, Time};
@@ -20,6 +20,12 @@ struct Election {
     last_heartbeat: Time,
 }
 
+impl Election {
+    fn show_leader(&self, cx: &mut ProtocolContext<'_>) {
+        cx.set_value("leader", self.leader).expect("the name and a node id are within the limits");
+    }
+}
+
 impl Protocol for Election {
     fn name(&self) -> &'static str {
         "election"
@@ -34,6 +40,7 @@ impl Protocol for Election {
         if self.leader != cx.id() && cx.now().since(self.last_heartbeat) > TIMEOUT {
             self.leader = cx.id();
             cx.report("leads");
+            self.show_leader(cx);
         }
         if self.leader == cx.id() {
             cx.publish("heartbeat", Vec::new());
@@ -49,6 +56,7 @@ impl Protocol for Election {
         if origin != self.leader {
             self.leader = origin;
             cx.report(format!("follows {}", origin.short()));
+            self.show_leader(cx);
         }
         self.last_heartbeat = cx.now();
     }

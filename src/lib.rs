@@ -14,6 +14,7 @@ pub mod export;
 mod output;
 #[cfg(feature = "rpc")]
 mod page;
+mod program;
 pub mod rpc;
 pub mod session;
 mod study;

@@ -2,7 +2,7 @@
 
 A chain keeps one of the blocks that are found at about the same time. Here a block names several parents, so all of them stay in
 a directed acyclic graph. Blocks that were mined in sight of each other are blue. A block that has missed too many blue ones, as
-those of a secret branch have, is red and adds nothing to the score. The colours give all nodes the same order of the blocks.
+those of a secret branch have, is red and adds nothing to the score. The colors give all nodes the same order of the blocks.
 
 The blocks carry no payments, and have nothing to do with the node's own chain. A timer stands in for proof of work, and other
 nodes are trusted to send well-formed blocks. Nothing is pruned, so memory grows with the square of the number of blocks.
@@ -205,10 +205,10 @@ class Ghostdag(Protocol):
         settled = self.dag.order(last)[1:]  # Nobody has mined genesis.
         if settled:
             blues = last.blues | last.bit
-            colours = [(vertex.id, bool(vertex.bit & blues)) for vertex in settled]
-            self.set("order", digest(colours))
+            colors = [(vertex.id, bool(vertex.bit & blues)) for vertex in settled]
+            self.set("order", digest(colors))
             self.set("settled", len(settled))
-            self.set("blue_percent", round(100 * sum(is_blue for _, is_blue in colours) / len(settled), 1))
+            self.set("blue_percent", round(100 * sum(is_blue for _, is_blue in colors) / len(settled), 1))
 
 
 if __name__ == "__main__":

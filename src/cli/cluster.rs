@@ -5,6 +5,7 @@ use crate::config::values;
 use crate::error::CliError;
 use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
+use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::Cluster;
 use crate::session::display::DisplayArguments;
 use crate::session::shutdown::Shutdown;
@@ -34,6 +35,9 @@ pub struct ClusterArguments {
     /// Change a value of the preset, such as relay.fan_out=5 or links.latency=100ms; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = preset_change)]
     set: Vec<String>,
+    #[command(flatten)]
+    programs: ProgramArguments,
+
     /// Run each node in its own process, so that killing a node is a real kill -9 (not in a simulation)
     #[arg(long)]
     processes: bool,
@@ -79,6 +83,7 @@ Examples:
   rumormill cluster churn --record run.jsonl             for `rumormill replay run.jsonl`
   rumormill cluster churn --processes                    one process per node: kill one and watch
   rumormill cluster ring-8 --transport quic              over QUIC instead of TCP
+  rumormill cluster --protocol \"python3 chat.py\"         with your own protocol on each node
   rumormill cluster my-preset.toml --seed 7 --report report.json --junit report.xml";
 
 fn engine(text: &str) -> Result<EngineKind, String> {
@@ -86,8 +91,11 @@ fn engine(text: &str) -> Result<EngineKind, String> {
 }
 
 pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+    let protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
     if arguments.processes && !protocols.is_empty() {
-        return Err(CliError::Usage("--processes: custom protocols run in this process only".to_owned()));
+        return Err(CliError::Usage(
+            "--processes: custom protocols run only with all nodes in one process. Omit --processes".to_owned(),
+        ));
     }
     let mut preset = Preset::find_with(&arguments.preset, &arguments.set)?;
     check_story(&preset).map_err(|error| CliError::Usage(format!("PRESET: {error}")))?;

@@ -7,7 +7,7 @@ use std::fmt::Write;
 pub const GROUPS: [(&str, &[&str]); 4] = [
     ("Run", &["node", "cluster", "watch", "status", "web"]),
     ("Pay", &["wallet", "faucet", "pay", "bump", "cancel", "balance", "history"]),
-    ("Experiment", &["lesson", "preset", "sweep", "compare", "replay"]),
+    ("Experiment", &["lesson", "preset", "protocol", "sweep", "compare", "replay"]),
     ("Tools", &["store", "plot", "completions"]),
 ];
 

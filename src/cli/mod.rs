@@ -11,6 +11,7 @@ mod lesson;
 mod node;
 mod plot;
 mod preset;
+mod protocol;
 #[cfg(feature = "rpc")]
 mod remote;
 mod replay;
@@ -123,6 +124,9 @@ enum Subcommand {
     /// List, show and check presets
     #[command(subcommand, after_help = preset::EXAMPLES)]
     Preset(preset::PresetCommand),
+    /// Write a protocol of your own, in Python
+    #[command(subcommand, after_help = protocol::EXAMPLES)]
+    Protocol(protocol::ProtocolCommand),
     /// Print a completion script for a shell
     Completions(generate::CompletionArguments),
     /// Write manual pages
@@ -156,10 +160,10 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
     let result = match arguments.subcommand {
         Subcommand::Node(arguments) => {
             let matches = matches.subcommand().map_or(&matches, |(_, matches)| matches);
-            node::run(*arguments, matches, &protocols, shutdown)
+            node::run(*arguments, matches, protocols, shutdown)
         }
         Subcommand::Cluster(arguments) => cluster::run(arguments, protocols, shutdown),
-        Subcommand::Sweep(arguments) => sweep::run(&arguments, &protocols, &shutdown),
+        Subcommand::Sweep(arguments) => sweep::run(&arguments, protocols, &shutdown),
         #[cfg(feature = "rpc")]
         Subcommand::Status(arguments) => status::run(&arguments),
         #[cfg(feature = "rpc")]
@@ -186,6 +190,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         Subcommand::Web(arguments) => web::run(&arguments, shutdown),
         Subcommand::Compare(arguments) => compare::run(&arguments),
         Subcommand::Preset(command) => preset::run(&command),
+        Subcommand::Protocol(command) => protocol::run(&command),
         Subcommand::Completions(arguments) => Ok(generate::completions(&arguments)),
         Subcommand::Man(arguments) => generate::manual(&arguments),
         Subcommand::NodeChild => crate::session::cluster::run_child(shutdown),

@@ -4,6 +4,7 @@ use super::help;
 use crate::config::{ConfigArguments, Configuration, NetworkName, data_directories};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
+use crate::program::{ProgramArguments, Protocols};
 use crate::session::node::{self, OutputArguments};
 use crate::session::shutdown::Shutdown;
 use clap::ArgMatches;
@@ -17,6 +18,9 @@ use std::process::ExitCode;
 pub struct NodeArguments {
     #[command(flatten)]
     config: ConfigArguments,
+    #[command(flatten)]
+    programs: ProgramArguments,
+
     #[command(flatten)]
     output: OutputArguments,
 }
@@ -63,7 +67,7 @@ Configuration:
 pub fn run(
     arguments: NodeArguments,
     matches: &ArgMatches,
-    protocols: &ProtocolFactories,
+    protocols: ProtocolFactories,
     shutdown: Shutdown,
 ) -> Result<ExitCode, CliError> {
     let print_config = arguments.config.print_config;
@@ -73,7 +77,9 @@ pub fn run(
         write_stdout(&configuration.print());
         return Ok(ExitCode::SUCCESS);
     }
-    node::run(configuration, &arguments.output, protocols, shutdown)
+    let protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
+    let result = node::run(configuration, &arguments.output, &protocols.for_run(None), shutdown);
+    protocols.check().and(result)
 }
 
 /// The first data directory for a port. Nodes on any free port have several, and share the configuration in the first.

@@ -139,6 +139,9 @@ fn check(presets: &[String]) -> ExitCode {
             Ok(preset) => {
                 write_stdout(&format!("ok: {name}: {}\n", summary(&preset)));
                 print_remarks(&preset);
+                if let Some(reason) = preset.rejected_by(preset.engine) {
+                    write_stderr(format_args!("warning: {reason}\n"));
+                }
             }
             Err(error) => {
                 valid = false;

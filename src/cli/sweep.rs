@@ -3,6 +3,7 @@
 use super::preset::print_remarks;
 use crate::error::CliError;
 use crate::output::guard::{Files, Force};
+use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
 use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{signals, start_runtime};
@@ -32,6 +33,9 @@ pub struct SweepArguments {
     /// Change a value of the preset for all runs, such as duration=10m; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = preset_change)]
     set: Vec<String>,
+    #[command(flatten)]
+    programs: ProgramArguments,
+
     /// File for the results, with a row for each run. If it has some already, only the others run
     #[arg(long, value_name = "FILE", default_value = "runs.csv")]
     out: PathBuf,
@@ -48,7 +52,7 @@ pub struct SweepArguments {
     jobs: Option<NonZeroUsize>,
     /// Print the manifests of a Job that runs the study, instead of running it
     #[cfg(feature = "export")]
-    #[arg(long, value_enum, value_name = "TARGET", conflicts_with_all = ["out", "report", "shard", "jobs"])]
+    #[arg(long, value_enum, value_name = "TARGET", conflicts_with_all = ["out", "report", "shard", "jobs", "protocol"])]
     to: Option<Target>,
     /// Number of pods of the Job, each with a part of the study
     #[cfg(feature = "export")]
@@ -77,8 +81,8 @@ Exit codes:
   1    a run missed an expectation, or a runtime error
   130  the study was interrupted: its complete runs are in the file";
 
-pub fn run(arguments: &SweepArguments, protocols: &ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
-    let study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone())?;
+pub fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+    let mut study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone())?;
     let presets = study.presets_by_network();
     presets.iter().for_each(|preset| print_remarks(preset));
     #[cfg(feature = "export")]
@@ -91,9 +95,14 @@ pub fn run(arguments: &SweepArguments, protocols: &ProtocolFactories, shutdown: 
     let runtime = start_runtime(1)?;
     let _context = runtime.enter();
     signals::listen(shutdown.clone())?;
+    let protocols = Protocols::new(protocols, &arguments.programs, shutdown);
+    study.add_protocols(&protocols, &shutdown.flag)?;
+    if shutdown.is_triggered() {
+        return Ok(ExitCode::from(INTERRUPTED));
+    }
     let SweepArguments { preset, out, report, shard, jobs, .. } = arguments;
     let sweep = Sweep { study: &study, preset, out, page: report.as_deref(), shard: *shard, jobs: *jobs };
-    let end = sweep.run(protocols, &shutdown.flag)?;
+    let end = sweep.run(&protocols, &shutdown.flag)?;
     Ok(match shutdown.reason() {
         Some(Reason::Signal) if !end.is_complete => ExitCode::from(INTERRUPTED),
         _ if end.has_failed || !end.is_complete => ExitCode::FAILURE,

@@ -220,6 +220,8 @@ pub fn omitted(preset: &Preset, is_network: bool) -> Vec<&'static str> {
             (settings.iter().any(|node| node.bandwidth.is_some()), "nodes.bandwidth"),
             (settings.iter().any(|node| node.download.is_some()), "nodes.download"),
             (settings.iter().any(|node| node.uploads.is_some()), "nodes.uploads"),
+            (preset.nodes.have_routers(), "nodes.nat"),
+            (preset.transport != Default::default(), "transport"),
             (preset.chain.padding.is_some(), "chain.padding"),
             (preset.chain.validation_time.is_some(), "chain.validation_time"),
             (!preset.traffic.is_zero(), "traffic"),

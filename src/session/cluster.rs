@@ -8,10 +8,11 @@ use super::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
 use crate::error::CliError;
 use crate::output::report::{self, ReportArguments};
 use crate::output::write_stderr;
+use crate::program::Protocols;
 use crate::rpc;
 use crate::study::runs;
 use rumormill_node::net::Workers;
-use rumormill_node::proto::{ProtocolFactories, Time};
+use rumormill_node::proto::Time;
 use rumormill_node::store::StoreError;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::Report;
@@ -38,7 +39,7 @@ pub const INTERRUPTED: u8 = 130;
 
 /// How a preset runs. The arguments of `rumormill cluster` with the same names describe the fields.
 pub struct Cluster<'a> {
-    pub protocols: &'a ProtocolFactories,
+    pub protocols: &'a Protocols,
     pub runtime: &'a Handle,
     pub processes: bool,
     pub duration: Option<Duration>,
@@ -118,6 +119,7 @@ impl Cluster<'_> {
         backend.stop();
         let last = session.close(start + backend.elapsed());
 
+        self.protocols.check()?;
         let report = Report { preset, plan: &plan, outcome: &outcome, facts: checker.facts() };
         if self.duration.is_some() || format.is_some() || outcome.has_failed() {
             report::print(format, &report);
@@ -140,7 +142,7 @@ impl Cluster<'_> {
             EngineKind::Sockets if self.processes => Box::new(start_processes(preset)?),
             EngineKind::Sockets => Box::new(SocketBackend::in_process(
                 preset,
-                self.protocols.clone(),
+                self.protocols.for_run(Some(preset.seed)),
                 Workers::new(thread_count()),
                 self.runtime.clone(),
             )),

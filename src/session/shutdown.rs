@@ -19,11 +19,17 @@ pub enum Reason {
     DashboardFailed,
     /// A thread or task panicked, and the panic hook has printed the message.
     Panic,
+    /// The program of a protocol has failed.
+    ProgramFailed,
 }
 
 impl Reason {
     pub fn exit_code(self) -> ExitCode {
-        if matches!(self, Self::DashboardFailed | Self::Panic) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+        if matches!(self, Self::DashboardFailed | Self::Panic | Self::ProgramFailed) {
+            ExitCode::FAILURE
+        } else {
+            ExitCode::SUCCESS
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::error::CliError;
 use crate::output::report::{seed_name, write_error};
 use crate::output::{self, align, write_stdout};
+use rumormill_node::proto::ProtocolValue;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs};
@@ -10,7 +11,7 @@ use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::{RunReport, from_json_with, to_html};
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -22,6 +23,9 @@ One run cannot show whether a difference is more than chance. For several runs i
 
 /// Largest report that is read, in bytes: those of ten thousand runs.
 const MAX_REPORT: u64 = 1 << 30;
+
+/// Reads a figure from the report of a run.
+type Read<'a> = &'a dyn Fn(&RunReport) -> Option<f64>;
 
 /// Runs with the same settings, which are a column of the table.
 pub struct Runs {
@@ -55,18 +59,18 @@ impl Runs {
     }
 
     /// A figure of each run that has it.
-    fn values(&self, figure: Figure) -> Vec<f64> {
-        self.reports.iter().filter_map(|run| run.figures.get(figure)).collect()
+    fn values(&self, figure: Read<'_>) -> Vec<f64> {
+        self.reports.iter().filter_map(figure).collect()
     }
 
     /// The same by seed; `None` if a run has no seed, or two have the same.
-    fn values_by_seed(&self, figure: Figure) -> Option<BTreeMap<u64, f64>> {
-        let values: BTreeMap<_, _> = self.reports.iter().filter_map(|run| run.seed.zip(run.figures.get(figure))).collect();
+    fn values_by_seed(&self, figure: Read<'_>) -> Option<BTreeMap<u64, f64>> {
+        let values: BTreeMap<_, _> = self.reports.iter().filter_map(|run| run.seed.zip(figure(run))).collect();
         (values.len() == self.values(figure).len()).then_some(values)
     }
 
     /// Whether chance explains the difference to other runs. Runs with the same seed resemble each other, so they are compared in pairs.
-    fn may_differ_by_chance(&self, other: &Self, figure: Figure) -> Option<bool> {
+    fn may_differ_by_chance(&self, other: &Self, figure: Read<'_>) -> Option<bool> {
         match self.values_by_seed(figure).zip(other.values_by_seed(figure)) {
             Some((own, others)) if own.keys().eq(others.keys()) => {
                 may_be_chance_in_pairs(&own.into_values().zip(others.into_values()).collect::<Vec<_>>())
@@ -159,7 +163,7 @@ pub const fn style(figure: Figure) -> (&'static str, Format) {
 
 /// What the runs are, and all their figures with the change relative to the first column.
 pub fn side_by_side(columns: &[Runs]) -> String {
-    format_rows(columns, [properties(columns), figures(columns, Figure::VARIANTS)].concat())
+    format_rows(columns, [properties(columns), protocol_values(columns), figures(columns, Figure::VARIANTS)].concat())
 }
 
 /// Only some figures of the runs.
@@ -168,10 +172,10 @@ pub fn figures_side_by_side(columns: &[Runs], shown: &[Figure]) -> String {
 }
 
 /// A title, and for each column a text and a remark.
-type Row = (&'static str, Vec<(String, &'static str)>);
+type Row = (String, Vec<(String, &'static str)>);
 
-fn row(title: &'static str, texts: impl IntoIterator<Item = String>) -> Row {
-    (title, texts.into_iter().map(|text| (text, "")).collect())
+fn row(title: &str, texts: impl IntoIterator<Item = String>) -> Row {
+    (title.to_owned(), texts.into_iter().map(|text| (text, "")).collect())
 }
 
 /// What the runs are, where they differ, and whether they met their expectations.
@@ -203,33 +207,43 @@ fn properties(columns: &[Runs]) -> Vec<Row> {
 
 /// The figures that are shown and that a run has.
 fn figures(columns: &[Runs], shown: &[Figure]) -> Vec<Row> {
-    let mut rows = Vec::new();
-    for &figure in Figure::VARIANTS.iter().filter(|figure| shown.contains(figure)) {
-        let (title, format) = style(figure);
-        let values: Vec<_> = columns.iter().map(|column| column.values(figure)).collect();
-        let Some(first) = values.first().filter(|_| values.iter().any(|values| !values.is_empty())) else { continue };
-        let cell = |(position, values): (usize, &Vec<f64>)| {
-            let [reference, sample] = [first, values].map(|values| values.iter().copied().collect::<Sample>());
-            if sample.count == 0 {
-                return ("--".to_owned(), "");
-            }
-            let mut cell = format(sample.mean);
-            if let Some((confidence, deviation)) = sample.confidence().zip(sample.standard_deviation()) {
-                let _ = write!(cell, " ±{} ({})", format(confidence), format(deviation));
-            }
-            if position == 0 || reference.count == 0 {
-                return (cell, "");
-            }
-            let (value, reference) = (sample.mean, reference.mean);
-            if reference > 0.0 {
-                let _ = write!(cell, " {:>+5.0}%", (value / reference - 1.0) * 100.0);
-            }
-            let is_chance = value != reference && columns[0].may_differ_by_chance(&columns[position], figure) == Some(true);
-            (cell, if is_chance { "may be chance" } else { "" })
-        };
-        rows.push((title, values.iter().enumerate().map(cell).collect()));
-    }
-    rows
+    let row = |&figure: &Figure| figure_row(columns, style(figure), &|run| run.figures.get(figure));
+    Figure::VARIANTS.iter().filter(|figure| shown.contains(figure)).filter_map(row).collect()
+}
+
+/// The numbers that protocols have set, each as the mean of the nodes.
+fn protocol_values(columns: &[Runs]) -> Vec<Row> {
+    let names: BTreeSet<_> =
+        columns.iter().flat_map(|column| &column.reports).flat_map(|run| run.figures.values.keys()).collect();
+    let format: Format = |number| ProtocolValue::from(number).to_string();
+    let row = |name: &String| figure_row(columns, (&sanitize(name), format), &|run| run.figures.values.get(name)?.mean);
+    names.into_iter().filter_map(row).collect()
+}
+
+/// The row of a figure, if a run has it.
+fn figure_row(columns: &[Runs], (title, format): (&str, Format), figure: Read<'_>) -> Option<Row> {
+    let values: Vec<_> = columns.iter().map(|column| column.values(figure)).collect();
+    let first = values.first().filter(|_| values.iter().any(|values| !values.is_empty()))?;
+    let cell = |(position, values): (usize, &Vec<f64>)| {
+        let [reference, sample] = [first, values].map(|values| values.iter().copied().collect::<Sample>());
+        if sample.count == 0 {
+            return ("--".to_owned(), "");
+        }
+        let mut cell = format(sample.mean);
+        if let Some((confidence, deviation)) = sample.confidence().zip(sample.standard_deviation()) {
+            let _ = write!(cell, " ±{} ({})", format(confidence), format(deviation));
+        }
+        if position == 0 || reference.count == 0 {
+            return (cell, "");
+        }
+        let (value, reference) = (sample.mean, reference.mean);
+        if reference > 0.0 {
+            let _ = write!(cell, " {:>+5.0}%", (value / reference - 1.0) * 100.0);
+        }
+        let is_chance = value != reference && columns[0].may_differ_by_chance(&columns[position], figure) == Some(true);
+        (cell, if is_chance { "may be chance" } else { "" })
+    };
+    Some((title.to_owned(), values.iter().enumerate().map(cell).collect()))
 }
 
 /// Aligns the rows below the names of the columns.
@@ -243,7 +257,7 @@ fn format_rows(columns: &[Runs], rows: Vec<Row>) -> String {
         let texts = cells.iter().zip(&has_remarks).flat_map(|((text, remark), has_remarks)| {
             std::iter::once(text.clone()).chain(has_remarks.then(|| (*remark).to_owned()))
         });
-        std::iter::once((*title).to_owned()).chain(texts).collect()
+        std::iter::once(title.clone()).chain(texts).collect()
     };
     align(&rows.iter().map(line).collect::<Vec<_>>(), |column| column > 0)
 }

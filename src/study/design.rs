@@ -3,6 +3,7 @@
 use super::seed_list::{MAX_RUNS, Seeds};
 use super::vary::{Vary, normalize};
 use crate::error::CliError;
+use crate::program::Protocols;
 use rumormill_node::proto::Event;
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::{AttackKind, Fault};
@@ -11,8 +12,9 @@ use rumormill_scenario::report::{ABSENT_EVENTS, RunReport, csv_cells, preset_has
 use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::str::FromStr;
+use std::sync::atomic::AtomicBool;
 
 /// A preset for each setting is in memory.
 const MAX_SETTINGS: usize = 10_000;
@@ -36,6 +38,7 @@ const LEFT_OUT: &[&str] = &[
     "events_reachability",
     "events_punched",
     "events_punch_failed",
+    "events_value",
 ];
 
 /// The version in new rows.
@@ -137,6 +140,25 @@ impl Study {
         Ok(study)
     }
 
+    /// Makes the programs of protocols a part of the study's identity, and adds columns for the values that protocols set. The columns are
+    /// needed before the first row, so they are those of an extra run with the first setting and seed, and those that expectations name.
+    pub fn add_protocols(&mut self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<(), CliError> {
+        if protocols.is_empty() {
+            return Ok(());
+        }
+        self.hash.extend(protocols.hash().map(|programs| format!("-{programs}")));
+        // The run with the same number reports a panic.
+        let first = rumormill_node::util::catch_panic(|| super::runs::simulate(&self.preset(0), protocols, cancelled));
+        protocols.check()?;
+        let mut values: BTreeMap<_, _> = first.map(|first| first.report.figures.values).unwrap_or_default();
+        let expected = self.base.expectations.iter().filter_map(|expectation| expectation.what.value_name());
+        values.extend(expected.map(|name| (name.to_owned(), Default::default())));
+        let columns: Vec<_> = csv_cells(&json!({ "values": values })).into_iter().map(|(name, _)| name).collect();
+        self.figures.extend_from_slice(&columns);
+        self.columns.extend(columns);
+        Ok(())
+    }
+
     /// The preset without varied values, and one setting for each other network file.
     pub fn presets_by_network(&self) -> Vec<&Preset> {
         let (mut seen, all) = (HashSet::new(), self.settings.iter().map(|setting| &setting.preset));
@@ -220,10 +242,12 @@ impl Study {
             }
         };
         let known: HashMap<_, _> = known.into_iter().collect();
-        let missing = if report.is_some() { ABSENT_EVENTS } else { "" };
+        let missing = |name: &str| {
+            if report.is_some() && !name.starts_with("values_") && !name.starts_with("nat_") { ABSENT_EVENTS } else { "" }
+        };
         let mut row = self.key_cells(self.setting(run));
         row.extend([THIS_VERSION.to_owned(), self.setting_hash(self.setting(run))]);
-        row.extend(self.columns[row.len()..].iter().map(|name| known.get(name).map_or(missing, String::as_str).to_owned()));
+        row.extend(self.columns[row.len()..].iter().map(|name| known.get(name).map_or(missing(name), String::as_str).to_owned()));
         row
     }
 
@@ -250,6 +274,9 @@ impl Study {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
         if self.cell(row, HASH).split('+').next() != Some(&self.hash) && !self.has_earlier_built_in(row) {
             return Err(match preset == name {
+                true if self.hash.contains('-') => {
+                    format!("it has results of the preset {name} with other values or another protocol")
+                }
                 true => format!("it has results of the preset {name} with other values: the file or --set has changed since"),
                 false => format!("it has results of the preset {preset}, and this is {name}"),
             });

@@ -32,6 +32,9 @@ pub fn title(column: &str) -> String {
         (Some(item), "worst") => format!("{item} propagation, worst p95"),
         (Some(item), part) => format!("{item} propagation, {part}"),
         _ if column == "stale" => "Stale blocks".to_owned(),
+        _ if group == "values" => {
+            part.rsplit_once('_').map_or_else(|| part.to_owned(), |(name, total)| format!("{name}, {total}"))
+        }
         _ if group == "events" => format!("Events: {}", part.replace('_', "-")),
         _ => column.split_at_checked(1).map_or_else(String::new, |(first, rest)| first.to_uppercase() + &rest.replace('_', " ")),
     }

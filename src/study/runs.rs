@@ -1,7 +1,7 @@
 //! Runs without a dashboard, several at the same time.
 
 use crate::error::CliError;
-use rumormill_node::proto::ProtocolFactories;
+use crate::program::Protocols;
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::{Report, RunReport};
@@ -29,14 +29,14 @@ pub struct FinishedRun {
 }
 
 /// Creates the nodes of a preset in a simulation.
-pub fn simulation(preset: &Preset, protocols: &ProtocolFactories) -> SimulationBackend {
+pub fn simulation(preset: &Preset, protocols: &Protocols) -> SimulationBackend {
     let mut factory = NodeFactory::new(preset, None);
-    factory.protocols = protocols.clone();
+    factory.protocols = protocols.for_run(Some(preset.seed));
     SimulationBackend::new(&factory)
 }
 
 /// Simulates a preset up to its verdict.
-pub fn simulate(preset: &Preset, protocols: &ProtocolFactories, cancelled: &AtomicBool) -> FinishedRun {
+pub fn simulate(preset: &Preset, protocols: &Protocols, cancelled: &AtomicBool) -> FinishedRun {
     let plan = Plan::new(preset);
     let settings = RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
     let mut backend = simulation(preset, protocols);

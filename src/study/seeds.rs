@@ -32,7 +32,7 @@ pub fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdown: &Shu
         let listener = Arc::new(SeedProgress { all: Arc::clone(&progress), own: AtomicU64::new(0) });
         let run = runs::finish(backend.as_mut(), &preset, &plan, settings, listener.clone(), &shutdown.flag);
         listener.set(100);
-        Ok((seed, run))
+        cluster.protocols.check().map(|()| (seed, run))
     };
     let (mut reports, mut has_failed, mut error) = (Vec::new(), false, None);
     let mut show = |run: FinishedRun| {
@@ -61,6 +61,7 @@ pub fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdown: &Shu
         _ => replace_line(&format!("{}% of {count} runs", progress.load(Ordering::Relaxed) / count)),
     })?;
     replace_line("");
+    cluster.protocols.check()?;
     waiting.into_values().for_each(|run| show(run).unwrap_or_else(|failed| fail(&mut error, failed)));
     let completed = reports.len() as u64;
     let is_missing = completed < count;

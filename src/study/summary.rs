@@ -82,7 +82,8 @@ pub fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
 pub fn table(study: &Study, groups: &[Group]) -> String {
     let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
     let shown = |name: &str| study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure));
-    let figures: Vec<_> = MAIN.into_iter().filter_map(|(name, _)| shown(name)).collect();
+    let values = study.figures.iter().map(String::as_str).filter(|name| name.starts_with("values_") && name.ends_with("_mean"));
+    let figures: Vec<_> = values.chain(MAIN.iter().map(|(name, _)| *name)).filter_map(shown).collect();
     let keys = study.vary.iter().map(|vary| vary.key.clone());
     let names = ["Runs", "Met"].map(str::to_owned).into_iter().chain(figures.iter().map(|figure| title(&study.figures[*figure])));
     let mut rows = vec![keys.chain(names).collect::<Vec<_>>()];

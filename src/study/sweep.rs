@@ -8,7 +8,7 @@ use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
 use crate::output::report::write_error;
 use crate::output::{self, write_stderr, write_stdout};
-use rumormill_node::proto::ProtocolFactories;
+use crate::program::Protocols;
 use rumormill_node::util::catch_panic;
 use rumormill_scenario::Preset;
 use std::num::NonZeroUsize;
@@ -43,7 +43,7 @@ pub struct SweepEnd {
 
 impl Sweep<'_> {
     /// Completes the results until `cancelled` is set, prints their table, and writes the page.
-    pub fn run(&self, protocols: &ProtocolFactories, cancelled: &AtomicBool) -> Result<SweepEnd, CliError> {
+    pub fn run(&self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<SweepEnd, CliError> {
         let study = self.study;
         self.page.map(check_page).transpose()?;
         let mut results = Results::open(self.out, &study.columns, |found| study.difference(found))?;
@@ -100,7 +100,7 @@ impl Sweep<'_> {
         &self,
         summary: &Summary,
         results: &mut Results,
-        protocols: &ProtocolFactories,
+        protocols: &Protocols,
         cancelled: &AtomicBool,
     ) -> Result<(), CliError> {
         let (study, path) = (self.study, self.out.display());
@@ -121,6 +121,7 @@ impl Sweep<'_> {
         runs::for_each(threads, self.missing(summary), cancelled, work, |result| {
             if let Some((run, finished)) = result
                 && error.is_none()
+                && protocols.check().is_ok()
                 && finished.as_ref().is_none_or(|finished| finished.is_complete)
             {
                 if finished.is_none() {
@@ -139,6 +140,7 @@ impl Sweep<'_> {
         })?;
         replace_line("");
         error.map_or_else(|| results.sync(), Err)?;
+        protocols.check()?;
         if done < all {
             write_stderr(format_args!("ended after {done} of {all} runs. To continue, run the same command again"));
         }
@@ -176,6 +178,7 @@ fn check_page(path: &Path) -> Result<(), CliError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rumormill_node::proto::ProtocolFactories;
     use rumormill_node::proto::{Protocol, ProtocolContext};
 
     struct Broken;
@@ -193,7 +196,7 @@ mod tests {
     #[test]
     fn study_has_the_hash_of_its_reports() {
         let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(3.into())).unwrap();
-        let run = runs::simulate(&study.preset(0), &ProtocolFactories::default(), &true.into());
+        let run = runs::simulate(&study.preset(0), &Protocols::of(ProtocolFactories::default()), &true.into());
         assert_eq!(run.report.preset_hash, Some(study.hash));
     }
 
@@ -204,7 +207,7 @@ mod tests {
         let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], "1..2".parse().ok()).unwrap();
         let sweep = Sweep { study: &study, preset: "hello", out: &path, page: None, shard: "1/1".parse().unwrap(), jobs: None };
         let broken = ProtocolFactories::default().with(|| Broken);
-        for protocols in [broken, ProtocolFactories::default()] {
+        for protocols in [broken, ProtocolFactories::default()].map(Protocols::of) {
             let end = sweep.run(&protocols, &false.into()).unwrap();
             assert!(end.is_complete && end.has_failed);
             let mut results = Results::open(&path, &study.columns, |found| study.difference(found)).unwrap();

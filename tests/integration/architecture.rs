@@ -70,12 +70,13 @@ fn folders_of_scenario_use_only_those_below_them() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 24] = [
+const PROTO: [&str; 25] = [
     "limits",
     "time",
     "outbox",
     "reason",
     "readings",
+    "value",
     "connection",
     "event",
     "timers",

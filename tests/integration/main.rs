@@ -20,6 +20,7 @@ mod presets;
 mod problems;
 mod process_cluster;
 mod processes;
+mod protocol_programs;
 mod released;
 mod released_reports;
 mod remote;

@@ -2,7 +2,7 @@
 
 use super::{
     BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, KindCount, NamedCount, OutboxStats,
-    PeerTraffic, PunchError, Reachability, ReputationReason, Requested, SubmitError,
+    PeerTraffic, ProtocolValue, PunchError, Reachability, ReputationReason, Requested, SubmitError,
 };
 use crate::chain::{AccountId, BlockError, BlockId, Hash256, NodeId, PaymentStatus, Transfer, TxId};
 use std::fmt;
@@ -525,6 +525,13 @@ pub enum Event {
         reason: PunchError,
         /// How long no further attempt with this node is made, if this was the last one.
         pause: Option<Duration>,
+    },
+    /// A custom protocol has changed a value; see [`ProtocolContext::set_value`](super::ProtocolContext::set_value).
+    Value {
+        /// Its name.
+        name: String,
+        /// The new value.
+        value: ProtocolValue,
     },
 }
 

@@ -416,6 +416,15 @@ pub const UNCONFIRMED_MESSAGES: usize = 1_024;
 /// last repetition.
 pub const CONFIRMED_MESSAGES: usize = 100_000;
 
+/// Values that the protocols of a node can set: more than a screen has columns for.
+pub const PROTOCOL_VALUES: usize = 16;
+
+/// Bytes of the name of such a value.
+pub const MAX_VALUE_NAME: usize = 32;
+
+/// Bytes of such a value: an id fits, in hexadecimal digits.
+pub const MAX_VALUE_TEXT: usize = 64;
+
 /// Peers that check a node's address at a time. One honest peer among them is enough.
 pub const CHECKING_PEERS: usize = 3;
 

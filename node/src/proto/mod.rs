@@ -42,6 +42,7 @@ mod storage;
 mod sync;
 mod time;
 mod timers;
+mod value;
 
 pub use config::Mining;
 pub use config::{AddressScope, Bandwidth, Config, Discovery, NatTraversal, Relay, Reputation, Sync, SyncMode, Timing};
@@ -53,7 +54,7 @@ pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};
 pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output};
 pub use outbox::{Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub use peers::reputation::decayed;
-pub use protocols::{Protocol, ProtocolContext, ProtocolFactories};
+pub use protocols::{ChainReorg, Protocol, ProtocolContext, ProtocolFactories};
 pub use readings::{Condition, Counters, Failure, KindCount, NamedCount, PeerTraffic, Reachability};
 pub use reason::{
     BanReason, ChainTag, Contribution, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, ReputationReason,
@@ -62,6 +63,7 @@ pub use reason::{
 pub use scope::{canonical, host, host_name};
 pub use state::{BehaviorWrapper, NodeBehavior, State};
 pub use time::Time;
+pub use value::{ProtocolValue, ValueError};
 
 pub use crate::wire::Priority;
 

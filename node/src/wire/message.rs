@@ -475,7 +475,7 @@ messages! {
     CheckAddress {
         /// The port to dial.
         port: u16,
-    } = 0x60 { name: "check-address", max_payload: 2, priority: Normal, unrequested: Always, request: false }
+    } = 0x58 { name: "check-address", max_payload: 2, priority: Normal, unrequested: Always, request: false }
 
     /// Answers a [`CheckAddress`](Message::CheckAddress).
     AddressChecked {
@@ -485,19 +485,19 @@ messages! {
         port: u16,
         /// Whether the sender has reached the receiver.
         reachable: bool,
-    } = 0x61 { name: "address-checked", max_payload: 19, priority: Normal, unrequested: Always, request: false }
+    } = 0x59 { name: "address-checked", max_payload: 19, priority: Normal, unrequested: Always, request: false }
 
     /// Asks the receiver to introduce the sender to another peer behind a router.
     GetIntroduction {
         /// Nodes that the sender does not want, at most [`MAX_IDS`](super::limits::MAX_IDS).
         except: Vec<NodeId>,
-    } = 0x62 { name: "get-introduction", max_payload: 33 * KIB, priority: Normal, unrequested: Always, request: false }
+    } = 0x5a { name: "get-introduction", max_payload: 33 * KIB, priority: Normal, unrequested: Always, request: false }
 
     /// Begins an attempt at hole punching. The other node gets one too.
     Introduce {
         /// The other node.
         introduction: Introduction,
-    } = 0x63 { name: "introduce", max_payload: 54, priority: Critical, unrequested: Always, request: false }
+    } = 0x5b { name: "introduce", max_payload: 54, priority: Critical, unrequested: Always, request: false }
 
     /// The last message before the sender closes a connection that has no error.
     Goodbye {

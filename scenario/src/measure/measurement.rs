@@ -2,6 +2,7 @@
 
 use super::TipStatus;
 use super::propagation::Propagation;
+use super::protocol_values::ValueTotals;
 use super::run_facts::{NodeFacts, RunFacts, Traffic};
 use crate::preset::Plan;
 use crate::preset::expectation::{Expectation, What, format_measured};
@@ -9,7 +10,7 @@ use crate::values::Selection;
 use crate::values::units::Unit;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::link::MILLION;
-use rumormill_node::proto::{Event, NodeEvent, SyncPhase};
+use rumormill_node::proto::{Event, NodeEvent, ProtocolValue, SyncPhase};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -167,6 +168,7 @@ impl Measurement {
             (What::ReorgDepth, Event::Reorg { depth, .. }) if is_member => self.total = self.total.max(*depth),
             (What::DoubleSpends, Event::Payment { .. }) => self.total = facts.double_spends.successes,
             (What::HighFeeWait | What::LowFeeWait, Event::Payment { .. }) => {}
+            (what, Event::Value { name, .. }) => return is_member && what.value_name() == Some(name),
             (What::Reputation, Event::Reputation { peer, value, .. }) if is_about_member => {
                 return self.numbers.set((node, *peer), Some((*value).into()));
             }
@@ -202,12 +204,25 @@ impl Measurement {
         };
         match self.expectation.what {
             What::SameTip => self.tips.set(index, running.map(|node| (node.tip, node.height))),
+            What::SameValue { .. } | What::Value { .. } => true,
             _ => self.numbers.set((index, NodeId::default()), running.and_then(number)),
         }
     }
 
+    /// The value of a protocol on each running node; `None` where it is not set.
+    fn values<'f>(&'f self, facts: &'f RunFacts) -> impl Iterator<Item = Option<&'f ProtocolValue>> + Clone {
+        let name = self.expectation.what.value_name().unwrap_or_default();
+        let running = (0..).zip(&facts.nodes).filter(|(index, node)| node.is_running && self.includes(*index));
+        running.map(move |(index, _)| facts.values.get(index, name))
+    }
+
     pub(super) fn is_within_bounds(&self, facts: &RunFacts) -> bool {
         match self.expectation.what {
+            What::SameValue { .. } => {
+                let mut values = self.values(facts);
+                values.next().flatten().is_some_and(|first| values.all(|value| value == Some(first)))
+            }
+            What::Value { .. } if self.values(facts).any(|value| value.and_then(ProtocolValue::number).is_none()) => false,
             // Where nodes mine, all have the same tip at the start: agreement takes a block. Nodes that cannot reach each other
             // have the same tip only until one of them finds a block.
             What::SameTip => {
@@ -237,7 +252,7 @@ impl Measurement {
     pub(super) fn may_still_hold(&self, facts: &RunFacts) -> bool {
         match self.expectation.what.unit() {
             None => true,
-            _ if self.is_share_of_blocks() => true,
+            _ if self.is_share_of_blocks() || self.expectation.what.value_name().is_some() => true,
             unit => self
                 .range(facts)
                 .1
@@ -257,6 +272,10 @@ impl Measurement {
             What::StaleRate => facts.miners.stale_rate().map(|rate| rate * f64::from(MILLION)),
             What::HighFeeWait => facts.fee_waits.of_high_fees().map(|time| time.as_secs_f64()),
             What::LowFeeWait => facts.fee_waits.of_low_fees().map(|time| time.as_secs_f64()),
+            What::Value { .. } => {
+                let ValueTotals { min, max, .. } = ValueTotals::of(self.values(facts).flatten());
+                return (min, max);
+            }
             What::Memory => (facts.memory > 0).then_some(facts.memory as f64),
             what => match self.propagation(facts) {
                 Some((times, _)) => times.median(what.percentile()).map(|time| time.as_secs_f64()),
@@ -278,9 +297,23 @@ impl Measurement {
         }
     }
 
+    fn describe_values(&self, facts: &RunFacts) -> String {
+        let (all, totals) = (self.values(facts).count(), ValueTotals::of(self.values(facts).flatten()));
+        let Some(first) = self.values(facts).flatten().next() else {
+            return "no protocol has set it".to_owned();
+        };
+        let values = match totals.min.zip(totals.max).map(|(min, max)| [min, max].map(ProtocolValue::from)) {
+            _ if totals.distinct == 1 => facts.format_value(first),
+            Some([min, max]) => format!("{min} to {max}"),
+            None => format!("{} different ones", totals.distinct),
+        };
+        if totals.nodes == all { values } else { format!("{values}, and not set on {} of {all} nodes", all - totals.nodes) }
+    }
+
     /// The current value as text.
     pub(super) fn describe(&self, facts: &RunFacts) -> String {
         match self.expectation.what {
+            What::SameValue { .. } | What::Value { .. } => self.describe_values(facts),
             What::SameTip => {
                 let groups = TipStatus::new(self.tips.values.iter().map(|(node, tip)| (*node, Some(*tip)))).groups;
                 let (all, partitions) = (self.tips.values.len(), self.partitions(facts));

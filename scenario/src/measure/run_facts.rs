@@ -5,14 +5,17 @@ use super::block_history::BlockHistory;
 use super::miners::Miners;
 use super::payments::{DoubleSpends, FeeWaits};
 use super::propagation::Propagation;
+use super::protocol_values::ProtocolValues;
 use super::series::{ChartPoint, Charts, Series, Spread};
 use super::tallies::{RoundTrips, Tallies};
 use super::traversal::Traversal;
 use crate::preset::{Moment, Plan};
 use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
 use rumormill_node::chain::{BlockId, NodeId, PoolError};
-use rumormill_node::proto::{ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, SubmitError, SyncPhase, Time};
-use rumormill_node::util::RecentIds;
+use rumormill_node::proto::{
+    ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, ProtocolValue, SubmitError, SyncPhase, Time,
+};
+use rumormill_node::util::{RecentIds, sanitize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
@@ -125,6 +128,7 @@ pub struct RunFacts {
     pub block_history: BlockHistory,
     pub double_spends: DoubleSpends,
     pub fee_waits: FeeWaits,
+    pub values: ProtocolValues,
     /// Only in a run with routers.
     pub traversal: Option<Traversal>,
     /// The scenes that the run has reached, with the values of their notes. Known at its end.
@@ -163,6 +167,12 @@ impl RunFacts {
     /// The index of the node with this id.
     pub fn index(&self, id: &NodeId) -> Option<u32> {
         self.indices.get(id).copied()
+    }
+
+    /// A value of a protocol as text. The id of a node becomes `n` and its index.
+    pub fn format_value(&self, value: &ProtocolValue) -> String {
+        let text = value.to_string();
+        text.parse().ok().and_then(|id| self.index(&id)).map_or_else(|| sanitize(&text), |index| format!("n{index}"))
     }
 
     /// The number of events of each kind, except those that report counters.
@@ -318,9 +328,11 @@ impl RunFacts {
                 *node = NodeFacts { has_started: true, is_running: true, tip: *tip, height: *height, ..NodeFacts::default() };
                 node.tries = mining.unwrap_or(0);
                 self.indices.insert(*id, index);
+                self.values.forget(index);
                 self.count_running();
             }
             Event::Stopped => self.set_down(index),
+            Event::Value { name, value } => self.values.set(index, name, value),
             Event::MiningChanged { tries_per_second } => node.tries = tries_per_second.unwrap_or(0),
             Event::Payment { .. } | Event::DoubleSpend { .. } => {
                 self.double_spends.on_event(&event.event);
@@ -433,6 +445,7 @@ impl RunFacts {
     }
 
     pub(super) fn set_down(&mut self, node: u32) {
+        self.values.forget(node);
         self.traversal.iter_mut().for_each(|traversal| traversal.on_node_down(node));
         if let Some(node) = self.nodes.get_mut(node as usize) {
             node.is_running = false;

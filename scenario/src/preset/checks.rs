@@ -378,6 +378,9 @@ impl Reader<'_, '_> {
             }
             _ => {}
         }
+        if let Some(Err(error)) = what.value_name().map(|name| rumormill_node::proto::ProtocolValue::from(0).check(name)) {
+            self.mistake(value_span(table, "name"), "no protocol can set this value", error.to_string());
+        }
         if *nodes != Selection::All && what.is_global() {
             let label = "it covers the whole network: remove `nodes`";
             self.mistake(key_span(table, "nodes"), "`nodes` has no effect on this measurement", label);

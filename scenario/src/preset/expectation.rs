@@ -2,7 +2,7 @@
 
 use crate::values::units::{Unit, duration};
 use crate::values::{Selection, exact, format_duration};
-use rumormill_node::proto::Event;
+use rumormill_node::proto::{Event, ProtocolValue};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -68,13 +68,23 @@ pub enum What {
         #[schemars(extend("enum" = Event::NAMES))]
         kind: String,
     },
+    /// A custom protocol has set the value `name` on each running node, and equally.
+    SameValue {
+        /// Name of a value of a custom protocol.
+        name: String,
+    },
+    /// The number that a custom protocol has set as `name` on each running node.
+    Value {
+        /// Name of a value of a custom protocol.
+        name: String,
+    },
 }
 
 impl What {
     /// The unit of the bounds; `None` where an expectation either holds or does not.
     pub fn unit(&self) -> Option<Unit> {
         match self {
-            Self::SameTip | Self::Synced | Self::TransactionsMined => None,
+            Self::SameTip | Self::Synced | Self::TransactionsMined | Self::SameValue { .. } => None,
             Self::Height
             | Self::Connected
             | Self::HonestOutbound
@@ -83,7 +93,7 @@ impl What {
             | Self::ReorgDepth
             | Self::DoubleSpends
             | Self::Events { .. } => Some(Unit::Count),
-            Self::Reputation | Self::DuplicatesPerDelivery | Self::MessagesPerBlock => Some(Unit::Number),
+            Self::Reputation | Self::DuplicatesPerDelivery | Self::MessagesPerBlock | Self::Value { .. } => Some(Unit::Number),
             Self::BlockPropagationP50
             | Self::BlockPropagationP95
             | Self::TransactionPropagationP50
@@ -93,6 +103,11 @@ impl What {
             Self::BytesPerBlock | Self::Memory => Some(Unit::Size),
             Self::MainChainShare | Self::StaleRate => Some(Unit::Share),
         }
+    }
+
+    /// The name of the value of a custom protocol that it is about.
+    pub fn value_name(&self) -> Option<&str> {
+        if let Self::SameValue { name } | Self::Value { name } = self { Some(name) } else { None }
     }
 
     /// Whether it leaves out what happened before `measure_from` of the preset.
@@ -150,7 +165,7 @@ fn set_bound_units(schema: &mut schemars::Schema) {
     let Some(properties) = schema.get_mut("properties").and_then(|properties| properties.as_object_mut()) else { return };
     let bounds = ["at_least", "at_most"].map(|bound| (bound, properties.shift_remove(bound).unwrap_or_default()));
     for variant in schema.get_mut("oneOf").and_then(|variants| variants.as_array_mut()).into_iter().flatten() {
-        let measured = serde_json::json!({ "what": variant["properties"]["what"]["const"], "kind": "" });
+        let measured = serde_json::json!({ "what": variant["properties"]["what"]["const"], "kind": "", "name": "" });
         let Some(unit) = serde_json::from_value::<What>(measured).ok().and_then(|what| what.unit()) else { continue };
         for (bound, property) in &bounds {
             variant["properties"][bound] = unit.schema().to_value();
@@ -190,6 +205,8 @@ impl fmt::Display for Expectation {
             What::BytesPerBlock => write!(f, "bytes sent by {nodes} per block: {bounds}"),
             What::Memory => write!(f, "the process uses {bounds} of memory"),
             What::Events { kind } => write!(f, "{kind} events on {nodes}: {bounds}"),
+            What::SameValue { name } => write!(f, "{nodes} have the same {name}"),
+            What::Value { name } => write!(f, "{name} of {nodes} is {bounds}"),
             What::TransactionsMined => f.write_str("every transfer is on the main chain"),
         }?;
         match (self.by, self.from) {
@@ -213,7 +230,7 @@ impl Expectation {
             (Some(least), Some(most)) if least == most => format!("exactly {}", format(least)),
             (Some(least), Some(most)) => format!("{} to {}", format(least), format(most)),
             (Some(least), None) => format!("at least {}", format(least)),
-            (None, Some(0.0)) => "none".to_owned(),
+            (None, Some(0.0)) if self.what.value_name().is_none() => "none".to_owned(),
             (None, Some(most)) => format!("at most {}", format(most)),
             (None, None) => "anything".to_owned(),
         }
@@ -234,6 +251,7 @@ pub fn format_value(what: &What, value: f64) -> String {
         // A tenth of a percent is enough.
         What::MainChainShare | What::StaleRate => exact::share((value / 1e3).round() as u32 * 1_000),
         What::DuplicatesPerDelivery => format!("{value:.2}"),
+        What::Value { .. } => ProtocolValue::from(value).to_string(),
         _ if value.fract() == 0.0 => format!("{value}"),
         _ => format!("{value:.1}"),
     }

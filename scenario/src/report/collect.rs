@@ -96,6 +96,7 @@ fn figures(facts: &RunFacts) -> Figures {
             punch_successes: traversal.successes,
             punch_rate: traversal.success_rate(),
         }),
+        values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
     }
 }

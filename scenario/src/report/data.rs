@@ -4,7 +4,7 @@
 //! Fields that end with `_us` are in microseconds and those with `_ms` in milliseconds. A field that a file lacks, for example
 //! because an earlier release wrote it, is `None` or empty.
 
-use crate::measure::{Charts, Spread, TreeRow};
+use crate::measure::{Charts, Spread, TreeRow, ValueTotals};
 use crate::preset::{EngineKind, Figure};
 use crate::state::model::Verdict;
 use serde::{Deserialize, Serialize};
@@ -132,6 +132,9 @@ pub struct Figures {
     /// Only if a node is behind a router.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nat: Option<TraversalTotals>,
+    /// The values that custom protocols have set on the running nodes, by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub values: BTreeMap<String, ValueTotals>,
     /// The number of events of each kind that occurred.
     pub events: BTreeMap<String, u64>,
 }

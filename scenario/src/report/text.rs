@@ -2,9 +2,10 @@
 
 use super::collect::{arrival_times, configured_round_trip};
 use super::{COMMIT, Report, load_limits};
-use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, Traffic};
+use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, Traffic, ValueTotals};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::{format, format_duration};
+use rumormill_node::proto::ProtocolValue;
 use std::fmt::Write;
 use std::time::Duration;
 
@@ -74,6 +75,15 @@ impl Report<'_> {
         }
         if self.facts.published.created > 0 {
             let _ = writeln!(text, "published messages: {}", format_propagation(&self.facts.published));
+        }
+        for (name, ValueTotals { nodes, distinct, min, mean, max, .. }, example) in self.facts.values.totals() {
+            let values = match (example, [min, mean, max].map(|number| number.map(ProtocolValue::from))) {
+                (None, _) => continue,
+                (Some(value), _) if distinct == 1 => self.facts.format_value(value),
+                (_, [Some(min), Some(mean), Some(max)]) => format!("mean {mean}, from {min} to {max}"),
+                _ => format!("{distinct} different ones"),
+            };
+            let _ = writeln!(text, "{name}: {values} ({})", format::plural(nodes as u64, "node", "nodes"));
         }
         for limit in load_limits(self.preset, self.facts) {
             let _ = writeln!(text, "load not reached: {limit}");

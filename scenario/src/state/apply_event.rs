@@ -12,7 +12,8 @@ use super::run_state::RunState;
 use crate::preset::AttackKind;
 use crate::values::format::plural;
 use rumormill_node::chain::{Hash256, NodeId};
-use rumormill_node::proto::{BanReason, DropReason, Event, OutboxStats, PeerTraffic, host_name};
+use rumormill_node::proto::limits::PROTOCOL_VALUES;
+use rumormill_node::proto::{BanReason, DropReason, Event, OutboxStats, PeerTraffic, ProtocolValue, host_name};
 use rumormill_node::util::sanitize;
 use std::time::Duration;
 
@@ -53,6 +54,17 @@ impl RunState {
             }
             Event::Listening { address } => view.node.address = address.to_string(),
             Event::Reachability { reachability } => view.node.reachability = *reachability,
+            // Recordings and members of a class can contain anything.
+            Event::Value { name, value } => {
+                let values = &mut view.node.values;
+                if value.check(name).is_ok() && (values.len() < PROTOCOL_VALUES || values.contains_key(name)) {
+                    let shown = match value {
+                        ProtocolValue::Text(text) => ProtocolValue::Text(sanitize(&self.names.replace_ids(text))),
+                        number => number.clone(),
+                    };
+                    values.insert(name.clone(), shown);
+                }
+            }
             Event::MiningChanged { tries_per_second } => {
                 view.node.mining = tries_per_second.map(|tries| Mining { tries_per_second: tries, ..Mining::default() });
             }

@@ -10,6 +10,8 @@ use std::net::IpAddr;
 
 /// Blocks that are kept for each node.
 const BLOCKS: usize = 50;
+/// Names of values that are kept, of all nodes together.
+const VALUE_NAMES: usize = 64;
 
 /// What an event is about.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -18,6 +20,8 @@ enum Subject {
     Connection(ConnectionId),
     Peer(NodeId),
     Address(IpAddr),
+    /// The value of a protocol, by the position of its name.
+    Value(usize),
 }
 
 /// A line replaces the previous one with the same key.
@@ -48,6 +52,8 @@ pub struct CurrentEvents {
     blocks: HashMap<(u32, bool), VecDeque<BlockEntry>>,
     /// The last status of recent payments: of those that need attention, and of the others, which are frequent.
     payments: [VecDeque<(u32, TxId, u64, Record)>; 2],
+    /// The names of the values of protocols, in the order in which they appeared.
+    value_names: Vec<String>,
     /// Number of lines so far.
     count: u64,
 }
@@ -83,6 +89,13 @@ impl CurrentEvents {
                     | Event::Reputation { connection, .. }
                     | Event::Outbox { connection, .. }
                     | Event::Loss { connection, .. } => Subject::Connection(*connection),
+                    Event::Value { name, .. } => {
+                        if self.value_names.len() < VALUE_NAMES && !self.value_names.contains(name) {
+                            self.value_names.push(name.clone());
+                        }
+                        let Some(position) = self.value_names.iter().position(|known| known == name) else { return };
+                        Subject::Value(position)
+                    }
                     Event::Banned { peer, .. } => Subject::Peer(*peer),
                     Event::AddressBanned { address, .. } => Subject::Address(*address),
                     Event::StoredBlocks { .. }

@@ -53,6 +53,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::Published { .. } | Event::Dropped { .. } => (Debug, "relay"),
         Event::DoubleSpend { .. } => (Warn, "attack"),
         Event::Custom { .. } => (Info, "protocol"),
+        Event::Value { .. } => (Debug, "protocol"),
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
         Event::StoredBlocks { .. }
         | Event::Transfers { .. }
@@ -183,7 +184,8 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
                 DoubleSpendStage::GaveUp => format!("gives up with {secret} against {public}: {victim} keeps {amount}"),
             }
         }
-        Event::Custom { protocol, text } => format!("{protocol}: {text}"),
+        Event::Custom { protocol, text } => format!("{protocol}: {}", names.replace_ids(text)),
+        Event::Value { name, value } => format!("{name} is {}", names.replace_ids(&value.to_string())),
         Event::RequestSent { connection, request } => format!("requested {request} from {}", peer_name(*connection)),
         Event::Mining { height, difficulty } => format!("working on block {height}, difficulty {difficulty}"),
         Event::MiningChanged { tries_per_second: Some(tries) } => format!("mining at {tries} tries a second"),

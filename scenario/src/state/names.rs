@@ -117,6 +117,15 @@ impl Names {
         self.index_of(id).map_or_else(other, |index| self.node(index).into_owned())
     }
 
+    /// A text with each word of 64 hexadecimal digits replaced by the name of that node, or else shortened.
+    pub fn replace_ids(&self, text: &str) -> String {
+        let replace = |piece: &str| {
+            let word = piece.trim_end_matches(|c: char| !c.is_ascii_alphanumeric());
+            word.parse().map_or_else(|_| piece.to_owned(), |id| self.peer(&id) + &piece[word.len()..])
+        };
+        text.split_inclusive(|c: char| !c.is_ascii_alphanumeric()).map(replace).collect()
+    }
+
     /// The same for the node that an account belongs to.
     pub fn account(&self, account: &AccountId) -> String {
         self.peer(&NodeId(account.0))

@@ -1,6 +1,7 @@
 //! The nodes as cells of a grid, for clusters with too many nodes to draw their links.
 
 use super::topology::draw_states;
+use super::values::Colors;
 use crate::app::state::{Condition, Hit, RenderContext};
 use crate::widgets::layout;
 use crate::widgets::line_writer::width as columns;
@@ -70,16 +71,18 @@ impl<'a> Grid<'a> {
     }
 }
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent) {
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent, colors: Option<&Colors<'_>>) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
-    let spread = ctx.ui.spread.title(&snapshot.clock).filter(|_| content == CellContent::State);
-    let inside = ctx.frame(area, "Topology", &spread.unwrap_or_else(|| format!("m cells: {}", content.into_str())));
+    let shows_spread = content == CellContent::State && colors.is_none();
+    let spread = ctx.ui.spread.title(&snapshot.clock).filter(|_| shows_spread);
+    let note = colors.map(|colors| format!("m colors: {}", colors.name)).or(spread);
+    let inside = ctx.frame(area, "Topology", &note.unwrap_or_else(|| format!("m cells: {}", content.into_str())));
     let (area, legend) = layout::bottom(inside, if inside.height >= 8 { 2 } else { u16::from(inside.height >= 4) });
     if area.is_empty() {
         return;
     }
     let mut grid = Grid::new(&snapshot.nodes, &ctx.ui.summary.sides, layout::left(area, 1).1);
-    if content == CellContent::State && grid.cell_width == 1 {
+    if shows_spread && grid.cell_width == 1 {
         // Such cells are too small to tell nodes apart. In this order, a block runs through them as a wave.
         grid.groups.values_mut().for_each(|nodes| nodes.sort_by_cached_key(|node| ctx.ui.spread.order(node.index)));
     }
@@ -92,22 +95,32 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent
             for (column, nodes) in cells.iter().enumerate() {
                 let x = area.x.saturating_add((1 + grid.names + column * grid.cell_width) as u16);
                 let at = Rect { x, width: (grid.cell_width as u16 - 1).max(1), ..layout::row(area, row) }.intersection(area);
-                draw_cell(ctx, at, nodes, content, &linked);
+                draw_cell(ctx, at, nodes, (content, colors), &linked);
             }
             row += 1;
         }
     }
     draw_states(ctx, legend);
-    draw_legend(ctx, layout::row(legend, 1), content, grid.nodes_per_cell);
+    match colors {
+        Some(colors) => colors.draw_legend(ctx, layout::row(legend, 1)),
+        None => draw_legend(ctx, layout::row(legend, 1), content, grid.nodes_per_cell),
+    }
 }
 
 /// Draws a cell with the state of its worst node.
-fn draw_cell(ctx: &mut RenderContext<'_>, area: Rect, nodes: &[&Node], content: CellContent, linked: &BTreeSet<u32>) {
+fn draw_cell(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    nodes: &[&Node],
+    (content, colors): (CellContent, Option<&Colors<'_>>),
+    linked: &BTreeSet<u32>,
+) {
     let selected = nodes.iter().find(|node| node.index == ctx.ui.node);
     let Some(node) = nodes.iter().max_by_key(|node| (node.state, node.adversary.is_some(), node.is_paused, node.lag)) else {
         return;
     };
-    let (symbol, style) = cell(ctx, node, content);
+    let color = colors.filter(|_| node.is_running()).map(|colors| (ctx.glyphs.ok, colors.style(ctx.theme, node)));
+    let (symbol, style) = color.unwrap_or_else(|| cell(ctx, node, content));
     let is_linked = nodes.iter().any(|node| linked.contains(&node.index));
     let underlined = |style: Style| if is_linked { style.add_modifier(Modifier::UNDERLINED) } else { style };
     let name_style = underlined(ctx.theme.text);

@@ -29,3 +29,4 @@ pub(crate) mod story;
 pub(crate) mod timeline;
 pub(crate) mod topology;
 pub(crate) mod trace;
+pub(crate) mod values;

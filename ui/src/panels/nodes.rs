@@ -1,6 +1,7 @@
 //! The table of nodes.
 
 use super::relays::contains;
+use super::values;
 use crate::app::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::layout::{self, Size};
@@ -165,7 +166,10 @@ impl Nodes {
         let cells = cells(nodes);
         // The last column does not touch the frame.
         let room = usize::from(area.width).saturating_sub(SIGNS + 1);
-        let (mut columns, free) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, room);
+        // Whoever runs a protocol watches its values, so they come before all columns that can be left out.
+        let (required, _) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, 0);
+        let values = values::Columns::new(nodes, room.saturating_sub(required.iter().map(|column| column.width).sum()));
+        let (mut columns, free) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, room - values.width());
         for rate in [8, 10] {
             if free >= 8 && columns[rate].width > 0 {
                 columns[rate + 1].width = (free / 2).min(MAX_BAR);
@@ -174,6 +178,7 @@ impl Nodes {
         let (header, list) = layout::top(area, u16::from(area.height > 2 || usize::from(area.height) > nodes.len()));
         table::header(ctx, header, SIGNS, &columns, self.0.sorted_column());
         let (theme, ui) = (ctx.theme, ctx.ui);
+        values.header(ctx.line(header).skip(SIGNS + columns.iter().map(|column| column.width).sum::<usize>()), theme);
         let rows = self.rows(ui);
         if rows.is_empty() {
             return ctx.placeholder(list, "no match; Esc clears the filter");
@@ -186,6 +191,7 @@ impl Nodes {
             writer.put(if ui.link_to == Some(index) { "=" } else { " " }, theme.title);
             writer.put(if ui.marked.contains(&index) { "*" } else { " " }, theme.warn);
             table::row(&mut writer, theme, &columns, cells);
+            values.row(&mut writer, theme, rows[position].0);
             ctx.finish_row(at, index == ui.node, Hit::Node(index));
         }
     }

@@ -257,6 +257,9 @@ fn draw_progress(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     writer.skip(1).put("sync ", theme.label).bar(columns, percent.unwrap_or(0) as f64, 100.0, style, theme.border);
     writer.right(5, &percent.map_or_else(|| "--".to_owned(), |percent| format!("{percent}%")), theme.title);
     writer.skip(2).put(&text, theme.text);
+    for (name, value) in &node.values {
+        writer.skip(3).put(name, theme.accent).skip(1).put(&value.to_string(), theme.text);
+    }
 }
 
 fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {

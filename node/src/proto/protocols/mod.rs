@@ -1,21 +1,26 @@
 //! Custom protocols: state machines of users. They run over sockets and in the simulation.
 //!
 //! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those with Plumtree (epidemic broadcast
-//! trees), and `receipts` repeats a message to a peer until it is confirmed.
+//! trees), and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols.
 
+mod chain;
 mod publish;
 mod receipts;
 
+pub use chain::ChainReorg;
+
 use super::context::Context;
+use super::limits::PROTOCOL_VALUES;
 use super::peers::Peers;
 use super::timers::Timer;
-use super::{BehaviorWrapper, ConnectionId, Event, HostPeer, State, Time};
-use crate::chain::{Hash256, NodeId};
+use super::{BehaviorWrapper, Command, ConnectionId, Event, HostPeer, ProtocolValue, State, Time, ValueError};
+use crate::chain::{BlockId, Hash256, Ledger, NodeId, PaymentStatus, Transfer, TxId};
 use crate::wire::Message;
 use bytes::Bytes;
 use publish::PublishRelay;
 use rand::Rng;
 use receipts::Receipts;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -53,6 +58,15 @@ pub trait Protocol: Send {
 
     /// A timer fired; see [`ProtocolContext::set_timer`].
     fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, timer: u64) {}
+
+    /// The main chain has a new tip. It can be several blocks above the one before.
+    fn on_tip(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
+
+    /// The main chain has switched to another branch. [`Protocol::on_tip`] follows.
+    fn on_reorg(&mut self, cx: &mut ProtocolContext<'_>, reorg: ChainReorg) {}
+
+    /// A payment from or to this node's account has a new status.
+    fn on_payment(&mut self, cx: &mut ProtocolContext<'_>, id: TxId, transfer: &Transfer, status: &PaymentStatus) {}
 }
 
 /// Creates the protocols of a node each time it starts.
@@ -97,6 +111,9 @@ pub struct ProtocolContext<'a> {
     peers: &'a mut Peers,
     relay: &'a mut PublishRelay,
     receipts: &'a mut Receipts,
+    ledger: &'a Ledger,
+    requests: &'a mut Vec<Command>,
+    values: &'a mut BTreeMap<String, ProtocolValue>,
 }
 
 impl ProtocolContext<'_> {
@@ -170,6 +187,23 @@ impl ProtocolContext<'_> {
     pub fn report(&mut self, text: impl Into<String>) {
         self.cx.event(Event::Custom { protocol: self.protocol.to_owned(), text: text.into() });
     }
+
+    /// Sets a named value of this node, such as "leader" or "round". The dashboard shows it, and expectations and reports use it. All
+    /// protocols of a node have the same names.
+    ///
+    /// # Errors
+    /// The name or the value is beyond a limit, and nothing is set.
+    pub fn set_value(&mut self, name: &str, value: impl Into<ProtocolValue>) -> Result<(), ValueError> {
+        let value = value.into();
+        value.check(name)?;
+        match self.values.get(name) {
+            Some(old) if *old == value => return Ok(()),
+            None if self.values.len() >= PROTOCOL_VALUES => return Err(ValueError::TooMany),
+            _ => self.values.insert(name.to_owned(), value.clone()),
+        };
+        self.cx.event(Event::Value { name: name.to_owned(), value });
+        Ok(())
+    }
 }
 
 /// The protocols of a node, and the relay of published messages.
@@ -178,6 +212,9 @@ pub(super) struct Protocols {
     list: Vec<Box<dyn Protocol>>,
     relay: PublishRelay,
     receipts: Receipts,
+    /// What the node does for them when their methods have returned.
+    requests: Vec<Command>,
+    values: BTreeMap<String, ProtocolValue>,
 }
 
 impl Protocols {
@@ -190,42 +227,52 @@ impl Protocols {
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
+        ledger: &Ledger,
         matches: impl Fn(usize, &dyn Protocol) -> bool,
         method: impl Fn(&mut dyn Protocol, &mut ProtocolContext<'_>),
     ) {
         for (index, protocol) in self.list.iter_mut().enumerate() {
             if matches(index, protocol.as_ref()) {
                 let (name, relay, receipts) = (protocol.name(), &mut self.relay, &mut self.receipts);
-                method(protocol.as_mut(), &mut ProtocolContext { protocol: name, index, cx, peers, relay, receipts });
+                let (requests, values) = (&mut self.requests, &mut self.values);
+                let mut cx = ProtocolContext { protocol: name, index, cx, peers, relay, receipts, ledger, requests, values };
+                method(protocol.as_mut(), &mut cx);
             }
         }
     }
 
-    pub(super) fn start(&mut self, cx: &mut Context, peers: &mut Peers) {
-        self.call(cx, peers, |_, _| true, |protocol, cx| protocol.on_start(cx));
+    pub(super) fn start(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger) {
+        self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_start(cx));
     }
 
     /// A peer that supports custom protocols completed its handshake.
-    pub(super) fn on_new_peer(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: NodeId) {
+    pub(super) fn on_new_peer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+        id: NodeId,
+    ) {
         self.relay.add_neighbor(cx, connection, id);
-        self.call(cx, peers, |_, _| true, |protocol, cx| protocol.on_peer_connected(cx, id));
+        self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_connected(cx, id));
     }
 
     /// A connection was closed. Can be called more than once.
-    pub(super) fn on_closed(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+    pub(super) fn on_closed(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, connection: ConnectionId) {
         if let Some(id) = self.relay.remove_neighbor(connection) {
-            self.call(cx, peers, |_, _| true, |protocol, cx| protocol.on_peer_disconnected(cx, id));
+            self.call(cx, peers, ledger, |_, _| true, |protocol, cx| protocol.on_peer_disconnected(cx, id));
         }
     }
 
-    pub(super) fn on_timer(&mut self, cx: &mut Context, peers: &mut Peers, index: usize, timer: u64) {
-        self.call(cx, peers, |other, _| other == index, |protocol, cx| protocol.on_timer(cx, timer));
+    pub(super) fn on_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, index: usize, timer: u64) {
+        self.call(cx, peers, ledger, |other, _| other == index, |protocol, cx| protocol.on_timer(cx, timer));
     }
 
     /// A receipt is missing.
-    pub(super) fn on_receipt_timer(&mut self, cx: &mut Context, peers: &mut Peers, number: u64) {
+    pub(super) fn on_receipt_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, number: u64) {
         if let Some(index) = self.receipts.retry(cx, peers, &self.relay, number) {
-            self.call(cx, peers, |other, _| other == index, |protocol, cx| protocol.on_delivery(cx, number, false));
+            self.call(cx, peers, ledger, |other, _| other == index, |protocol, cx| protocol.on_delivery(cx, number, false));
         }
     }
 
@@ -255,14 +302,21 @@ impl Protocols {
     }
 
     /// Handles a message of custom protocols or of their relay.
-    pub(super) fn on_message(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, message: &Message) {
+    pub(super) fn on_message(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        ledger: &Ledger,
+        connection: ConnectionId,
+        message: &Message,
+    ) {
         let Some(from) = self.relay.check_rate(cx, peers, connection) else { return };
         match message {
             // Without the protocol, there is no receipt.
             Message::Custom { receipt, protocol, kind, data } if self.list.iter().any(|other| other.name() == protocol) => {
                 if *receipt == 0 || self.receipts.is_new(from, *receipt) {
                     let is_receiver = |_, other: &dyn Protocol| other.name() == protocol;
-                    self.call(cx, peers, is_receiver, |protocol, cx| protocol.on_message(cx, from, kind, data));
+                    self.call(cx, peers, ledger, is_receiver, |protocol, cx| protocol.on_message(cx, from, kind, data));
                 }
                 if *receipt != 0 {
                     peers.send(cx, connection, Message::Receipt { number: *receipt });
@@ -271,12 +325,18 @@ impl Protocols {
             Message::Receipt { number } => {
                 if let Some((index, since)) = self.receipts.on_receipt(&from, *number) {
                     peers.note_receipt(connection, cx.now.since(since));
-                    self.call(cx, peers, |other, _| other == index, |protocol, cx| protocol.on_delivery(cx, *number, true));
+                    self.call(
+                        cx,
+                        peers,
+                        ledger,
+                        |other, _| other == index,
+                        |protocol, cx| protocol.on_delivery(cx, *number, true),
+                    );
                 }
             }
             Message::Publish { origin, topic, kind, data, .. } if self.relay.on_published(cx, peers, connection, message) => {
                 let is_receiver = |_, other: &dyn Protocol| other.name() == topic;
-                self.call(cx, peers, is_receiver, |protocol, cx| protocol.on_published(cx, *origin, kind, data));
+                self.call(cx, peers, ledger, is_receiver, |protocol, cx| protocol.on_published(cx, *origin, kind, data));
             }
             Message::AnnouncePublished { ids } => self.relay.on_announced(cx, peers, connection, ids),
             Message::GetPublished { ids } => self.relay.on_request(cx, peers, connection, ids),

@@ -194,8 +194,8 @@ fn flood_is_penalized_and_a_burst_is_not() {
     let mut fixture = Fixture::new(Config::default());
     let connection = fixture.add_peer(1, crate::proto::Direction::Inbound);
     let id = crate::proto::testing::peer_keys(1).node_id();
-    let mut protocols = Protocols::default();
-    protocols.on_new_peer(&mut fixture.cx, &mut fixture.peers, connection, id);
+    let (mut protocols, ledger) = (Protocols::default(), Ledger::new(Arc::new(ChainSpec::lab())));
+    protocols.on_new_peer(&mut fixture.cx, &mut fixture.peers, &ledger, connection, id);
     let message = |nonce| Message::Publish {
         origin: NodeId::default(),
         nonce,
@@ -204,7 +204,7 @@ fn flood_is_penalized_and_a_burst_is_not() {
         data: Bytes::new(),
     };
     for nonce in 0..PROTOCOL_BURST {
-        protocols.on_message(&mut fixture.cx, &mut fixture.peers, connection, &message(nonce));
+        protocols.on_message(&mut fixture.cx, &mut fixture.peers, &ledger, connection, &message(nonce));
     }
     assert_eq!(fixture.reputation(&id), 0);
     let events = fixture.take_events();
@@ -212,13 +212,13 @@ fn flood_is_penalized_and_a_burst_is_not() {
     assert_eq!(accepted as u64, PUBLISH_BURST, "the node does not pass on a flood, so that it is not penalized itself");
     let is_limited = |event: &&Event| matches!(event, Event::Dropped { reason: DropReason::RateLimited, .. });
     assert_eq!(events.iter().filter(is_limited).count() as u64, PROTOCOL_BURST - PUBLISH_BURST);
-    protocols.on_message(&mut fixture.cx, &mut fixture.peers, connection, &message(u64::MAX));
+    protocols.on_message(&mut fixture.cx, &mut fixture.peers, &ledger, connection, &message(u64::MAX));
     assert!(fixture.reputation(&id) < 0);
     // Announcements of messages that never arrive take a limited amount of memory.
     let ids: Vec<_> = (0..9_000_u64).map(|number| Hash256([number.to_le_bytes(); 4].concat().try_into().unwrap())).collect();
-    protocols.on_message(&mut fixture.cx, &mut fixture.peers, connection, &Message::AnnouncePublished { ids });
+    protocols.on_message(&mut fixture.cx, &mut fixture.peers, &ledger, connection, &Message::AnnouncePublished { ids });
     assert_eq!(protocols.relay.missing() as u64, ANNOUNCE_BURST);
-    protocols.on_closed(&mut fixture.cx, &mut fixture.peers, connection);
+    protocols.on_closed(&mut fixture.cx, &mut fixture.peers, &ledger, connection);
     let kinds = fixture.take_sent(connection);
     assert!(kinds.iter().all(|message| message.kind() != MessageKind::GetPublished), "they are requested after a delay");
 }

@@ -184,7 +184,7 @@ impl State {
         }
         self.sync.schedule(cx, peers);
         if hello.capabilities.has(Capabilities::PROTOCOLS) {
-            self.protocols.on_new_peer(cx, peers, connection, id);
+            self.protocols.on_new_peer(cx, peers, &self.sync.ledger, connection, id);
         }
         self.note_others();
         self.run_miner(Miner::start);

@@ -146,7 +146,7 @@ impl State {
             | Message::Receipt { .. }
             | Message::AnnouncePublished { .. }
             | Message::GetPublished { .. }
-            | Message::Prune => self.protocols.on_message(cx, peers, connection, message),
+            | Message::Prune => self.protocols.on_message(cx, peers, &sync.ledger, connection, message),
             Message::Ping { .. }
             | Message::FindNode { .. }
             | Message::Nodes { .. }

@@ -172,12 +172,27 @@ impl State {
     fn run(&mut self, now: Time, out: &mut Vec<Output>, work: impl FnOnce(&mut Self)) {
         self.cx.now = now;
         std::mem::swap(&mut self.cx.out, out);
+        let first = self.cx.out.len();
         work(self);
         self.release_closed();
+        self.follow_chain_with_protocols(first);
         if self.payments.has_changes() {
             self.store(&[]);
         }
         std::mem::swap(&mut self.cx.out, out);
+    }
+
+    /// Shows the protocols the outputs from a position on, and makes their payments, which add more outputs. They run last, so that they
+    /// see the chain and the mempool in a consistent state.
+    fn follow_chain_with_protocols(&mut self, mut position: usize) {
+        while !self.protocols.is_empty() && !self.cx.stopping {
+            self.protocols.take_requests().into_iter().for_each(|command| self.on_command(command));
+            if position == self.cx.out.len() {
+                return;
+            }
+            self.protocols.on_output(&mut self.cx, &mut self.peers, &self.sync.ledger, position);
+            position += 1;
+        }
     }
 
     /// After this node itself did not run for a while (a suspended machine, a stopped process), every deadline seems missed.
@@ -207,7 +222,7 @@ impl State {
         self.sync.release_requests(cx, peers, connection);
         self.relay.release_requests(cx, peers, connection);
         self.discovery.release_queries(cx, peers, connection);
-        self.protocols.on_closed(cx, peers, connection);
+        self.protocols.on_closed(cx, peers, &self.sync.ledger, connection);
     }
 
     fn on_input(&mut self, input: Input) {
@@ -309,8 +324,8 @@ impl State {
             Timer::Mine => self.run_miner(Miner::on_timer),
             Timer::ExpireMempool => self.expire_mempool(),
             Timer::Reannounce => self.announce_payments_again(),
-            Timer::Protocol(index, timer) => self.protocols.on_timer(cx, peers, index, timer),
-            Timer::Receipt(number) => self.protocols.on_receipt_timer(cx, peers, number),
+            Timer::Protocol(index, timer) => self.protocols.on_timer(cx, peers, &self.sync.ledger, index, timer),
+            Timer::Receipt(number) => self.protocols.on_receipt_timer(cx, peers, &self.sync.ledger, number),
             Timer::AnnouncePublished => self.protocols.on_announce_timer(cx, peers),
             Timer::MissingPublication(id) => self.protocols.on_missing_timer(cx, peers, id),
             Timer::StoreRetry => self.storage.on_retry_timer(cx, &self.sync.ledger),
@@ -544,7 +559,7 @@ impl NodeBehavior for State {
             // Stored blocks of other branches may complete a better chain.
             state.sync.advance(&mut state.cx);
             state.sync.report(&mut state.cx, &state.peers);
-            state.protocols.start(&mut state.cx, &mut state.peers);
+            state.protocols.start(&mut state.cx, &mut state.peers, &state.sync.ledger);
         });
     }
 

@@ -12,6 +12,12 @@ enum Owned {
     Chunk(usize, Vec<u8>),
 }
 
+#[test]
+fn no_message_has_the_code_of_a_chunk() {
+    let chunks = CHUNK..CHUNK + Priority::ALL.len() as u8;
+    assert_eq!(MessageKind::ALL.iter().find(|kind| chunks.contains(&(**kind as u8))), None);
+}
+
 /// The frames in these pieces of a stream, and the error that ended it.
 fn read<'a>(reader: &mut FrameReader, pieces: impl IntoIterator<Item = &'a [u8]>) -> (Vec<Owned>, Option<WireError>) {
     let mut frames = Vec::new();

@@ -219,8 +219,10 @@ impl ExpectationChecker {
     /// Whether the expectations for the end of the run hold now, as far as a little more time could still help.
     pub fn is_settled(&self) -> bool {
         let may_still_settle = |tracked: &&TrackedExpectation| {
-            matches!(tracked.measurement.expectation.what, What::SameTip | What::TransactionsMined | What::Synced)
-                && tracked.measurement.expectation.time().is_none()
+            matches!(
+                tracked.measurement.expectation.what,
+                What::SameTip | What::TransactionsMined | What::Synced | What::SameValue { .. }
+            ) && tracked.measurement.expectation.time().is_none()
         };
         self.expectations.iter().filter(may_still_settle).all(|tracked| tracked.measurement.is_within_bounds(&self.facts))
     }

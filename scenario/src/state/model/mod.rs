@@ -30,7 +30,7 @@ pub use payment::{Payment, PaymentStep};
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
-pub use rumormill_node::proto::{Direction, Reachability, SyncPhase};
+pub use rumormill_node::proto::{Direction, ProtocolValue, Reachability, SyncPhase};
 
 /// The state of a run at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -188,6 +188,8 @@ pub struct Node {
     pub connectivity: Vec<(String, u64)>,
     /// Whether others can dial it.
     pub reachability: Reachability,
+    /// What its custom protocols have set, by name. The ids of nodes are replaced by their names.
+    pub values: BTreeMap<String, ProtocolValue>,
 }
 
 /// Ordered from good to bad.

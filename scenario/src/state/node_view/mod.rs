@@ -60,6 +60,7 @@ impl NodeView {
         self.node.reason = Some(reason);
         self.node.sync = Sync::default();
         self.node.mempool = (0, 0);
+        self.node.values.clear();
         self.received.clear();
         self.connections = Connections::default();
         self.behind_since = None;

@@ -7,6 +7,7 @@ mod places;
 pub(super) use legend::draw_states;
 
 use super::cells::{self, CellContent};
+use super::values::{self, Colors};
 use crate::app::state::{Condition, Hit, RenderContext};
 use crate::widgets::layout;
 use crate::widgets::line_writer::width;
@@ -37,13 +38,14 @@ const MIN_DRAWING: (u16, u16) = (12, 4);
 /// The network, and what is shown about its links or nodes.
 #[derive(Default)]
 pub(crate) struct Topology {
-    /// Position in [`Metric::VARIANTS`], and in [`CellContent::VARIANTS`].
+    /// How often the user has asked for the next one. The values of protocols come first, then [`Metric::VARIANTS`] or
+    /// [`CellContent::VARIANTS`].
     metric: usize,
 }
 
 impl Topology {
     pub fn next_metric(&mut self) {
-        self.metric = (self.metric + 1) % Metric::VARIANTS.len();
+        self.metric += 1;
     }
 
     /// The width from which each node of a large network has a cell of its own.
@@ -55,19 +57,24 @@ impl Topology {
     pub fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let points = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
         let rows = area.height.saturating_sub(OTHER_ROWS);
+        let names = values::names(&ctx.snapshot.nodes);
+        let position = self.metric % (names.len() + Metric::VARIANTS.len());
+        let colors = names.get(position).map(|name| Colors::new(&ctx.snapshot.nodes, name));
+        let (colors, metric) = (colors.as_ref(), position.saturating_sub(names.len()));
         // Each side of an ellipse has room for one name in a row.
         let most = if ctx.snapshot.layout.is_empty() { usize::from(rows) * 2 } else { usize::MAX };
         if points > most.min(Layout::MAX_NODES) || area.width < MIN_DRAWING.0 || rows < MIN_DRAWING.1 {
-            cells::draw(ctx, area, CellContent::VARIANTS[self.metric]);
+            cells::draw(ctx, area, CellContent::VARIANTS[metric], colors);
         } else {
-            draw_network(ctx, area, Metric::VARIANTS[self.metric]);
+            draw_network(ctx, area, Metric::VARIANTS[metric], colors);
         }
     }
 }
 
-fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric) {
+fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric, colors: Option<&Colors<'_>>) {
     let (theme, snapshot, spread) = (ctx.theme, ctx.snapshot, &ctx.ui.spread);
     let note = match metric {
+        _ if let Some(colors) = colors => format!("m colors: {}", colors.name),
         _ if let Some(title) = spread.title(&snapshot.clock) => title,
         Metric::Bandwidth | Metric::Rtt if snapshot.links.len() > MAX_LABELS => "too many links to label".to_owned(),
         _ => format!("m metric: {}", metric.into_str()),
@@ -101,9 +108,12 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric) {
     for (peer, place) in snapshot.external_peers.iter().zip(&places[snapshot.nodes.len()..]) {
         draw_point(ctx, drawing, place, (ctx.glyphs.external_peer, theme.accent), (&peer.name, theme.text));
     }
-    snapshot.nodes.iter().zip(&places).for_each(|(node, place)| draw_node(ctx, drawing, node, place));
+    snapshot.nodes.iter().zip(&places).for_each(|(node, place)| draw_node(ctx, drawing, node, place, colors));
 
-    draw_states(ctx, legend);
+    match colors {
+        Some(colors) => colors.draw_legend(ctx, legend),
+        None => draw_states(ctx, legend),
+    }
     let link = if snapshot.links.len() <= MAX_LINKS {
         "link".to_owned()
     } else {
@@ -112,18 +122,20 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric) {
     legend::draw_links(ctx, layout::row(legend, 1), &links, &link);
 }
 
-fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place) {
+fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place, colors: Option<&Colors<'_>>) {
     let (theme, condition) = (ctx.theme, ctx.condition(node));
     let (symbol, style) = ctx.topology_symbol(node);
+    let color = colors.filter(|_| node.is_running()).map(|colors| colors.style(theme, node));
     let symbol = match condition {
+        _ if color.is_some() => ctx.glyphs.ok,
         Condition::Branch(branch) => theme.branch(branch).0,
         _ if node.is_running() && node.adversary.is_none() && ctx.ui.spread.has_arrived(node.index) == Some(false) => {
             ctx.glyphs.starting
         }
         _ => symbol,
     };
-    let style = if symbol == ctx.glyphs.starting { theme.label } else { style };
-    let name_style = if ctx.ui.marked.contains(&node.index) { theme.warn.underlined() } else { theme.text };
+    let style = color.unwrap_or(if symbol == ctx.glyphs.starting { theme.label } else { style });
+    let name_style = if ctx.ui.marked.contains(&node.index) { theme.warn.underlined() } else { color.unwrap_or(theme.text) };
     let label = draw_point(ctx, area, place, (symbol, style), (&node.name, name_style));
     if node.index == ctx.ui.node && ctx.snapshot.nodes.len() > 1 {
         ctx.highlight(label);

@@ -1,0 +1,97 @@
+//! `rumormill protocol new`: writes the files of a protocol that works, to change from there.
+
+use crate::error::CliError;
+use crate::output::write_stdout;
+use std::fs::{self, File};
+use std::io::Write;
+use std::process::ExitCode;
+
+#[derive(Debug, clap::Subcommand)]
+pub enum ProtocolCommand {
+    /// Write a protocol in Python, a preset for it, and the module that it imports, into the current directory
+    #[command(after_help = EXAMPLES)]
+    New {
+        /// Name of the protocol and of its files: letters, digits, '-' and '_'
+        #[arg(value_name = "NAME", value_parser = name)]
+        name: String,
+        /// The example to begin with
+        #[arg(long, value_name = "EXAMPLE", default_value = "start")]
+        from: Example,
+    },
+}
+
+pub const EXAMPLES: &str = "\
+Examples:
+  rumormill protocol new chat                               chat.py, chat.toml and rumormill.py
+  rumormill cluster chat.toml --protocol \"python3 chat.py\"  runs it on a cluster
+  rumormill protocol new dag --from ghostdag                a larger example
+
+docs/guide/protocols.md goes from here to a protocol under a partition.";
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum Example {
+    /// A small protocol to change
+    Start,
+    /// Flooding, with its cost and its latency; in JavaScript too
+    Broadcast,
+    /// Votes that make blocks final
+    Finality,
+    /// Blocks with several parents
+    Ghostdag,
+}
+
+macro_rules! files {
+    ($stem:literal: $($extension:literal),*) => {
+        &[$(($extension, include_str!(concat!("../../examples/protocols/", $stem, ".", $extension)))),*]
+    };
+}
+
+const MODULE: (&str, &str) = ("rumormill.py", include_str!("../../examples/protocols/rumormill.py"));
+/// Python imports these for the module or the examples, and would get a script of the same name instead.
+const IMPORTED: &str = "rumormill annotationlib ast bisect collections contextlib copy copyreg dataclasses dis enum functools hashlib \
+    importlib inspect json keyword linecache math opcode operator random re reprlib textwrap token tokenize traceback types typing \
+    warnings weakref";
+
+impl Example {
+    /// The extensions and contents of its files.
+    fn files(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Self::Start => files!("start": "py", "toml"),
+            Self::Broadcast => files!("broadcast": "py", "js", "toml"),
+            Self::Finality => files!("finality": "py", "toml"),
+            Self::Ghostdag => files!("ghostdag": "py", "toml"),
+        }
+    }
+}
+
+fn name(text: &str) -> Result<String, String> {
+    if !text.starts_with(|c: char| c.is_ascii_alphabetic())
+        || !text.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+    {
+        return Err("begin with a letter, and use only letters, digits, '-' and '_'".to_owned());
+    }
+    if IMPORTED.split(' ').any(|module| module.eq_ignore_ascii_case(text)) {
+        return Err("Python has a module of this name: choose another one".to_owned());
+    }
+    Ok(text.to_owned())
+}
+
+pub fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Result<ExitCode, CliError> {
+    let own = from.files().iter().map(|(extension, text)| (format!("{name}.{extension}"), *text));
+    let mut files: Vec<_> = own.chain([(MODULE.0.to_owned(), MODULE.1)]).collect();
+    files.retain(|(path, text)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));
+    if let Some((path, _)) = files.iter().find(|(path, _)| fs::symlink_metadata(path).is_ok()) {
+        let fix = if path == MODULE.0 { "Remove it, or go to another directory" } else { "Choose another NAME" };
+        return Err(CliError::Usage(format!("{path} exists and has other content, so nothing was written. {fix}")));
+    }
+    for (path, text) in &files {
+        let failed = |error| CliError::Runtime(format!("cannot write {path}: {error}"));
+        let written = File::create_new(path).map_err(failed)?.write_all(text.as_bytes());
+        // The next attempt would take a part of a file for the user's work.
+        written.inspect_err(|_| drop(fs::remove_file(path))).map_err(failed)?;
+        write_stdout(&format!("wrote {path}\n"));
+    }
+    let python = if cfg!(windows) { "py" } else { "python3" };
+    write_stdout(&format!("\nRun it with:\n  rumormill cluster {name}.toml --protocol \"{python} {name}.py\"\n"));
+    Ok(ExitCode::SUCCESS)
+}

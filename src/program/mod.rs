@@ -1,0 +1,171 @@
+//! `--protocol`: custom protocols that are other programs, in any language.
+//!
+//! A run has one process of each program, for all its nodes. A node writes an event and waits until the program is done with it, so no
+//! virtual time passes meanwhile, and a simulation repeats from its seed. `docs/reference/protocol-programs.md` specifies the lines.
+//!
+//! | File | Topic |
+//! |---|---|
+//! | `lines` | events and actions as JSON |
+//! | `bridge` | the protocol of one node, which calls the program |
+//! | `process` | the child process, its standard error, and its deadlines |
+//! | `limits` | what a program may do |
+
+mod bridge;
+pub mod limits;
+mod lines;
+mod process;
+
+use crate::error::CliError;
+use crate::session::shutdown::{Reason, Shutdown};
+use bridge::{Bridge, Shared};
+use rumormill_node::proto::ProtocolFactories;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::path::Path;
+use std::str::FromStr;
+use std::sync::{Arc, OnceLock};
+
+/// The command of a protocol. Only the command line makes one: it has no form in any file.
+#[derive(Clone, Debug)]
+pub struct Program {
+    /// As the user wrote it.
+    command: String,
+    /// The program and its arguments; at least one word.
+    words: Vec<String>,
+    /// The name of the protocol.
+    name: &'static str,
+}
+
+impl FromStr for Program {
+    type Err = String;
+
+    fn from_str(command: &str) -> Result<Self, String> {
+        // On Windows, a backslash separates the parts of a path.
+        let escaped = if cfg!(windows) { command.replace('\\', "/") } else { command.to_owned() };
+        let words = shell_words::split(&escaped).map_err(|error| error.to_string())?;
+        let has_extension = |word: &&String| {
+            let extension = Path::new(word).extension().and_then(|extension| extension.to_str());
+            !word.starts_with('-') && extension.is_some_and(|extension| extension.chars().all(char::is_alphabetic))
+        };
+        // The interpreter is the same for many protocols, and its script is not.
+        let named = words.iter().skip(1).find(has_extension).or(words.first());
+        let name = named.and_then(|word| Path::new(word).file_stem()?.to_str()).filter(|name| name.len() <= limits::MAX_NAME);
+        let name = name.ok_or("write a program with its arguments, as in \"python3 chat.py\"")?;
+        Ok(Self { command: command.to_owned(), name: name.to_owned().leak(), words })
+    }
+}
+
+#[derive(Debug, Default, clap::Args)]
+pub struct ProgramArguments {
+    /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see `rumormill protocol new`); can be repeated
+    #[arg(long, value_name = "COMMAND")]
+    pub protocol: Vec<Program>,
+}
+
+/// All custom protocols of a command: those in this program, and those in others.
+#[derive(Clone)]
+pub struct Protocols {
+    compiled: ProtocolFactories,
+    programs: Vec<Program>,
+    /// The first failure of a program. It ends all runs.
+    failure: Arc<OnceLock<String>>,
+    shutdown: Shutdown,
+}
+
+impl Protocols {
+    pub fn new(compiled: ProtocolFactories, arguments: &ProgramArguments, shutdown: &Shutdown) -> Self {
+        Self { compiled, programs: arguments.protocol.clone(), failure: Arc::default(), shutdown: shutdown.clone() }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.compiled.is_empty() && self.programs.is_empty()
+    }
+
+    /// The protocols of one run, which has its own processes. They start with its first node, and end when the result and the nodes are
+    /// dropped.
+    pub fn for_run(&self, seed: Option<u64>) -> ProtocolFactories {
+        self.programs.iter().fold(self.compiled.clone(), |factories, program| {
+            let (failure, shutdown) = (Arc::clone(&self.failure), self.shutdown.clone());
+            let on_failure = move |message| {
+                failure.get_or_init(|| message);
+                shutdown.trigger(Reason::ProgramFailed);
+            };
+            let shared = Arc::new(Shared::new(program.clone(), seed, on_failure));
+            factories.with(move || Bridge::new(Arc::clone(&shared)))
+        })
+    }
+
+    /// # Errors
+    /// The failure of a program, if there was one. The results of the runs since then are worthless.
+    pub fn check(&self) -> Result<(), CliError> {
+        self.failure.get().map_or(Ok(()), |message| Err(CliError::Runtime(message.clone())))
+    }
+
+    /// Identifies the programs, with the contents of the files that their commands name; `None` without programs.
+    pub fn hash(&self) -> Option<String> {
+        let mut hasher = DefaultHasher::new();
+        for word in self.programs.iter().flat_map(|program| &program.words) {
+            (word, Path::new(word).is_file().then(|| std::fs::read(word).ok())).hash(&mut hasher);
+        }
+        (!self.programs.is_empty()).then(|| format!("{:016x}", hasher.finish()))
+    }
+}
+
+#[cfg(test)]
+impl Protocols {
+    pub fn of(compiled: ProtocolFactories) -> Self {
+        Self::new(compiled, &ProgramArguments::default(), &Shutdown::new())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_node::LinkConditions;
+    use rumormill_node::chain::ChainSpec;
+    use rumormill_node::proto::{Config, Discovery};
+    use rumormill_node::sim::Simulation;
+    use rumormill_node::store::MemoryStore;
+    use rumormill_scenario::run::node_keys;
+    use std::time::Duration;
+
+    #[test]
+    fn protocol_has_the_name_of_its_script() {
+        for (command, name) in [
+            ("python3 chat.py", "chat"),
+            ("python3.12 -u 'my dir/chat.py' 0.5", "chat"),
+            ("node examples/chat.js peers.json", "chat"),
+            ("./chat 0.5", "chat"),
+        ] {
+            assert_eq!(command.parse::<Program>().map(|program| program.name), Ok(name), "{command}");
+        }
+        assert!(["", " ", "python3 'chat.py"].iter().all(|command| command.parse::<Program>().is_err()));
+    }
+
+    #[test]
+    #[ignore = "needs Python; .ci/run runs it"]
+    fn broadcast_repeats_on_any_number_of_threads() {
+        let run = |threads, rate| {
+            let command = format!("python3 -B '{}/examples/protocols/broadcast.py' {rate}", env!("CARGO_MANIFEST_DIR"));
+            let arguments = ProgramArguments { protocol: vec![command.parse().unwrap()] };
+            let protocols = Protocols::new(ProtocolFactories::default(), &arguments, &Shutdown::new());
+            let mut simulation = Simulation::new(Arc::new(ChainSpec::lab()), 1);
+            simulation.set_threads(threads);
+            simulation.set_links(LinkConditions { latency: Duration::from_millis(20), ..LinkConditions::default() });
+            let factories = protocols.for_run(None);
+            for index in 0..100_usize {
+                let bootstrap = [1, 10].into_iter().filter_map(|step| index.checked_sub(step)).map(Simulation::address).collect();
+                let config = Config { bootstrap, discovery: Discovery::FIXED, ..Config::default() };
+                simulation.add_stopped(config, node_keys(1, index as u32), Box::new(MemoryStore::new()));
+                simulation.set_behavior(index, factories.behavior(None));
+                simulation.restart(index).unwrap();
+            }
+            simulation.run_for(Duration::from_secs(3));
+            protocols.check().unwrap();
+            simulation.trace_hash()
+        };
+        // 100 nodes with 0.1 messages a second each.
+        let one = run(1, 0.1);
+        assert_eq!(one, run(2, 0.1));
+        assert_ne!(one, run(1, 0.05), "the hash depends on what the program does");
+    }
+}

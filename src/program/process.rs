@@ -1,0 +1,194 @@
+//! The child process of a protocol. All errors are sentences about the program.
+//!
+//! The node's own thread writes and reads, which is the fastest way. A watchdog ends a program that takes too long, and so ends the read.
+//! Standard error goes to a file: unlike a pipe, that never blocks the program, and is complete when the program says that it is done.
+
+use super::limits::{ANSWER, EXIT, FIRST_ANSWER, MAX_LINE, MAX_STDERR};
+use rumormill_node::util::lock;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
+use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::time::Duration;
+
+/// Interval of the watchdog. It counts ticks, so that the time during which this process is suspended does not count.
+const TICK: Duration = Duration::from_millis(100);
+
+pub(super) struct Process {
+    /// `None` once it is closed.
+    input: Option<ChildStdin>,
+    output: BufReader<ChildStdout>,
+    stderr: File,
+    /// Bytes of that file that were read.
+    stderr_read: u64,
+    /// Time for the next event.
+    limit: Duration,
+    watched: Arc<Watched>,
+}
+
+/// What the watchdog shares with the node.
+struct Watched {
+    /// `None` once it has been waited for, so that no other process with its id gets a signal.
+    child: Mutex<Option<Child>>,
+    /// Ticks until the program is ended; 0 while nobody waits for it.
+    ticks_left: AtomicU32,
+    /// Why the watchdog has ended it.
+    verdict: OnceLock<Verdict>,
+}
+
+enum Verdict {
+    Hangs,
+    Floods,
+}
+
+impl Watched {
+    fn allow(&self, time: Duration) {
+        self.ticks_left.store(time.div_duration_f64(TICK) as u32, Ordering::Relaxed);
+    }
+
+    /// Ends the program, and what it has started. Returns how it ended, unless it has ended before.
+    fn end(&self) -> Option<std::process::ExitStatus> {
+        let mut child = lock(&self.child).take()?;
+        // These fail if the processes have ended by themselves.
+        #[cfg(unix)]
+        let _ = rustix::process::kill_process_group(rustix::process::Pid::from_child(&child), rustix::process::Signal::KILL);
+        let _ = child.kill();
+        child.wait().ok()
+    }
+}
+
+fn watch(watched: &Weak<Watched>, stderr: &File) {
+    while let Some(watched) = watched.upgrade() {
+        let left = watched.ticks_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        let floods = stderr.metadata().is_ok_and(|file| file.len() > 2 * MAX_STDERR);
+        if floods || left == Ok(1) {
+            watched.verdict.get_or_init(|| if floods { Verdict::Floods } else { Verdict::Hangs });
+            watched.end();
+            return;
+        }
+        drop(watched);
+        std::thread::sleep(TICK);
+    }
+}
+
+fn floods() -> String {
+    format!("it wrote more than {} MiB to standard error for one event. Look for a loop that does not end", MAX_STDERR >> 20)
+}
+
+impl Process {
+    pub fn start(words: &[String]) -> Result<Self, String> {
+        let no_file = |error| format!("cannot create a file for its standard error: {error}. Set TMPDIR to another directory");
+        // Its name is removed when this function returns.
+        let file = tempfile::Builder::new().append(true).tempfile().map_err(no_file)?;
+        let (stderr, observed) = (file.reopen().map_err(no_file)?, file.reopen().map_err(no_file)?);
+
+        let mut command = Command::new(&words[0]);
+        command
+            .args(&words[1..])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(file.as_file().try_clone().map_err(no_file)?);
+        // Otherwise, Python iterates over a set of strings in another order in each run.
+        command.env("PYTHONHASHSEED", "0");
+        // Ctrl-C then reaches only this process, which ends the program in order.
+        #[cfg(unix)]
+        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        let mut child = command.spawn().map_err(|error| {
+            format!(
+                "cannot start {}: {error}. Name an installed program, and a script after it, as in \"python3 chat.py\"",
+                words[0]
+            )
+        })?;
+
+        let (input, output) = (child.stdin.take(), child.stdout.take().ok_or("it has no standard output")?);
+        let watched =
+            Arc::new(Watched { child: Mutex::new(Some(child)), ticks_left: AtomicU32::new(0), verdict: OnceLock::new() });
+        let weak = Arc::downgrade(&watched);
+        if let Err(error) = std::thread::Builder::new().name("watchdog".to_owned()).spawn(move || watch(&weak, &observed)) {
+            watched.end();
+            return Err(format!("cannot start a thread: {error}"));
+        }
+        Ok(Self { input, output: BufReader::new(output), stderr, stderr_read: 0, limit: FIRST_ANSWER, watched })
+    }
+
+    pub fn begin_event(&self) {
+        self.watched.allow(self.limit);
+    }
+
+    /// Returns what the program has written to standard error during the event.
+    pub fn finish_event(&mut self) -> Result<String, String> {
+        self.watched.allow(Duration::ZERO);
+        self.limit = ANSWER;
+        let mut new = Vec::new();
+        let unreadable = |error: io::Error| format!("cannot read its standard error: {error}");
+        let count = (&self.stderr).take(MAX_STDERR + 1).read_to_end(&mut new).map_err(unreadable)? as u64;
+        if count > MAX_STDERR {
+            return Err(floods());
+        }
+        self.stderr_read += count;
+        if self.stderr_read > MAX_STDERR {
+            // The program appends, so it continues at the new end.
+            self.stderr.set_len(0).and_then(|()| self.stderr.rewind()).map_err(unreadable)?;
+            self.stderr_read = 0;
+        }
+        Ok(String::from_utf8_lossy(&new).into_owned())
+    }
+
+    pub fn write(&mut self, value: &impl serde::Serialize) -> Result<(), String> {
+        let mut line = serde_json::to_vec(value).map_err(|error| error.to_string())?;
+        line.push(b'\n');
+        // If the program has ended, its last output says more than this failure, and the next read returns it.
+        let _ = self.input.as_mut().map(|input| input.write_all(&line));
+        Ok(())
+    }
+
+    pub fn read_line(&mut self) -> Result<Vec<u8>, String> {
+        let mut line = Vec::new();
+        let read = (&mut self.output).take(MAX_LINE as u64).read_until(b'\n', &mut line);
+        match line.last() {
+            Some(b'\n') if read.is_ok() => Ok(line),
+            _ if line.len() == MAX_LINE => Err(format!("it printed a line of more than {} KiB", MAX_LINE >> 10)),
+            _ => Err(self.explain_end()),
+        }
+    }
+
+    fn explain_end(&self) -> String {
+        if self.watched.verdict.get().is_none() {
+            // An interpreter closes its output before it exits, and its own status says more than that of the signal.
+            std::thread::sleep(EXIT / 2);
+        }
+        let status = self.watched.end();
+        match self.watched.verdict.get() {
+            Some(Verdict::Floods) => floods(),
+            Some(Verdict::Hangs) => format!(
+                "it did not answer within {} s. Either it hangs, or it did not print {{\"do\":\"done\"}} with a line feed and flush it",
+                self.limit.as_secs()
+            ),
+            None => format!("it has ended{}", status.map(|status| format!(" ({status})")).unwrap_or_default()),
+        }
+    }
+
+    /// Ends the program after a failure. Returns the end of what it has written to standard error during the event.
+    pub fn abort(&mut self) -> String {
+        const TAIL: u64 = 16 << 10;
+        self.watched.end();
+        let (length, mut tail) = (self.stderr.metadata().map_or(0, |file| file.len()), Vec::new());
+        let start = SeekFrom::Start(self.stderr_read.max(length.saturating_sub(TAIL)));
+        // The message about the failure is of use without it too.
+        let _ = self.stderr.seek(start).and_then(|_| (&self.stderr).take(TAIL).read_to_end(&mut tail));
+        String::from_utf8_lossy(&tail).into_owned()
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.input = None;
+        if lock(&self.watched.child).is_some() {
+            self.watched.allow(EXIT);
+            // Its output ends when it exits, or when the watchdog ends it.
+            let _ = io::copy(&mut self.output, &mut io::sink());
+        }
+        self.watched.end();
+    }
+}

@@ -1,0 +1,114 @@
+//! The values that custom protocols set: as columns of a table, and as colors of nodes.
+
+use crate::app::state::RenderContext;
+use crate::style::theme::Theme;
+use crate::widgets::line_writer::{LineWriter, width};
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{Node, ProtocolValue};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Most columns of a value in a table.
+const MAX_WIDTH: usize = 14;
+/// The theme has this many colors that are easy to tell apart.
+const COLORS: usize = 5;
+
+/// The names of all values, in order.
+pub(crate) fn names(nodes: &[Node]) -> Vec<&str> {
+    let names: BTreeSet<&str> = nodes.iter().flat_map(|node| node.values.keys().map(String::as_str)).collect();
+    names.into_iter().collect()
+}
+
+/// The columns of the values that fit into a width: their names and widths.
+pub(crate) struct Columns<'a>(Vec<(&'a str, usize)>);
+
+impl<'a> Columns<'a> {
+    pub fn new(nodes: &'a [Node], mut room: usize) -> Self {
+        let column = |name: &'a str| {
+            let values = nodes.iter().filter_map(|node| node.values.get(name)).map(|value| width(&value.to_string()));
+            let columns = values.fold(name.len(), usize::max).min(MAX_WIDTH) + 2;
+            room = room.checked_sub(columns)?;
+            Some((name, columns))
+        };
+        Self(names(nodes).into_iter().filter_map(column).collect())
+    }
+
+    pub fn width(&self) -> usize {
+        self.0.iter().map(|(_, columns)| columns).sum()
+    }
+
+    pub fn header(&self, writer: &mut LineWriter<'_>, theme: &Theme) {
+        for (name, columns) in &self.0 {
+            writer.skip(2).right(columns - 2, name, theme.accent);
+        }
+    }
+
+    pub fn row(&self, writer: &mut LineWriter<'_>, theme: &Theme, node: &Node) {
+        for (name, columns) in &self.0 {
+            let (text, style) =
+                node.values.get(*name).map_or(("-".to_owned(), theme.label), |value| (value.to_string(), theme.text));
+            writer.skip(2).right(columns - 2, &text, style);
+        }
+    }
+}
+
+/// A color for each node, by one value. With many different values, a color stands for several neighboring ones.
+pub(crate) struct Colors<'a> {
+    pub name: &'a str,
+    /// The lowest and the highest value of each color, and its number of nodes.
+    classes: Vec<(&'a ProtocolValue, &'a ProtocolValue, usize)>,
+}
+
+impl<'a> Colors<'a> {
+    pub fn new(nodes: &'a [Node], name: &'a str) -> Self {
+        let mut counts: BTreeMap<&ProtocolValue, usize> = BTreeMap::new();
+        nodes.iter().filter_map(|node| node.values.get(name)).for_each(|value| *counts.entry(value).or_default() += 1);
+        let counts: Vec<_> = counts.into_iter().collect();
+        let class =
+            |some: &[(&'a ProtocolValue, usize)]| (some[0].0, some[some.len() - 1].0, some.iter().map(|(_, nodes)| nodes).sum());
+        Self { name, classes: counts.chunks(counts.len().div_ceil(COLORS).max(1)).map(class).collect() }
+    }
+
+    /// The style of a node that runs.
+    pub fn style(&self, theme: &Theme, node: &Node) -> Style {
+        let class = node.values.get(self.name).map(|value| self.classes.partition_point(|(_, highest, _)| *highest < value));
+        class.map_or(theme.label, |class| theme.branch(class as u8).1)
+    }
+
+    /// `leader  ● n3 (5)  ● n7 (3)`
+    pub fn draw_legend(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let (theme, symbol) = (ctx.theme, ctx.glyphs.ok);
+        let mut writer = ctx.line(area);
+        writer.skip(1).put(self.name, theme.label);
+        for (class, (lowest, highest, nodes)) in (0..).zip(&self.classes) {
+            let text = if lowest == highest { format!(" {lowest}") } else { format!(" {lowest}..{highest}") };
+            writer.skip(2).put(symbol, theme.branch(class).1).put(&text, theme.text).put(&format!(" ({nodes})"), theme.label);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn nodes(values: impl IntoIterator<Item = u64>) -> Vec<Node> {
+        values.into_iter().map(|value| Node { values: [("round".to_owned(), value.into())].into(), ..Node::default() }).collect()
+    }
+
+    #[test]
+    fn many_values_share_colors_and_few_do_not() {
+        let classes = |nodes: &[Node]| {
+            let classes = Colors::new(nodes, "round").classes.into_iter();
+            classes.map(|(lowest, highest, nodes)| format!("{lowest}-{highest}:{nodes}")).collect::<Vec<_>>()
+        };
+        assert_eq!(classes(&nodes([7, 6, 7])), ["6-6:1", "7-7:2"]);
+        assert_eq!(classes(&nodes(1..=9)), ["1-2:2", "3-4:2", "5-6:2", "7-8:2", "9-9:1"]);
+        assert_eq!(classes(&[]), [""; 0]);
+    }
+
+    #[test]
+    fn columns_stay_within_their_room() {
+        let nodes = nodes([1_234_567]);
+        assert_eq!([8, 9].map(|room| Columns::new(&nodes, room).width()), [0, 9]);
+    }
+}
