@@ -27,5 +27,5 @@ pub use compat::*;
 
 /// Compiles the examples of the documentation.
 #[cfg(doctest)]
-#[doc = include_str!("../docs/custom-protocols.md")]
+#[doc = include_str!("../docs/reference/custom-protocols.md")]
 struct Documentation;

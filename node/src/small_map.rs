@@ -1,4 +1,4 @@
-//! A map for few entries. Simulations run measurably faster with it than with `BTreeMap`; `docs/decisions.md` has the figures.
+//! A map for few entries. Simulations run measurably faster with it than with `BTreeMap`; `docs/internals/decisions.md` has the figures.
 
 use std::iter::Zip;
 use std::slice;

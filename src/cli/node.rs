@@ -62,7 +62,7 @@ Configuration:
   whole list of an overridden source. To override a boolean in a file, use one of:
   --mine, --no-ephemeral, --bootstrap, --peer-exchange, --kademlia, --no-upnp,
   --hole-punching.
-  All keys: docs/configuration.md";
+  All keys: docs/reference/configuration.md";
 
 pub fn run(
     arguments: NodeArguments,

@@ -38,7 +38,7 @@ Examples:
   rumormill preset export ring-8 --to kubernetes             prints the manifests
   rumormill preset export world --to graphml > world.graphml  nodes, links and their conditions; also --to csv
 
-docs/deploy.md describes how to build the image, and docs/network-files.md the networks.")]
+docs/reference/deploy.md describes how to build the image, and docs/reference/network-files.md the networks.")]
     Export {
         /// Name of a built-in preset, or path of a preset file
         #[arg(value_name = "PRESET")]

@@ -74,7 +74,7 @@ Examples:
   rumormill sweep study.toml --seeds 1..100 --shard 3/16 --out 3.csv    the third of 16 parts
   rumormill sweep study.toml --seeds 1..100 --to kubernetes > job.yaml  a Job with a pod for each part
 
-To continue after an interruption, run the same command again. docs/studies.md describes a study from the start to the plot.
+To continue after an interruption, run the same command again. docs/reference/sweeps.md describes a study from the start to the plot.
 
 Exit codes:
   0    all runs are complete

@@ -158,7 +158,7 @@ mod tests {
 
     #[test]
     fn documented_example_is_valid() {
-        let page = include_str!("../../docs/configuration.md");
+        let page = include_str!("../../docs/reference/configuration.md");
         let (_, section) = page.split_once("## Dashboard").unwrap();
         let (_, example) = section.split_once("```toml\n").unwrap();
         let options = read(example.split_once("```").unwrap().0).unwrap_or_else(|error| panic!("{error}"));

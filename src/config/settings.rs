@@ -20,7 +20,7 @@ pub const PREFIX: &str = "RUMORMILL_";
 /// Each connection of a node takes about 100 KB and an open file.
 type Peers = Number<0, 10_000>;
 
-// The doc comments are the help of the arguments and the text in docs/configuration.md. Of a switch and its opposite, `--help`
+// The doc comments are the help of the arguments and the text in docs/reference/configuration.md. Of a switch and its opposite, `--help`
 // shows the one that changes the default.
 #[derive(Debug, Args, Deserialize, Serialize)]
 #[serde(default)]
@@ -406,7 +406,7 @@ fn to_toml(value: &Value) -> String {
     }
 }
 
-/// The table of all keys in `docs/configuration.md`.
+/// The table of all keys in `docs/reference/configuration.md`.
 pub fn configuration_table() -> String {
     let mut text = "| Key | Argument | Variable | Default | Description |\n|---|---|---|---|---|\n".to_owned();
     for key in Key::all() {

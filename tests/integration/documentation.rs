@@ -28,11 +28,11 @@ fn generated_tables_are_up_to_date() {
     let mut command = Arguments::command();
     command.build();
     for (page, name, table) in [
-        ("docs/commands.md", "commands", commands_table(&command)),
-        ("docs/commands.md", "cluster", options_table(command.find_subcommand("cluster").unwrap())),
-        ("docs/studies.md", "sweep", options_table(command.find_subcommand("sweep").unwrap())),
-        ("docs/configuration.md", "configuration", rumormill::cli::configuration_table()),
-        ("docs/keys.md", "keys", rumormill_ui::key_table_markdown()),
+        ("docs/reference/commands.md", "commands", commands_table(&command)),
+        ("docs/reference/commands.md", "cluster", options_table(command.find_subcommand("cluster").unwrap())),
+        ("docs/reference/sweeps.md", "sweep", options_table(command.find_subcommand("sweep").unwrap())),
+        ("docs/reference/configuration.md", "configuration", rumormill::cli::configuration_table()),
+        ("docs/reference/keys.md", "keys", rumormill_ui::key_table_markdown()),
     ] {
         let text = read(page);
         let start = format!("<!-- generated: {name} -->\n");
@@ -61,14 +61,14 @@ fn options_table(command: &clap::Command) -> String {
 
 #[test]
 fn every_preset_is_described() {
-    let page = read("docs/presets.md");
+    let page = read("docs/reference/presets.md");
     let table = page.split("## Built-in presets").nth(1).unwrap().split("\n### ").next().unwrap();
     for (name, _) in BUILT_IN {
-        assert!(table.contains(&format!("`{name}`")), "docs/presets.md does not describe the preset {name}");
+        assert!(table.contains(&format!("`{name}`")), "docs/reference/presets.md does not describe the preset {name}");
     }
 }
 
-/// Numbers that the code defines and sentences state. `docs/protocol.md` has its own tests, in `node`.
+/// Numbers that the code defines and sentences state. `docs/internals/protocol.md` has its own tests, in `node`.
 #[test]
 fn numbers_are_those_of_the_code() {
     let mib = |bytes: usize| format!("{} MiB", bytes >> 20);
@@ -84,42 +84,48 @@ fn numbers_are_those_of_the_code() {
         ),
         // Not that of the format.
         ("CITATION.cff", format!(" version: {version} ")),
-        ("docs/commands.md", format!("ends within {}", seconds(scenario::STOP))),
-        ("docs/custom-protocols.md", format!("A message can have {} of data", kib(wire::MAX_DATA))),
+        ("docs/reference/commands.md", format!("ends within {}", seconds(scenario::STOP))),
+        ("docs/reference/custom-protocols.md", format!("A message can have {} of data", kib(wire::MAX_DATA))),
         (
-            "docs/custom-protocols.md",
+            "docs/reference/custom-protocols.md",
             format!("more than {} messages or {}", exact(proto::OUTBOX_MESSAGES as u64), mib(proto::OUTBOX_BYTES)),
         ),
-        ("docs/custom-protocols.md", format!("pass on {} messages a second", proto::PUBLISH_RATE)),
-        ("docs/custom-protocols.md", format!("{} times, {} apart", proto::RECEIPT_TRIES, seconds(proto::RECEIPT_TIMEOUT))),
-        ("docs/deploy.md", format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN)),
-        ("docs/deploy.md", format!("--tag rumormill:{version} .  ")),
-        ("docs/deploy.md", format!("--tag rumormill:{version} --build-arg")),
-        ("docs/presets.md", format!("A file can have up to {}", mib(scenario::MAX_FILE as usize))),
-        ("docs/presets.md", format!("up to {} links", exact(scenario::MAX_LINKS))),
-        ("docs/presets.md", format!("can be up to {}, and `cut`", seconds(scenario::MAX_LINK_LATENCY))),
-        ("docs/presets.md", format!("can raise both to {},", seconds(scenario::MAX_LATENCY))),
-        ("docs/presets.md", format!("get up to {grace} more")),
-        ("docs/presets.md", format!("is {grace}, or {} times", scenario::SETTLING_BLOCKS)),
-        ("docs/recording.md", format!("\"version\":{},", recording::VERSION)),
-        ("docs/recording.md", format!("version of the format, now {}.", recording::VERSION)),
-        ("docs/recording.md", format!("a queue of {} lines", exact(recording::QUEUE_LINES as u64))),
-        ("docs/recording.md", format!("writes them within {} ms.", recording::FLUSH_INTERVAL.as_millis())),
-        ("docs/recording.md", format!("Lines of more than {} are rejected", mib(recording::MAX_LINE_BYTES))),
-        ("docs/recording.md", format!("at most {} marks", recording::MARKS)),
-        ("docs/recording.md", format!("up to {} checkpoints", recording::CHECKPOINTS.1)),
-        ("docs/rpc.md", format!("on its port + {}", rumormill::rpc::PORT_OFFSET)),
-        ("docs/rpc.md", format!("batches of up to {}", rumormill::rpc::limits::BATCH)),
-        ("docs/simulation-model.md", format!("| {}, with about", exact(scenario::MAX_SIMULATED_NODES.into()))),
-        ("docs/simulation-model.md", format!("| {}, or 500,000 from", exact(scenario::MAX_LINKS))),
+        ("docs/reference/custom-protocols.md", format!("pass on {} messages a second", proto::PUBLISH_RATE)),
+        (
+            "docs/reference/custom-protocols.md",
+            format!("{} times, {} apart", proto::RECEIPT_TRIES, seconds(proto::RECEIPT_TIMEOUT)),
+        ),
+        ("docs/reference/deploy.md", format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN)),
+        ("docs/reference/deploy.md", format!("--tag rumormill:{version} .  ")),
+        ("docs/reference/deploy.md", format!("--tag rumormill:{version} --build-arg")),
+        ("docs/reference/presets.md", format!("A file can have up to {}", mib(scenario::MAX_FILE as usize))),
+        ("docs/reference/presets.md", format!("up to {} links", exact(scenario::MAX_LINKS))),
+        ("docs/reference/presets.md", format!("can be up to {}, and `cut`", seconds(scenario::MAX_LINK_LATENCY))),
+        ("docs/reference/presets.md", format!("can raise both to {},", seconds(scenario::MAX_LATENCY))),
+        ("docs/reference/presets.md", format!("get up to {grace} more")),
+        ("docs/reference/presets.md", format!("is {grace}, or {} times", scenario::SETTLING_BLOCKS)),
+        ("docs/reference/recording.md", format!("\"version\":{},", recording::VERSION)),
+        ("docs/reference/recording.md", format!("version of the format, now {}.", recording::VERSION)),
+        ("docs/reference/recording.md", format!("a queue of {} lines", exact(recording::QUEUE_LINES as u64))),
+        ("docs/reference/recording.md", format!("writes them within {} ms.", recording::FLUSH_INTERVAL.as_millis())),
+        ("docs/reference/recording.md", format!("Lines of more than {} are rejected", mib(recording::MAX_LINE_BYTES))),
+        ("docs/reference/recording.md", format!("at most {} marks", recording::MARKS)),
+        ("docs/reference/recording.md", format!("up to {} checkpoints", recording::CHECKPOINTS.1)),
+        ("docs/reference/rpc.md", format!("on its port + {}", rumormill::rpc::PORT_OFFSET)),
+        ("docs/reference/rpc.md", format!("batches of up to {}", rumormill::rpc::limits::BATCH)),
+        ("docs/reference/simulation-model.md", format!("| {}, with about", exact(scenario::MAX_SIMULATED_NODES.into()))),
+        ("docs/reference/simulation-model.md", format!("| {}, or 500,000 from", exact(scenario::MAX_LINKS))),
     ] {
         // A sentence can continue on the next line.
         let text = read(page).replace('\n', " ");
         assert!(text.contains(&sentence), "{page} should state: {sentence}");
     }
-    let page = read("docs/recording.md");
+    let page = read("docs/reference/recording.md");
     for control in RunEvent::VARIANTS {
-        assert!(page.contains(&format!("\n| `{control}` | ")), "docs/recording.md does not describe the control {control}");
+        assert!(
+            page.contains(&format!("\n| `{control}` | ")),
+            "docs/reference/recording.md does not describe the control {control}"
+        );
     }
 }
 
@@ -175,7 +181,7 @@ fn named_source_files_and_tests_exist() {
 
 #[test]
 fn every_invariant_has_a_test() {
-    let (_, text) = pages().into_iter().find(|(path, _)| path.ends_with("INVARIANTS.md")).unwrap();
+    let (_, text) = pages().into_iter().find(|(path, _)| path.ends_with("docs/internals/invariants.md")).unwrap();
     for line in text.lines().filter(|line| line.starts_with("- ")) {
         assert!(line.contains(".rs::"), "no test: {line}");
     }

@@ -1,6 +1,6 @@
 //! Runs every built-in preset in the simulation: its expectations are met, and its seed always gives the same events.
 //!
-//! `docs/presets.md` lists which defects the expectations detect.
+//! `docs/reference/presets.md` lists which defects the expectations detect.
 
 use crate::common::run_preset::run_preset;
 use rumormill_node::proto::EventSink;

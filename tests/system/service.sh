@@ -109,7 +109,7 @@ echo "the node continues after kill -9"
 
 # The unit in the documentation.
 need systemd-analyze systemd
-sed -n '/^```ini$/,/^```$/p' "$root/docs/deploy.md" | grep -v '^```' | sed "s#/usr/local/bin/rumormill#$rumormill#" >"$work/rumormill.service"
+sed -n '/^```ini$/,/^```$/p' "$root/docs/reference/deploy.md" | grep -v '^```' | sed "s#/usr/local/bin/rumormill#$rumormill#" >"$work/rumormill.service"
 errors=$(systemd-analyze verify "$work/rumormill.service" 2>&1 | grep rumormill.service || true)
 [ -z "$errors" ] || fail "$errors"
 echo "the systemd unit is valid"

@@ -2,7 +2,7 @@
 //!
 //! A frame is a length, a message code and a payload. Payloads are encoded by bincode, and large ones may be compressed with LZ4.
 //!
-//! `docs/protocol.md` describes it for other implementations. To add a message, add an entry to the table in `message.rs` and a
+//! `docs/internals/protocol.md` describes it for other implementations. To add a message, add an entry to the table in `message.rs` and a
 //! handler in [`proto`](crate::proto).
 
 mod address;

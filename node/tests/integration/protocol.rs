@@ -1,4 +1,4 @@
-//! Compares the tables, numbers and examples of `docs/protocol.md` with the code.
+//! Compares the tables, numbers and examples of `docs/internals/protocol.md` with the code.
 
 use rumormill_node::chain::{
     Account, AccountId, ChainSpec, KeyPair, Signature, State, Transaction, Transfer, TxId, transaction_root, verify_signatures,
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 fn document() -> String {
-    std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/protocol.md")).unwrap()
+    std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/internals/protocol.md")).unwrap()
 }
 
 /// Returns the cells of the table under a heading.

@@ -1,6 +1,6 @@
 //! Compatibility with clients of protocol version 1.
 //!
-//! `tests/vectors/protocol-1.txt` was written by an independent implementation of `docs/protocol.md`. If a test fails here, a
+//! `tests/vectors/protocol-1.txt` was written by an independent implementation of `docs/internals/protocol.md`. If a test fails here, a
 //! change breaks existing clients: negotiate the new behavior by version or capability instead.
 
 use crate::adversaries::client::{Session, connect};

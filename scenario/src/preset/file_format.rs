@@ -1,4 +1,4 @@
-//! The preset file format. Parsing, writing, the JSON schema and the tables in `docs/presets.md` derive from these types; the doc
+//! The preset file format. Parsing, writing, the JSON schema and the tables in `docs/reference/presets.md` derive from these types; the doc
 //! comments of fields and variants are the reference.
 
 use super::expectation::Expectation;

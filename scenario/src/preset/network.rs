@@ -128,7 +128,7 @@ impl Reader<'_, '_> {
         if !unused.is_empty() {
             warn(
                 format!("the file has values that are not used: {}", unused.join(", ")),
-                "docs/network-files.md lists the names",
+                "docs/reference/network-files.md lists the names",
             );
         }
         file.warnings().iter().cloned().chain(missing_values(topology, file)).for_each(|(what, label)| warn(what, label));

@@ -108,7 +108,7 @@ impl When {
     }
 }
 
-/// What a note can name in braces, as in `{depth}`. `docs/presets.md` describes them.
+/// What a note can name in braces, as in `{depth}`. `docs/reference/presets.md` describes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantNames)]
 #[strum(serialize_all = "snake_case")]
 pub(crate) enum Variable {

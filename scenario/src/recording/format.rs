@@ -1,4 +1,4 @@
-//! The lines of a recording, as described in `docs/recording.md`.
+//! The lines of a recording, as described in `docs/reference/recording.md`.
 
 use super::limits::{MAX_LINE_BYTES, VERSION};
 use crate::state::limits::NODES;

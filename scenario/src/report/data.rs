@@ -1,5 +1,5 @@
 //! The results of a run as plain data. The names and the order of the fields are those of the JSON report, which
-//! `docs/reports.md` describes.
+//! `docs/reference/reports.md` describes.
 //!
 //! Fields that end with `_us` are in microseconds and those with `_ms` in milliseconds. A field that a file lacks, for example
 //! because an earlier release wrote it, is `None` or empty.

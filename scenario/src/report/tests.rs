@@ -184,7 +184,7 @@ fn fields(value: &serde_json::Value, parent: &str, found: &mut BTreeMap<String, 
 
 #[test]
 fn all_fields_are_documented() {
-    let page = include_str!("../../../docs/reports.md").split("\n## Fields\n").nth(1).unwrap();
+    let page = include_str!("../../../docs/reference/reports.md").split("\n## Fields\n").nth(1).unwrap();
     let text = SMALL.replace("[[timeline]]\nat = \"5s\"", "[[timeline]]\nat = \"5s\"\nnote = \"Look.\"");
     let text = text.replace("[traffic]", "[traffic]\nmax_fee = 1")
         + "[[timeline]]\nat = \"16s\"\nfault = { double_spend = \"n0\", victim = \"n1\", give_up = 1 }\n";
@@ -199,14 +199,18 @@ fn all_fields_are_documented() {
         let names = rows.flat_map(|line| line.split(" | ").next().unwrap().split('`').skip(1).step_by(2));
         let documented: BTreeSet<String> = names.map(str::to_owned).collect();
         let actual = found.remove(name).unwrap_or_else(|| panic!("reports have no `{name}`"));
-        assert_eq!(actual.difference(&documented).collect::<Vec<_>>(), [""; 0], "not in the section {name:?} of docs/reports.md");
+        assert_eq!(
+            actual.difference(&documented).collect::<Vec<_>>(),
+            [""; 0],
+            "not in the section {name:?} of docs/reference/reports.md"
+        );
         // A short run leaves out no blocks.
         let unknown = documented.difference(&actual).filter(|field| !["first", "last", "lost"].contains(&field.as_str()));
         assert_eq!(unknown.collect::<Vec<_>>(), [""; 0], "reports have no such fields in {name:?}");
     }
     // Small objects are described in the rows of their names.
     for field in found.into_values().flatten() {
-        assert!(page.contains(&format!("`{field}`")), "docs/reports.md does not describe `{field}`");
+        assert!(page.contains(&format!("`{field}`")), "docs/reference/reports.md does not describe `{field}`");
     }
 }
 

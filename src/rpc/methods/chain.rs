@@ -449,7 +449,7 @@ struct SignedTransfer {
     fee: u64,
     /// `next_nonce` of the sender.
     nonce: u64,
-    /// The Ed25519 signature of the bytes that `docs/protocol.md` describes, 128 hexadecimal digits.
+    /// The Ed25519 signature of the bytes that `docs/internals/protocol.md` describes, 128 hexadecimal digits.
     #[schemars(with = "String")]
     signature: Signature,
     /// Refuses the transfer unless it has the sender's `next_nonce`, so that it replaces no other one. Otherwise a higher fee does.

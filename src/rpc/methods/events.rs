@@ -17,7 +17,7 @@ use tokio::sync::broadcast::error::RecvError;
 pub const SUBSCRIBE: &str = "events_subscribe";
 pub const UNSUBSCRIBE: &str = "events_unsubscribe";
 const DESCRIPTION: &str = "\
-Sends events over a WebSocket, as notifications with the method `events`. Each one is a line of a recording (`docs/recording.md`): \
+Sends events over a WebSocket, as notifications with the method `events`. Each one is a line of a recording (`docs/reference/recording.md`): \
 first the header and what describes the current state, then new events. The result is the number of the subscription. A subscriber that is too slow gets an error instead.";
 
 /// The error of a subscription that ends.

@@ -365,7 +365,7 @@ fn methods() -> (BTreeMap<&'static str, RegisteredMethod>, Value) {
     (registry.entries, document)
 }
 
-/// The reference in `docs/rpc.md`: all methods, and the types of their results.
+/// The reference in `docs/reference/rpc.md`: all methods, and the types of their results.
 pub fn documentation(document: &Value) -> String {
     let mut text = String::new();
     for method in document["methods"].as_array().into_iter().flatten() {

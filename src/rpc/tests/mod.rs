@@ -541,7 +541,7 @@ async fn rpc_reference_is_up_to_date() {
     let server = Server::start().await;
     let document: Value = server.client().await.call("rpc.discover", json!({})).await.unwrap();
     server.stop().await;
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/rpc.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reference/rpc.md");
     let text = std::fs::read_to_string(path).unwrap();
     let (introduction, reference) = text.split_once(START).unwrap();
     let expected = documentation(&document);

@@ -140,7 +140,7 @@ mod tests {
         plain_handshake(&mut near, NodeId([2; 32]), Direction::Inbound).await
     }
 
-    /// Other clients depend on these bytes: see docs/protocol.md, section 1.6.
+    /// Other clients depend on these bytes: see docs/internals/protocol.md, section 1.6.
     #[tokio::test]
     async fn greeting_is_the_magic_and_the_node_id() {
         let greeting = |id: u8| [&MAGIC[..], &[id; 32]].concat();

@@ -153,7 +153,7 @@ mod tests {
     fn refusals_are_as_documented() {
         let bytes: Vec<_> = Refusal::all().map(|refusal| refusal.bytes()).collect();
         assert_eq!(bytes, [*b"refused:n\n", *b"refused:t\n", *b"refused:p\n", *b"refused:q\n", *b"refused:f\n"]);
-        let document = include_str!("../../../../docs/protocol.md");
+        let document = include_str!("../../../../docs/internals/protocol.md");
         for refusal in Refusal::all() {
             assert_eq!(Refusal::parse(&refusal.bytes()), Some(refusal));
             let hex = refusal.bytes().map(|byte| hex::encode([byte])).join(" ");

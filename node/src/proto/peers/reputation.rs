@@ -283,7 +283,7 @@ mod tests {
 
     #[test]
     fn documentation_lists_all_points() {
-        let text = include_str!("../../../../docs/protocol.md");
+        let text = include_str!("../../../../docs/internals/protocol.md");
         let section = text.split("\n## 11. Reputation").nth(1).unwrap().split("\n## ").next().unwrap();
         let documented: Vec<(String, String)> = section
             .lines()
@@ -297,7 +297,7 @@ mod tests {
         let contributions = contributions.map(|contribution| (contribution.to_string(), points(contribution.points())));
         let misbehavior = ALL.map(|misbehavior| (misbehavior.to_string(), points(misbehavior.points())));
         let defined: Vec<_> = contributions.into_iter().chain(misbehavior).collect();
-        assert_eq!(documented, defined, "docs/protocol.md, section 11");
+        assert_eq!(documented, defined, "docs/internals/protocol.md, section 11");
     }
 
     #[test]

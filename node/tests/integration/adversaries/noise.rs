@@ -1,4 +1,4 @@
-//! Noise, implemented from `docs/protocol.md`: attacks change single steps, keys and bytes.
+//! Noise, implemented from `docs/internals/protocol.md`: attacks change single steps, keys and bytes.
 
 use ring::{aead, digest, hmac};
 use rumormill_node::chain::{KeyPair, NodeId, Signature};

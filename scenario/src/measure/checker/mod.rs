@@ -1,7 +1,7 @@
 //! Checks a scenario's expectations against the events of its nodes.
 //!
 //! Measurements are updated with each event, so a thousand nodes cost little more than ten, and the result does not depend on
-//! when it is read. `docs/presets.md` describes when each expectation is evaluated.
+//! when it is read. `docs/reference/presets.md` describes when each expectation is evaluated.
 
 use super::measurement::Measurement;
 use super::{PastFault, RunFacts, Tallies};

@@ -342,7 +342,7 @@ fn choices(schema: &Value) -> String {
 #[test]
 fn reference_in_documentation_is_up_to_date() {
     const MARKER: &str = "<!-- reference: ";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/presets.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/presets.md");
     let page = std::fs::read_to_string(path).unwrap();
     let mut sections = page.split(MARKER);
     let mut updated = sections.next().unwrap().to_owned();
@@ -359,16 +359,16 @@ fn reference_in_documentation_is_up_to_date() {
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(path, &updated).unwrap();
     } else {
-        assert!(page == updated, "docs/presets.md is out of date: run this test with UPDATE_DOCS=1");
+        assert!(page == updated, "docs/reference/presets.md is out of date: run this test with UPDATE_DOCS=1");
     }
     for (name, _) in BUILT_IN {
-        assert!(page.contains(&format!("`{name}`")), "docs/presets.md does not have the preset `{name}`");
+        assert!(page.contains(&format!("`{name}`")), "docs/reference/presets.md does not have the preset `{name}`");
     }
 }
 
 #[test]
 fn examples_in_documentation_are_valid() {
-    let page = include_str!("../../../../docs/presets.md");
+    let page = include_str!("../../../../docs/reference/presets.md");
     let mut blocks = 0;
     for block in page.split("```toml\n").skip(1) {
         let text = block.split("```").next().unwrap();

@@ -1,4 +1,4 @@
-//! Key bindings. Dispatch, the footer, the help page and `docs/keys.md` derive from one table, of which users can
+//! Key bindings. Dispatch, the footer, the help page and `docs/reference/keys.md` derive from one table, of which users can
 //! change the keys.
 
 mod bindings;
@@ -426,7 +426,7 @@ impl KeyMap {
     }
 }
 
-/// The table in `docs/keys.md`.
+/// The table in `docs/reference/keys.md`.
 pub fn key_table_markdown() -> String {
     let mut text = String::from("| Keys | Action | Where | What it does |\n|---|---|---|---|\n");
     for binding in KEY_BINDINGS.iter() {
