@@ -101,7 +101,7 @@ enum Subcommand {
     /// Show the balance of an account
     #[cfg(feature = "wallet")]
     Balance(account::AccountArguments),
-    /// List the transfers and rewards of an account, newest first
+    /// List the payments and rewards of an account, newest first
     #[cfg(feature = "wallet")]
     History(account::HistoryArguments),
     /// Get coins on a lab chain

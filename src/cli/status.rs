@@ -89,7 +89,7 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
     }
     line("bans", status.bans.to_string());
     line("mempool", format::plural(status.mempool, "transaction", "transactions"));
-    line("mining", status.mining.map_or_else(|| "no".to_owned(), |tries| format!("{tries} tries per second")));
+    line("mining", status.mining.map_or_else(|| "no".to_owned(), |tries| format!("{tries} hashes per second")));
     line("balance", format!("{} coins", format::coins(status.balance)));
     if !status.problems.is_empty() {
         text.push_str("\nproblems\n");

@@ -50,11 +50,11 @@ pub struct SweepArguments {
     /// Number of runs at the same time [default: one for each core]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
-    /// Print the manifests of a Job that runs the study, instead of running it
+    /// Print the manifests of a Job that runs the sweep, instead of running it
     #[cfg(feature = "export")]
     #[arg(long, value_enum, value_name = "TARGET", conflicts_with_all = ["out", "report", "shard", "jobs", "protocol"])]
     to: Option<Target>,
-    /// Number of pods of the Job, each with a part of the study
+    /// Number of pods of the Job, each with a part of the sweep
     #[cfg(feature = "export")]
     #[arg(long, value_name = "N", requires = "to", default_value = "8", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pods: u32,
@@ -74,7 +74,7 @@ Examples:
   rumormill sweep study.toml --seeds 1..100 --shard 3/16 --out 3.csv    the third of 16 parts
   rumormill sweep study.toml --seeds 1..100 --to kubernetes > job.yaml  a Job with a pod for each part
 
-To continue after an interruption, run the same command again. docs/reference/sweeps.md describes a study from the start to the plot.
+To continue after an interruption, run the same command again. docs/guide/experiments.md describes a sweep from the start to the plot.
 
 Exit codes:
   0    all runs are complete

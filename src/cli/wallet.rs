@@ -98,7 +98,7 @@ pub struct ReplaceArguments {
 
 #[derive(Debug, clap::Args)]
 struct WaitArgument {
-    /// Wait until the transfer is in a block; with N, until it has that many confirmations, its own block included
+    /// Wait until the payment is in a block; with N, until it has that many confirmations, its own block included
     #[arg(
         long = "wait",
         value_name = "N",
@@ -115,7 +115,7 @@ impl WaitArgument {
     async fn finish(&self, client: Client, remote: &RemoteArguments, id: TxId, done: &str) -> Result<ExitCode, CliError> {
         write_stdout(&format!("{id}\n"));
         if let Some(confirmations) = self.confirmations {
-            write_stderr(format_args!("waiting for a block with the transfer"));
+            write_stderr(format_args!("waiting for a block with the payment"));
             let height = wait_for_block(client, remote.token.read()?, &id, confirmations).await?;
             write_stderr(format_args!("{done} in block {height}"));
         }

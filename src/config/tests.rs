@@ -69,7 +69,8 @@ fn earlier_names_of_keys_are_accepted() {
 #[test]
 fn defaults_are_those_of_the_protocol() {
     let mining = Some(Mining { tries_per_second: Mining::DEFAULT_TRIES });
-    let expected = Config { mining, ..Config::default() };
+    let traversal = rumormill_node::proto::NatTraversal::Punching;
+    let expected = Config { mining, traversal, ..Config::default() };
     assert_eq!(format!("{:?}", Settings::default().protocol()), format!("{expected:?}"));
     assert_eq!(Settings::default().transport, Transport::default());
 }
@@ -300,7 +301,12 @@ fn conflicting_values_are_rejected() {
     let ephemeral = [("RUMORMILL_EPHEMERAL", "1")];
     assert_rejected("", &["--data-dir", "x"], &ephemeral, &["--data-dir cannot be used with RUMORMILL_EPHEMERAL=true"]);
     let public = "profile = \"public\"";
-    assert_rejected(public, &["--transport", "plain"], &[], &["--transport cannot be used", "noise or tls", "--profile lab"]);
+    assert_rejected(
+        public,
+        &["--transport", "plain"],
+        &[],
+        &["--transport cannot be used", "noise, tls or quic", "--profile lab"],
+    );
     assert_rejected("upnp = true", &[], &[], &["mine.toml:1:1", "listen = \"127.0.0.1\"", "--listen 0.0.0.0"]);
     let outbound = [("RUMORMILL_MAX_OUTBOUND", "5")];
     assert_rejected("min_peers = 9\nmax_inbound = 3", &[], &outbound, &["mine.toml:1:1", "RUMORMILL_MAX_OUTBOUND=5 allow 8"]);

@@ -16,7 +16,7 @@ const BEGINNING: u64 = 64 << 10;
 
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub struct Force {
-    /// Let a report replace an input of the command, or a preset, network, recording, study, wallet or key
+    /// Let a report replace an input of the command, or a preset, network, recording, sweep, wallet or key
     #[arg(long)]
     force: bool,
 }
@@ -128,7 +128,7 @@ fn valuable_content(path: &Path) -> Option<&'static str> {
         _ if first.starts_with("rumormill plot") => "a plot",
         _ if first.starts_with(ENCRYPTED) => "a wallet",
         _ if first.len() == 64 && first.bytes().all(|digit| digit.is_ascii_hexdigit()) => "a key or a wallet",
-        _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => "the result of a study",
+        _ if columns.windows(3).any(|names| names == ["version", "preset_hash", "preset"]) => "the result of a sweep",
         // The page of a study contains its preset.
         _ if !first.starts_with('<') && lines.any(is_preset_line) => "a preset",
         _ if Network::read(path).is_ok() => "a network",

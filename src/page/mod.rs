@@ -1,14 +1,15 @@
 //! The HTTP server of the browser page, for `rumormill web` and for a class.
 //!
-//! It serves a fixed list of static files under a strict content security policy. The page of a class may also open a WebSocket to
+//! It serves the static files of the page under a strict content security policy. The page of a class may also open a WebSocket to
 //! the dashboard's node, and a QR code leads phones to it.
+
+mod files;
 
 use crate::error::CliError;
 use crate::rpc::limits::ACCEPT_RETRY;
-use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderValue, X_CONTENT_TYPE_OPTIONS};
-use http::{Method, Request, Response, StatusCode};
-use http_body_util::Full;
-use hyper::body::{Bytes, Incoming};
+use http::header::{CONTENT_SECURITY_POLICY, HOST, HeaderValue};
+use http::{Request, StatusCode};
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -22,18 +23,10 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-/// The files of the page and their types. Nothing else is served.
-const FILES: [(&str, &str); 7] = [
-    ("index.html", "text/html; charset=utf-8"),
-    ("style.css", "text/css; charset=utf-8"),
-    ("page.js", "text/javascript; charset=utf-8"),
-    ("screen.js", "text/javascript; charset=utf-8"),
-    ("worker.js", "text/javascript; charset=utf-8"),
-    ("rumormill.js", "text/javascript; charset=utf-8"),
-    ("rumormill_bg.wasm", "application/wasm"),
-];
-/// The page loads nothing from elsewhere, and no other page can contain it.
-const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self'; \
+/// Without these, a directory is not that of the page.
+const REQUIRED: [&str; 7] = ["index.html", "style.css", "page.js", "screen.js", "worker.js", "rumormill.js", "rumormill_bg.wasm"];
+/// The page loads nothing from elsewhere, and no other page can contain it. `#join=` names the node of a class, which can be anywhere.
+const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self' ws: wss:; \
      style-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 /// The page of a class has the port of its node plus this, if it is free.
 const PAGE_PORT: u16 = 1_000;
@@ -54,13 +47,24 @@ impl Site {
     pub fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
         let beside = || Some(std::env::current_exe().ok()?.parent()?.join("web"));
         let directory = given.or_else(beside).unwrap_or_else(|| "web".into());
-        match FILES.iter().find(|(name, _)| !directory.join(name).is_file()) {
+        match REQUIRED.iter().find(|name| !directory.join(name).is_file()) {
             None => Ok(Self { directory: directory.into(), node: None }),
-            Some((name, _)) => Err(CliError::Usage(format!(
+            Some(name) => Err(CliError::Usage(format!(
                 "{} is missing: build the page with scripts/web in a checkout, and name its directory with --directory dist/web",
                 directory.join(name).display()
             ))),
         }
+    }
+
+    /// The policy for a request to this host. The page of a class may connect only to its node, at the same host. Nodes accept only pages
+    /// from IP addresses.
+    fn policy(&self, host: Option<&str>) -> HeaderValue {
+        let Some(port) = self.node else { return HeaderValue::from_static(POLICY) };
+        let host = host.unwrap_or_default();
+        let host = host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(host, |(host, _)| host);
+        let is_address = host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+        let node = if is_address { format!(" ws://{host}:{port}") } else { String::new() };
+        HeaderValue::try_from(POLICY.replace(" ws: wss:", &node)).unwrap_or(HeaderValue::from_static("default-src 'none'"))
     }
 }
 
@@ -104,10 +108,11 @@ pub async fn serve(listener: TcpListener, site: Site) {
             let site = site.clone();
             async move {
                 let host = request.headers().get(HOST).and_then(|host| host.to_str().ok());
-                let mut response = respond(request.method(), request.uri().path(), &site.directory).await;
-                if let Some(policy) = site.node.and_then(|port| policy_with_node(host?, port)) {
-                    response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
-                }
+                let policy = site.policy(host);
+                let request = request.map(drop);
+                let answer = tokio::task::spawn_blocking(move || files::respond(&request, &site.directory)).await;
+                let mut response = answer.unwrap_or_else(|_| files::error(StatusCode::INTERNAL_SERVER_ERROR));
+                response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
                 Ok::<_, Infallible>(response)
             }
         });
@@ -120,65 +125,28 @@ pub async fn serve(listener: TcpListener, site: Site) {
     }
 }
 
-/// The policy of a page that may also connect to the node at this port of its host. Nodes accept only pages from IP addresses.
-fn policy_with_node(host: &str, port: u16) -> Option<HeaderValue> {
-    let host = host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(host, |(host, _)| host);
-    let is_address = host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
-    let policy = POLICY.replace("connect-src 'self'", &format!("connect-src 'self' ws://{host}:{port}"));
-    HeaderValue::try_from(policy).ok().filter(|_| is_address)
-}
-
-async fn respond(method: &Method, path: &str, directory: &Path) -> Response<Full<Bytes>> {
-    let name = path.strip_prefix('/').filter(|name| !name.is_empty()).unwrap_or("index.html");
-    let error = |status: StatusCode| {
-        let mut response = Response::new(Full::from(format!("{status}\n")));
-        *response.status_mut() = status;
-        response
-    };
-    if !matches!(*method, Method::GET | Method::HEAD) {
-        let mut refusal = error(StatusCode::METHOD_NOT_ALLOWED);
-        refusal.headers_mut().insert(http::header::ALLOW, HeaderValue::from_static("GET, HEAD"));
-        return refusal;
-    }
-    let Some((name, kind)) = FILES.iter().find(|(file, _)| *file == name) else { return error(StatusCode::NOT_FOUND) };
-    let file = directory.join(name);
-    let Ok(Ok(content)) = tokio::task::spawn_blocking(move || std::fs::read(file)).await else {
-        return error(StatusCode::INTERNAL_SERVER_ERROR);
-    };
-    let mut response = Response::new(Full::from(content));
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(kind));
-    headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
-    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    // A new version replaces all files.
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
-    response
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use http_body_util::BodyExt;
 
     #[test]
     fn page_has_the_policy_of_the_server() {
         let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/web/page/index.html")).unwrap();
         // A page cannot forbid by itself that others contain it.
         let policy = POLICY.strip_suffix("; frame-ancestors 'none'").unwrap();
-        // It does not know the port of a class's node, which the header allows.
-        let policy = policy.replace("connect-src 'self'", "connect-src 'self' ws:");
         assert!(page.contains(&format!("content=\"{policy}\"")), "{policy}");
     }
 
     #[test]
     fn page_of_a_class_connects_to_its_node_only() {
+        let site = Site { directory: Path::new("web").into(), node: Some(8080) };
         for host in ["192.168.1.5:9080", "192.168.1.5", "[fe80::1]:9080", "localhost:9080"] {
-            let policy = policy_with_node(host, 8080).unwrap();
+            let policy = site.policy(Some(host));
             let address = format!("connect-src 'self' ws://{}:8080;", host.trim_end_matches(":9080"));
             assert!(policy.to_str().unwrap().contains(&address), "{policy:?}");
         }
         for host in ["example.org:9080", "*", "1.2.3.4; script-src *", ""] {
-            assert_eq!(policy_with_node(host, 8080), None, "{host}");
+            assert!(site.policy(Some(host)).to_str().unwrap().contains("connect-src 'self';"), "{host}");
         }
     }
 
@@ -193,28 +161,9 @@ mod tests {
     }
 
     #[test]
-    fn only_the_page_is_served() {
+    fn directory_without_the_page_is_an_error() {
         let directory = tempfile::tempdir().unwrap();
         let error = Site::find(Some(directory.path().into())).unwrap_err().to_string();
         assert!(error.contains("index.html is missing") && error.contains("scripts/web"), "{error}");
-        for (name, _) in FILES {
-            std::fs::write(directory.path().join(name), name).unwrap();
-        }
-        std::fs::write(directory.path().join("secret"), "secret").unwrap();
-        let page = Site::find(Some(directory.path().into())).unwrap().directory;
-        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        let get = |method: Method, path: &str| {
-            runtime.block_on(async {
-                let response = respond(&method, path, &page).await;
-                let (status, policy) = (response.status().as_u16(), response.headers().contains_key(CONTENT_SECURITY_POLICY));
-                (status, policy, response.into_body().collect().await.unwrap().to_bytes())
-            })
-        };
-        assert_eq!(get(Method::GET, "/"), (200, true, "index.html".into()));
-        assert_eq!(get(Method::GET, "/rumormill_bg.wasm"), (200, true, "rumormill_bg.wasm".into()));
-        for path in ["/secret", "/../secret", "/%2e%2e/secret", "//etc/passwd", "/page.js/"] {
-            assert_eq!(get(Method::GET, path).0, 404, "{path}");
-        }
-        assert_eq!(get(Method::POST, "/").0, 405);
     }
 }

@@ -299,11 +299,11 @@ impl Study {
             if keys.is_empty() { "no key".to_owned() } else { keys.join(", ") }
         };
         if !found.iter().any(|column| column == HASH) {
-            return "this file exists, and has no results of a study".to_owned();
+            return "this file exists, and has no results of a sweep".to_owned();
         }
         let (there, here) = (keys(found), keys(&self.columns));
         if there != here {
-            return format!("it has the results of another study, which varies {there}; this one varies {here}");
+            return format!("it has the results of another sweep, which varies {there}; this one varies {here}");
         }
         let other = |columns: &[String], than: &[String]| columns.iter().find(|column| !than.contains(column)).cloned();
         match (other(&self.columns, found), other(found, &self.columns)) {
@@ -327,7 +327,7 @@ fn check_size(vary: &[Vary], seeds: &Seeds) -> Result<(), CliError> {
     let runs = settings.saturating_mul(seeds);
     if settings > MAX_SETTINGS as u128 || runs > MAX_RUNS as u128 {
         return Err(CliError::Usage(format!(
-            "{settings} settings with {seeds} seeds are {runs} runs. A study can have {MAX_SETTINGS} settings and {MAX_RUNS} runs: vary \
+            "{settings} settings with {seeds} seeds are {runs} runs. A sweep can have {MAX_SETTINGS} settings and {MAX_RUNS} runs: vary \
              fewer keys, use ranges with a number of values such as 1s..10s/4, or fewer --seeds"
         )));
     }

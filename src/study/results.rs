@@ -262,7 +262,7 @@ fn replace(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::
 fn lock(file: &File, path: &Path) -> Result<(), CliError> {
     file.try_lock().or_else(ignore_unsupported).map_err(|error| match error.kind() {
         ErrorKind::WouldBlock => CliError::Runtime(format!(
-            "--out {}: another process is writing to this file. To run parts of a study at the same time, use --shard with a file for each",
+            "--out {}: another process is writing to this file. To run parts of a sweep at the same time, use --shard with a file for each",
             path.display()
         )),
         _ => write_error("--out", path, &error),

@@ -145,21 +145,35 @@ fn commands_start_with_the_name_of_the_program() {
 }
 
 /// All pages of the documentation with their paths.
-fn pages() -> Vec<(PathBuf, String)> {
-    let files = ["", "docs", "presets/lessons"].into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());
+pub fn pages() -> Vec<(PathBuf, String)> {
+    let directories = ["", "docs/guide", "docs/lessons", "docs/reference", "docs/internals", "presets/lessons"];
+    let files = directories.into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());
     let paths = files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     paths.map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()
 }
 
+/// The anchors that GitHub gives the headings of a page.
+fn anchors(text: &str) -> Vec<String> {
+    let headings = text.lines().filter_map(|line| line.strip_prefix('#')?.trim_start_matches('#').strip_prefix(' '));
+    let is_kept = |c: &char| c.is_alphanumeric() || " -_".contains(*c);
+    headings.map(|heading| heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-")).collect()
+}
+
 #[test]
-fn links_to_files_are_valid() {
+fn links_are_valid() {
+    let mut dead = Vec::new();
     for (path, text) in pages() {
-        for link in text.split("](").skip(1) {
-            let target = link.split([')', '#', ' ']).next().unwrap_or_default();
-            let exists = target.contains("://") || path.parent().unwrap().join(target).exists();
-            assert!(exists, "{} links to {target}, which does not exist", path.display());
+        let links = text.split("](").skip(1).filter_map(|link| link.split([')', ' ']).next());
+        for link in links.filter(|link| !link.contains("://")) {
+            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let target = if file.is_empty() { path.clone() } else { path.with_file_name(file) };
+            let has_anchor = || fs::read_to_string(&target).is_ok_and(|page| anchors(&page).iter().any(|own| own == anchor));
+            if !(target.exists() && (anchor.is_empty() || has_anchor())) {
+                dead.push(format!("{}: {link}", path.display()));
+            }
         }
     }
+    assert!(dead.is_empty(), "dead links: {dead:#?}");
 }
 
 /// Checks source files such as `src/lib.rs`, and tests such as `src/lib.rs::name`.

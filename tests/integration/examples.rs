@@ -3,7 +3,8 @@
 //! - A TOML block with keys of a preset is completed to a whole preset and run in simulation; its expectations must be met.
 //! - Any other TOML block is the configuration of a node, which must be valid.
 //! - A command that starts with `rumormill` or `cargo run`, in a code block or between backticks. The commands of a page run in order and share a
-//!   directory. Of commands for running nodes, several machines and browsers, only the arguments are checked: `tests/system` runs them.
+//!   directory, which has each TOML block that begins with a comment like `# name.toml` as a file.
+//!   Of commands for running nodes, several machines and browsers, only the arguments are checked: `tests/system` runs them.
 
 use crate::common::run_preset::run_preset;
 use crate::common::{TestNodes, rumormill, run};
@@ -45,14 +46,11 @@ struct Page {
 
 fn pages() -> Vec<Page> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut paths: Vec<_> = fs::read_dir(root.join("docs")).unwrap().map(|entry| entry.unwrap().path()).collect();
-    paths.push(root.join("README.md"));
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
-    paths.sort();
-    paths
-        .iter()
-        .map(|path| page(path.strip_prefix(root).unwrap().display().to_string(), &fs::read_to_string(path).unwrap()))
-        .collect()
+    let mut pages = crate::documentation::pages();
+    // The lessons have their own tests.
+    pages.retain(|(path, _)| path.starts_with(root.join("docs")) || *path == root.join("README.md"));
+    pages.sort();
+    pages.iter().map(|(path, text)| page(path.strip_prefix(root).unwrap().display().to_string(), text)).collect()
 }
 
 fn page(name: String, text: &str) -> Page {
@@ -165,15 +163,21 @@ fn commands_work() {
     for page in pages() {
         let directory = tempfile::tempdir().unwrap();
         let mut nodes = Nodes { nodes_under_test: TestNodes::new(), addresses: BTreeMap::new() };
+        for (name, text) in page.toml.iter().filter_map(|(_, text)| Some((text.lines().next()?.strip_prefix("# ")?, text))) {
+            if name.ends_with(".toml") {
+                fs::write(directory.path().join(name), text).unwrap();
+            }
+        }
         for command in &page.commands {
             // Runs a repeated command once, unless it reads or writes a file, or starts a node that others of the page dial.
             if !done.insert(command.clone()) && !command.contains('.') && !command.starts_with("node ") {
                 continue;
             }
             let place = format!("{}: rumormill {command}", page.name);
-            let words: Vec<&str> = command.split(' ').collect();
+            let words = shell_words::split(command).unwrap_or_else(|error| panic!("{place}: {error}"));
+            let words: Vec<&str> = words.iter().map(String::as_str).collect();
             match words[0] {
-                _ if needs_others(&words) => arguments_are_valid(&place, &words),
+                _ if needs_others(&words) || page.name.ends_with("performance.md") => arguments_are_valid(&place, &words),
                 "node" if !words.contains(&"--print-config") => nodes.start(&words[1..]),
                 _ => command_succeeds(&place, directory.path(), &words),
             }
@@ -182,10 +186,15 @@ fn commands_work() {
     assert!(done.len() >= 15, "only {} commands found: {done:?}", done.len());
 }
 
-/// Whether a command needs a running node or another machine.
+/// Whether a command needs a running node, another machine or another program.
 fn needs_others(words: &[&str]) -> bool {
     let remote = ["store", "status", "watch", "pay", "balance", "history", "faucet", "bump", "cancel", "web"];
-    remote.contains(&words[0]) || words.iter().any(|word| word.contains("10.0.0.") || *word == "--join")
+    let is_elsewhere = |word: &&str| words[0] == "node" && word.contains([':', '@']) && !word.starts_with("127.0.0.1:");
+    let has = |flag| words.contains(&flag);
+    remote.contains(&words[0])
+        || words.iter().any(|word| word.contains("10.0.0.") || is_elsewhere(word))
+        || ["--join", "--cluster", "--listen", "--protocol", "--upnp"].into_iter().any(has)
+        || words[0] == "cluster" && has("--transport")
 }
 
 fn arguments_are_valid(place: &str, words: &[&str]) {
@@ -211,7 +220,8 @@ impl Nodes {
             _ => ("8080", words),
         };
         // Never dials the port in the example, which another program may use.
-        let own_address = |word: &&str| match word.strip_prefix("127.0.0.1:") {
+        let is_bare_port = |word: &&str| rest.first() == Some(word) && word.parse::<u16>().is_ok();
+        let own_address = |word: &&str| match word.strip_prefix("127.0.0.1:").or(is_bare_port(word).then_some(word)) {
             Some(port) => self.addresses.get(port).unwrap_or_else(|| panic!("no command of the page starts node {port}")).clone(),
             None => (*word).to_owned(),
         };

@@ -86,7 +86,7 @@ fn output_replaces_reports_but_nothing_that_took_work() {
         ("other.toml", "a preset"),
         ("other.gml", "a network"),
         ("run.jsonl", "a recording"),
-        ("runs.csv", "of a study"),
+        ("runs.csv", "of a sweep"),
         ("key", "a key"),
     ] {
         directory.refuses(&format!("cluster p.toml --report {file}"), file, what);

@@ -82,7 +82,7 @@ fn payment_waits_for_its_confirmations() {
     command.args(["faucet", "--to", &"ab".repeat(32), "--wait=3"]).stdout(Stdio::null()).stderr(Stdio::piped());
     let mut faucet = Background(command.spawn().unwrap());
     let mut lines = BufReader::new(faucet.0.stderr.take().unwrap()).lines().map(Result::unwrap);
-    assert_eq!(lines.next().unwrap(), "waiting for a block with the transfer");
+    assert_eq!(lines.next().unwrap(), "waiting for a block with the payment");
     for expected in ["1 of 3 confirmations", "2 of 3 confirmations", "paid 100.00 coins in block 1"] {
         mine(home, 1);
         assert_eq!(lines.next().unwrap(), expected);
@@ -124,7 +124,7 @@ fn payment_and_its_wait_survive_a_killed_node() {
     command.args(["faucet", "--to", &"ab".repeat(32), "--wait"]).stdout(Stdio::null()).stderr(Stdio::piped());
     let mut faucet = Background(command.spawn().unwrap());
     let mut lines = BufReader::new(faucet.0.stderr.take().unwrap()).lines().map(Result::unwrap);
-    assert_eq!(lines.next().unwrap(), "waiting for a block with the transfer");
+    assert_eq!(lines.next().unwrap(), "waiting for a block with the payment");
     drop(node);
     assert_eq!(lines.next().unwrap(), "the node has stopped; waiting for it to start again");
     let _node = start(home, &arguments);

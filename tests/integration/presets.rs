@@ -1,6 +1,4 @@
 //! Runs every built-in preset in the simulation: its expectations are met, and its seed always gives the same events.
-//!
-//! `docs/reference/presets.md` lists which defects the expectations detect.
 
 use crate::common::run_preset::run_preset;
 use rumormill_node::proto::EventSink;

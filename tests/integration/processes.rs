@@ -254,7 +254,7 @@ fn speed_of_a_miner_with_a_plot_is_the_size_of_the_plot() {
     BufReader::new(node.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
     node.kill().unwrap();
     node.wait().unwrap();
-    assert!(line.contains("mining at 65536 tries a second"), "{line}");
+    assert!(line.contains("mining at 65536 hashes per second"), "{line}");
 }
 
 #[test]

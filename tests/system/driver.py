@@ -35,6 +35,34 @@ class Browser:
     def press(self, key):
         self.run("document.getElementById('screen').dispatchEvent(new KeyboardEvent('keydown', {key: arguments[0]}))", key)
 
+    def is_shown(self, name):
+        return self.run("return document.getElementById(arguments[0]).checkVisibility()", name)
+
+    def devtools(self, command, **parameters):
+        return self.call("POST", f"{self.session}/goog/cdp/execute", {"cmd": command, "params": parameters})
+
+    def point(self, name, pointer="mouse"):
+        """Clicks or taps the middle of an element, as soon as it is shown."""
+        self.wait(lambda: self.is_shown(name), f"{name} is not shown")
+        script = "const found = document.getElementById(arguments[0]); found.scrollIntoView({block: 'nearest'}); return found"
+        move = {"type": "pointerMove", "origin": self.run(script, name), "x": 0, "y": 0, "duration": 0}
+        steps = [move, {"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0}]
+        source = {"type": "pointer", "id": pointer, "parameters": {"pointerType": pointer}, "actions": steps}
+        self.call("POST", f"{self.session}/actions", {"actions": [source]})
+
+    def type(self, text):
+        """Presses keys, wherever the focus is."""
+        steps = [{"type": kind, "value": key} for key in text for kind in ("keyDown", "keyUp")]
+        self.call("POST", f"{self.session}/actions", {"actions": [{"type": "key", "id": "keys", "actions": steps}]})
+
+    def copy_link(self):
+        """Presses Copy link as over plain HTTP, where pages have no navigator.clipboard. Returns what was copied."""
+        self.run("""Object.defineProperty(navigator, 'clipboard', {value: undefined, configurable: true});
+            window.copied = null; document.oncopy = ({target}) => { window.copied = target.value; }""")
+        self.point("link")
+        self.wait(lambda: self.run("return window.copied"), "no link is copied")
+        return self.run("return window.copied")
+
     def wait(self, condition, what, seconds=120):
         end = time.monotonic() + seconds
         while not condition():

@@ -165,6 +165,10 @@ pub const QUIC_WINDOW: u32 = 1 << 20;
 /// Interval between packets on an idle QUIC connection. Many routers forget a UDP flow after 30 s.
 pub const QUIC_KEEP_ALIVE: Duration = Duration::from_secs(15);
 
+/// How long the proof of a dialer's address is valid. In a burst of dials, packets are dropped and repeated after growing pauses, so it
+/// must last longer than any handshake may take.
+pub const QUIC_ADDRESS_PROOF: Duration = Duration::from_secs(300);
+
 /// How long a node that stops waits for its last QUIC packets to be sent.
 pub const QUIC_CLOSE: Duration = Duration::from_millis(100);
 

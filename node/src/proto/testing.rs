@@ -18,7 +18,7 @@ pub(crate) fn context(config: Config) -> Context {
 
 /// The key pair of peer `n`.
 pub(crate) fn peer_keys(n: u8) -> KeyPair {
-    KeyPair::from_seed([200 + n; 32])
+    KeyPair::from_seed([n.wrapping_add(200); 32])
 }
 
 /// A context, and the peers that the component under test sends messages to.

@@ -526,9 +526,9 @@ impl PlannedTransfers {
     pub(super) fn on_rejected(&mut self, reason: SubmitError) {
         self.add_missing(match reason {
             SubmitError::Mempool(PoolError::TooFarAhead { .. }) => {
-                format!("an account can have {POOL_ACCOUNT_CHAIN} pending transfers at most")
+                format!("an account can have {POOL_ACCOUNT_CHAIN} pending payments at most")
             }
-            SubmitError::Mempool(PoolError::Unaffordable) => "the account could not pay for more pending transfers".to_owned(),
+            SubmitError::Mempool(PoolError::Unaffordable) => "the account could not pay for more pending payments".to_owned(),
             SubmitError::Mempool(PoolError::Full) => format!("the mempool was full: it holds {POOL_TRANSACTIONS} transactions"),
             other => other.to_string(),
         });

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use strum::IntoStaticStr;
 
-/// How a misbehaving node behaves.
+/// How an adversary behaves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, IntoStaticStr)]
 #[serde(tag = "behavior", rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case", const_into_str)]
@@ -95,7 +95,7 @@ impl AttackKind {
 /// Nodes that misbehave in the same way.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Adversaries {
-    /// The misbehaving nodes.
+    /// The adversaries.
     pub nodes: Selection,
     #[serde(flatten)]
     pub attack: AttackKind,

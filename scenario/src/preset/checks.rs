@@ -95,7 +95,7 @@ impl Reader<'_, '_> {
         if let (true, Some(mining), Some(table)) = ((rounded / rate - 1.0).abs() > 0.1, &preset.nodes.mining, self.node("nodes"))
         {
             let needed = (mining.tries_per_second as f64 * TRIES_OF_WEAKEST / rate).ceil();
-            let what = format!("{} should make {rate:.2} tries per second, and makes {rounded}", preset.node_name(node));
+            let what = format!("{} should make {rate:.2} hashes per second, and makes {rounded}", preset.node_name(node));
             let label = format!("set tries_per_second = {needed}, so that all shares of the hash power are right");
             self.report.add(Diagnostic::new(key_span(table, "mining"), what).label(label).warning());
         }

@@ -12,11 +12,11 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum What {
-    /// All running nodes have the same tip. "all" leaves out misbehaving nodes.
+    /// All running nodes have the same tip. "all" leaves out adversaries.
     SameTip,
-    /// The nodes have caught up with their peers, and are at most three blocks behind any other node that they can reach. "all" leaves out misbehaving nodes.
+    /// The nodes have caught up with their peers, and are at most three blocks behind any other node that they can reach. "all" leaves out adversaries.
     Synced,
-    /// Every submitted transfer is on the main chain.
+    /// Every submitted payment is on the main chain.
     TransactionsMined,
     /// Height of each running node.
     Height,
@@ -50,7 +50,7 @@ pub enum What {
     StaleRate,
     /// Payments of double spends that their victims saw confirmed and then lost.
     DoubleSpends,
-    /// Median time to the first confirmation of transfers in the highest quarter of the fees that `[traffic]` sets.
+    /// Median time to the first confirmation of payments in the highest quarter of the fees that `[traffic]` sets.
     HighFeeWait,
     /// The same for the lowest quarter.
     LowFeeWait,
@@ -198,8 +198,8 @@ impl fmt::Display for Expectation {
             What::MainChainShare => write!(f, "the share of the main chain mined by {nodes} is {bounds}"),
             What::StaleRate => write!(f, "{bounds} of all blocks are not on the main chain"),
             What::DoubleSpends => write!(f, "successful double spends: {bounds}"),
-            What::HighFeeWait => write!(f, "transfers with high fees wait {bounds}"),
-            What::LowFeeWait => write!(f, "transfers with low fees wait {bounds}"),
+            What::HighFeeWait => write!(f, "payments with high fees wait {bounds}"),
+            What::LowFeeWait => write!(f, "payments with low fees wait {bounds}"),
             What::DuplicatesPerDelivery => write!(f, "duplicates per delivery to {nodes}: {bounds}"),
             What::MessagesPerBlock => write!(f, "messages sent by {nodes} per block: {bounds}"),
             What::BytesPerBlock => write!(f, "bytes sent by {nodes} per block: {bounds}"),
@@ -207,7 +207,7 @@ impl fmt::Display for Expectation {
             What::Events { kind } => write!(f, "{kind} events on {nodes}: {bounds}"),
             What::SameValue { name } => write!(f, "{nodes} have the same {name}"),
             What::Value { name } => write!(f, "{name} of {nodes} is {bounds}"),
-            What::TransactionsMined => f.write_str("every transfer is on the main chain"),
+            What::TransactionsMined => f.write_str("every payment is on the main chain"),
         }?;
         match (self.by, self.from) {
             (Some(by), _) => write!(f, " by {}", format_duration(by)),

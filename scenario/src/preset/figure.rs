@@ -33,7 +33,7 @@ pub enum Figure {
     TransactionTimeToMost,
     /// The same for all nodes.
     TransactionTimeToAll,
-    /// The median time to the first confirmation of transfers with high fees.
+    /// The median time to the first confirmation of payments with high fees.
     HighFeeWait,
     /// The same for low fees.
     LowFeeWait,

@@ -93,7 +93,7 @@ pub struct Preset {
     /// Timeouts and intervals.
     #[serde(default)]
     pub timing: tuning::Timing,
-    /// Transfers between the nodes, and messages that they publish.
+    /// Payments between the nodes, and messages that they publish.
     #[serde(default, skip_serializing_if = "TrafficRate::is_zero")]
     pub traffic: TrafficRate,
     /// Faults and scenes of a story, sorted by time. In a file they may be in any order.
@@ -109,7 +109,7 @@ pub struct Preset {
     /// The entries with `when`, which a file has in its timeline.
     #[serde(skip)]
     pub triggers: Vec<Trigger>,
-    /// Misbehaving nodes.
+    /// Adversaries.
     #[serde(default, rename = "adversary")]
     pub adversaries: Vec<Adversaries>,
     /// What is expected of the run.

@@ -314,7 +314,7 @@ mod tests {
             let mining = format!("[nodes]\nmining = {{ nodes = \"all\", block_time = \"1s\", tries_per_second = {tries} }}\n");
             read("id,name,hash_power\n1,ana,999\n2,bob,1\nsource,target,latency\n1,2,5", &mining).unwrap().warnings.join("\n")
         };
-        assert!(warnings(50).contains("bob should make 0.10 tries per second, and makes 1"), "{}", warnings(50));
+        assert!(warnings(50).contains("bob should make 0.10 hashes per second, and makes 1"), "{}", warnings(50));
         assert!(warnings(50).contains("set tries_per_second = 5000"), "{}", warnings(50));
         assert_eq!(warnings(5_000), "");
     }

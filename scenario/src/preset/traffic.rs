@@ -13,10 +13,10 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct TrafficRate {
-    /// Transfers per second to random nodes, of all nodes together.
+    /// Payments per second to random nodes, of all nodes together.
     #[schemars(range(min = 0.0, max = MAX_TRANSACTIONS_PER_SECOND))]
     pub transactions_per_second: f64,
-    /// The lowest fee of a transfer. Fees are spread evenly up to `max_fee`.
+    /// The lowest fee of a payment. Fees are spread evenly up to `max_fee`.
     #[schemars(schema_with = "coins")]
     pub min_fee: u64,
     /// The highest fee. With other fees than the default ones, reports have the waiting time by fee.

@@ -13,7 +13,7 @@ use strum::{EnumString, IntoStaticStr, VariantNames};
 pub struct Trigger {
     /// What the entry waits for.
     pub when: When,
-    /// The nodes that `when` is about. For tips and heights, "all" leaves out misbehaving nodes.
+    /// The nodes that `when` is about. For tips and heights, "all" leaves out adversaries.
     #[serde(default)]
     pub nodes: Selection,
     /// For `when` about a payment: the nodes that pay.

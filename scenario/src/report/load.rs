@@ -8,7 +8,7 @@ pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     let planned = &facts.planned_transfers;
     let missing = planned.missing.iter();
     let mut limits: Vec<_> =
-        missing.map(|(reason, count)| format!("{count} of {} transfers were not submitted: {reason}", planned.count)).collect();
+        missing.map(|(reason, count)| format!("{count} of {} payments were not submitted: {reason}", planned.count)).collect();
     let (messages, unpublished) = facts.planned_messages;
     if unpublished > 0 {
         limits.push(format!("{unpublished} of {messages} messages were not published: their node was down"));
@@ -17,7 +17,7 @@ pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     let (submitted, mined) = facts.transfers();
     if planned.count > 0 && capacity < rate && mined < submitted {
         limits.push(format!(
-            "{mined} of {submitted} submitted transfers are on the main chain: with its max_transactions and block_time, it has room for \
+            "{mined} of {submitted} submitted payments are on the main chain: with its max_transactions and block_time, it has room for \
              {capacity:.1} per second, not for {rate}"
         ));
     } else if planned.count > 0 {
@@ -34,7 +34,7 @@ fn delayed_transfers(preset: &Preset, facts: &RunFacts) -> Option<String> {
     let had_room = facts.chain_growth().saturating_mul(room.into()) >= due;
     (had_room && mined < due - due / 10).then(|| {
         format!(
-            "{} of {submitted} submitted transfers are not on the main chain, although blocks had room for them: the likely cause is \
+            "{} of {submitted} submitted payments are not on the main chain, although blocks had room for them: the likely cause is \
              links that are slow, lossy or cut",
             submitted - mined
         )

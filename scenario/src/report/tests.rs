@@ -298,14 +298,14 @@ fn limits_of_the_load_are_named() {
     let (planned, submitted, limits) = run(&format!("{BUSY}[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"n1\" }}\n"));
     let missing = planned - submitted;
     assert!(missing > 50, "{submitted} of {planned}");
-    assert_eq!(limits, [format!("{missing} of {planned} transfers were not submitted: the paying node was down")]);
+    assert_eq!(limits, [format!("{missing} of {planned} payments were not submitted: the paying node was down")]);
 
     let messages = BUSY.replace("transactions_per_second = 80", "messages_per_second = 40");
     let (.., limits) = run(&format!("{messages}[[timeline]]\nat = \"1s\"\nfault = {{ kill = \"n1\" }}\n"));
     assert!(limits.len() == 1 && limits[0].ends_with("messages were not published: their node was down"), "{limits:?}");
 
     let (_, submitted, limits) = run(&BUSY.replace("[chain]", "[chain]\nmax_transactions = 60"));
-    let expected = format!("of {submitted} submitted transfers are on the main chain");
+    let expected = format!("of {submitted} submitted payments are on the main chain");
     assert!(limits.len() == 1 && limits[0].contains(&expected), "{limits:?}");
     assert!(limits[0].ends_with("room for 1.0 per second, not for 80"), "{limits:?}");
 }
@@ -318,7 +318,7 @@ fn transfers_that_slow_links_delay_are_reported() {
     assert_eq!(limits, [""; 0], "{submitted}");
     let slow = format!("{text}[links]\nbandwidth = \"10 kbit/s\"\n");
     let (_, submitted, limits) = run(&slow);
-    let expected = format!("of {submitted} submitted transfers are not on the main chain, although blocks had room for them");
+    let expected = format!("of {submitted} submitted payments are not on the main chain, although blocks had room for them");
     assert!(limits.len() == 1 && limits[0].contains(&expected), "{limits:?}");
     // It ends while the first transfers are on their way.
     assert_eq!(run(&slow.replace("2m", "8s")).2, [""; 0]);

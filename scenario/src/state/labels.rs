@@ -84,7 +84,7 @@ fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> Lo
 pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -> String) -> String {
     let text = match event {
         Event::Started { id, height, mining, .. } => {
-            let mining = mining.map_or_else(|| "not mining".to_owned(), |tries| format!("mining at {tries} tries a second"));
+            let mining = mining.map_or_else(|| "not mining".to_owned(), |tries| format!("mining at {tries} hashes per second"));
             format!("started as {} at height {height}, {mining}", id.short())
         }
         Event::Listening { address } => format!("listening on {address}"),
@@ -188,7 +188,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::Value { name, value } => format!("{name} is {}", names.replace_ids(&value.to_string())),
         Event::RequestSent { connection, request } => format!("requested {request} from {}", peer_name(*connection)),
         Event::Mining { height, difficulty } => format!("working on block {height}, difficulty {difficulty}"),
-        Event::MiningChanged { tries_per_second: Some(tries) } => format!("mining at {tries} tries a second"),
+        Event::MiningChanged { tries_per_second: Some(tries) } => format!("mining at {tries} hashes per second"),
         Event::MiningChanged { tries_per_second: None } => "stopped mining".to_owned(),
         Event::ChainStalled { .. } => "no new block for much longer than the block time".to_owned(),
         Event::Sync { phase, height, headers, target, from, .. } => match phase {

@@ -219,8 +219,10 @@ fn draw_identity(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         };
         // The nodes of a cluster test it only if some are behind routers.
         let is_tested = snapshot.is_single() || node.reachability != Reachability::Unknown;
-        if is_tested && writer.room() > position.len() + reachability.len() + 4 {
-            writer.skip(2).put(&reachability, style);
+        // The id is of more use than an open question.
+        let reserved = if node.reachability == Reachability::Unknown { ID_COLUMNS } else { 0 };
+        if is_tested && writer.room() > position.len() + reserved + reachability.len() + 4 {
+            writer.skip(3).put(&reachability, style);
         }
         if !node.id.is_empty() && writer.room() > position.len() + ID_COLUMNS {
             writer.skip(3).put("id ", theme.label).put(short_id(&node.id), theme.text);
@@ -267,7 +269,7 @@ fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     let inside = ctx.frame(area, "Mining and mempool", "");
     let (count, bytes) = node.mempool;
     let mining = node.mining.filter(|_| node.state != NodeState::Down);
-    let tries = mining.map_or_else(|| "off".to_owned(), |mining| format!("{} tries/s", format::count(mining.tries_per_second)));
+    let tries = mining.map_or_else(|| "off".to_owned(), |mining| format!("{} hashes/s", format::count(mining.tries_per_second)));
     let mining = mining.filter(|mining| mining.tries_per_second > 0);
     let own_block = match mining.map(|mining| mining.difficulty as f64 / mining.tries_per_second as f64) {
         Some(seconds) if seconds < 60.0 => format!("about every {}", format::millis(Duration::from_secs_f64(seconds))),

@@ -7,7 +7,7 @@ mod tasks;
 
 pub use stream::QuicStream;
 
-use super::limits::{QUIC_CLOSE, QUIC_KEEP_ALIVE, QUIC_WINDOW};
+use super::limits::{QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_KEEP_ALIVE, QUIC_WINDOW};
 use super::secure::{Channel, SecureError, Secured, TlsIdentity};
 use super::shared_port::any_source;
 use super::stream::Stream;
@@ -55,7 +55,7 @@ impl Endpoints {
         let (mut client, mut server) = (ClientConfig::new(Arc::new(client)), ServerConfig::with_crypto(Arc::new(server)));
         client.transport_config(transport(0));
         // Bans and limits apply to the address that a peer came from.
-        server.transport_config(transport(1)).migration(false);
+        server.transport_config(transport(1)).migration(false).retry_token_lifetime(QUIC_ADDRESS_PROOF);
         Ok(Self { client, server, open: Mutex::default(), tasks: Arc::default() })
     }
 

@@ -27,7 +27,7 @@ fn lists() -> Vec<(MessageKind, usize)> {
         MessageKind::Headers | MessageKind::Peers => Some(1),
         MessageKind::Nodes => Some(9),
         MessageKind::Block | MessageKind::NewBlock => Some(167),
-        MessageKind::GetHeaders | MessageKind::NotFound => Some(0),
+        MessageKind::GetHeaders | MessageKind::NotFound | MessageKind::GetIntroduction => Some(0),
         MessageKind::GetHeadersUntil => Some(36),
         MessageKind::GetPeersExcept => Some(4),
         MessageKind::CompactBlock => Some(176),

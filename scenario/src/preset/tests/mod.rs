@@ -178,6 +178,8 @@ fn attacks_and_expectations_are_parsed() {
     for what in variant_names("expect") {
         let more = match what {
             "same-tip" | "synced" | "transactions-mined" => "",
+            "same-value" => "name = \"leader\"\n",
+            "value" => "name = \"round\"\nat_least = 1\n",
             "events" => "kind = \"reorg\"\nat_most = 4\n",
             "main-chain-share" | "stale-rate" => "at_most = \"40%\"\n",
             "memory" | "bytes-per-block" => "at_most = \"1.5 MiB\"\n",
@@ -313,7 +315,7 @@ fn reference(table: &'static Value) -> String {
     text.push_str("| Key | Value | Default | Meaning |\n|---|---|---|---|\n");
     for (key, property, wanted, name) in &keys {
         let is_ambiguous = keys.iter().filter(|(other, ..)| other == key).count() > 1;
-        let of = if is_ambiguous { format!(" (`{name}`)") } else { String::new() };
+        let of = if is_ambiguous && !name.is_empty() { format!(" (`{name}`)") } else { String::new() };
         let is_required =
             |variant: &Variant<'_>| variant.property(key) == Some(property) && variant.required().any(|name| name == *key);
         let default = match property.get("default") {

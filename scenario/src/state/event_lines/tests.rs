@@ -29,7 +29,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
     vec![
         (
             Event::Started { id: peer, height: 7, tip: block(1), balance: 100, max_peers: 40, mining: Some(2_000) },
-            Some("started as 3abababa at height 7, mining at 2000 tries a second"),
+            Some("started as 3abababa at height 7, mining at 2000 hashes per second"),
             true,
         ),
         (Event::Listening { address }, Some("listening on 127.0.0.1:8080"), true),

@@ -126,16 +126,16 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Enter, "open", &[key(KeyCode::Enter)]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Messages, ViewId::Sync, ViewId::Chain]).help(
         "Opens the selected item: a node, the subject of a problem, a peer and then its own node, the path of a message, a block, a reorg",
     ),
-    hint(Action::Topology, "topology", &[ch('t')]).views(&[ViewId::Cluster]).help("Shows only the topology, or the whole page again"),
+    hint(Action::Topology, "topology", &[ch('t')]).views(&[ViewId::Cluster]).help("Shows only the topology, or the whole view again"),
     hint(Action::Ranking, "ranking", &[ch('R')])
         .views(&[ViewId::Cluster])
         .requires(Class)
         .gives_way()
-        .help("Shows only the ranking of a class, or the whole page again"),
+        .help("Shows only the ranking of a class, or the whole view again"),
     fault(Action::Partition, "partition", &[ch('p')]).help("Separates the marked nodes, or the selected one, from all others"),
     hint(Action::PreviousPanel, "panel", &[key(KeyCode::Left), ch('h')]).views(PANEL_VIEWS).help("Goes to the previous panel"),
     hint(Action::NextPanel, "panel", &[key(KeyCode::Right)]).views(PANEL_VIEWS).help("Goes to the next panel"),
-    hint(Action::Back, "back", &[key(KeyCode::Esc), key(KeyCode::Backspace)]).help("Returns to the previous page; closes help"),
+    hint(Action::Back, "back", &[key(KeyCode::Esc), key(KeyCode::Backspace)]).help("Returns to the previous view; closes help"),
     bind(Action::Publish, "publish", &[ch('M')]).requires(Peers).help(
         "Publishes a test message from the selected node; the Messages view shows its path and the time to reach all nodes",
     ),
@@ -220,7 +220,7 @@ static TABLE: &[KeyBinding] = &[
         .help("Shows the next level: errors only, then also warnings, and so on"),
     hint(Action::AllNodes, "all nodes", &[ch('a')]).views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs]).help("Shows all nodes again"),
     hint(Action::Filter, "filter", &[ch('/')])
-        .help("Shows only the rows of the list with the focus that contain a text; on the help page, searches the keys"),
+        .help("Shows only the rows of the list with the focus that contain a text; in the help, searches the keys"),
     hint(Action::CommandLine, "command", &[ch(':')])
         .help("Opens the command line: a node, peer, block or view to go to, or a command such as kill n3"),
     bind(Action::Copy, "copy", &[ch('y')])

@@ -71,7 +71,7 @@ error: unknown key `cuont` in [nodes]
   |
 7 | \tcuont = 12 # twelve
   | \t^^^^^ did you mean `count`?
-  = allowed: count, mining, starts, max_inbound, max_outbound, peer_exchange, kademlia, profile, networks, sync, bandwidth, download, uploads, group";
+  = allowed: count, mining, starts, max_inbound, max_outbound, peer_exchange, kademlia, profile, networks, sync, bandwidth, download, uploads, nat, hole_punching, group";
     assert_eq!(report, expected);
     let error = Preset::parse("mine.toml", &GOOD.replace("12", "0")).unwrap_err().to_string();
     assert!(
@@ -85,20 +85,20 @@ fn keys() {
     check(&[
         (
             change("seed = 1", "seed = 1\nsead = 3"),
-            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
         (
             change("seed = 1", "seed = 1\nmoonshine = 3"),
-            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
         (change("seed = 1\n", ""), "`seed` is missing in the preset | t |  | seed: a whole number, at least 0"),
         (
             change("seed", "sede"),
-            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
         (
             change("[topology]", "[topolgy]"),
-            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, headline, speed, seed, engine, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
     ]);
 }
@@ -421,7 +421,7 @@ fn expectations() {
         ),
         (
             expect("what = \"sametip\""),
-            r#"unknown `what` "sametip" | "sametip" | did you mean `same-tip`? | allowed: same-tip, synced, transactions-mined, height, connected, honest-outbound, bans, bans-of, reputation, block-propagation-p50, block-propagation-p95, transaction-propagation-p50, transaction-propagation-p95, reorg-depth, main-chain-share, stale-rate, double-spends, high-fee-wait, low-fee-wait, duplicates-per-delivery, messages-per-block, bytes-per-block, memory, events"#,
+            r#"unknown `what` "sametip" | "sametip" | did you mean `same-tip`? | allowed: same-tip, synced, transactions-mined, height, connected, honest-outbound, bans, bans-of, reputation, block-propagation-p50, block-propagation-p95, transaction-propagation-p50, transaction-propagation-p95, reorg-depth, main-chain-share, stale-rate, double-spends, high-fee-wait, low-fee-wait, duplicates-per-delivery, messages-per-block, bytes-per-block, memory, events, same-value, value"#,
         ),
         (
             expect("what = \"same-tip\"\nby = \"1m\"\nfrom = \"1m\""),

@@ -11,12 +11,12 @@ fn mistakes_in_stories() {
     check(&[
         (
             entries(r#"{ when = "frok", note = "N" }"#),
-            "unknown `when` \"frok\" | \"frok\" | did you mean `fork`? | allowed: time, height, synced, fork, lead, reorg, agreement, healed, penalty, ban, confirmed, reversed, double-spend, gave-up",
+            "unknown `when` \"frok\" | \"frok\" | did you mean `fork`? | allowed: time, height, synced, fork, lead, reorg, agreement, healed, penalty, ban, confirmed, reversed, double-spend, gave-up, punched",
         ),
         (entries(r#"{ when = "fork" }"#), "nothing happens in this entry | { when = \"fork\" } | add a `fault` or a `note`"),
         (
             entries(r#"{ when = "fork", note = "{depth}" }"#),
-            "there is no value `depth` here | \"{depth}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, fork, branches",
+            "there is no value `depth` here | \"{depth}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, fork, branches",
         ),
         (
             entries(r#"{ when = "fork", name = "split" }, { when = "reorg", after = "spilt", note = "N" }"#),
@@ -40,7 +40,7 @@ fn mistakes_in_stories() {
         ),
         (
             format!("headline = \"{{node}}\"\n{GOOD}"),
-            "there is no value `node` here | \"{node}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait",
+            "there is no value `node` here | \"{node}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched",
         ),
     ]);
 }

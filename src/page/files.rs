@@ -1,0 +1,125 @@
+//! The answer to a request for a file of the page: compressed, and with a tag by which a browser revalidates its copy.
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use http::header::{self, HeaderValue};
+use http::{Method, Request, Response, StatusCode};
+use http_body_util::Full;
+use hyper::body::Bytes;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io::{self, Write};
+use std::path::Path;
+
+type Answer = Response<Full<Bytes>>;
+
+/// The type of a file of the page. Other files, and those in other directories, are not served.
+fn content_type(name: &str) -> Option<&'static str> {
+    let (stem, extension) = name.split_once('.')?;
+    let is_plain = stem.bytes().all(|byte| byte.is_ascii_lowercase() || b"_-".contains(&byte));
+    match extension {
+        _ if stem.is_empty() || !is_plain => None,
+        "html" => Some("text/html; charset=utf-8"),
+        "css" => Some("text/css; charset=utf-8"),
+        "js" => Some("text/javascript; charset=utf-8"),
+        "wasm" => Some("application/wasm"),
+        _ => None,
+    }
+}
+
+pub(super) fn error(status: StatusCode) -> Answer {
+    let mut response = Response::new(Full::from(format!("{status}\n")));
+    *response.status_mut() = status;
+    response
+}
+
+/// Reads the file, so it blocks.
+pub(super) fn respond(request: &Request<()>, directory: &Path) -> Answer {
+    if !matches!(*request.method(), Method::GET | Method::HEAD) {
+        let mut refusal = error(StatusCode::METHOD_NOT_ALLOWED);
+        refusal.headers_mut().insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
+        return refusal;
+    }
+    let name = request.uri().path().strip_prefix('/').filter(|name| !name.is_empty()).unwrap_or("index.html");
+    let Some(kind) = content_type(name) else { return error(StatusCode::NOT_FOUND) };
+    file(request, &directory.join(name), kind).unwrap_or_else(|failure| match failure.kind() {
+        io::ErrorKind::NotFound => error(StatusCode::NOT_FOUND),
+        _ => error(StatusCode::INTERNAL_SERVER_ERROR),
+    })
+}
+
+fn file(request: &Request<()>, path: &Path, kind: &str) -> io::Result<Answer> {
+    let content = std::fs::read(path)?;
+    let mut hasher = DefaultHasher::new();
+    content.hash(&mut hasher);
+    // A weak tag, because it is the same with and without compression.
+    let tag = format!("W/\"{:016x}\"", hasher.finish());
+    let lists = |name, item: &str| {
+        let values = request.headers().get_all(name).iter().filter_map(|value| value.to_str().ok());
+        values.flat_map(|value| value.split(',')).any(|listed| listed.trim() == item)
+    };
+    let response = Response::builder()
+        .header(header::CONTENT_TYPE, kind)
+        .header(header::X_CONTENT_TYPE_OPTIONS, "nosniff")
+        // A new version replaces all files, so a browser must ask before it uses a copy.
+        .header(header::CACHE_CONTROL, "no-cache")
+        .header(header::VARY, "accept-encoding")
+        .header(header::ETAG, &tag);
+    let response = if lists(header::IF_NONE_MATCH, &tag) {
+        response.status(StatusCode::NOT_MODIFIED).body(Full::default())
+    } else if lists(header::ACCEPT_ENCODING, "gzip") {
+        // A whole class asks at the same moment.
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(&content)?;
+        response.header(header::CONTENT_ENCODING, "gzip").body(encoder.finish()?.into())
+    } else {
+        response.body(content.into())
+    };
+    response.map_err(io::Error::other)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use http_body_util::BodyExt;
+    use std::fs;
+
+    fn body(answer: Answer) -> Bytes {
+        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        runtime.block_on(answer.into_body().collect()).unwrap().to_bytes()
+    }
+
+    #[test]
+    fn only_the_page_is_served() {
+        let directory = tempfile::tempdir().unwrap();
+        let page = directory.path().join("page");
+        fs::create_dir_all(page.join("inner")).unwrap();
+        for name in ["index.html", "rumormill_bg.wasm", "secret", "secret.key", ".js", "../outer.js", "inner/more.js"] {
+            fs::write(page.join(name), name).unwrap();
+        }
+        let get = |path| respond(&Request::get(path).body(()).unwrap(), &page);
+        assert_eq!((body(get("/")), body(get("/rumormill_bg.wasm"))), ("index.html".into(), "rumormill_bg.wasm".into()));
+        for path in
+            ["/secret", "/secret.key", "/.js", "/../outer.js", "/%2e%2e/outer.js", "/inner/more.js", "/index.html/", "/none.js"]
+        {
+            assert_eq!(get(path).status(), 404, "{path}");
+        }
+        assert_eq!(respond(&Request::post("/").body(()).unwrap(), &page).status(), 405);
+    }
+
+    #[test]
+    fn files_are_compressed_and_revalidated() {
+        let directory = tempfile::tempdir().unwrap();
+        let write = |text: &str| fs::write(directory.path().join("page.js"), text).unwrap();
+        let get = |name, value: &str| respond(&Request::get("/page.js").header(name, value).body(()).unwrap(), directory.path());
+        write("first");
+        let answer = get(header::ACCEPT_ENCODING, "br, gzip");
+        let tag = answer.headers()[header::ETAG].to_str().unwrap().to_owned();
+        assert_eq!(answer.headers()[header::CONTENT_ENCODING], "gzip");
+        assert_eq!(io::read_to_string(flate2::read::GzDecoder::new(&body(answer)[..])).unwrap(), "first");
+        assert_eq!(body(get(header::ACCEPT_ENCODING, "gzip;q=0")), "first");
+
+        assert_eq!(get(header::IF_NONE_MATCH, &tag).status(), 304);
+        write("other");
+        assert_eq!(body(get(header::IF_NONE_MATCH, &tag)), "other");
+    }
+}
