@@ -32,6 +32,9 @@ pub struct WatchArguments {
     /// Directory with the page for members without this program [default: `web` beside this program]
     #[arg(long, value_name = "DIRECTORY", requires = "listen")]
     page: Option<PathBuf>,
+    /// Let pages from this origin join too, such as `https://class.example.org`; can be repeated
+    #[arg(long, value_name = "ORIGIN", value_parser = origin, requires = "listen")]
+    origin: Vec<String>,
     /// Record all nodes to a new file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
@@ -58,6 +61,18 @@ fn topology(text: &str) -> Result<ClassTopology, String> {
     text.parse().map_err(|_| format!("choose one of {}", ClassTopology::NAMES.join(", ")))
 }
 
+/// An origin as browsers send it: without a path, and without the usual port of its scheme.
+fn origin(text: &str) -> Result<String, &'static str> {
+    let text = text.strip_suffix('/').unwrap_or(text);
+    let (host, port) = (text.strip_prefix("https://").map(|host| (host, ":443")))
+        .or_else(|| text.strip_prefix("http://").map(|host| (host, ":80")))
+        .unwrap_or_default();
+    if host.is_empty() || !host.chars().all(|c| c.is_ascii_alphanumeric() || ".-:[]".contains(c)) {
+        return Err("write the scheme and the host of the page without a path, as in https://class.example.org");
+    }
+    Ok(text.strip_suffix(port).unwrap_or(text).to_owned())
+}
+
 pub fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     arguments.display.check()?;
     let token = arguments.token.read()?;
@@ -70,6 +85,7 @@ pub fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<ExitCode, C
         listen: arguments.listen,
         name: &arguments.name.0,
         topology: arguments.topology,
+        origins: &arguments.origin,
         page: arguments.page.as_deref(),
         record: arguments.record.as_deref(),
         report: arguments.report.as_deref(),
@@ -81,4 +97,18 @@ pub fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<ExitCode, C
     let result = runtime.block_on(dashboard::run(&watch, shutdown));
     runtime.shutdown_background();
     result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::origin;
+
+    #[test]
+    fn origin_is_written_as_browsers_send_it() {
+        assert_eq!(origin("https://class.example.org:443/").as_deref(), Ok("https://class.example.org"));
+        assert_eq!(origin("http://10.0.0.5:8000").as_deref(), Ok("http://10.0.0.5:8000"));
+        for wrong in ["class.example.org", "https://", "https://*", "https://example.org/class", "null"] {
+            assert!(origin(wrong).is_err(), "{wrong}");
+        }
+    }
 }

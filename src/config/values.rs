@@ -78,7 +78,7 @@ impl FromStr for NodeName {
             return Err(format!("{length} characters: 1 to {MAX_NAME} are allowed"));
         }
         if !text.chars().all(is_in_name) {
-            return Err("letters, digits, '-', '_' and '.' are allowed".to_owned());
+            return Err("Latin letters, digits, '-', '_' and '.' are allowed".to_owned());
         }
         Ok(Self(text.to_owned()))
     }

@@ -41,6 +41,8 @@ pub struct Watch<'a> {
     pub name: &'a str,
     pub topology: ClassTopology,
     pub page: Option<&'a Path>,
+    /// Other origins whose pages may join.
+    pub origins: &'a [String],
     pub record: Option<&'a Path>,
     pub report: Option<&'a Path>,
     pub token_file: Option<&'a Path>,
@@ -91,7 +93,7 @@ pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliE
         Some(port) => {
             let members = Members::default();
             let collector = Collector::new(aggregator.clone(), members.clone(), watch.name.to_owned());
-            let node = start_node(port, events, collector).await?;
+            let node = start_node(port, watch.origins, events, collector).await?;
             let port = node.address().map_or(port, |address| address.port());
             let address = own_address();
             let joined = address.map_or_else(|| format!("HOST:{port}"), |address| SocketAddr::new(address, port).to_string());
@@ -190,9 +192,10 @@ async fn update_class(class: &mut Class, node: &Node, outputs: &Outputs) {
 }
 
 /// Starts the node that others join.
-async fn start_node(port: u16, events: EventSink, collector: Collector) -> Result<Node, CliError> {
+async fn start_node(port: u16, origins: &[String], events: EventSink, collector: Collector) -> Result<Node, CliError> {
     let config = Config { max_inbound: MAX_INBOUND, ..Config::default() };
     let node = Node::builder(ChainSpec::lab())
+        .trusted_origins(origins.to_vec())
         .config(config)
         .listen((Ipv4Addr::UNSPECIFIED, port))
         .event_sink(0, events)

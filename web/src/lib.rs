@@ -10,6 +10,7 @@ mod connection;
 mod member;
 mod picture;
 mod run;
+mod status;
 
 use member::Member;
 use picture::Picture;
@@ -41,6 +42,8 @@ enum Source {
 pub struct Playground {
     source: Source,
     app: App,
+    /// The latest state.
+    snapshot: Arc<Snapshot>,
     picture: Picture,
     /// When time passed last, and when the last state was shown.
     turned: Instant,
@@ -127,7 +130,15 @@ impl Playground {
         let theme: ThemeName = theme.parse().unwrap_or_default();
         let now = Instant::now();
         let app = App::new(Options { theme, ..Options::default() });
-        let mut playground = Self { source, app, picture: Picture::default(), turned: now, shown: now, needs_drawing: true };
+        let mut playground = Self {
+            source,
+            app,
+            snapshot: Arc::default(),
+            picture: Picture::default(),
+            turned: now,
+            shown: now,
+            needs_drawing: true,
+        };
         playground.show();
         playground
     }
@@ -158,7 +169,7 @@ impl Playground {
 
     fn show(&mut self) {
         let interval = std::mem::replace(&mut self.shown, Instant::now()).elapsed();
-        let snapshot: Arc<Snapshot> = match &mut self.source {
+        self.snapshot = match &mut self.source {
             Source::Run(run) => run.snapshot(interval),
             Source::Replay(player) => {
                 player.measure(interval, Load::default());
@@ -166,7 +177,7 @@ impl Playground {
             }
             Source::Member(member) => member.snapshot(),
         };
-        self.needs_drawing |= self.app.set_snapshot(snapshot);
+        self.needs_drawing |= self.app.set_snapshot(Arc::clone(&self.snapshot));
     }
 
     /// Sets the size of the dashboard. Everything is drawn again.
@@ -218,7 +229,11 @@ impl Playground {
     /// Returns whether the user wants to leave the run.
     fn handle(&mut self, input: &Input) -> bool {
         self.needs_drawing = true;
-        let Some(command) = self.app.handle(input) else { return false };
+        self.app.handle(input).is_some_and(|command| self.execute(command))
+    }
+
+    /// Returns whether the user wants to leave the run.
+    fn execute(&mut self, command: UserCommand) -> bool {
         let leaves = command == UserCommand::Quit;
         match &mut self.source {
             _ if leaves => {}
@@ -229,6 +244,44 @@ impl Playground {
         }
         self.show();
         leaves
+    }
+
+    /// What the controls of the page show, as JSON; `status.rs` describes the fields.
+    pub fn status(&self) -> String {
+        let run = if let Source::Run(run) = &self.source { Some(&**run) } else { None };
+        status::to_json(&self.snapshot, run, matches!(self.source, Source::Member(_)))
+    }
+
+    /// Pauses or continues a simulation or a replay. Unlike the key, it also works while a pop-up is open.
+    pub fn toggle_pause(&mut self) {
+        self.execute(UserCommand::TogglePause);
+    }
+
+    /// Goes to a moment of a replay, or to a later one of a simulation, which pauses there. Returns whether it can: for an earlier moment,
+    /// a simulation must be started again.
+    pub fn seek(&mut self, seconds: f64) -> bool {
+        let Ok(moment) = Duration::try_from_secs_f64(seconds) else { return false };
+        match &mut self.source {
+            Source::Run(run) if moment >= self.snapshot.clock.elapsed => run.skip_to(moment),
+            Source::Replay(_) => _ = self.execute(UserCommand::Seek(moment)),
+            Source::Run(_) | Source::Member(_) => return false,
+        }
+        true
+    }
+
+    /// Pays from the account of a member, with the lowest fee. `account` is that of a receiver in [`Playground::status`].
+    ///
+    /// # Errors
+    /// What is wrong with the receiver or the amount.
+    pub fn pay(&mut self, account: &str, amount: &str) -> Result<(), String> {
+        let command = status::payment(&self.snapshot, account, amount)?;
+        self.execute(command);
+        Ok(())
+    }
+
+    /// The preset that repeats a simulation, with its changes, its seed and the manual faults.
+    pub fn whole_preset(&self) -> Option<String> {
+        if let Source::Run(run) = &self.source { Some(run.whole_preset()) } else { None }
     }
 
     /// A text that the user has copied, once.

@@ -64,13 +64,17 @@ impl RunListener for Collector {
 
 pub struct Run {
     runner: ScenarioRunner<'static>,
+    preset: Preset,
+    /// When the expectations are evaluated.
+    pub duration: Duration,
     collector: Arc<Collector>,
     info: RunInfo,
     fold: EventFold,
     /// The lines of the recording, if there is one.
     recording: Option<Vec<u8>>,
     saved: Arc<Mutex<Option<String>>>,
-    speed: Speed,
+    /// The speed after `until`.
+    speed_percent: u32,
     /// The run goes on as fast as it can until then, and pauses.
     until: Option<Duration>,
     meter: SpeedMeter,
@@ -96,11 +100,11 @@ impl Run {
             ..RunSettings::default()
         };
         let saved: Arc<Mutex<Option<String>>> = Arc::default();
-        let slot = Arc::clone(&saved);
+        let (slot, original) = (Arc::clone(&saved), preset.clone());
         let mut fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
         fold.state.base.controls = supported_controls(EngineKind::Simulation, false);
         let save = Box::new(move |faults: &[TimelineEntry]| {
-            let (text, remark) = preset_with_faults(&preset, faults);
+            let (text, remark) = preset_with_faults(&original, faults);
             *lock(&slot) = Some(text);
             format!("saved as a file{remark}")
         });
@@ -109,12 +113,14 @@ impl Run {
         runner.start();
         Ok(Self {
             runner,
+            preset,
+            duration: plan.default_duration(),
             collector,
             info,
             fold,
             recording: None,
             saved,
-            speed,
+            speed_percent: speed.percent(),
             until: at,
             meter: SpeedMeter::default(),
             shown: start,
@@ -129,7 +135,7 @@ impl Run {
         let is_paused = self.fold.state.base.clock.mode == ClockMode::Paused;
         if lock(&self.collector.now).since(self.info.start) >= until {
             self.until = None;
-            self.command(UserCommand::Speed(self.speed.percent()));
+            self.command(UserCommand::Speed(self.speed_percent));
             if !is_paused {
                 self.command(UserCommand::TogglePause);
             }
@@ -162,6 +168,30 @@ impl Run {
     pub fn command(&mut self, command: UserCommand) {
         self.runner.handle_command(command.into());
         self.collect();
+    }
+
+    pub fn has_manual_faults(&self) -> bool {
+        !self.runner.manual_faults().is_empty()
+    }
+
+    /// The preset that repeats this run, with its changes, its seed and the manual faults.
+    pub fn whole_preset(&self) -> String {
+        match self.runner.manual_faults() {
+            [] => self.preset.to_toml(),
+            faults => preset_with_faults(&self.preset, faults).0,
+        }
+    }
+
+    /// Goes to a later moment as fast as possible, and pauses there.
+    pub fn skip_to(&mut self, moment: Duration) {
+        if self.until.replace(moment).is_none() {
+            self.speed_percent = self.fold.state.base.clock.speed_percent;
+        }
+        self.command(UserCommand::Speed(Speed::FULL.percent()));
+    }
+
+    pub fn is_skipping(&self) -> bool {
+        self.until.is_some()
     }
 
     pub fn saved_preset(&mut self) -> Option<String> {

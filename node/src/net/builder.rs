@@ -35,6 +35,7 @@ pub struct NodeBuilder {
     config: Config,
     listen: Option<SocketAddr>,
     transport: Transport,
+    origins: Vec<String>,
     keys: Option<KeyPair>,
     data_directory: Option<DataDirectory>,
     store: Option<Box<dyn Store>>,
@@ -98,6 +99,7 @@ impl NodeBuilder {
             config: Config::default(),
             listen: None,
             transport: Transport::default(),
+            origins: Vec::new(),
             keys: None,
             data_directory: None,
             store: None,
@@ -155,6 +157,12 @@ impl NodeBuilder {
     /// Secures connections in this way.
     pub fn transport(self, transport: Transport) -> Self {
         Self { transport, ..self }
+    }
+
+    /// Lets pages from these origins, such as `https://class.example.org`, connect over a WebSocket. Without them, only a page from the IP
+    /// address that it connects to may.
+    pub fn trusted_origins(self, origins: Vec<String>) -> Self {
+        Self { origins, ..self }
     }
 
     /// Uses these keys as the node's identity and account.
@@ -233,7 +241,7 @@ impl NodeBuilder {
     }
 
     async fn start(self) -> Result<Node, StartError> {
-        let Self { spec, mut config, transport, seed, event_sink, behavior, .. } = self;
+        let Self { spec, mut config, transport, origins, seed, event_sink, behavior, .. } = self;
         if transport == Transport::Quic && config.traversal == NatTraversal::Punching {
             config.traversal = NatTraversal::Checks;
         }
@@ -264,7 +272,7 @@ impl NodeBuilder {
         let store = store.map_err(|error| StartError::System(format!("thread for the store: {error}")))?;
 
         let seed = seed.map_or_else(getrandom::u64, Ok).map_err(SecureError::from)?;
-        let carrier = Carrier::new(Credentials::new(transport, &keys)?, address)?;
+        let carrier = Carrier::new(Credentials::new(transport, &keys)?, address, origins)?;
         let listener = listener.map(|listener| carrier.listen(listener)).transpose()?;
         let clock = self.clock.unwrap_or_else(Clock::of_process);
         let (timing, bandwidth) = (config.timing, config.bandwidth);

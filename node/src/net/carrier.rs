@@ -18,6 +18,8 @@ pub struct Carrier {
     pub credentials: Credentials,
     /// Where the node listens.
     listening: Option<SocketAddr>,
+    /// Pages from these origins may connect too.
+    origins: Vec<String>,
     #[cfg(feature = "quic")]
     pub quic: Option<super::quic::Endpoints>,
 }
@@ -65,7 +67,7 @@ pub struct Acceptor {
 }
 
 impl Carrier {
-    pub fn new(credentials: Credentials, listening: Option<SocketAddr>) -> Result<Self, SecureError> {
+    pub fn new(credentials: Credentials, listening: Option<SocketAddr>, origins: Vec<String>) -> Result<Self, SecureError> {
         Ok(Self {
             #[cfg(feature = "quic")]
             quic: if let Credentials::Quic(identity) = &credentials {
@@ -75,6 +77,7 @@ impl Carrier {
             },
             credentials,
             listening,
+            origins,
         })
     }
 
@@ -111,7 +114,7 @@ impl Carrier {
             Incoming::Tcp(stream) => {
                 // Without it, the connection is only slower.
                 let _ = stream.set_nodelay(true);
-                let mut stream = Stream::accept(stream).await?;
+                let mut stream = Stream::accept(stream, &self.origins).await?;
                 let secured = secure_until(&mut stream, &self.credentials, Direction::Inbound, std::future::pending()).await?;
                 Ok((stream, secured))
             }

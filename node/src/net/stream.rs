@@ -39,12 +39,12 @@ impl Stream {
     ///
     /// # Errors
     /// The request was refused, with a reason for people who open the address in a browser.
-    pub async fn accept(stream: TcpStream) -> io::Result<Self> {
+    pub async fn accept(stream: TcpStream, origins: &[String]) -> io::Result<Self> {
         let mut first = [0];
         let length = stream.peek(&mut first).await?;
         // No transport begins with a letter of "GET".
         if length == 1 && first == *b"G" {
-            return Ok(Self::WebSocket(Box::new(WebSocket::accept(stream).await?)));
+            return Ok(Self::WebSocket(Box::new(WebSocket::accept(stream, origins).await?)));
         }
         Ok(Self::Tcp(stream))
     }

@@ -119,13 +119,13 @@ fn malformed() -> io::Error {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
-    /// Answers the request of a client.
+    /// Answers the request of a client. A page must come from the host that it connects to, or from a `trusted` origin.
     ///
     /// # Errors
     /// It was refused.
-    pub async fn accept(stream: S) -> io::Result<Self> {
+    pub async fn accept(stream: S, trusted: &[String]) -> io::Result<Self> {
         let mut stream = BufReader::new(stream);
-        let (status, error) = match answer(&read_request(&mut stream).await?) {
+        let (status, error) = match answer(&read_request(&mut stream).await?, trusted) {
             Ok(answer) => {
                 stream.write_all(answer.as_bytes()).await?;
                 return Ok(Self {
@@ -332,7 +332,7 @@ async fn read_request(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Ve
 }
 
 /// The answer that opens the WebSocket, or a status and the reason why there is none.
-fn answer(request: &[u8]) -> Result<String, (&'static str, &'static str)> {
+fn answer(request: &[u8], trusted: &[String]) -> Result<String, (&'static str, &'static str)> {
     const NO_PAGE: (&str, &str) = ("400 Bad Request", "This port is for nodes, and for pages that are nodes. It has no page.");
     let mut headers = vec![httparse::EMPTY_HEADER; request.split(|byte| *byte == b'\n').count()];
     let mut parsed = httparse::Request::new(&mut headers);
@@ -348,8 +348,12 @@ fn answer(request: &[u8]) -> Result<String, (&'static str, &'static str)> {
     if !upgrade.eq_ignore_ascii_case("websocket") || key.is_empty() || version != "13" {
         return Err(NO_PAGE);
     }
-    if header("origin").is_some_and(|origin| !is_same_host(&origin, &host)) {
-        return Err(("403 Forbidden", "Only a page from the IP address of this node can connect to it."));
+    let is_trusted = |origin: &str| is_same_host(origin, &host) || trusted.iter().any(|own| own.eq_ignore_ascii_case(origin));
+    if header("origin").is_some_and(|origin| !is_trusted(&origin)) {
+        return Err((
+            "403 Forbidden",
+            "Only a page from the IP address of this node, or from a trusted origin, can connect to it.",
+        ));
     }
     let accept = derive_accept_key(key.as_bytes());
     Ok(format!(
@@ -393,7 +397,7 @@ mod tests {
     async fn open() -> (WebSocket<DuplexStream>, DuplexStream) {
         let (server, mut client) = duplex(1 << 20);
         client.write_all(format!("{REQUEST}\r\n").as_bytes()).await.unwrap();
-        let socket = WebSocket::accept(server).await.unwrap();
+        let socket = WebSocket::accept(server, &[]).await.unwrap();
         let mut answer = vec![0; ANSWER.len()];
         client.read_exact(&mut answer).await.unwrap();
         assert_eq!(String::from_utf8(answer).unwrap(), ANSWER);
@@ -403,7 +407,7 @@ mod tests {
     async fn refused(headers: &str) -> (String, io::Error) {
         let (server, mut client) = duplex(1 << 16);
         client.write_all(headers.as_bytes()).await.unwrap();
-        let error = WebSocket::accept(server).await.err().unwrap();
+        let error = WebSocket::accept(server, &[]).await.err().unwrap();
         let mut answer = String::new();
         client.read_to_string(&mut answer).await.unwrap();
         (answer, error)
@@ -498,6 +502,9 @@ mod tests {
     #[tokio::test]
     async fn only_pages_from_the_same_address_are_accepted() {
         for (origin, host, accepted) in [
+            ("https://class.example.org", "nodes.example.org", true),
+            ("http://class.example.org", "class.example.org", false),
+            ("https://class.example.org.example.net", "nodes.example.org", false),
             ("http://127.0.0.1:8000", "127.0.0.1:8080", true),
             ("http://localhost:8000", "localhost:8080", true),
             ("http://[::1]:8000", "[::1]:8080", true),
@@ -510,7 +517,11 @@ mod tests {
             let request = format!("{REQUEST}Origin: {origin}\r\n\r\n").replace("Host: 127.0.0.1:8080", &format!("Host: {host}"));
             let (server, mut client) = duplex(1 << 16);
             client.write_all(request.as_bytes()).await.unwrap();
-            assert_eq!(WebSocket::accept(server).await.is_ok(), accepted, "{origin} to {host}");
+            assert_eq!(
+                WebSocket::accept(server, &["https://class.example.org".to_owned()]).await.is_ok(),
+                accepted,
+                "{origin} to {host}"
+            );
             let mut status = [0; 12];
             client.read_exact(&mut status).await.unwrap();
             assert_eq!(&status, if accepted { b"HTTP/1.1 101" } else { b"HTTP/1.1 403" });

@@ -61,6 +61,8 @@ pub struct Lesson {
     /// What the run on the dashboard has in place of the preset's notes and expectations, which do not fit the changed settings: TOML
     /// in a comment at the end of the page.
     pub changes: Option<&'static str>,
+    /// The table that `commands` print.
+    pub numbers: &'static str,
 }
 
 impl Lesson {
@@ -75,11 +77,12 @@ impl Lesson {
         let commands = blocks.flat_map(str::lines).filter_map(|line| line.strip_prefix("rumormill ")).collect();
         let (details, next) = rest.split_once("</details>")?;
         // The table before it shows what `rumormill lesson` computes.
-        let (_, answer) = details.rsplit_once("```")?;
+        let (table, answer) = details.rsplit_once("```")?;
+        let (_, numbers) = table.rsplit_once("```text")?;
         let (next, comment) = next.split_once("<!-- ").map_or((next, None), |(next, comment)| (next, Some(comment)));
         let changes = comment.and_then(|comment| Some(comment.split_once('\n')?.1.split_once("-->")?.0));
         let title = heading.split_once(": ")?.1;
-        Some(Self { title, speed, introduction, question, hint, commands, figures, answer, next, changes })
+        Some(Self { title, speed, introduction, question, hint, commands, figures, answer, next, changes, numbers })
     }
 
     /// The first run with the changed setting, for the dashboard, which shows the question at the start.

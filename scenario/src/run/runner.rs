@@ -216,6 +216,11 @@ impl<'a> ScenarioRunner<'a> {
         (self.outcome.is_none() || !self.is_over()).then_some(wait)
     }
 
+    /// The faults that the user has injected so far.
+    pub fn manual_faults(&self) -> &[TimelineEntry] {
+        self.faults.manual_faults()
+    }
+
     /// The result, once the expectations have been evaluated.
     pub fn outcome(&self) -> Option<&Outcome> {
         self.outcome.as_ref()

@@ -9,9 +9,10 @@ use std::net::SocketAddr;
 /// Longest name of a node, in characters: what a table's column holds.
 pub const MAX_NAME: usize = crate::limits::MAX_NODE_NAME;
 
-/// Whether the name of a node can contain a character.
+/// Whether the name of a node can contain a character. Its letters are Latin, because other scripts have letters that look the same.
 pub fn is_in_name(character: char) -> bool {
-    character.is_ascii_alphanumeric() || matches!(character, '-' | '_' | '.')
+    let has_accent = matches!(character, 'À'..='ž' | 'Ș'..='ț') && character.is_alphabetic();
+    character.is_ascii_alphanumeric() || has_accent || matches!(character, '-' | '_' | '.')
 }
 
 /// The user agent of a node with a name: `rumormill/0.1.1 (alice)`. Older nodes show it as it is.
@@ -22,7 +23,7 @@ pub fn agent_with_name(agent: &str, name: &str) -> String {
 /// The program in a user agent, and the name if it has a valid one.
 pub(super) fn split_agent(agent: &str) -> (&str, Option<&str>) {
     let parts = agent.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
-    let valid = parts.filter(|(_, name)| (1..=MAX_NAME).contains(&name.len()) && name.chars().all(is_in_name));
+    let valid = parts.filter(|(_, name)| (1..=MAX_NAME).contains(&name.chars().count()) && name.chars().all(is_in_name));
     valid.map_or((agent, None), |(program, name)| (program, Some(name)))
 }
 

@@ -7,28 +7,18 @@ use crate::widgets::layout;
 use crate::widgets::line_writer::{width, wrap};
 use ratatui::layout::Rect;
 use ratatui::style::{Color, Style};
-use rumormill_scenario::Moment;
-use rumormill_scenario::state::model::ClockMode;
 use rumormill_scenario::values::format;
-use std::time::Duration;
 
 /// Most lines of the note.
 const NOTE_LINES: usize = 4;
-/// A run that pauses for its story stops at most this much later.
-const PAUSE_DELAY: Duration = Duration::from_millis(500);
 /// Columns of a time: `1:02:03`.
 const TIME: usize = 8;
 
 /// Draws the last note at the lower edge of an area, and returns the rest.
 pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_past: bool) -> Rect {
     let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
-    let last = snapshot.story.iter().rev().find_map(|moment| Some((moment.at, moment.scene.note.as_ref()?)));
-    let Some((at, note)) = last.filter(|(_, note)| !note.is_empty()) else {
-        return area;
-    };
-    // The user may have paused it later.
-    let pauses = |moment: &Moment| moment.scene.pause && snapshot.clock.elapsed.saturating_sub(moment.at) < PAUSE_DELAY;
-    let is_waiting = !is_past && snapshot.clock.mode == ClockMode::Paused && snapshot.story.last().is_some_and(pauses);
+    let Some((at, note)) = snapshot.note() else { return area };
+    let is_waiting = !is_past && snapshot.waits_for_reader();
     // The user has chosen another view.
     let view =
         snapshot.story.last().and_then(|moment| ViewId::find(moment.scene.view.as_deref()?)).filter(|view| *view != current);

@@ -134,11 +134,11 @@ impl Roster {
         let is_id = wanted.len() >= 8 && wanted.bytes().all(|byte| byte.is_ascii_hexdigit()) && wanted != id.short();
         let is_free = |name: &str| {
             let mut others = self.members.iter().filter(|(other, _)| **other != id);
-            others.all(|(_, other)| !other.name.eq_ignore_ascii_case(name))
+            others.all(|(_, other)| other.name.to_lowercase() != name.to_lowercase())
         };
         let numbered = (2..).map(|number| {
             let number = format!("-{number}");
-            format!("{}{number}", &wanted[..wanted.len().min(MAX_NAME - number.len())])
+            wanted.chars().take(MAX_NAME - number.len()).chain(number.chars()).collect()
         });
         let first = Some(wanted.clone()).filter(|_| !is_id && !is_number);
         first.into_iter().chain(numbered).find(|name| is_free(name)).unwrap_or_default()
@@ -162,6 +162,15 @@ mod tests {
         assert_eq!(join(9, "a-very-long-name"), "a-very-long-na-2");
         let (names, version) = members.names_after(0);
         assert_eq!((names.len(), members.names_after(version).0.len()), (9, 0));
+    }
+
+    #[test]
+    fn names_can_have_accents() {
+        let members = Members::default();
+        let join = |number: u8, name: &str| members.join(NodeId([number; 32]), name).unwrap();
+        assert_eq!([join(1, "Zoë"), join(2, "ZOË"), join(3, "Łucja×\u{430}\u{202e}")], ["Zoë", "ZOË-2", "Łucja"]);
+        let long = format!("a{}", "é".repeat(MAX_NAME));
+        assert_eq!([join(4, &long), join(5, &long)].map(|name| name.chars().count()), [MAX_NAME; 2]);
     }
 
     #[test]

@@ -13,6 +13,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Blocks of the second longest branch from which on a fork does not resolve by itself.
 const FORK_BLOCKS: u64 = 2;
@@ -89,6 +90,20 @@ impl Snapshot {
 
     pub fn node_name(&self, index: u32) -> Cow<'_, str> {
         self.node(index).map_or_else(|| format!("n{index}").into(), |node| node.name.as_str().into())
+    }
+
+    /// The latest note of the story, with its time.
+    pub fn note(&self) -> Option<(Duration, &str)> {
+        let last = self.story.iter().rev().find_map(|moment| Some((moment.at, moment.scene.note.as_deref()?)));
+        last.filter(|(_, note)| !note.is_empty())
+    }
+
+    /// Whether the story has paused the run, rather than the user at a later time.
+    pub fn waits_for_reader(&self) -> bool {
+        /// A run that pauses for its story stops at most this much later.
+        const PAUSE_DELAY: Duration = Duration::from_millis(500);
+        let last = self.story.last().filter(|moment| moment.scene.pause && self.clock.mode == super::ClockMode::Paused);
+        last.is_some_and(|moment| self.clock.elapsed.saturating_sub(moment.at) < PAUSE_DELAY)
     }
 
     /// The name of the node that an account belongs to, or else the short id of the account.

@@ -1,0 +1,67 @@
+//! What the page shows as HTML beside the dashboard: the clock, the story, and the account of a member of a class.
+
+use crate::run::Run;
+use rumormill_node::chain::NodeId;
+use rumormill_scenario::state::model::{Clock, ClockMode, Payment, Snapshot, UserCommand};
+use rumormill_scenario::values::{format, parse_coins};
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+/// In hundredths of a coin.
+const FEE: u64 = 1;
+/// The latest payments that a member sees.
+const PAYMENTS: usize = 8;
+
+pub fn to_json(snapshot: &Snapshot, run: Option<&Run>, is_member: bool) -> String {
+    let Clock { elapsed, mode, speed_percent, .. } = snapshot.clock;
+    let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.duration));
+    json!({
+        "seconds": elapsed.as_secs_f64(),
+        // Of a recording, or of a preset; a simulation goes on after it.
+        "length": length.map(|length| length.as_secs_f64()),
+        "isPaused": mode != ClockMode::Live,
+        "isSkipping": run.is_some_and(Run::is_skipping),
+        // A multiple of real time; null is as fast as possible.
+        "speed": (speed_percent != Clock::FULL_SPEED).then(|| f64::from(speed_percent) / 100.0),
+        "note": snapshot.note().map_or("", |(_, note)| note),
+        "waitsForReader": snapshot.waits_for_reader(),
+        "hasFaults": !snapshot.faults.is_empty(),
+        "hasManualFaults": run.is_some_and(Run::has_manual_faults),
+        "account": is_member.then(|| account(snapshot)),
+    })
+    .to_string()
+}
+
+/// The balance of a member, its latest payments in both directions, and the other members.
+fn account(snapshot: &Snapshot) -> Option<Value> {
+    let own = snapshot.nodes.first()?;
+    let account = own.id.parse::<NodeId>().ok()?.account();
+    let payment = |payment: &Arc<Payment>| {
+        let (transfer, is_sent) = (payment.transfer, payment.transfer.from == account);
+        let other = snapshot.account_name(if is_sent { &transfer.to } else { &transfer.from });
+        let state: &str = (&payment.status).into();
+        (is_sent || transfer.to == account)
+            .then(|| json!({ "isSent": is_sent, "other": other, "amount": format::coins(transfer.amount), "state": state }))
+    };
+    let others = snapshot.others.iter().filter(|(_, id)| *id != own.id);
+    Some(json!({
+        "name": own.name,
+        "balance": format::coins(own.balance),
+        "payments": snapshot.payments.iter().filter_map(payment).take(PAYMENTS).collect::<Value>(),
+        "receivers": others.map(|(name, id)| json!({ "name": name, "account": id })).collect::<Value>(),
+    }))
+}
+
+/// The command for what a member has entered in the form.
+pub fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Result<UserCommand, String> {
+    let (name, to) = snapshot.others.iter().find(|(_, id)| id == account).cloned().ok_or("Choose a receiver.")?;
+    // Many phones have only a comma on their keypad.
+    let amount = parse_coins(&amount.trim().replace(',', ".")).ok().filter(|amount| *amount > 0);
+    let amount = amount.ok_or("Write an amount such as 5 or 2.50.")?;
+    let balance = snapshot.nodes.first().map_or(0, |own| own.balance);
+    if balance < amount.saturating_add(FEE) {
+        let [balance, amount, fee] = [balance, amount, FEE].map(format::coins);
+        return Err(format!("You have {balance} coins, and need {amount} and the fee of {fee}."));
+    }
+    Ok(UserCommand::Pay { node: 0, to, name, amount, fee: FEE })
+}
