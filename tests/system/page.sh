@@ -14,7 +14,7 @@ start driver.log chromedriver --port=0
 until_ok grep -q "started successfully on port" "$work/driver.log"
 
 PYTHONPATH=$root/tests/system PYTHONDONTWRITEBYTECODE=1 python3 - "$work" "$trace" "${PICTURES:-}" <<'PYTHON'
-import json, re, sys, urllib.parse
+import gzip, json, re, sys, urllib.parse
 from driver import Browser
 
 work, trace, pictures = sys.argv[1:]
@@ -32,6 +32,25 @@ def picture(name):
         browser.picture(f"{pictures}/{name}.png")
 
 
+def check(condition, what):
+    if not condition:
+        sys.exit(f"failed: {what}")
+
+
+def open_file(path):
+    element = call("POST", f"{session}/element", {"using": "css selector", "value": "#open"})
+    call("POST", f"{session}/element/{list(element.values())[0]}/value", {"text": path})
+
+
+point, is_shown = browser.point, browser.is_shown
+
+open_page("")
+wait(lambda: is_shown("welcome"), "there is no first screen")
+check(not is_shown("play") and not is_shown("link"), "the first screen has buttons of a run")
+point("demo")
+wait(lambda: "Twelve nodes" in text("note") and text("play") == "Pause", "the demo does not begin")
+check(not is_shown("welcome") and not is_shown("step"), "a running demo shows what does not apply")
+
 # The run goes on to this moment, past the pauses of its story.
 open_page("#partition-heal&at=4:00")
 wait(lambda: trace in text("result"), f"the page has another history than the program: {trace}")
@@ -46,10 +65,53 @@ press("Enter")
 wait(lambda: "#2 kill n0" in text("text"), "keys do not kill a node")
 picture("fault")
 
-element = call("POST", f"{session}/element", {"using": "css selector", "value": "#open"})
-call("POST", f"{session}/element/{list(element.values())[0]}/value", {"text": f"{work}/run.jsonl"})
+link = browser.copy_link()
+wait(lambda: text("link") == "Copied", "the page does not say that it has copied")
+browser.open(link)
+wait(lambda: text("play") == "Play" and text("moment") == "0:45", "a copied link does not have the moment")
+wait(lambda: "n0 down" in text("text"), "a copied link does not have the manual fault")
+run("Object.defineProperty(navigator, 'clipboard', {value: undefined, configurable: true}); document.execCommand = () => false")
+point("link")
+wait(lambda: is_shown("uncopied"), "a link that cannot be copied is not shown")
+check(text("link") == "Copy link", "the page claims to have copied")
+point("close")
+run("delete document.execCommand")
+
+# The page reads its status from the engine's only recording, which must not show in that of the user.
+run("URL.createObjectURL = (blob) => { blob.text().then((text) => { window.saved = text; }); return '#'; };"
+    "HTMLAnchorElement.prototype.click = () => {}")
+point("record")
+wait(lambda: text("record") == "Save recording", "the recording does not begin")
+point("play")
+wait(lambda: text("moment") >= "0:47", "Play does not resume the run")
+browser.type("P")
+wait(lambda: text("play") == "Play", "the keys do not work after a click")
+point("record")
+wait(lambda: run("return window.saved"), "the recording is not saved")
+lines = [json.loads(line) for line in run("return window.saved").splitlines()]
+check(sum("rumormill" in line for line in lines) == 1 and lines[-1]["t"] >= 47e6, "the recording is not one whole")
+check([line["c"]["mode"] for line in lines if "mode" in line.get("c", {})] == ["Paused", "Live", "Paused"], "lines are repeated or lost")
+
+# Its end is damaged, which a page that stops at the limit never sees.
+with gzip.open(f"{work}/long.jsonl.gz", "wb", compresslevel=1) as long:
+    for _ in range(300):
+        long.write(bytes(1 << 20))
+with open(f"{work}/long.jsonl.gz", "r+b") as long:
+    long.truncate(long.seek(0, 2) - 100)
+open_file(f"{work}/long.jsonl.gz")
+wait(lambda: "more than 256 MiB" in text("problem"), "a long recording is not refused at its limit")
+
+open_file(f"{work}/run.jsonl")
 wait(lambda: re.search("replay|recording", text("text"), re.I), "the recording does not open")
 picture("replay")
+check(browser.copy_link().endswith("#partition-heal&seed=48"), "the link of a replay does not lead to its preset")
+
+open_page("#ring-8&set=title=2%&sed=7")
+wait(lambda: "2%" in text("text"), "a typed % does not stand for itself")
+check("sed=7" in text("problem"), "an unknown part of a link has no message")
+for link, message in [("rign-8", "rign-8"), ("lesson-99", "lesson-1 to"), ("join=70000", "no port"), ("ring-8&at=%ff", "not a moment")]:
+    run("location.hash = arguments[0]", link)
+    wait(lambda: message in text("problem"), f"#{link} has no message")
 
 attack = "<img src=x onerror=\"document.title='attacked'\">"
 open_page("#mine&text=" + urllib.parse.quote(f"title = {json.dumps(attack)}\nnodes = 0"))
@@ -63,6 +125,27 @@ picture("text")
 open_page("#lesson-6")
 wait(lambda: "partition" in text("lesson-question"), "the lesson has no question")
 wait(lambda: "Partition" in text("text"), "the lesson does not run")
+# With the mouse only.
+point("continue")
+wait(lambda: "At 0:30" not in text("note"), "Continue does not resume the story")
+check(not is_shown("lesson-answer"), "the answer is shown before it is asked for")
+point("reveal")
+wait(lambda: is_shown("lesson-answer"), "the answer is not shown")
 picture("lesson")
+point("try-it")
+wait(lambda: run("return location.hash") == "#lesson-6&set=timeline.fault.for=100s", "the setting to try is not in the link")
+wait(lambda: is_shown("continue"), "the lesson does not start again")
+point("time")
+wait(lambda: text("play") == "Play" and "1:25" < text("moment") < "1:35", "the slider does not lead to its moment")
+wait(lambda: "SPLIT" in text("text"), "the setting to try has no effect")
+
+# The lesson replaces the timeline of its preset.
+point("change")
+wait(lambda: run("const editor = document.getElementById('preset'); return !editor.readOnly && editor.value.includes('At 0:30')"),
+     "the editor does not have the lesson's preset")
+run("const editor = document.getElementById('preset'); editor.value = editor.value.replace('At 0:30', 'Edited:');"
+    "document.getElementById('at').value = '0:28'")
+point("apply")
+wait(lambda: "Edited:" in text("note"), "an edit of a lesson's preset has no effect")
 PYTHON
 echo "a browser has the same history as the program; faults, links, lessons and recordings work"

@@ -49,11 +49,20 @@ payer = int(events("block-mined")[0]["node"].removeprefix("page"))
 payee = f"page{(payer + 1) % count}"
 browser.call("POST", f"{browser.session}/window", {"handle": tabs[payer]})
 browser.wait(lambda: not re.search(r"balance +0\.00", browser.text("text")), "the miner has no coins")
-for key in f":pay {payee} 1":
-    browser.press(key)
-browser.press("Enter")
+# On a phone, by touch.
+browser.devtools("Emulation.setDeviceMetricsOverride", width=390, height=844, deviceScaleFactor=2, mobile=True)
+for field, value in [("payee", payee), ("amount", "1")]:
+    browser.point(field, "touch")
+    browser.wait(lambda: browser.run("return document.activeElement.id") == field, f"a tap does not select {field}")
+    browser.devtools("Input.insertText", text=value)
+browser.point("send", "touch")
 browser.wait(lambda: payee in {event["node"] for event in events("transaction-accepted")}, "the payment does not arrive")
 if pictures:
     browser.picture(f"{pictures}/class.png")
+
+if not browser.copy_link().endswith(f"/#join={node}"):
+    sys.exit("failed: the link does not lead to the class")
+browser.call("POST", f"{browser.session}/refresh", {})
+browser.wait(lambda: browser.run("return document.getElementById('name').value") == f"page{payer}", "a reload loses the name")
 PYTHON
 echo "${1:-20} pages are nodes of a class: they have the same tip, and a payment reaches another page"

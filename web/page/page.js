@@ -1,10 +1,304 @@
 // The controls of the page. The run itself and its dashboard are in a worker.
 import { Screen } from "./screen.js";
 
-const element = (id) => document.getElementById(id);
+// ---- The elements of the page ----
+
+/** @param {string} id */
+const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/** @param {string} id */
+const inputField = (id) => /** @type {HTMLInputElement} */ (element(id));
+
+/**
+ * Screen readers lose their place in a text that is replaced, so an equal one stays.
+ * @param {string} id
+ * @param {string} text
+ */
+function setText(id, text) {
+  if (element(id).textContent !== text) element(id).textContent = text;
+}
+
+// ---- Links: #partition-heal&seed=7&at=1:10 ----
+
+/**
+ * What a link says about a simulation.
+ * @typedef {object} Run
+ * @property {string} name A preset, or a lesson such as `lesson-6`.
+ * @property {string[]} changes Each is KEY=VALUE.
+ * @property {string} [text] A whole preset. It replaces the named one, and the changes that a lesson makes.
+ * @property {string} [seed]
+ * @property {string} [speed]
+ * @property {string} [at]
+ */
+
+const LINK_PARTS = /** @type {const} */ (["seed", "speed", "at", "text"]);
+
+/**
+ * Reads the part of an address after #. What cannot be read is left out, and described in `mistakes`.
+ * @param {string} fragment
+ * @returns {{run: Run, mistakes: string[]}}
+ */
+function parseLink(fragment) {
+  const [name, ...pairs] = fragment.split("&").map(decodePart);
+  /** @type {Run} */
+  const run = { name, changes: [] };
+  const mistakes = [];
+  for (const pair of pairs.filter(Boolean)) {
+    const [, key, value] = /^([^=]*)=(.*)$/s.exec(pair) ?? [];
+    const part = LINK_PARTS.find((known) => known === key);
+    if (key === "set") run.changes.push(value);
+    else if (part) run[part] = value;
+    else mistakes.push(`"${pair}" in the link is ignored: write seed=, speed=, at=, set= or text=`);
+  }
+  return { run, mistakes };
+}
+
+/**
+ * A % that encodes no character was typed, as in loss=2%, and stands for itself.
+ * @param {string} part
+ */
+function decodePart(part) {
+  return part.replace(/(%[0-9a-f]{2})+/gi, (encoded) => {
+    try {
+      return decodeURIComponent(encoded);
+    } catch {
+      return encoded;
+    }
+  });
+}
+
+/** @param {Run} run */
+function formatLink(run) {
+  const pairs = LINK_PARTS.filter((key) => run[key]).map((key) => `${key}=${run[key]}`);
+  const parts = [run.name, ...pairs, ...run.changes.map((change) => `set=${change}`)];
+  return "#" + parts.map((part) => encodeURIComponent(part).replaceAll("%3D", "=").replaceAll("%3A", ":")).join("&");
+}
+
+// ---- The clipboard ----
+
+/**
+ * Returns whether the text was copied.
+ * @param {string} text
+ */
+async function copyText(text) {
+  try {
+    await navigator.clipboard.writeText(text);
+    return true;
+  } catch {
+    return copyByCommand(text);
+  }
+}
+
+/**
+ * Pages over plain HTTP have no `navigator.clipboard`.
+ * @param {string} text
+ */
+function copyByCommand(text) {
+  const focused = document.activeElement;
+  const field = Object.assign(document.createElement("textarea"), { value: text, readOnly: true, className: "unseen" });
+  document.body.append(field);
+  field.select();
+  const isCopied = document.execCommand("copy");
+  field.remove();
+  if (focused instanceof HTMLElement) focused.focus();
+  return isCopied;
+}
+
+// ---- Files with a recording ----
+
+const MAX_FILE_MIB = 256;
+// A recording of the page ends with the line that crosses its limit.
+const MAX_FILE_BYTES = (MAX_FILE_MIB + 1) * 2 ** 20;
+
+/**
+ * Reads a file, which may be compressed with gzip. Throws as soon as it has more than the limit.
+ * @param {Blob} file
+ */
+async function readRecording(file) {
+  const tooLong = new Error(`it has more than ${MAX_FILE_MIB} MiB: play it with \`rumormill replay\``);
+  if (file.size > MAX_FILE_BYTES) throw tooLong;
+  const magic = new Uint8Array(await file.slice(0, 2).arrayBuffer());
+  if (magic[0] !== 0x1f || magic[1] !== 0x8b) return file.arrayBuffer();
+  let size = 0;
+  const limit = new TransformStream({
+    transform(chunk, output) {
+      size += chunk.length;
+      if (size > MAX_FILE_BYTES) throw tooLong;
+      output.enqueue(chunk);
+    },
+  });
+  try {
+    return await new Response(file.stream().pipeThrough(new DecompressionStream("gzip")).pipeThrough(limit)).arrayBuffer();
+  } catch {
+    // A response does not pass on why its stream failed.
+    throw size > MAX_FILE_BYTES ? tooLong : new Error("its compressed data is damaged");
+  }
+}
+
+/**
+ * The first line of a recording. It is empty if it is not JSON in UTF-8.
+ * @param {ArrayBuffer} recording
+ * @returns {{preset?: string, seed?: number, engine?: string}}
+ */
+function recordingHeader(recording) {
+  const bytes = new Uint8Array(recording);
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes.subarray(0, Math.max(0, bytes.indexOf(10))))) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+// ---- A lesson: its question, the prediction, the answer, and what to try next ----
+
+/** @typedef {Record<"title" | "introduction" | "question" | "hint" | "answer" | "next", string>} Lesson */
+
+class LessonPanel {
+  /** The lesson that is shown; 0 for none. */
+  number = 0;
+
+  /** @param {(changes: string[]) => void} tryChanges */
+  constructor(tryChanges) {
+    element("predict").onsubmit = (event) => {
+      event.preventDefault();
+      const prediction = inputField("prediction").value.trim();
+      setText("predicted", prediction && `You predicted: ${prediction}`);
+      this.reveal(true);
+      element("solution").scrollIntoView({ block: "nearest" });
+    };
+    element("try").onsubmit = (event) => {
+      event.preventDefault();
+      const settings = inputField("setting").value.replaceAll("--set ", "").trim();
+      tryChanges(settings.split(/\s+(?=[\w.]+=)/).filter(Boolean));
+    };
+  }
+
+  /**
+   * Another run of the same lesson keeps the prediction and the answer.
+   * @param {Lesson[]} lessons
+   * @param {number} number
+   * @param {string[]} changes What the user tries.
+   */
+  show(lessons, number, changes) {
+    element("lesson").hidden = !number;
+    const isNew = number !== this.number;
+    this.number = number;
+    if (!number || !isNew) return;
+    const lesson = lessons[number - 1];
+    setText("lesson-title", `Lesson ${number}: ${lesson.title}`);
+    for (const part of /** @type {const} */ (["introduction", "question", "hint", "answer", "next"])) {
+      element(`lesson-${part}`).replaceChildren(...prose(lesson[part]));
+    }
+    inputField("prediction").value = "";
+    inputField("setting").value = changes.join(" ") || (/`(?:--set )?([\w.]+=[^`]+)`/.exec(lesson.next)?.[1] ?? "");
+    setText("predicted", "");
+    element("following").hidden = number === lessons.length;
+    element("following").setAttribute("href", `#lesson-${number + 1}`);
+    this.reveal(changes.length > 0);
+    element("side").scrollTop = 0;
+  }
+
+  /** @param {boolean} isAnswered */
+  reveal(isAnswered) {
+    element("predict").hidden = isAnswered;
+    element("solution").hidden = !isAnswered;
+  }
+}
+
+/**
+ * Paragraphs keep their breaks, lines do not. What is between backticks becomes code.
+ * @param {string} text
+ */
+function prose(text) {
+  const parts = text.trim().replace(/(?<!\n)\n(?!\n)/g, " ").split("`");
+  return parts.map((part, index) => (index % 2 ? Object.assign(document.createElement("code"), { textContent: part }) : part));
+}
+
+// ---- The story's note, play and pause, the speed and the time ----
+
+/** The length of the slider, in seconds, for a preset without a duration. */
+const USUAL_DURATION = 180;
+
+/**
+ * A moment as links and the dashboard write it: 1:10.
+ * @param {number} seconds
+ */
+function formatMoment(seconds) {
+  return `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
+}
+
+/**
+ * The seconds that a preset lasts.
+ * @param {string} text
+ * @param {string[]} changes
+ */
+function presetDuration(text, changes) {
+  const duration = [...[text, ...changes].join("\n").matchAll(/^duration *=(.*)/gm)].at(-1)?.[1] ?? "";
+  const units = /** @type {Record<string, number>} */ ({ h: 3600, m: 60, s: 1 });
+  const parts = [...duration.matchAll(/([\d.]+) *(h|m(?!s)|s)/g)];
+  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * units[unit], 0) || USUAL_DURATION;
+}
+
+class Player {
+  duration = USUAL_DURATION;
+  /** The user holds the slider, or the run has not arrived where it was released. */
+  isHeld = false;
+
+  /** @param {(seconds: number) => void} seek */
+  constructor(seek) {
+    const slider = inputField("time");
+    slider.oninput = () => {
+      this.isHeld = true;
+      setText("moment", formatMoment(slider.valueAsNumber));
+    };
+    slider.onchange = () => seek(slider.valueAsNumber);
+    // There is no change if it is released where it was.
+    slider.onpointerup = slider.onblur = () => { this.isHeld = false; };
+  }
+
+  /**
+   * A run has begun. Only a simulation reports its status, so the button of a replay names both of its effects.
+   * @param {number} duration
+   * @param {boolean} isSameStory The note keeps its place, so that the dashboard does not jump.
+   */
+  reset(duration, isSameStory) {
+    this.duration = duration;
+    this.isHeld = false;
+    if (!isSameStory) element("story").hidden = true;
+    element("continue").hidden = true;
+    element("step").hidden = false;
+    element("play").dataset.state = "";
+    setText("play", "Play or pause");
+    setText("pace", "Speed");
+    setText("note", "");
+  }
+
+  /** @param {object} status */
+  show({ seconds, isPaused, speed, note, waitsForReader }) {
+    element("play").dataset.state = isPaused ? "paused" : "playing";
+    setText("play", isPaused ? "Play" : "Pause");
+    element("step").hidden = !isPaused;
+    setText("pace", speed);
+    if (note) element("story").hidden = false;
+    setText("note", note);
+    element("continue").hidden = !waitsForReader;
+    if (this.isHeld) return;
+    const slider = inputField("time");
+    slider.max = String(Math.ceil(Math.max(this.duration, seconds)));
+    slider.value = String(Math.floor(seconds));
+    slider.setAttribute("aria-valuetext", formatMoment(seconds));
+    setText("moment", formatMoment(seconds));
+  }
+}
+
+// ---- The state of the page ----
+
 const fields = { seed: element("seed"), speed: element("speed"), at: element("at") };
 const screen = new Screen(element("screen"));
+const lessonPanel = new LessonPanel((changes) => rerun({ ...run, changes, at: "" }));
+const player = new Player(seek);
 const FIRST = "partition-heal";
+const phone = matchMedia("(max-width: 700px)");
 
 let program;
 let worker;
@@ -12,20 +306,31 @@ let worker;
 let preparing;
 let presets = [];
 let lessons = [];
-// What the present run consists of: name, text, changes, seed, speed and moment.
+// The run that was asked for last, and the one on the dashboard, as in a link. They differ if the former has a mistake.
 let run = {};
+let running = {};
+// The text in the editor before the user changed it.
+let unedited = "";
 
 // ---- Runs ----
 
 function start(message, transfer = []) {
   preparing?.terminate();
   const next = new Worker("worker.js", { type: "module" });
+  const asked = run;
   preparing = next;
   document.body.dataset.state = message.run ? "preparing" : "";
+  if (message.run) showPage("run");
   show("problem", "");
   next.onmessage = ({ data }) => {
-    if (data.started) replaceWorker(next, message.run);
-    if (data.problem && next === preparing) document.body.dataset.state = "";
+    if (next !== preparing && next !== worker) return;
+    if (data.started) replaceWorker(next, message, asked);
+    if (data.problem && next === preparing) {
+      document.body.dataset.state = "";
+      // A preset with a mistake can be mended in the editor.
+      if (!worker && message.run === "simulate") openPanel(true);
+      else if (!worker) showPage("welcome");
+    }
     for (const [name, value] of Object.entries(data)) handlers[name]?.(value, data);
   };
   next.onerror = (event) => show("problem", `the program cannot run here: ${event.message ?? "its files are missing"}`);
@@ -33,24 +338,88 @@ function start(message, transfer = []) {
 }
 
 // The present run is shown until the next one has begun, also if that has a mistake.
-function replaceWorker(next, kind) {
+function replaceWorker(next, message, asked) {
   worker?.terminate();
-  document.body.dataset.run = kind;
-  [worker, preparing] = [next, undefined];
+  const simulates = message.run === "simulate";
+  document.body.dataset.run = message.run;
+  player.reset(simulates ? presetDuration(message.text, message.changes) : 0, simulates && asked.name === running.name);
+  [worker, preparing, running] = [next, undefined, asked];
+  element("link").hidden = message.run === "replay" && !asked.origin;
+  if (!simulates) openPanel(false);
   show("result", "");
   setRecording(false);
   resize();
+  // The whole dashboard has no room for the network there.
+  if (simulates && phone.matches) press("t");
+}
+
+// Ends the run, for a page without a dashboard.
+function leave(page) {
+  for (const each of [worker, preparing]) each?.terminate();
+  [worker, preparing, run, running] = [undefined, undefined, {}, {}];
+  Object.assign(document.body.dataset, { run: "", state: "" });
+  element("presets").value = "";
+  for (const id of ["problem", "result", "text"]) show(id, "");
+  lessonPanel.show(lessons, 0, []);
+  player.reset(0, false);
+  openPanel(false);
+  showPage(page);
+}
+
+function showPage(page) {
+  document.body.dataset.page = page;
+  element("class").hidden = page !== "class";
+}
+
+// The number of the lesson with this name, or 0.
+function lessonNumber(name) {
+  const number = Number(/^lesson-(\d+)$/.exec(name)?.[1]);
+  return lessons[number - 1] ? number : 0;
+}
+
+// What the engine needs for a run.
+function settings({ name, text, changes, seed, speed, at }) {
+  const lesson = lessons[lessonNumber(name) - 1];
+  const preset = lesson?.preset ?? name;
+  return {
+    name: preset,
+    text: text ?? presets.find((known) => known.name === preset)?.text ?? "",
+    changes: lesson && text === undefined ? [...lesson.changes, ...changes] : changes,
+    seed: seed || (text === undefined && lesson?.seed) || "",
+    speed: speed || lesson?.speed || "",
+    at: at ?? "",
+  };
 }
 
 function simulate(next) {
-  run = { changes: [], seed: "", speed: "", at: "", ...next };
-  const preset = presets.find(({ name }) => name === run.name);
-  run.text ??= preset?.text ?? "";
-  element("preset").value = run.text;
-  for (const [name, field] of Object.entries(fields)) field.value = run[name];
-  element("presets").value = run.lesson ? `lesson ${run.lesson}` : run.name;
-  showLesson(run.lesson);
-  start({ run: "simulate", ...run });
+  run = { changes: [], ...next };
+  const number = lessonNumber(run.name);
+  element("presets").value = number ? `lesson-${number}` : run.name;
+  lessonPanel.show(lessons, number, run.changes);
+  fillEditor();
+  start({ run: "simulate", ...settings(run) });
+}
+
+function rerun(next) {
+  simulate(next);
+  history.replaceState(null, "", formatLink(run));
+}
+
+// The present status of the simulation. If it has manual faults, `text` is a preset that repeats them.
+function describe() {
+  const { port1, port2 } = new MessageChannel();
+  worker.postMessage({ describe: port2 }, [port2]);
+  return new Promise((resolve) => { port1.onmessage = ({ data }) => resolve(data); });
+}
+
+// The run on the dashboard up to a moment.
+const runUntil = (seconds, text) => ({ ...running, ...(text && { text, changes: [] }), at: formatMoment(seconds) });
+
+// A run always has the same history, so it starts again and hurries to the moment.
+async function seek(seconds) {
+  const { text, speed } = await describe();
+  // On its way to a moment, a run has the highest speed.
+  rerun({ ...runUntil(seconds, text), ...(speed !== "max" && { speed }) });
 }
 
 const handlers = {
@@ -63,66 +432,85 @@ const handlers = {
   cells: (cells, data) => screen.draw(cells, data),
   text: (text) => show("text", text),
   news: (news) => news && show("news", news),
+  status: (status) => {
+    player.show(status);
+    element("undo").hidden = !status.hasFaults;
+  },
   started: () => {
     document.body.dataset.state = "running";
-    if (element("panel").hidden) element("screen").focus();
+    if (!document.activeElement.matches("#panel *, #time:focus-visible")) element("screen").focus();
   },
   problem: (problem) => show("problem", problem),
   result: ({ trace_hash, elapsed, failed }) => {
     const verdict = failed ? "An expectation is missed" : "All expectations are met";
     show("result", `${verdict} after ${elapsed}. Trace hash ${trace_hash}`);
   },
-  copied: (text) => navigator.clipboard?.writeText(text).catch(() => show("problem", "the browser does not allow to copy")),
-  preset: (text) => save(text, `${run.name}-manual.toml`, "application/toml"),
+  copied: async (text) => (await copyText(text)) || offer(text),
+  preset: (text) => save(text, `${running.name}-manual.toml`, "application/toml"),
   recording: (began) => setRecording(began),
-  recorded: (bytes) => save(bytes, `${run.name ?? "run"}.jsonl`, "application/jsonl"),
+  recorded: (bytes) => save(bytes, `${running.name}.jsonl`, "application/jsonl"),
   left: () => element("presets").focus(),
 };
 
-// ---- Links: #partition-heal&seed=7&at=1:10 ----
+// ---- The address ----
 
 function open() {
-  const [name, ...pairs] = location.hash.slice(1).split("&").map((part) => decodeURIComponent(part));
-  const port = /^join=(\d+)$/.exec(name)?.[1];
-  element("class").hidden = !port;
-  if (port) return element("name").focus();
-  const next = { changes: [] };
-  for (const pair of pairs) {
-    const [key, value] = [pair.slice(0, pair.indexOf("=")), pair.slice(pair.indexOf("=") + 1)];
-    if (key === "set") next.changes.push(value);
-    else if (["seed", "speed", "at", "text"].includes(key)) next[key] = value;
-  }
-  const lesson = /^lesson-(\d+)$/.exec(name)?.[1];
-  if (lesson && lessons[lesson - 1]) return openLesson(Number(lesson));
-  const known = presets.some((preset) => preset.name === name);
-  simulate({ ...next, name: known || next.text ? name : FIRST });
-  if (name && !known && !next.text) show("problem", `there is no preset named ${name}: this is ${FIRST}`);
+  const { run: linked, mistakes } = parseLink(location.hash.slice(1));
+  const { name } = linked;
+  const refuse = (mistake) => {
+    leave("welcome");
+    mistakes.unshift(mistake);
+  };
+  if (location.hash.length <= 1) leave("welcome");
+  else if (/^join(=|$)/.test(name)) {
+    const port = Number(/^join=(\d+)$/.exec(name)?.[1]);
+    if (port >= 1 && port <= 65535) askName(port);
+    else refuse(`"${name}" in the link names no port: write it as join=8080`);
+  } else if (!name || linked.text || lessonNumber(name) || presets.some((preset) => preset.name === name)) {
+    simulate({ ...linked, name: name || FIRST });
+  } else if (name.startsWith("lesson")) refuse(`there is no ${name}: the lessons are lesson-1 to lesson-${lessons.length}`);
+  else refuse(`there is no preset named ${name}: choose one from the list`);
+  if (mistakes.length > 0) show("problem", mistakes.join("\n"));
 }
 
-function link() {
-  if (run.lesson) return `#lesson-${run.lesson}`;
-  const original = presets.find(({ name }) => name === run.name)?.text;
-  const pairs = ["seed", "speed", "at"].filter((key) => run[key]).map((key) => [key, run[key]]);
-  if (run.text !== original) pairs.push(["text", run.text]);
-  pairs.push(...run.changes.map((change) => ["set", change]));
-  return "#" + [run.name, ...pairs.map((pair) => pair.join("="))].map((part) => encodeURIComponent(part).replaceAll("%3D", "=").replaceAll("%3A", ":")).join("&");
+// The part after # that leads others to what the dashboard shows.
+async function link() {
+  if (running.port) return `#join=${running.port}`;
+  if (running.origin) return formatLink(running.origin);
+  const { seconds, text } = await describe();
+  // The moment must not be before the latest manual fault.
+  return formatLink(runUntil(text ? Math.ceil(seconds) : seconds, text));
 }
 
-function follow() {
-  history.replaceState(null, "", link());
+// For a browser that does not allow to copy.
+function offer(text) {
+  element("uncopied").value = text;
+  element("by-hand").showModal();
+  element("uncopied").select();
 }
 
 // ---- A node of a class: #join=8080 ----
 
+function askName(port) {
+  leave("class");
+  run = { port };
+  element("name").value = sessionStorage.getItem("name") ?? "";
+  element("name").focus();
+}
+
 element("class").onsubmit = (event) => {
   event.preventDefault();
-  const port = location.hash.slice("#join=".length);
   const name = element("name").value;
-  element("class").hidden = true;
-  run = { name: name || "node" };
-  element("presets").value = "";
-  showLesson();
-  start({ run: "join", address: `${location.hostname}:${port}`, name, key: secretKey() });
+  sessionStorage.setItem("name", name);
+  run = { name: name || "node", port: run.port };
+  start({ run: "join", address: `${location.hostname}:${run.port}`, name, key: secretKey() });
+};
+
+element("pay").onsubmit = (event) => {
+  event.preventDefault();
+  send({ command: `pay ${element("payee").value.trim()} ${element("amount").value.trim().replace(",", ".")}` });
+  // A second tap does not pay twice.
+  element("amount").value = "";
 };
 
 // Remains when the page is loaded again, and with it the node's coins. Each tab has its own.
@@ -142,63 +530,65 @@ function fillList() {
     list.append(...options.map(([value, text]) => new Option(text, value)));
     return list;
   };
-  // Shown instead of a preset in a class.
-  const member = new Option("a node of a class", "");
+  // Shown while no preset runs.
+  const member = new Option("Choose a preset or a lesson", "");
   member.hidden = true;
   element("presets").append(
     member,
     group("Presets", presets.map(({ name, title }) => [name, `${name}: ${title}`])),
-    group("Lessons", lessons.map(({ title }, index) => [`lesson ${index + 1}`, `Lesson ${index + 1}: ${title}`])),
+    group("Lessons", lessons.map(({ title }, index) => [`lesson-${index + 1}`, `Lesson ${index + 1}: ${title}`])),
   );
 }
 
-function openLesson(number) {
-  const { preset, changes, seed, speed } = lessons[number - 1];
-  openPanel(true);
-  simulate({ lesson: number, name: preset, changes, seed: seed ?? "", speed });
-}
-
-function showLesson(number) {
-  element("lesson").hidden = !number;
-  element("editor").open = !number;
-  if (!number) return;
-  const lesson = lessons[number - 1];
-  element("lesson-title").textContent = `Lesson ${number}: ${lesson.title}`;
-  for (const part of ["introduction", "question", "hint", "answer", "next"]) {
-    // Paragraphs keep their breaks, lines do not.
-    element(`lesson-${part}`).textContent = lesson[part].trim().split("\n\n").map((text) => text.replaceAll("\n", " ")).join("\n\n");
-  }
-  element("lesson").querySelector("details").open = false;
+// Changes would override what the user edits, so the editor gets a text that already has them.
+function fillEditor() {
+  const asked = run;
+  const { text, changes } = settings(run);
+  const editor = element("preset");
+  editor.value = text;
+  unedited = editor.value;
+  for (const [name, field] of Object.entries(fields)) field.value = run[name] ?? "";
+  editor.readOnly = changes.length > 0 && !element("panel").hidden;
+  if (!editor.readOnly) return;
+  const helper = new Worker("worker.js", { type: "module" });
+  helper.onmessage = ({ data }) => {
+    helper.terminate();
+    if (asked !== run) return;
+    editor.value = data.whole ?? text;
+    unedited = editor.value;
+    editor.readOnly = false;
+  };
+  helper.postMessage({ module: program, expand: { ...settings(run), speed: "", at: "", theme: "" } });
 }
 
 function openPanel(isOpen) {
+  const opens = isOpen && element("panel").hidden;
   element("panel").hidden = !isOpen;
+  if (opens) {
+    fillEditor();
+    element("panel").scrollIntoView({ block: "nearest" });
+  }
   element("change").setAttribute("aria-expanded", isOpen);
   resize();
 }
 
 // ---- Controls ----
 
-element("presets").onchange = ({ target }) => {
-  const lesson = /^lesson (\d+)$/.exec(target.value)?.[1];
-  if (lesson) openLesson(Number(lesson));
-  else simulate({ name: target.value });
-  follow();
-};
+element("presets").onchange = ({ target }) => rerun({ name: target.value });
 element("change").onclick = () => openPanel(element("panel").hidden);
 element("panel").onsubmit = (event) => {
   event.preventDefault();
-  const { lesson, name, changes } = run;
   const text = element("preset").value;
-  simulate({ lesson, name: name ?? "preset", changes, text, seed: fields.seed.value.trim(), speed: fields.speed.value.trim(), at: fields.at.value.trim() });
-  follow();
+  const edited = text !== unedited && { text, changes: [] };
+  rerun({ ...run, ...edited, seed: fields.seed.value.trim(), speed: fields.speed.value.trim(), at: fields.at.value.trim() });
 };
 element("link").onclick = async ({ target }) => {
-  follow();
-  const copied = await navigator.clipboard?.writeText(location.href).then(() => true, () => false);
-  target.textContent = copied ? "Copied" : "Copy the address";
+  const address = new URL(await link(), location.href).href;
+  if (!(await copyText(address))) return offer(address);
+  target.textContent = running.origin ? "Copied its preset and seed" : "Copied";
   setTimeout(() => { target.textContent = "Copy link"; }, 2000);
 };
+element("close").onclick = () => element("by-hand").close();
 element("record").onclick = ({ target }) => {
   const begins = target.getAttribute("aria-pressed") !== "true";
   worker.postMessage({ record: begins });
@@ -213,16 +603,17 @@ addEventListener("drop", (event) => {
   event.preventDefault();
   if (event.dataTransfer.files[0]) replay(event.dataTransfer.files[0]);
 });
-addEventListener("hashchange", open);
+addEventListener("hashchange", () => presets.length > 0 && open());
 
 async function replay(file) {
-  const header = new Uint8Array(await file.slice(0, 2).arrayBuffer());
-  const isCompressed = header[0] === 0x1f && header[1] === 0x8b;
-  const stream = isCompressed ? file.stream().pipeThrough(new DecompressionStream("gzip")) : file.stream();
   try {
-    const recording = await new Response(stream).arrayBuffer();
-    run = { name: file.name.replace(/\.jsonl.*$/, "") };
-    showLesson();
+    const recording = await readRecording(file);
+    // A link cannot contain the file, but it can name what was simulated.
+    const { preset, seed, engine } = recordingHeader(recording);
+    const isKnown = engine === "simulation" && Number.isSafeInteger(seed) && presets.some(({ name }) => name === preset);
+    run = { name: file.name.replace(/\.jsonl.*$/, ""), origin: isKnown && { name: preset, seed: String(seed), changes: [] } };
+    element("presets").value = "";
+    lessonPanel.show(lessons, 0, []);
     start({ run: "replay", recording }, [recording]);
   } catch (error) {
     show("problem", `cannot read ${file.name}: ${error.message}`);
@@ -240,34 +631,24 @@ function save(content, name, type) {
 function setRecording(isOn) {
   element("record").setAttribute("aria-pressed", isOn);
   element("record").textContent = isOn ? "Save recording" : "Record";
+  // A seek starts another run.
+  element("time").disabled = isOn;
 }
 
 // ---- The dashboard ----
 
-const KEYS = [
-  ["P", "Pause"], [".", "Step"], ["-", "Slower"], ["+", "Faster"], ["ArrowUp", "↑", "Up"], ["ArrowDown", "↓", "Down"],
-  ["ArrowLeft", "←", "Left"], ["ArrowRight", "→", "Right"], ["Enter", "Enter"], ["Escape", "Back"], ["Tab", "Next view"],
-  ["t", "Topology"], ["p", "Partition"], ["x", "Kill"], ["r", "Restart"], ["c", "Cut"], ["l", "Latency"], ["u", "Undo"], [":", "Command"], ["?", "Help"],
-];
-// A node in a class has the others.
-const SIMULATION_KEYS = "P.-+txprclu";
-element("keys").append(...KEYS.map(([key, text, label = text]) => {
-  const button = document.createElement("button");
-  button.textContent = text;
-  button.title = `${label} (${key})`;
-  button.setAttribute("aria-label", label);
-  button.className = SIMULATION_KEYS.includes(key) ? "simulation" : "";
-  button.onclick = () => (key === ":" ? command() : send({ key: [key] }));
-  return button;
-}));
-
 const send = (message) => worker?.postMessage(message);
+const press = (key) => send({ key: [key] });
 
-// Phones show a keyboard only for a text field.
-function command() {
-  const text = prompt("Command, such as: kill n3 10s, or: pay alice 5");
-  if (text) [{ key: [":"] }, { paste: text }, { key: ["Enter"] }].forEach(send);
+for (const button of document.querySelectorAll("[data-keys]")) {
+  button.onclick = () => button.dataset.keys.split(" ").forEach(press);
 }
+element("more").onclick = ({ target }) => {
+  element("keys").hidden = !element("keys").hidden;
+  target.setAttribute("aria-expanded", !element("keys").hidden);
+};
+// Phones show a keyboard only for a text field.
+element("command").onclick = () => send({ command: prompt("Command, such as: kill n3 10s, or: pay alice 5") });
 
 const canvas = element("screen");
 canvas.onkeydown = (event) => {
@@ -277,6 +658,11 @@ canvas.onkeydown = (event) => {
   if (event.key === "F6") return element("presets").focus();
   send({ key: [event.key === "Tab" && event.shiftKey ? "BackTab" : event.key] });
 };
+// The keys go on working after a click. Who presses a button with the keyboard keeps the focus there.
+addEventListener("click", ({ detail, target }) => {
+  const isTyping = target.closest("input:not([type=range]), textarea, select, label") || element("by-hand").open;
+  if (detail > 0 && worker && !isTyping && getSelection().type !== "Range") canvas.focus({ preventScroll: true });
+});
 canvas.onclick = (event) => send({ click: screen.cellAt(event) });
 canvas.addEventListener("wheel", (event) => {
   event.preventDefault();
@@ -297,16 +683,19 @@ function resize() {
 new ResizeObserver(resize).observe(canvas.parentElement);
 
 function show(id, text) {
-  // Screen readers lose their place in a text that is replaced.
-  if (element(id).textContent !== text) element(id).textContent = text;
+  setText(id, text);
   if (id === "problem") element(id).hidden = !text;
 }
 
 // ---- Start ----
 
+// The first screen does not wait for the program.
+showPage(location.hash.length > 1 ? "run" : "welcome");
+document.body.dataset.state = "preparing";
 try {
   program = await WebAssembly.compileStreaming(fetch("rumormill_bg.wasm"));
   start({ catalog: true });
 } catch (error) {
+  document.body.dataset.state = "";
   show("problem", `the program cannot be loaded: ${error.message}`);
 }

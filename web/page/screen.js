@@ -2,7 +2,7 @@
 
 const FAMILY = 'ui-monospace, Menlo, Consolas, "DejaVu Sans Mono", monospace';
 const COLUMNS = 80;
-const [SMALLEST, LARGEST] = [9, 15];
+const [SMALLEST, LARGEST] = [12, 15];
 
 // The sixteen colors of a terminal, after the color of the text.
 const PALETTES = {
