@@ -65,8 +65,11 @@ press("Enter")
 wait(lambda: "#2 kill n0" in text("text"), "keys do not kill a node")
 picture("fault")
 
+# The button says it only for a moment.
+run("const link = document.getElementById('link');"
+    "new MutationObserver(() => { window.said ??= link.textContent; }).observe(link, {childList: true})")
 link = browser.copy_link()
-wait(lambda: text("link") == "Copied", "the page does not say that it has copied")
+wait(lambda: run("return window.said") == "Copied", "the page does not say that it has copied")
 browser.open(link)
 wait(lambda: text("play") == "Play" and text("moment") == "0:45", "a copied link does not have the moment")
 wait(lambda: "n0 down" in text("text"), "a copied link does not have the manual fault")
@@ -141,8 +144,9 @@ wait(lambda: "SPLIT" in text("text"), "the setting to try has no effect")
 
 # The lesson replaces the timeline of its preset.
 point("change")
-wait(lambda: run("const editor = document.getElementById('preset'); return !editor.readOnly && editor.value.includes('At 0:30')"),
-     "the editor does not have the lesson's preset")
+edited = lambda: run("return document.getElementById('preset').value")
+wait(lambda: 'for = "1m 40s"' in edited() or 'for = "100s"' in edited(), "the editor does not have the lesson's changes")
+check("kill" not in edited() and "manual" not in edited(), "the editor has more than the lesson's preset")
 run("const editor = document.getElementById('preset'); editor.value = editor.value.replace('At 0:30', 'Edited:');"
     "document.getElementById('at').value = '0:28'")
 point("apply")

@@ -57,6 +57,8 @@ for field, value in [("payee", payee), ("amount", "1")]:
     browser.devtools("Input.insertText", text=value)
 browser.point("send", "touch")
 browser.wait(lambda: payee in {event["node"] for event in events("transaction-accepted")}, "the payment does not arrive")
+browser.wait(lambda: "? help" in browser.text("text") and max(map(len, browser.text("text").splitlines())) < 70,
+             "on a phone, the dashboard has no room for the results of commands")
 if pictures:
     browser.picture(f"{pictures}/class.png")
 

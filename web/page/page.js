@@ -1,297 +1,11 @@
 // The controls of the page. The run itself and its dashboard are in a worker.
+import { copyText } from "./clipboard.js";
+import { element, setText } from "./elements.js";
+import { LessonPanel } from "./lesson.js";
+import { formatLink, parseLink } from "./links.js";
+import { Player, formatMoment, presetDuration } from "./player.js";
+import { readRecording, recordingHeader } from "./recording_file.js";
 import { Screen } from "./screen.js";
-
-// ---- The elements of the page ----
-
-/** @param {string} id */
-const element = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
-
-/** @param {string} id */
-const inputField = (id) => /** @type {HTMLInputElement} */ (element(id));
-
-/**
- * Screen readers lose their place in a text that is replaced, so an equal one stays.
- * @param {string} id
- * @param {string} text
- */
-function setText(id, text) {
-  if (element(id).textContent !== text) element(id).textContent = text;
-}
-
-// ---- Links: #partition-heal&seed=7&at=1:10 ----
-
-/**
- * What a link says about a simulation.
- * @typedef {object} Run
- * @property {string} name A preset, or a lesson such as `lesson-6`.
- * @property {string[]} changes Each is KEY=VALUE.
- * @property {string} [text] A whole preset. It replaces the named one, and the changes that a lesson makes.
- * @property {string} [seed]
- * @property {string} [speed]
- * @property {string} [at]
- */
-
-const LINK_PARTS = /** @type {const} */ (["seed", "speed", "at", "text"]);
-
-/**
- * Reads the part of an address after #. What cannot be read is left out, and described in `mistakes`.
- * @param {string} fragment
- * @returns {{run: Run, mistakes: string[]}}
- */
-function parseLink(fragment) {
-  const [name, ...pairs] = fragment.split("&").map(decodePart);
-  /** @type {Run} */
-  const run = { name, changes: [] };
-  const mistakes = [];
-  for (const pair of pairs.filter(Boolean)) {
-    const [, key, value] = /^([^=]*)=(.*)$/s.exec(pair) ?? [];
-    const part = LINK_PARTS.find((known) => known === key);
-    if (key === "set") run.changes.push(value);
-    else if (part) run[part] = value;
-    else mistakes.push(`"${pair}" in the link is ignored: write seed=, speed=, at=, set= or text=`);
-  }
-  return { run, mistakes };
-}
-
-/**
- * A % that encodes no character was typed, as in loss=2%, and stands for itself.
- * @param {string} part
- */
-function decodePart(part) {
-  return part.replace(/(%[0-9a-f]{2})+/gi, (encoded) => {
-    try {
-      return decodeURIComponent(encoded);
-    } catch {
-      return encoded;
-    }
-  });
-}
-
-/** @param {Run} run */
-function formatLink(run) {
-  const pairs = LINK_PARTS.filter((key) => run[key]).map((key) => `${key}=${run[key]}`);
-  const parts = [run.name, ...pairs, ...run.changes.map((change) => `set=${change}`)];
-  return "#" + parts.map((part) => encodeURIComponent(part).replaceAll("%3D", "=").replaceAll("%3A", ":")).join("&");
-}
-
-// ---- The clipboard ----
-
-/**
- * Returns whether the text was copied.
- * @param {string} text
- */
-async function copyText(text) {
-  try {
-    await navigator.clipboard.writeText(text);
-    return true;
-  } catch {
-    return copyByCommand(text);
-  }
-}
-
-/**
- * Pages over plain HTTP have no `navigator.clipboard`.
- * @param {string} text
- */
-function copyByCommand(text) {
-  const focused = document.activeElement;
-  const field = Object.assign(document.createElement("textarea"), { value: text, readOnly: true, className: "unseen" });
-  document.body.append(field);
-  field.select();
-  const isCopied = document.execCommand("copy");
-  field.remove();
-  if (focused instanceof HTMLElement) focused.focus();
-  return isCopied;
-}
-
-// ---- Files with a recording ----
-
-const MAX_FILE_MIB = 256;
-// A recording of the page ends with the line that crosses its limit.
-const MAX_FILE_BYTES = (MAX_FILE_MIB + 1) * 2 ** 20;
-
-/**
- * Reads a file, which may be compressed with gzip. Throws as soon as it has more than the limit.
- * @param {Blob} file
- */
-async function readRecording(file) {
-  const tooLong = new Error(`it has more than ${MAX_FILE_MIB} MiB: play it with \`rumormill replay\``);
-  if (file.size > MAX_FILE_BYTES) throw tooLong;
-  const magic = new Uint8Array(await file.slice(0, 2).arrayBuffer());
-  if (magic[0] !== 0x1f || magic[1] !== 0x8b) return file.arrayBuffer();
-  let size = 0;
-  const limit = new TransformStream({
-    transform(chunk, output) {
-      size += chunk.length;
-      if (size > MAX_FILE_BYTES) throw tooLong;
-      output.enqueue(chunk);
-    },
-  });
-  try {
-    return await new Response(file.stream().pipeThrough(new DecompressionStream("gzip")).pipeThrough(limit)).arrayBuffer();
-  } catch {
-    // A response does not pass on why its stream failed.
-    throw size > MAX_FILE_BYTES ? tooLong : new Error("its compressed data is damaged");
-  }
-}
-
-/**
- * The first line of a recording. It is empty if it is not JSON in UTF-8.
- * @param {ArrayBuffer} recording
- * @returns {{preset?: string, seed?: number, engine?: string}}
- */
-function recordingHeader(recording) {
-  const bytes = new Uint8Array(recording);
-  try {
-    return JSON.parse(new TextDecoder().decode(bytes.subarray(0, Math.max(0, bytes.indexOf(10))))) ?? {};
-  } catch {
-    return {};
-  }
-}
-
-// ---- A lesson: its question, the prediction, the answer, and what to try next ----
-
-/** @typedef {Record<"title" | "introduction" | "question" | "hint" | "answer" | "next", string>} Lesson */
-
-class LessonPanel {
-  /** The lesson that is shown; 0 for none. */
-  number = 0;
-
-  /** @param {(changes: string[]) => void} tryChanges */
-  constructor(tryChanges) {
-    element("predict").onsubmit = (event) => {
-      event.preventDefault();
-      const prediction = inputField("prediction").value.trim();
-      setText("predicted", prediction && `You predicted: ${prediction}`);
-      this.reveal(true);
-      element("solution").scrollIntoView({ block: "nearest" });
-    };
-    element("try").onsubmit = (event) => {
-      event.preventDefault();
-      const settings = inputField("setting").value.replaceAll("--set ", "").trim();
-      tryChanges(settings.split(/\s+(?=[\w.]+=)/).filter(Boolean));
-    };
-  }
-
-  /**
-   * Another run of the same lesson keeps the prediction and the answer.
-   * @param {Lesson[]} lessons
-   * @param {number} number
-   * @param {string[]} changes What the user tries.
-   */
-  show(lessons, number, changes) {
-    element("lesson").hidden = !number;
-    const isNew = number !== this.number;
-    this.number = number;
-    if (!number || !isNew) return;
-    const lesson = lessons[number - 1];
-    setText("lesson-title", `Lesson ${number}: ${lesson.title}`);
-    for (const part of /** @type {const} */ (["introduction", "question", "hint", "answer", "next"])) {
-      element(`lesson-${part}`).replaceChildren(...prose(lesson[part]));
-    }
-    inputField("prediction").value = "";
-    inputField("setting").value = changes.join(" ") || (/`(?:--set )?([\w.]+=[^`]+)`/.exec(lesson.next)?.[1] ?? "");
-    setText("predicted", "");
-    element("following").hidden = number === lessons.length;
-    element("following").setAttribute("href", `#lesson-${number + 1}`);
-    this.reveal(changes.length > 0);
-    element("side").scrollTop = 0;
-  }
-
-  /** @param {boolean} isAnswered */
-  reveal(isAnswered) {
-    element("predict").hidden = isAnswered;
-    element("solution").hidden = !isAnswered;
-  }
-}
-
-/**
- * Paragraphs keep their breaks, lines do not. What is between backticks becomes code.
- * @param {string} text
- */
-function prose(text) {
-  const parts = text.trim().replace(/(?<!\n)\n(?!\n)/g, " ").split("`");
-  return parts.map((part, index) => (index % 2 ? Object.assign(document.createElement("code"), { textContent: part }) : part));
-}
-
-// ---- The story's note, play and pause, the speed and the time ----
-
-/** The length of the slider, in seconds, for a preset without a duration. */
-const USUAL_DURATION = 180;
-
-/**
- * A moment as links and the dashboard write it: 1:10.
- * @param {number} seconds
- */
-function formatMoment(seconds) {
-  return `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
-}
-
-/**
- * The seconds that a preset lasts.
- * @param {string} text
- * @param {string[]} changes
- */
-function presetDuration(text, changes) {
-  const duration = [...[text, ...changes].join("\n").matchAll(/^duration *=(.*)/gm)].at(-1)?.[1] ?? "";
-  const units = /** @type {Record<string, number>} */ ({ h: 3600, m: 60, s: 1 });
-  const parts = [...duration.matchAll(/([\d.]+) *(h|m(?!s)|s)/g)];
-  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * units[unit], 0) || USUAL_DURATION;
-}
-
-class Player {
-  duration = USUAL_DURATION;
-  /** The user holds the slider, or the run has not arrived where it was released. */
-  isHeld = false;
-
-  /** @param {(seconds: number) => void} seek */
-  constructor(seek) {
-    const slider = inputField("time");
-    slider.oninput = () => {
-      this.isHeld = true;
-      setText("moment", formatMoment(slider.valueAsNumber));
-    };
-    slider.onchange = () => seek(slider.valueAsNumber);
-    // There is no change if it is released where it was.
-    slider.onpointerup = slider.onblur = () => { this.isHeld = false; };
-  }
-
-  /**
-   * A run has begun. Only a simulation reports its status, so the button of a replay names both of its effects.
-   * @param {number} duration
-   * @param {boolean} isSameStory The note keeps its place, so that the dashboard does not jump.
-   */
-  reset(duration, isSameStory) {
-    this.duration = duration;
-    this.isHeld = false;
-    if (!isSameStory) element("story").hidden = true;
-    element("continue").hidden = true;
-    element("step").hidden = false;
-    element("play").dataset.state = "";
-    setText("play", "Play or pause");
-    setText("pace", "Speed");
-    setText("note", "");
-  }
-
-  /** @param {object} status */
-  show({ seconds, isPaused, speed, note, waitsForReader }) {
-    element("play").dataset.state = isPaused ? "paused" : "playing";
-    setText("play", isPaused ? "Play" : "Pause");
-    element("step").hidden = !isPaused;
-    setText("pace", speed);
-    if (note) element("story").hidden = false;
-    setText("note", note);
-    element("continue").hidden = !waitsForReader;
-    if (this.isHeld) return;
-    const slider = inputField("time");
-    slider.max = String(Math.ceil(Math.max(this.duration, seconds)));
-    slider.value = String(Math.floor(seconds));
-    slider.setAttribute("aria-valuetext", formatMoment(seconds));
-    setText("moment", formatMoment(seconds));
-  }
-}
-
-// ---- The state of the page ----
 
 const fields = { seed: element("seed"), speed: element("speed"), at: element("at") };
 const screen = new Screen(element("screen"));
@@ -330,6 +44,7 @@ function start(message, transfer = []) {
       // A preset with a mistake can be mended in the editor.
       if (!worker && message.run === "simulate") openPanel(true);
       else if (!worker) showPage("welcome");
+      else if (message.run !== "simulate") run = running;
     }
     for (const [name, value] of Object.entries(data)) handlers[name]?.(value, data);
   };
@@ -345,7 +60,11 @@ function replaceWorker(next, message, asked) {
   player.reset(simulates ? presetDuration(message.text, message.changes) : 0, simulates && asked.name === running.name);
   [worker, preparing, running] = [next, undefined, asked];
   element("link").hidden = message.run === "replay" && !asked.origin;
-  if (!simulates) openPanel(false);
+  if (!simulates) {
+    element("presets").value = "";
+    lessonPanel.show(lessons, 0, []);
+    openPanel(false);
+  }
   show("result", "");
   setRecording(false);
   resize();
@@ -612,8 +331,6 @@ async function replay(file) {
     const { preset, seed, engine } = recordingHeader(recording);
     const isKnown = engine === "simulation" && Number.isSafeInteger(seed) && presets.some(({ name }) => name === preset);
     run = { name: file.name.replace(/\.jsonl.*$/, ""), origin: isKnown && { name: preset, seed: String(seed), changes: [] } };
-    element("presets").value = "";
-    lessonPanel.show(lessons, 0, []);
     start({ run: "replay", recording }, [recording]);
   } catch (error) {
     show("problem", `cannot read ${file.name}: ${error.message}`);

@@ -2,7 +2,9 @@
 
 const FAMILY = 'ui-monospace, Menlo, Consolas, "DejaVu Sans Mono", monospace';
 const COLUMNS = 80;
-const [SMALLEST, LARGEST] = [12, 15];
+// With fewer, the dashboard leaves out its tabs and the results of commands.
+const FEWEST_COLUMNS = 60;
+const [SMALLEST, READABLE, LARGEST] = [9, 12, 15];
 
 // The sixteen colors of a terminal, after the color of the text.
 const PALETTES = {
@@ -25,11 +27,13 @@ export class Screen {
   // Fits the canvas into its place. Returns its columns and rows, and a number for cells of this size.
   fit(width, height) {
     const scale = devicePixelRatio || 1;
-    this.font = Math.max(SMALLEST, Math.min(LARGEST, width / COLUMNS / 0.602)) * scale;
+    const smallest = Math.max(SMALLEST, Math.min(READABLE, width / FEWEST_COLUMNS / 0.602));
+    this.font = Math.max(smallest, Math.min(LARGEST, width / COLUMNS / 0.602)) * scale;
     this.context.font = `${this.font}px ${FAMILY}`;
     const glyph = this.context.measureText("█");
     // Whole pixels, so that lines meet.
-    this.cell = [Math.max(1, Math.floor(glyph.width)), Math.ceil(this.font * 1.2)];
+    const widest = (Math.max(width, 320) * scale) / FEWEST_COLUMNS;
+    this.cell = [Math.max(1, Math.floor(Math.min(glyph.width, widest))), Math.ceil(this.font * 1.2)];
     this.baseline = Math.round(this.font * 0.94);
     this.columns = Math.max(1, Math.floor((width * scale) / this.cell[0]));
     this.rows = Math.max(1, Math.floor((height * scale) / this.cell[1]));

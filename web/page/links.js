@@ -1,0 +1,55 @@
+// Links: #partition-heal&seed=7&at=1:10
+
+/**
+ * What a link says about a simulation.
+ * @typedef {object} Run
+ * @property {string} name A preset, or a lesson such as `lesson-6`.
+ * @property {string[]} changes Each is KEY=VALUE.
+ * @property {string} [text] A whole preset. It replaces the named one, and the changes that a lesson makes.
+ * @property {string} [seed]
+ * @property {string} [speed]
+ * @property {string} [at]
+ */
+
+const LINK_PARTS = /** @type {const} */ (["seed", "speed", "at", "text"]);
+
+/**
+ * Reads the part of an address after #. What cannot be read is left out, and described in `mistakes`.
+ * @param {string} fragment
+ * @returns {{run: Run, mistakes: string[]}}
+ */
+export function parseLink(fragment) {
+  const [name, ...pairs] = fragment.split("&").map(decodePart);
+  /** @type {Run} */
+  const run = { name, changes: [] };
+  const mistakes = [];
+  for (const pair of pairs.filter(Boolean)) {
+    const [, key, value] = /^([^=]*)=(.*)$/s.exec(pair) ?? [];
+    const part = LINK_PARTS.find((known) => known === key);
+    if (key === "set") run.changes.push(value);
+    else if (part) run[part] = value;
+    else mistakes.push(`"${pair}" in the link is ignored: write seed=, speed=, at=, set= or text=`);
+  }
+  return { run, mistakes };
+}
+
+/**
+ * A % that encodes no character was typed, as in loss=2%, and stands for itself.
+ * @param {string} part
+ */
+function decodePart(part) {
+  return part.replace(/(%[0-9a-f]{2})+/gi, (encoded) => {
+    try {
+      return decodeURIComponent(encoded);
+    } catch {
+      return encoded;
+    }
+  });
+}
+
+/** @param {Run} run */
+export function formatLink(run) {
+  const pairs = LINK_PARTS.filter((key) => run[key]).map((key) => `${key}=${run[key]}`);
+  const parts = [run.name, ...pairs, ...run.changes.map((change) => `set=${change}`)];
+  return "#" + parts.map((part) => encodeURIComponent(part).replaceAll("%3D", "=").replaceAll("%3A", ":")).join("&");
+}
