@@ -56,7 +56,7 @@ impl FromStr for Program {
 
 #[derive(Debug, Default, clap::Args)]
 pub struct ProgramArguments {
-    /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see `rumormill protocol new`); can be repeated
+    /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see `rumormill protocol --help`); can be repeated
     #[arg(long, value_name = "COMMAND")]
     pub protocol: Vec<Program>,
 }

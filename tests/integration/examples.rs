@@ -130,6 +130,10 @@ fn preset_works(place: &str, fragment: &toml::Table) {
     });
     let [first, second] = presets;
     let preset = first.or_else(|error| second.map_err(|_| error)).unwrap_or_else(|error| panic!("{error}"));
+    // Only a protocol can meet these.
+    if preset.expectations.iter().any(|expectation| expectation.what.value_name().is_some()) {
+        return;
+    }
     let plan = Plan::new(&preset);
     let duration = if fragment.contains_key("duration") { plan.default_duration() } else { min_duration(&plan) };
     let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));

@@ -51,11 +51,17 @@ browser.call("POST", f"{browser.session}/window", {"handle": tabs[payer]})
 browser.wait(lambda: not re.search(r"balance +0\.00", browser.text("text")), "the miner has no coins")
 # On a phone, by touch.
 browser.devtools("Emulation.setDeviceMetricsOverride", width=390, height=844, deviceScaleFactor=2, mobile=True)
-for field, value in [("payee", payee), ("amount", "1")]:
-    browser.point(field, "touch")
-    browser.wait(lambda: browser.run("return document.activeElement.id") == field, f"a tap does not select {field}")
-    browser.devtools("Input.insertText", text=value)
-browser.point("send", "touch")
+# The list of a select is drawn by the system, where the driver cannot tap.
+choose = f"const list = document.getElementById('payee'); list.selectedIndex = [...list.options].findIndex(o => o.text == '{payee}');"
+browser.wait(lambda: browser.run(f"{choose} return list.selectedIndex") > 0, "the other members are not offered")
+for amount, part, expected in [("999999", "unpaid", "and need 999999.00"), ("1,5", "payments", f"You paid {payee} 1.50")]:
+    browser.point("amount", "touch")
+    browser.wait(lambda: browser.run("return document.activeElement.id") == "amount", "a tap does not select the amount")
+    browser.devtools("Input.insertText", text=amount)
+    browser.point("send", "touch")
+    browser.wait(lambda: expected in browser.text(part), f"the page does not say {expected!r}")
+if not re.fullmatch(r"[1-9]\d*\.\d\d coins", browser.text("balance")):
+    sys.exit("failed: the page does not show the balance")
 browser.wait(lambda: payee in {event["node"] for event in events("transaction-accepted")}, "the payment does not arrive")
 browser.wait(lambda: "? help" in browser.text("text") and max(map(len, browser.text("text").splitlines())) < 70,
              "on a phone, the dashboard has no room for the results of commands")
@@ -66,5 +72,7 @@ if not browser.copy_link().endswith(f"/#join={node}"):
     sys.exit("failed: the link does not lead to the class")
 browser.call("POST", f"{browser.session}/refresh", {})
 browser.wait(lambda: browser.run("return document.getElementById('name').value") == f"page{payer}", "a reload loses the name")
+browser.call("POST", f"{browser.session}/window", {"handle": tabs[(payer + 1) % count]})
+browser.wait(lambda: f"page{payer} paid you 1.50" in browser.text("payments"), "the receiver does not see who has paid")
 PYTHON
 echo "${1:-20} pages are nodes of a class: they have the same tip, and a payment reaches another page"

@@ -1,7 +1,7 @@
 // A lesson: its question, the prediction, the answer, and what to try next
 import { element, inputField, setText } from "./elements.js";
 
-/** @typedef {Record<"title" | "introduction" | "question" | "hint" | "answer" | "next", string>} Lesson */
+/** @typedef {Record<"title" | "introduction" | "question" | "hint" | "numbers" | "answer" | "next", string>} Lesson */
 
 export class LessonPanel {
   /** The lesson that is shown; 0 for none. */
@@ -39,6 +39,7 @@ export class LessonPanel {
     for (const part of /** @type {const} */ (["introduction", "question", "hint", "answer", "next"])) {
       element(`lesson-${part}`).replaceChildren(...prose(lesson[part]));
     }
+    setText("lesson-numbers", lesson.numbers);
     inputField("prediction").value = "";
     inputField("setting").value = changes.join(" ") || (/`(?:--set )?([\w.]+=[^`]+)`/.exec(lesson.next)?.[1] ?? "");
     setText("predicted", "");

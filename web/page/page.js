@@ -1,16 +1,18 @@
 // The controls of the page. The run itself and its dashboard are in a worker.
+import { AccountPanel } from "./account.js";
 import { copyText } from "./clipboard.js";
 import { element, setText } from "./elements.js";
 import { LessonPanel } from "./lesson.js";
 import { formatLink, parseLink } from "./links.js";
-import { Player, formatMoment, presetDuration } from "./player.js";
+import { Player, formatMoment } from "./player.js";
 import { readRecording, recordingHeader } from "./recording_file.js";
 import { Screen } from "./screen.js";
 
 const fields = { seed: element("seed"), speed: element("speed"), at: element("at") };
 const screen = new Screen(element("screen"));
 const lessonPanel = new LessonPanel((changes) => rerun({ ...run, changes, at: "" }));
-const player = new Player(seek);
+const player = new Player((message) => send(message));
+const accountPanel = new AccountPanel((pay) => send({ pay }));
 const FIRST = "partition-heal";
 const phone = matchMedia("(max-width: 700px)");
 
@@ -57,7 +59,7 @@ function replaceWorker(next, message, asked) {
   worker?.terminate();
   const simulates = message.run === "simulate";
   document.body.dataset.run = message.run;
-  player.reset(simulates ? presetDuration(message.text, message.changes) : 0, simulates && asked.name === running.name);
+  player.reset(simulates && asked.name === running.name);
   [worker, preparing, running] = [next, undefined, asked];
   element("link").hidden = message.run === "replay" && !asked.origin;
   if (!simulates) {
@@ -80,7 +82,7 @@ function leave(page) {
   element("presets").value = "";
   for (const id of ["problem", "result", "text"]) show(id, "");
   lessonPanel.show(lessons, 0, []);
-  player.reset(0, false);
+  player.reset(false);
   openPanel(false);
   showPage(page);
 }
@@ -135,10 +137,10 @@ function describe() {
 const runUntil = (seconds, text) => ({ ...running, ...(text && { text, changes: [] }), at: formatMoment(seconds) });
 
 // A run always has the same history, so it starts again and hurries to the moment.
-async function seek(seconds) {
+async function rewind(seconds) {
   const { text, speed } = await describe();
   // On its way to a moment, a run has the highest speed.
-  rerun({ ...runUntil(seconds, text), ...(speed !== "max" && { speed }) });
+  rerun({ ...runUntil(seconds, text), ...(speed !== null && { speed: `${speed}x` }) });
 }
 
 const handlers = {
@@ -154,7 +156,10 @@ const handlers = {
   status: (status) => {
     player.show(status);
     element("undo").hidden = !status.hasFaults;
+    if (status.account) accountPanel.show(status.account);
   },
+  rewind,
+  paid: (mistake) => accountPanel.answer(mistake),
   started: () => {
     document.body.dataset.state = "running";
     if (!document.activeElement.matches("#panel *, #time:focus-visible")) element("screen").focus();
@@ -219,17 +224,10 @@ function askName(port) {
 
 element("class").onsubmit = (event) => {
   event.preventDefault();
-  const name = element("name").value;
+  const name = element("name").value.normalize();
   sessionStorage.setItem("name", name);
   run = { name: name || "node", port: run.port };
   start({ run: "join", address: `${location.hostname}:${run.port}`, name, key: secretKey() });
-};
-
-element("pay").onsubmit = (event) => {
-  event.preventDefault();
-  send({ command: `pay ${element("payee").value.trim()} ${element("amount").value.trim().replace(",", ".")}` });
-  // A second tap does not pay twice.
-  element("amount").value = "";
 };
 
 // Remains when the page is loaded again, and with it the node's coins. Each tab has its own.
@@ -348,7 +346,7 @@ function save(content, name, type) {
 function setRecording(isOn) {
   element("record").setAttribute("aria-pressed", isOn);
   element("record").textContent = isOn ? "Save recording" : "Record";
-  // A seek starts another run.
+  // A seek to an earlier moment starts another run.
   element("time").disabled = isOn;
 }
 

@@ -1,20 +1,18 @@
 // Runs one simulation or replay. The page ends the worker to end the run.
 import start, { Playground, lessons, presets } from "./rumormill.js";
-import { Observer } from "./observer.js";
 
 // Thirty frames a second.
 const FRAME_MS = 1000 / 30;
 const TEXT_MS = 2000;
 
 let playground;
-// Only a simulation has one.
-let observer;
 // When the next frame is due.
 let due = 0;
 // Identifies the size of the canvas for which the cells are.
 let version;
 let told = 0;
 let result = "";
+let status = "";
 const channel = new MessageChannel();
 channel.port1.onmessage = turn;
 
@@ -23,8 +21,6 @@ function turn() {
   if (wait === undefined) return;
   if (socket) send();
   draw();
-  const status = observer?.poll();
-  if (status) postMessage({ status });
   // A message arrives at once; a timer would wait at least 4 ms.
   if (wait < 1) channel.port2.postMessage(0);
   else setTimeout(turn, Math.min(wait, due > performance.now() ? due - performance.now() : FRAME_MS));
@@ -45,6 +41,11 @@ function draw() {
   }
   for (const [name, value] of [["copied", playground.copied()], ["preset", playground.saved_preset()]]) {
     if (value !== undefined) postMessage({ [name]: value });
+  }
+  const present = playground.status();
+  if (present !== status) {
+    status = present;
+    postMessage({ status: JSON.parse(present) });
   }
   const latest = playground.result();
   if (latest !== result) {
@@ -127,18 +128,14 @@ function runCommand(engine, text) {
   engine.key("Enter");
 }
 
-// The preset of a run, with its changes and manual faults.
-function wholePreset(engine) {
-  runCommand(engine, "save");
-  return engine.saved_preset()?.replace(/^(title = .*), with manual faults/m, "$1");
-}
-
-// A preset with its changes. The engine saves none without a manual fault, so one is made and taken out of the text.
-function expand(settings) {
-  const engine = handlers.simulate(settings);
-  engine.key("x");
-  engine.key("Enter");
-  return wholePreset(engine)?.replace(/^\[\[timeline]]\nat = "0s"\nfault = { kill = .*\n+/m, "");
+// Returns what is wrong with the payment, or nothing.
+function pay({ account, amount }) {
+  try {
+    playground.pay(account, amount);
+    return "";
+  } catch (error) {
+    return String(error);
+  }
 }
 
 const handlers = {
@@ -152,11 +149,10 @@ onmessage = async ({ data }) => {
   if (data.module) {
     await start({ module_or_path: data.module });
     if (data.catalog) postMessage({ presets: JSON.parse(presets()), lessons: JSON.parse(lessons()) });
-    if (data.expand) attempt(() => postMessage({ whole: expand(data.expand) }));
+    if (data.expand) attempt(() => postMessage({ whole: handlers.simulate(data.expand).whole_preset() }));
     if (!data.run) return;
     playground = attempt(() => handlers[data.run](data));
     if (!playground) return;
-    if (data.run === "simulate") observer = new Observer(playground);
     resize(data.size);
     postMessage({ started: true });
     if (data.address) connect(data.address);
@@ -169,13 +165,15 @@ onmessage = async ({ data }) => {
   if (data.wheel) playground.wheel(...data.wheel);
   if (data.paste) playground.paste(data.paste);
   if (data.command) runCommand(playground, data.command);
-  if (data.record === true) postMessage({ recording: observer.beginRecording() });
-  if (data.record === false) postMessage({ recorded: observer.endRecording() });
+  if (data.togglePause) playground.toggle_pause();
+  if (data.seek !== undefined && !playground.seek(data.seek)) postMessage({ rewind: data.seek });
+  if (data.pay) postMessage({ paid: pay(data.pay) });
+  if (data.record === true) postMessage({ recording: playground.record() });
+  if (data.record === false) postMessage({ recorded: playground.recording() });
   if (data.describe) {
-    const status = observer.read();
-    data.describe.postMessage({ ...status, text: status.hasManualFaults ? wholePreset(playground) : undefined });
+    const present = JSON.parse(playground.status());
+    data.describe.postMessage({ ...present, text: present.hasManualFaults ? playground.whole_preset() : undefined });
   }
-  if (observer) observer.hadInput = true;
   due = 0;
   draw();
   if (data.key || data.command) tell(true);

@@ -129,7 +129,7 @@ impl Playground {
     fn new(source: Source, theme: &str) -> Self {
         let theme: ThemeName = theme.parse().unwrap_or_default();
         let now = Instant::now();
-        let app = App::new(Options { theme, ..Options::default() });
+        let app = App::new(Options { theme, notes: false, ..Options::default() });
         let mut playground = Self {
             source,
             app,

@@ -9,7 +9,15 @@ use serde_json::Value;
 use std::fs;
 use tempfile::TempDir;
 
-const PRESET: &str = "engine = 'simulation'\nseed = 7\nduration = '10s'\n[nodes]\ncount = 3\n";
+const PRESET: &str = "
+title = 'Test'
+about = 'Three nodes.'
+engine = 'simulation'
+seed = 7
+duration = '10s'
+nodes = { count = 3 }
+topology = { kind = 'ring' }
+";
 
 /// A directory with `test.toml`, and with `test.sh`, which answers events with the branches of a `case`.
 struct Folder(TempDir);
@@ -135,7 +143,8 @@ fn children_end_with_the_run() {
 fn preset_cannot_name_a_program() {
     let folder = Folder::new("", "*) touch started ;;");
     fs::write(folder.0.path().join("test.toml"), format!("protocol = 'sh test.sh'\n{PRESET}")).unwrap();
-    assert_eq!(folder.run("cluster test.toml --headless").0, Some(2));
+    let (code, _, errors) = folder.run("cluster test.toml --headless");
+    assert!(code == Some(2) && errors.contains("unknown key `protocol`"), "{errors}");
     assert!(!folder.0.path().join("started").exists());
 }
 

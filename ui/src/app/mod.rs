@@ -54,6 +54,7 @@ pub struct App {
     /// The panel of each view that had the focus when it was left.
     focus: [Panel; ViewId::ALL.len()],
     moments: History,
+    draws_notes: bool,
     /// The number of scenes of the story that were followed.
     scenes: usize,
     /// The user chose what is shown, so the story does not change it.
@@ -99,6 +100,7 @@ impl App {
             theme: Theme::new(options.theme),
             glyphs: Glyphs::new(options.glyphs),
             keys: options.keys,
+            draws_notes: options.notes,
             ui,
             views,
             ..Self::default()
@@ -552,7 +554,8 @@ impl App {
         let has_footer = size != Size::Tiny || self.input.is_some() || self.popup.is_some();
         let (rest, footer) = layout::bottom(rest, u16::from(has_footer));
         let (page, messages) = layout::bottom(rest, u16::from(size != Size::Tiny));
-        let page = if size == Size::Tiny { page } else { story::note(ctx, page, self.current, self.moments.age().is_some()) };
+        let has_note = self.draws_notes && size != Size::Tiny;
+        let page = if has_note { story::note(ctx, page, self.current, self.moments.age().is_some()) } else { page };
         match &mut self.help {
             Some(help) => help.draw(ctx, page, self.current),
             None => {

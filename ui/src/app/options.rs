@@ -21,6 +21,8 @@ pub struct Options {
     pub columns: BTreeMap<String, Vec<String>>,
     /// Most frames in a second.
     pub frame_rate: u32,
+    /// Draw the note of the story. A browser page shows it by itself.
+    pub notes: bool,
 }
 
 /// The names of the tables whose columns can be chosen, with the titles of these columns.
@@ -33,6 +35,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             theme: ThemeName::Default,
+            notes: true,
             glyphs: GlyphSet::Unicode,
             mouse: true,
             keys: KeyMap::default(),
