@@ -15,7 +15,7 @@ pub struct CompareArguments {
     /// Reports of runs, as `rumormill cluster --report` writes them
     #[arg(value_name = "REPORT", required = true)]
     reports: Vec<PathBuf>,
-    /// Write a page with charts of all runs
+    /// Write an HTML report with charts of all runs
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
     #[command(flatten)]

@@ -39,7 +39,7 @@ pub struct SweepArguments {
     /// File for the results, with a row for each run. If it has some already, only the others run
     #[arg(long, value_name = "FILE", default_value = "runs.csv")]
     out: PathBuf,
-    /// Write a page with curves: the mean of each figure with its 95% confidence interval
+    /// Write an HTML report with curves: the mean of each figure with its 95% confidence interval
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     #[command(flatten)]

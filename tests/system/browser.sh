@@ -33,6 +33,19 @@ for part in "A. 0 s: All is well" "B. 30 s: &lt;img" 'class="fault"' 'class="hea
 done
 ! grep -q "<img\|>attacked" "$work/report.txt" || fail "a text became a part of the page"
 
+# The report of a class, in which no block has reached anybody.
+python3 - "$work/run.json" "$work/class.json" <<'PYTHON'
+import json, sys
+report = json.load(open(sys.argv[1]))
+report["ranking"] = [{"name": "alice", "place": 1, "blocks": 1, "share": 1.0, "coins": "50.00"}]
+report["series"]["propagation"] = [[0, 0]]
+json.dump(report, open(sys.argv[2], "w"))
+PYTHON
+"$rumormill" compare "$work/class.json" --html "$work/class.html" >/dev/null
+"${browser[@]}" --dump-dom "file://$work/class.html" >"$work/report.txt" 2>/dev/null
+[[ $(grep -o "<h2>[^<]*" "$work/report.txt") == "<h2>Ranking"* ]] || fail "the report of a class does not begin with the ranking"
+! grep -q "e-[0-9]*%<" "$work/report.txt" || fail "an empty chart has an axis"
+
 # The labels in the charts of two runs whose faults begin at almost the same time.
 "$rumormill" compare "$work/run.json" "$work/later.json" --html "$work/compare.html" >/dev/null
 cat >>"$work/compare.html" <<'HTML'

@@ -80,7 +80,7 @@ check(text("link") == "Copy link", "the page claims to have copied")
 point("close")
 run("delete document.execCommand")
 
-# The page reads its status from the engine's only recording, which must not show in that of the user.
+# A recording of a part of the run.
 run("URL.createObjectURL = (blob) => { blob.text().then((text) => { window.saved = text; }); return '#'; };"
     "HTMLAnchorElement.prototype.click = () => {}")
 point("record")
@@ -106,6 +106,8 @@ wait(lambda: "more than 256 MiB" in text("problem"), "a long recording is not re
 
 open_file(f"{work}/run.jsonl")
 wait(lambda: re.search("replay|recording", text("text"), re.I), "the recording does not open")
+point("time")
+wait(lambda: text("moment") >= "0:05", "the slider does not work in a replay")
 picture("replay")
 check(browser.copy_link().endswith("#partition-heal&seed=48"), "the link of a replay does not lead to its preset")
 
@@ -134,6 +136,7 @@ wait(lambda: "At 0:30" not in text("note"), "Continue does not resume the story"
 check(not is_shown("lesson-answer"), "the answer is shown before it is asked for")
 point("reveal")
 wait(lambda: is_shown("lesson-answer"), "the answer is not shown")
+check("deepest, in blocks" in text("lesson-numbers"), "the answer has no numbers")
 picture("lesson")
 point("try-it")
 wait(lambda: run("return location.hash") == "#lesson-6&set=timeline.fault.for=100s", "the setting to try is not in the link")

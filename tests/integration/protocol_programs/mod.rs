@@ -73,7 +73,7 @@ fn values_are_judged_and_reported() {
 #[test]
 fn sweep_has_values_as_columns() {
     let folder = Folder::new("", SETS_ROUND);
-    let (code, output, errors) = folder.run("sweep test.toml --protocol 'sh test.sh' --seeds 2 --out runs.csv");
+    let (code, output, errors) = folder.run("sweep test.toml --protocol 'sh test.sh' --seeds 1..2 --out runs.csv");
     assert_eq!(code, Some(0), "{output}{errors}");
     let results = folder.read("runs.csv");
     let rows: Vec<Vec<_>> = results.lines().map(|line| line.split(',').collect()).collect();
@@ -81,7 +81,7 @@ fn sweep_has_values_as_columns() {
     assert_eq!(rows[1..].iter().map(|row| row[column].parse().unwrap()).collect::<Vec<f64>>(), [7.0, 7.0]);
 
     fs::write(folder.0.path().join("test.sh"), folder.read("test.sh").replace('7', "8")).unwrap();
-    let (code, _, errors) = folder.run("sweep test.toml --protocol 'sh test.sh' --seeds 3 --out runs.csv");
+    let (code, _, errors) = folder.run("sweep test.toml --protocol 'sh test.sh' --seeds 1..3 --out runs.csv");
     assert!(code != Some(0) && errors.contains("another protocol"), "{errors}");
     assert_eq!(folder.read("runs.csv"), results);
 }

@@ -91,14 +91,14 @@ impl Spread {
         block.hops.iter().filter_map(copy).collect()
     }
 
-    /// `block 41, 1 s shows 20 ms`
+    /// `block 41, 50 times slower`
     pub fn title(&self, clock: &Clock) -> Option<String> {
         let block = self.block.as_ref()?;
         let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
         let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;
         let slower = LENGTH.as_secs_f64() / block.took.as_secs_f64() * speed;
-        let second = format::millis(block.took.div_f64(LENGTH.as_secs_f64()));
-        let slower = if slower >= 2.0 { format!(", 1 s shows {second}") } else { String::new() };
+        let slower =
+            if slower >= 2.0 { format!(", {} times slower", format::exact(slower.round() as u64)) } else { String::new() };
         Some(format!("block{height}{slower}"))
     }
 }
@@ -180,7 +180,7 @@ mod tests {
         let mut spread = Spread::default();
         spread.advance(&snapshot("a"), Duration::ZERO);
         let clock = Clock { speed_percent: 100, ..Clock::default() };
-        assert_eq!(spread.title(&clock).unwrap(), "block 7, 1 s shows 20 ms");
+        assert_eq!(spread.title(&clock).unwrap(), "block 7, 50 times slower");
         assert_eq!(spread.title(&Clock { speed_percent: 2, ..clock }).unwrap(), "block 7");
     }
 
