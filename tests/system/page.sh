@@ -109,7 +109,7 @@ wait(lambda: re.search("replay|recording", text("text"), re.I), "the recording d
 point("time")
 wait(lambda: text("moment") >= "0:05", "the slider does not work in a replay")
 picture("replay")
-check(browser.copy_link().endswith("#partition-heal&seed=48"), "the link of a replay does not lead to its preset")
+check(re.search(r"#partition-heal&seed=48&at=(?!0:00)", browser.copy_link()), "the link of a replay lacks its preset or its moment")
 
 open_page("#ring-8&set=title=2%&sed=7")
 wait(lambda: "2%" in text("text"), "a typed % does not stand for itself")

@@ -200,8 +200,8 @@ function open() {
 // The part after # that leads others to what the dashboard shows.
 async function link() {
   if (running.port) return `#join=${running.port}`;
-  if (running.origin) return formatLink(running.origin);
   const { seconds, text } = await describe();
+  if (running.origin) return formatLink({ ...running.origin, at: formatMoment(seconds) });
   // The moment must not be before the latest manual fault.
   return formatLink(runUntil(text ? Math.ceil(seconds) : seconds, text));
 }
