@@ -20,7 +20,7 @@ fuzz_target!(|data: &[u8]| {
         }
         let _ = peer.write_all(bytes).await;
         let _ = peer.shutdown().await;
-        let Ok(mut socket) = WebSocket::accept(own).await else { return };
+        let Ok(mut socket) = WebSocket::accept(own, &[]).await else { return };
         let mut received = Vec::new();
         let _ = socket.read_to_end(&mut received).await;
         assert!(received.len() <= bytes.len(), "no frame is shorter than its content");

@@ -9,7 +9,7 @@ use rumormill_node::testing::nodes::{EventLog, Lab, PATIENT, address, config, ke
 use rumormill_node::testing::raw_peer::RawPeer;
 use rumormill_node::wire::GoodbyeReason;
 use std::net::{SocketAddr, UdpSocket};
-use std::sync::Arc;
+use std::time::Duration;
 use tokio::task::JoinSet;
 
 async fn start(lab: &Lab, number: u32, config: Config) -> (Node, EventLog) {
@@ -81,21 +81,23 @@ async fn full_node_refuses_dials() {
     let (builder, events) = lab.node(1, Config { max_inbound: 1_000, timing: PATIENT, ..Config::default() });
     let full = with_admission(Admission { full: true, ..Admission::default() });
     let node = builder.transport(Transport::Quic).behavior(full).spawn().await.unwrap();
-    // It accepts some, to name other nodes to them. On a slow machine, the rate allows more of them.
-    let mut number = 100;
-    let mut refused = 0;
-    while refused == 0 && number < 2_000 {
-        let mut dials = JoinSet::new();
-        for _ in 0..2 * REFERRALS.burst {
-            let (spec, address) = (Arc::clone(&lab.spec), address(&node));
-            number += 1;
-            dials.spawn(async move { RawPeer::new(key_seed(number), Transport::Quic, &spec).connect(address).await.is_none() });
+    // It accepts some dials, to name other nodes to them. Those over TCP use up the same rate, and cost far less.
+    let address = address(&node);
+    let mut others = JoinSet::new();
+    others.spawn(async move {
+        loop {
+            drop(tokio::net::TcpStream::connect(address).await);
+            tokio::time::sleep(Duration::from_millis(1)).await;
         }
-        refused = dials.join_all().await.into_iter().filter(|is_refused| *is_refused).count();
+    });
+    let mut accepted = 0;
+    while RawPeer::new(key_seed(100 + accepted), Transport::Quic, &lab.spec).connect(address).await.is_some() {
+        accepted += 1;
+        assert!(u64::from(accepted) < 4 * REFERRALS.burst, "no dial is refused");
     }
-    assert!(refused > 0);
+    others.shutdown().await;
     let connected = events.collect(0, |event| matches!(event, Event::Connected { .. }).then_some(())).len();
-    assert!(connected + refused <= (number - 100) as usize, "a refused dial does not reach the state machine");
+    assert!(connected <= accepted as usize, "a refused dial does not reach the state machine");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
