@@ -1,6 +1,8 @@
 //! The dashboard without a terminal: snapshots and events in, frames and commands out. It neither blocks nor reads a clock.
 
 mod announcement;
+mod controls;
+mod mouse;
 pub(crate) mod options;
 pub(crate) mod playback;
 pub(crate) mod spread;
@@ -31,8 +33,6 @@ use state::{Hit, RenderContext, UiState};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Rows that the mouse wheel scrolls by.
-const WHEEL_ROWS: usize = 3;
 /// Views remembered for going back.
 const MAX_HISTORY: usize = 16;
 /// Snapshots for which a notice is shown: six seconds at four snapshots a second, regardless of the run's speed.
@@ -172,26 +172,33 @@ impl App {
 
     /// Handles an input. Returns the command that the run has to carry out, if any.
     pub fn handle(&mut self, input: &Input) -> Option<UserCommand> {
-        match input {
-            Input::Key(key) => {
-                let command = self.handle_key(*key);
-                if command.is_some() {
-                    self.show_present();
-                }
-                if self.message.is_some() {
-                    // An earlier notice must not replace it.
-                    self.notice = 0;
-                }
-                return command;
+        let command = match *input {
+            Input::Key(key) => self.handle_key(key),
+            Input::Click { column, row } => self.click((column, row)),
+            Input::Wheel { column, row, up } => {
+                self.scroll_panel((column, row), if up { Action::Up } else { Action::Down });
+                return None;
             }
-            Input::Click { column, row } if self.popup.is_none() => self.click((*column, *row)),
-            Input::Wheel { column, row, up } if self.popup.is_none() => {
-                self.scroll_panel((*column, *row), if *up { Action::Up } else { Action::Down });
+            Input::Paste(ref text) => {
+                if self.takes_text() {
+                    text.chars().for_each(|character| self.type_char(character));
+                }
+                return None;
             }
-            Input::Paste(text) if self.takes_text() => text.chars().for_each(|character| self.type_char(character)),
-            _ => {}
+        };
+        self.finish(command)
+    }
+
+    /// Shows the effect of what the user did. Returns the command again.
+    fn finish(&mut self, command: Option<UserCommand>) -> Option<UserCommand> {
+        if command.is_some() {
+            self.show_present();
         }
-        None
+        if self.message.is_some() {
+            // An earlier notice must not replace it.
+            self.notice = 0;
+        }
+        command
     }
 
     /// Ends freezing and going back: a command has its effect on the run now.
@@ -238,28 +245,32 @@ impl App {
     }
 
     fn handle_key(&mut self, key: Key) -> Option<UserCommand> {
-        self.message = None;
-        let was_described = std::mem::take(&mut self.about) > 0;
         let character = match key.code {
             KeyCode::Char(character) if !key.control => Some(character),
             _ => None,
         };
         let action = self.keys.lookup(key, self.input_mode(), &self.ui.snapshot);
-        if action.is_none() && !self.takes_text() {
-            self.message = self.keys.unavailable(key, self.input_mode(), &self.ui.snapshot);
+        if let Some(action) = action.filter(|_| character.is_none() || !self.takes_text()) {
+            return self.act(action);
         }
-        match character {
-            Some(character) if action.is_none() || self.takes_text() => {
-                self.type_char(character);
-                None
-            }
+        self.about = 0;
+        self.message = if self.takes_text() { None } else { self.keys.unavailable(key, self.input_mode(), &self.ui.snapshot) };
+        self.type_char(character?);
+        None
+    }
+
+    /// Performs the action that the user has chosen, in place of the last message and the description.
+    fn act(&mut self, action: Action) -> Option<UserCommand> {
+        self.message = None;
+        let was_described = std::mem::take(&mut self.about) > 0;
+        match action {
             // Only closes the description.
-            _ if action == Some(Action::Back) && was_described => None,
-            _ if action == Some(Action::Describe) => {
+            Action::Back if was_described => None,
+            Action::Describe => {
                 self.about = if was_described { 0 } else { u8::MAX };
                 None
             }
-            _ => self.perform(action?),
+            _ => self.perform(action),
         }
     }
 
@@ -459,55 +470,6 @@ impl App {
         // The other views show all nodes until the user asks for one.
         self.ui.one_node = matches!(view, ViewId::Node | ViewId::Peers);
         self.views[view as usize].opened(&mut self.ui);
-    }
-
-    fn click(&mut self, position: (u16, u16)) {
-        if self.help.is_some() {
-            return;
-        }
-        self.focus_panel(position);
-        let Some(hit) = self.hit_at(position, |_| true) else { return };
-        match hit {
-            Hit::Tab(view) => {
-                self.has_own_view = true;
-                self.open(view, true);
-            }
-            Hit::Node(index) => self.ui.select_node(index),
-            Hit::Peer(connection) => self.ui.connection = Some(connection),
-            Hit::Column(column) => {
-                if let Some(table) = self.views[self.current as usize].table(&self.ui) {
-                    table.sort_by(column);
-                    self.message = table.explanation();
-                }
-            }
-            Hit::Row(row) => self.views[self.current as usize].select(&mut self.ui, row),
-            Hit::Panel(_) => {}
-        }
-    }
-
-    /// The topmost accepted hit under the mouse.
-    fn hit_at(&self, position: (u16, u16), accept: impl Fn(Hit) -> bool) -> Option<Hit> {
-        self.hits.iter().rev().find(|(area, hit)| area.contains(position.into()) && accept(*hit)).map(|(_, hit)| *hit)
-    }
-
-    /// Moves the focus to the panel under the mouse.
-    fn focus_panel(&mut self, position: (u16, u16)) {
-        if let Some(Hit::Panel(panel)) = self.hit_at(position, |hit| matches!(hit, Hit::Panel(_))).filter(|_| self.help.is_none())
-        {
-            self.ui.focus = panel;
-            self.views[self.current as usize].focused(&mut self.ui);
-        }
-    }
-
-    /// Scrolls the panel under the mouse.
-    fn scroll_panel(&mut self, position: (u16, u16), action: Action) {
-        if self.input.is_some() {
-            return;
-        }
-        self.focus_panel(position);
-        for _ in 0..WHEEL_ROWS {
-            self.perform(action);
-        }
     }
 
     pub fn draw(&mut self, area: Rect, buf: &mut Buffer) {

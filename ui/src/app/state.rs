@@ -228,6 +228,10 @@ pub(crate) enum Hit {
     Column(usize),
     /// A panel, numbered by its view.
     Panel(Panel),
+    /// Position of a field in the pop-up.
+    Field(usize),
+    /// The hint of a key, which does what the key does.
+    Action(Action),
 }
 
 /// What a page shows as the state of a node.

@@ -229,16 +229,16 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, is_
         _ => true,
     };
     let bindings: Vec<&KeyBinding> = ctx.keys.bindings().iter().filter(is_shown).filter(has_use).collect();
-    let hints = bindings.chunk_by(|a, b| a.name == b.name).map(|group| {
-        let labels: Vec<String> = group.iter().map(|binding| binding.keys[0].label(set)).collect();
-        (labels.join(set.choose("", "/")), group[0].name)
-    });
-    let hints: Vec<(String, &'static str)> = hints.collect();
-    let columns = |(labels, hint): &(String, &'static str)| width(labels) + 1 + hint.len() + 2;
+    let hints: Vec<&[&KeyBinding]> = bindings.chunk_by(|a, b| a.name == b.name).collect();
+    let (label, separator) = (|binding: &KeyBinding| binding.keys[0].label(set), set.choose("", "/"));
+    let columns = |group: &[&KeyBinding]| {
+        let labels: Vec<String> = group.iter().map(|binding| label(binding)).collect();
+        width(&labels.join(separator)) + 1 + group[0].name.len() + 2
+    };
     let mut room = usize::from(area.width).saturating_sub(1);
     let mut fits = vec![false; hints.len()];
     for position in (0..hints.len()).rev().take(2).chain(0..hints.len()) {
-        let columns = columns(&hints[position]);
+        let columns = columns(hints[position]);
         // The last hint needs no gap behind it.
         if !fits[position] && columns <= room + 2 {
             fits[position] = true;
@@ -247,9 +247,19 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, is_
     }
     let mut writer = ctx.line(area);
     writer.skip(1);
-    for ((labels, hint), _) in hints.iter().zip(fits).filter(|(_, fits)| *fits) {
-        writer.put(labels, theme.title).put(" ", theme.text).put(hint, theme.label).skip(2);
+    let mut hits = Vec::new();
+    for (group, _) in hints.iter().zip(fits).filter(|(_, fits)| *fits) {
+        for (position, binding) in group.iter().enumerate() {
+            // The name that several keys share belongs to the last one.
+            let is_last = position + 1 == group.len();
+            let (rest, style) =
+                if is_last { (format!(" {}", binding.name), theme.label) } else { (separator.to_owned(), theme.title) };
+            let area = writer.area_of(|writer| writer.put(&label(binding), theme.title).put(&rest, style));
+            hits.push((area, Hit::Action(binding.action)));
+        }
+        writer.skip(2);
     }
+    ctx.hits.extend(hits);
 }
 
 /// What the user types, after a prompt, and the keys of the input.

@@ -1,6 +1,7 @@
 //! Pop-ups over the page.
 
-use crate::app::state::RenderContext;
+use crate::app::state::{Hit, RenderContext};
+use crate::input::keys::Action;
 use crate::input::popup::PopUp;
 use crate::widgets::layout;
 use crate::widgets::line_writer::width;
@@ -34,6 +35,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
         let row = layout::row(inside, 3 + position);
         let selected = position == popup.selected;
         let text = field.text();
+        ctx.hit(row, Hit::Field(position));
         let mut writer = ctx.line(row);
         writer.put(if selected { " > " } else { "   " }, theme.title).left(names, field.name, theme.label);
         if field.is_text() {
@@ -42,17 +44,21 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
             continue;
         }
         let arrows = if selected { theme.accent } else { theme.border };
-        writer.put(decrease, arrows).skip(1);
+        let less = writer.area_of(|writer| writer.put(decrease, arrows).skip(1));
         let x = row.right() - writer.room() as u16;
         let columns = width(&text).max(MIN_VALUE);
         // Centered, so that the arrows do not move.
         writer.skip((columns - width(&text)) / 2).put(&text, theme.title);
-        writer.column(usize::from(x - row.x) + columns + 1).put(increase, arrows);
+        let more = writer.column(usize::from(x - row.x) + columns).area_of(|writer| writer.skip(1).put(increase, arrows));
+        ctx.hit(less, Hit::Action(Action::Decrease));
+        ctx.hit(more, Hit::Action(Action::Increase));
         if selected {
             ctx.highlight(Rect { x, width: columns as u16, ..row });
         }
     }
     let mut writer = ctx.line(layout::bottom(inside, 1).1);
-    writer.skip(2).put("Enter", theme.title).put(" applies   ", theme.label);
-    writer.put("Esc", theme.title).put(" cancels", theme.label);
+    let confirm = writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(" applies", theme.label));
+    let cancel = writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(" cancels", theme.label));
+    ctx.hit(confirm, Hit::Action(Action::Confirm));
+    ctx.hit(cancel, Hit::Action(Action::Cancel));
 }

@@ -1,6 +1,7 @@
 //! The story of a run: the current note below the page, and the description with all notes.
 
-use crate::app::state::RenderContext;
+use crate::app::state::{Hit, RenderContext};
+use crate::input::keys::Action;
 use crate::style::glyphs::GlyphSet;
 use crate::views::ViewId;
 use crate::widgets::layout;
@@ -22,10 +23,10 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_
     // The user has chosen another view.
     let view =
         snapshot.story.last().and_then(|moment| ViewId::find(moment.scene.view.as_deref()?)).filter(|view| *view != current);
-    let hint = match view {
-        _ if is_waiting => " press P to continue ".to_owned(),
-        Some(view) => format!("press {}", view.digit()),
-        None => String::new(),
+    let (hint, action) = match view {
+        _ if is_waiting => (" press P to continue ".to_owned(), Some(Action::Pause)),
+        Some(view) => (format!("press {}", view.digit()), Some(Action::Show(view))),
+        None => (String::new(), None),
     };
     // A note tells of its moment, and stays while the run goes on.
     let time = format::minutes(at);
@@ -41,10 +42,11 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_
             .put(glyphs.set.choose("▌", "|"), theme.accent)
             .skip(1)
             .put(line, theme.title);
-        if row + 1 == lines.len() && !hint.is_empty() {
+        if let Some(action) = action.filter(|_| row + 1 == lines.len()) {
             // The run waits, so this must not be overlooked.
             let style = if is_waiting { theme.accent.reversed() } else { theme.warn };
-            writer.end_at(width(&hint) + 1).put(&hint, style);
+            let button = writer.end_at(width(&hint) + 1).area_of(|writer| writer.put(&hint, style));
+            ctx.hit(button, Hit::Action(action));
         }
     }
     rest

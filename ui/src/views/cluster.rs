@@ -30,6 +30,9 @@ const MIN_CHART: u16 = 7;
 /// With more nodes, their cells get more rows.
 const MANY_NODES: usize = 500;
 
+/// Rows of a topology that is about as high as wide, in percent of its columns.
+const TOPOLOGY_ROWS: u16 = 40;
+
 /// Below this height, small screens omit the relayed messages.
 const ROOM_FOR_RELAYS: u16 = 13;
 
@@ -208,6 +211,16 @@ impl View for Cluster {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         if Size::of(ctx.buf.area) == Size::Full { self.full_areas(ctx, area) } else { self.compact_areas(ctx, area) }
+    }
+
+    /// On an upright screen, such as a phone, the topology keeps its shape, and the chain and the events get the rest.
+    fn enlarged_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+        let (topology, rest) = layout::top(area, layout::share(area.width, TOPOLOGY_ROWS));
+        if ctx.ui.focus != TOPOLOGY || Size::of(ctx.buf.area) != Size::Compact || rest.height < ROOM_FOR_RELAYS {
+            return vec![(ctx.ui.focus, area)];
+        }
+        let (chain, relays) = layout::top(rest, cards::height(ctx, area.width, rest.height / 2));
+        vec![(TOPOLOGY, topology), (CHAIN, chain), (RELAYS, relays)]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {

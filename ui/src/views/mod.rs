@@ -56,6 +56,10 @@ pub(crate) trait View {
     }
     /// The areas of the panels on a page with room for several.
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)>;
+    /// The same while the panel with the focus is enlarged, or is the only one that fits.
+    fn enlarged_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+        vec![(ctx.ui.focus, area)]
+    }
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel);
 
     fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
@@ -64,7 +68,7 @@ pub(crate) trait View {
         let mut areas = if ctx.ui.enlarged || Size::of(ctx.buf.area) == Size::Tiny { Vec::new() } else { self.areas(ctx, area) };
         // Keys must not apply to a panel that is not shown.
         if areas.iter().all(|(panel, area)| *panel != focus || area.is_empty()) {
-            areas = vec![(focus, area)];
+            areas = self.enlarged_areas(ctx, area);
         }
         for (panel, area) in areas.into_iter().filter(|(_, area)| !area.is_empty()) {
             ctx.hit(area, Hit::Panel(panel));

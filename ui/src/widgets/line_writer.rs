@@ -92,6 +92,13 @@ impl<'a> LineWriter<'a> {
         usize::from(self.end.saturating_sub(self.x))
     }
 
+    /// The cells that `write` fills.
+    pub fn area_of(&mut self, write: impl FnOnce(&mut Self) -> &mut Self) -> Rect {
+        let start = self.x;
+        write(self);
+        Rect::new(start, self.y, self.x - start, 1)
+    }
+
     /// Writes a text. If it does not fit, it ends with an ellipsis.
     pub fn put(&mut self, text: &str, style: Style) -> &mut Self {
         let room = self.room();

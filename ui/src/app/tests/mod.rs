@@ -82,6 +82,7 @@ fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
 mod details;
 mod keys;
 mod payments;
+mod pointer;
 mod properties;
 mod selection;
 mod single_node;

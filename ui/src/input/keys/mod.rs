@@ -114,7 +114,7 @@ pub(crate) enum Action {
 
 impl Action {
     /// The name in the configuration: `page-up`, or for a view its name.
-    fn name(self) -> String {
+    pub fn name(self) -> String {
         if let Self::Show(view) = self { view.name().to_lowercase() } else { self.into_str().to_owned() }
     }
 }
@@ -332,6 +332,11 @@ impl KeyMap {
     pub(crate) fn lookup(&self, key: Key, mode: InputMode, snapshot: &Snapshot) -> Option<Action> {
         let is_bound = |binding: &&KeyBinding| binding.keys.contains(&key);
         self.0.iter().filter(is_bound).find(|binding| binding.is_enabled(mode, snapshot)).map(|binding| binding.action)
+    }
+
+    /// The actions that work in a mode.
+    pub(crate) fn enabled(&self, mode: InputMode, snapshot: &Snapshot) -> impl Iterator<Item = Action> {
+        self.0.iter().filter(move |binding| binding.is_enabled(mode, snapshot)).map(|binding| binding.action)
     }
 
     /// Why a key does nothing here, although it has an action.

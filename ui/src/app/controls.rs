@@ -1,0 +1,40 @@
+//! For controls outside the dashboard, such as the buttons of a page. Unlike keys, they do the same whatever the user is typing.
+
+use super::App;
+use crate::input::command_line;
+use crate::input::fault_keys::Outcome;
+use crate::input::keys::{Action, InputMode};
+use rumormill_scenario::state::model::UserCommand;
+
+impl App {
+    /// The actions that apply to the current view, by their names in the configuration.
+    pub fn actions(&self) -> impl Iterator<Item = String> {
+        self.applicable().map(Action::name)
+    }
+
+    /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does nothing for another name.
+    pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
+        let action = self.applicable().find(|action| action.name() == name)?;
+        (self.popup, self.input) = (None, None);
+        let command = self.act(action);
+        self.finish(command)
+    }
+
+    /// Cancels a pop-up or a text input, and runs a text as the command line does.
+    pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
+        (self.popup, self.input, self.message) = (None, None, None);
+        let outcome = command_line::run(text, &mut self.ui);
+        let command = self.apply(outcome.unwrap_or_else(Outcome::Rejected));
+        self.finish(command)
+    }
+
+    fn applicable(&self) -> impl Iterator<Item = Action> {
+        let (snapshot, is_view) = (&*self.ui.snapshot, self.help.is_none());
+        let mode = if is_view { InputMode::View(self.current) } else { InputMode::Help };
+        self.keys.enabled(mode, snapshot).filter(move |action| match *action {
+            Action::Show(view) => view.applies_to(snapshot) && !(is_view && view == self.current),
+            Action::Undo => !snapshot.faults.is_empty(),
+            _ => true,
+        })
+    }
+}

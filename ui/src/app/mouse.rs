@@ -1,0 +1,62 @@
+//! Clicks and the wheel, on the areas that the last frame has registered.
+
+use super::App;
+use super::state::Hit;
+use crate::input::keys::Action;
+use rumormill_scenario::state::model::UserCommand;
+
+/// Rows that the mouse wheel scrolls by.
+const WHEEL_ROWS: usize = 3;
+
+impl App {
+    pub(super) fn click(&mut self, position: (u16, u16)) -> Option<UserCommand> {
+        self.focus_at(position);
+        match self.hit_at(position, |_| true)? {
+            // The frame can be older than a pop-up, as after the first half of a double click.
+            Hit::Action(action) if self.keys.enabled(self.input_mode(), &self.ui.snapshot).any(|enabled| enabled == action) => {
+                return self.act(action);
+            }
+            _ if self.popup.is_some() => {}
+            Hit::Tab(view) => return self.act(Action::Show(view)),
+            Hit::Node(index) => self.ui.select_node(index),
+            Hit::Peer(connection) => self.ui.connection = Some(connection),
+            Hit::Column(column) => {
+                if let Some(table) = self.views[self.current as usize].table(&self.ui) {
+                    table.sort_by(column);
+                    self.message = table.explanation();
+                }
+            }
+            Hit::Row(row) => self.views[self.current as usize].select(&mut self.ui, row),
+            Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) => {}
+        }
+        None
+    }
+
+    /// The topmost accepted hit under the mouse.
+    fn hit_at(&self, position: (u16, u16), accept: impl Fn(Hit) -> bool) -> Option<Hit> {
+        self.hits.iter().rev().find(|(area, hit)| area.contains(position.into()) && accept(*hit)).map(|(_, hit)| *hit)
+    }
+
+    /// Moves the focus to the field of a pop-up or the panel under the mouse.
+    fn focus_at(&mut self, position: (u16, u16)) {
+        match (self.hit_at(position, |hit| matches!(hit, Hit::Field(_) | Hit::Panel(_))), &mut self.popup) {
+            (Some(Hit::Field(field)), Some(popup)) if field < popup.fields.len() => popup.selected = field,
+            (Some(Hit::Panel(panel)), None) if self.help.is_none() => {
+                self.ui.focus = panel;
+                self.views[self.current as usize].focused(&mut self.ui);
+            }
+            _ => {}
+        }
+    }
+
+    /// Scrolls the panel under the mouse.
+    pub(super) fn scroll_panel(&mut self, position: (u16, u16), action: Action) {
+        if self.input.is_some() || self.popup.is_some() {
+            return;
+        }
+        self.focus_at(position);
+        for _ in 0..WHEEL_ROWS {
+            self.perform(action);
+        }
+    }
+}

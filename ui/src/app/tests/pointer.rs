@@ -1,0 +1,83 @@
+//! What a user does without a keyboard: clicks on hints and pop-ups, and the controls of a page.
+
+use super::*;
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::values::LinkChange;
+
+/// The position of the last occurrence of a text on the screen.
+#[track_caller]
+fn position(app: &mut App, part: &str) -> Input {
+    let shown = text(&drawn(app, 160, 40));
+    let found = shown.lines().enumerate().filter_map(|(row, line)| Some((line[..line.rfind(part)?].chars().count(), row)));
+    let (column, row) = found.last().unwrap_or_else(|| panic!("no {part} in\n{shown}"));
+    Input::Click { column: column as u16, row: row as u16 }
+}
+
+#[track_caller]
+fn click(app: &mut App, part: &str) -> Option<UserCommand> {
+    let click = position(app, part);
+    app.handle(&click)
+}
+
+#[test]
+fn hints_do_what_their_keys_do() {
+    let mut app = app();
+    for (hint, node) in [("↓ move", 1), ("move  ", 2), ("↑↓ move", 1)] {
+        click(&mut app, hint);
+        assert_eq!(app.ui.node, node, "{hint}");
+    }
+    click(&mut app, "? help");
+    assert!(app.help.is_some());
+    click(&mut app, "6 Chain");
+    assert!(app.help.is_none() && app.current == ViewId::Chain);
+    assert_eq!(click(&mut app, "q quit"), Some(UserCommand::Quit));
+}
+
+#[test]
+fn pop_up_is_filled_in_with_clicks() {
+    let (mut clicked, mut typed) = (app(), app());
+    let hint = position(&mut clicked, "l latency");
+    // A double click does not reach the pop-up.
+    clicked.handle(&hint);
+    clicked.handle(&hint);
+    click(&mut clicked, "6 Chain");
+    click(&mut clicked, "▸");
+    let command = click(&mut clicked, "Enter applies");
+    press(&mut typed, "l");
+    press_code(&mut typed, KeyCode::Down);
+    assert!(command.is_some() && clicked.current == ViewId::Cluster);
+    assert_eq!(command, press(&mut typed, "+\n"));
+    click(&mut clicked, "x kill");
+    assert_eq!((click(&mut clicked, "Esc cancels"), clicked.popup), (None, None));
+}
+
+#[test]
+fn controls_are_those_of_the_view() {
+    let mut app = app();
+    let offered = |app: &App| ["kill", "cluster", "chain"].map(|name| app.actions().any(|action| action == name));
+    assert_eq!(offered(&app), [true, false, true]);
+    app.trigger("kill");
+    assert!(app.popup.is_some());
+    app.trigger("chain");
+    assert_eq!(offered(&app), [false, true, false]);
+    app.trigger("kill");
+    assert!(app.popup.is_none());
+}
+
+#[test]
+fn command_does_not_confirm_an_open_pop_up() {
+    let mut app = app();
+    press(&mut app, "x");
+    let delay = Fault::link(2, None, LinkChange::latency(Duration::from_millis(70)));
+    assert_eq!(app.run_command("latency n2 70ms 5s"), Some(UserCommand::inject(delay, Some(Duration::from_secs(5)))));
+    assert!(app.popup.is_none());
+    assert!(app.run_command("nonsense").is_none() && app.message.is_some());
+}
+
+#[test]
+fn upright_screen_has_the_chain_below_the_topology() {
+    let mut app = app();
+    press(&mut app, "t");
+    let has_chain = |app: &mut App, rows| text(&drawn(app, 62, rows)).contains("─ Chain ─");
+    assert!(has_chain(&mut app, 48) && !has_chain(&mut app, 28));
+}
