@@ -134,6 +134,11 @@ mod tests {
             let lesson = Lesson::parse(page).expect("the page has all parts");
             assert!(lesson.commands.len() >= 2 && lesson.watched()[0] == "cluster", "{lesson:?}");
             assert!(!lesson.watched().iter().any(|word| word == "--seeds"), "{lesson:?}");
+            let table = lesson.table();
+            assert_eq!(table[0][1..], ["before", "after"]);
+            assert!(
+                table[1..].iter().all(|row| row.len() == 1 || row[1..3].iter().all(|cell| cell.starts_with(char::is_numeric)))
+            );
             let watched = lesson.watched();
             let changes = watched.windows(2).filter(|pair| pair[0] == "--set").map(|pair| preset_change(&pair[1]).unwrap());
             let preset = Preset::find_with(&watched[1], &changes.collect::<Vec<_>>()).unwrap_or_else(|error| panic!("{error}"));

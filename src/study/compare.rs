@@ -171,11 +171,15 @@ pub fn figures_side_by_side(columns: &[Runs], shown: &[Figure]) -> String {
     format_rows(columns, figures(columns, shown))
 }
 
-/// A title, and for each column a text and a remark.
-type Row = (String, Vec<(String, &'static str)>);
+/// A title, and for each column a value, its change from the first column, and a remark.
+type Row = (String, Vec<[String; 3]>);
 
 fn row(title: &str, texts: impl IntoIterator<Item = String>) -> Row {
-    (title.to_owned(), texts.into_iter().map(|text| (text, "")).collect())
+    (title.to_owned(), texts.into_iter().map(plain_cell).collect())
+}
+
+fn plain_cell(text: String) -> [String; 3] {
+    [text, String::new(), String::new()]
 }
 
 /// What the runs are, where they differ, and whether they met their expectations.
@@ -205,10 +209,21 @@ fn properties(columns: &[Runs]) -> Vec<Row> {
     rows.into_iter().flatten().collect()
 }
 
-/// The figures that are shown and that a run has.
+/// The figures that are shown and that a run has. An indented title makes sense only below that of its group, so it gets this heading.
 fn figures(columns: &[Runs], shown: &[Figure]) -> Vec<Row> {
-    let row = |&figure: &Figure| figure_row(columns, style(figure), &|run| run.figures.get(figure));
-    Figure::VARIANTS.iter().filter(|figure| shown.contains(figure)).filter_map(row).collect()
+    let (mut rows, mut heading) = (Vec::new(), None);
+    for &figure in Figure::VARIANTS {
+        let (title, format) = style(figure);
+        let own = figure_row(columns, (title, format), &|run| run.figures.get(figure)).filter(|_| shown.contains(&figure));
+        if !title.starts_with(' ') {
+            heading = own.is_none().then(|| row(title, columns.iter().map(|_| String::new())));
+        }
+        if let Some(own) = own {
+            rows.extend(heading.take());
+            rows.push(own);
+        }
+    }
+    rows
 }
 
 /// The numbers that protocols have set, each as the mean of the nodes.
@@ -227,21 +242,19 @@ fn figure_row(columns: &[Runs], (title, format): (&str, Format), figure: Read<'_
     let cell = |(position, values): (usize, &Vec<f64>)| {
         let [reference, sample] = [first, values].map(|values| values.iter().copied().collect::<Sample>());
         if sample.count == 0 {
-            return ("--".to_owned(), "");
+            return plain_cell("--".to_owned());
         }
         let mut cell = format(sample.mean);
         if let Some((confidence, deviation)) = sample.confidence().zip(sample.standard_deviation()) {
             let _ = write!(cell, " ±{} ({})", format(confidence), format(deviation));
         }
         if position == 0 || reference.count == 0 {
-            return (cell, "");
+            return plain_cell(cell);
         }
         let (value, reference) = (sample.mean, reference.mean);
-        if reference > 0.0 {
-            let _ = write!(cell, " {:>+5.0}%", (value / reference - 1.0) * 100.0);
-        }
+        let change = if reference > 0.0 { format!("{:+.0}%", (value / reference - 1.0) * 100.0) } else { String::new() };
         let is_chance = value != reference && columns[0].may_differ_by_chance(&columns[position], figure) == Some(true);
-        (cell, if is_chance { "may be chance" } else { "" })
+        [cell, change, if is_chance { "may be chance" } else { "" }.to_owned()]
     };
     Some((title.to_owned(), values.iter().enumerate().map(cell).collect()))
 }
@@ -251,12 +264,10 @@ fn format_rows(columns: &[Runs], rows: Vec<Row>) -> String {
     let has_means = columns.iter().any(|column| column.reports.len() > 1);
     let names = row(if has_means { "mean ±95% CI (SD)" } else { "" }, columns.iter().map(|column| column.name.clone()));
     let rows = [vec![names], rows].concat();
-    let has_remarks = |column: usize| rows.iter().any(|(_, cells)| !cells[column].1.is_empty());
-    let has_remarks: Vec<bool> = (0..columns.len()).map(has_remarks).collect();
+    let is_used = |&(column, part): &(usize, usize)| rows.iter().any(|(_, cells)| !cells[column][part].is_empty());
+    let parts: Vec<_> = (0..columns.len()).flat_map(|column| (0..3).map(move |part| (column, part))).filter(is_used).collect();
     let line = |(title, cells): &Row| {
-        let texts = cells.iter().zip(&has_remarks).flat_map(|((text, remark), has_remarks)| {
-            std::iter::once(text.clone()).chain(has_remarks.then(|| (*remark).to_owned()))
-        });
+        let texts = parts.iter().map(|&(column, part)| cells[column][part].clone());
         std::iter::once(title.clone()).chain(texts).collect()
     };
     align(&rows.iter().map(line).collect::<Vec<_>>(), |column| column > 0)
@@ -285,11 +296,11 @@ mod tests {
             line.split_whitespace().collect::<Vec<_>>().join(" ")
         };
         assert_eq!(line("reached 95%"), "reached 95% of nodes 80 ms 100 ms ±127 ms (14 ms) +25%");
-        assert_eq!(line("bytes sent"), "bytes sent 1.0 MB 500 KB ±0 B (0 B) -50%");
+        assert_eq!(line("bytes sent"), "bytes sent 1.0 MB 500 kB ±0 B (0 B) -50%");
         assert_eq!(line("verdict"), "verdict met met in 2 of 2");
         assert!(!table.contains("duplicates"), "no run has it: {table}");
-        let widths: Vec<_> = table.lines().map(|line| line.chars().count()).collect();
-        assert!(widths.iter().all(|width| *width == widths[0]), "{table}");
+        let end = |part: &str| table.lines().find_map(|line| Some(line[..line.rfind(part)? + part.len()].chars().count()));
+        assert_eq!([end(" b"), end("2 of 2")], [end("(14 ms)"); 2], "a name stands above its values: {table}");
     }
 
     #[test]
@@ -299,10 +310,12 @@ mod tests {
         assert!(side_by_side(&columns).contains("verdict") && side_by_side(&columns).contains("may be chance"));
         let selected = figures_side_by_side(&columns, &[Figure::BytesSent]);
         let expected = [
-            "mean ±95% CI (SD)        a long name               a long name\n",
-            "bytes sent         1.0 MB ±0 B (0 B)  1.0 MB ±0 B (0 B)    +0%\n",
+            "mean ±95% CI (SD)        a long name        a long name\n",
+            "bytes sent         1.0 MB ±0 B (0 B)  1.0 MB ±0 B (0 B)  +0%\n",
         ];
         assert_eq!(selected, expected.concat());
+        let indented = figures_side_by_side(&columns, &[Figure::BlockTimeToMost]);
+        assert!(indented.contains("\nblocks\n  reached 95% of nodes "), "{indented}");
     }
 
     /// The cells of the row `bytes sent`, for columns with these values.

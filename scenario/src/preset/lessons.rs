@@ -85,6 +85,23 @@ impl Lesson {
         Some(Self { title, speed, introduction, question, hint, commands, figures, answer, next, changes, numbers })
     }
 
+    /// The cells of [`Self::numbers`], which at least two spaces separate. The first cell of a row keeps its indentation. The others are
+    /// the values before and after, and then the change and a remark, if there are any.
+    pub fn table(&self) -> Vec<Vec<&'static str>> {
+        let row = |(number, line): (usize, &'static str)| {
+            let indentation = line.len() - line.trim_start().len();
+            let mut cells: Vec<_> = line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect();
+            match cells.first_mut() {
+                // The heading of a single run has no first cell.
+                Some(_) if number == 0 && indentation > 0 => cells.insert(0, ""),
+                Some(first) => *first = &line[..indentation + first.len()],
+                None => {}
+            }
+            cells
+        };
+        self.numbers.trim_matches(['\r', '\n']).lines().enumerate().map(row).collect()
+    }
+
     /// The first run with the changed setting, for the dashboard, which shows the question at the start.
     pub fn watched(&self) -> Vec<String> {
         let changed = self.commands.iter().rfind(|command| command.starts_with("cluster "));
