@@ -7,7 +7,7 @@ use std::time::Duration;
 /// 1,024 files.
 pub const MAX_NODES: u32 = 200;
 
-/// Nodes of a preset in simulation: at about 100 KB per node they take 2 GB.
+/// Nodes of a preset in simulation: at about 100 kB per node they take 2 GB.
 pub const MAX_SIMULATED_NODES: u32 = 20_000;
 
 /// Links of a preset: each has buffers at both ends. A full mesh reaches the limit at 707 nodes.
@@ -88,6 +88,9 @@ pub const ALLOCATION: u64 = 1_000 * COIN;
 
 /// Largest amount of a generated transfer: one coin. Accounts then last for hours.
 pub const MAX_PAYMENT: u64 = COIN;
+
+/// The fee of a payment for which the user names none: the lowest one, in hundredths of a coin.
+pub const DEFAULT_FEE: u64 = 1;
 
 /// Largest fee of a generated transfer. Different fees make the mempool's order visible.
 pub const MAX_FEE: u64 = 10;

@@ -51,7 +51,7 @@ Exit codes:
   1    a runtime error, a missed expectation, nodes of a cluster that disagree,
        or a problem that `status` reports
   2    an invalid argument, configuration or preset
-  130  a study, or a run with --duration or --seeds, that was ended before
+  130  a sweep, or a run with --duration or --seeds, that was ended before
        its verdict";
 
 /// The version, with the commit if the build knew it: `0.1.1 (abcd1234)`.

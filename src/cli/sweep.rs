@@ -69,17 +69,17 @@ enum Target {
 const EXAMPLES: &str = "\
 Examples:
   rumormill sweep mesh-16 --vary relay.fan_out=0,4 --seeds 1..20        40 runs, with a row each
-  rumormill sweep study.toml --vary links.latency=50ms..200ms/4         four values
-  rumormill sweep study.toml --seeds 1..100 --report study.html         a page with curves
-  rumormill sweep study.toml --seeds 1..100 --shard 3/16 --out 3.csv    the third of 16 parts
-  rumormill sweep study.toml --seeds 1..100 --to kubernetes > job.yaml  a Job with a pod for each part
+  rumormill sweep mine.toml --vary links.latency=50ms..200ms/4          four values
+  rumormill sweep mine.toml --seeds 1..100 --report sweep.html          a report with curves
+  rumormill sweep mine.toml --seeds 1..100 --shard 3/16 --out 3.csv     the third of 16 parts
+  rumormill sweep mine.toml --seeds 1..100 --to kubernetes > job.yaml   a Job with a pod for each part
 
 To continue after an interruption, run the same command again. docs/guide/experiments.md describes a sweep from the start to the plot.
 
 Exit codes:
   0    all runs are complete
   1    a run missed an expectation, or a runtime error
-  130  the study was interrupted: its complete runs are in the file";
+  130  the sweep was interrupted: its complete runs are in the file";
 
 pub fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
     let mut study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone())?;

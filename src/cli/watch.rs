@@ -38,7 +38,7 @@ pub struct WatchArguments {
     /// Record all nodes to a new file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// Write a report of the class at the end: JSON, a page with charts if the name ends with .html, or a line for each member if it
+    /// Write a report of the class at the end: JSON, HTML with charts if the name ends with .html, or a line for each member if it
     /// ends with .csv
     #[arg(long, value_name = "FILE", requires = "listen")]
     report: Option<PathBuf>,

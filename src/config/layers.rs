@@ -26,7 +26,7 @@ const CONFIG_VARIABLE: &str = "RUMORMILL_CONFIG";
 pub const PASSPHRASE: &str = "RUMORMILL_PASSPHRASE";
 /// Variables that are not part of the configuration, because they contain secrets.
 const SECRETS: [&str; 2] = [TOKEN_VARIABLE, PASSPHRASE];
-/// In bytes: a file with a hundred peers and comments has 10 KB.
+/// In bytes: a file with a hundred peers and comments has 10 kB.
 const MAX_FILE_SIZE: u64 = 256 * 1024;
 
 /// Where a value comes from. A later source overrides an earlier one.

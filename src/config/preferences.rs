@@ -103,7 +103,7 @@ fn texts(value: &Value<'_>, report: &Report) -> Vec<(Span, String)> {
     let text = |item: &Value<'_>| {
         let text = item.get_ref().as_str().map(|text| (item.span(), text.to_owned()));
         if text.is_none() {
-            report.add(Diagnostic::new(item.span(), format!("{} is not a text in quotes", describe(item.get_ref()))));
+            report.add(Diagnostic::new(item.span(), format!("{} is not a string", describe(item.get_ref()))));
         }
         text
     };

@@ -17,7 +17,7 @@ use std::net::{IpAddr, SocketAddr};
 /// Start of the names of all variables.
 pub const PREFIX: &str = "RUMORMILL_";
 
-/// Each connection of a node takes about 100 KB and an open file.
+/// Each connection of a node takes about 100 kB and an open file.
 type Peers = Number<0, 10_000>;
 
 // The doc comments are the help of the arguments and the text in docs/reference/configuration.md. Of a switch and its opposite, `--help`
@@ -181,7 +181,7 @@ const DEFAULTS_IN_WORDS: [(&str, &str); 5] = [
     ("data_dir", "one for each port, in the platform's data directory"),
     ("name", "the node's short id"),
     ("rpc_port", "PORT + 1000, or a free one if that is in use or another node needs it"),
-    ("max_per_ip", "unlimited, or 4 with the profile public"),
+    ("max_per_ip", "unlimited, or 4 with the public profile"),
 ];
 
 fn default_in_words(key: &str) -> Option<&'static str> {

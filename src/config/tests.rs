@@ -92,8 +92,7 @@ fn described_defaults_are_those_of_the_profiles() {
         ("relay_peer_bandwidth", limit(lab.bandwidth.peer, " MiB/s"), limit(public.bandwidth.peer, " MiB/s")),
     ] {
         let expected = match key {
-            "max_per_ip" => format!("{lab}, or {public} with the profile public"),
-            "relay_delay" => format!("{lab}, or {public} with the public profile"),
+            "max_per_ip" | "relay_delay" => format!("{lab}, or {public} with the public profile"),
             _ => format!("{lab}, or {public} for a single node with the public profile"),
         };
         assert_eq!(default(key), expected, "{key}");

@@ -98,7 +98,7 @@ pub fn listen_address(text: &str) -> Result<IpAddr, String> {
     })
 }
 
-/// A whole number from `MIN` to `MAX`.
+/// An integer from `MIN` to `MAX`.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 #[serde(try_from = "u64")]
 pub struct Number<const MIN: u64, const MAX: u64>(pub u64);
@@ -110,7 +110,7 @@ impl<const MIN: u64, const MAX: u64> TryFrom<u64> for Number<MIN, MAX> {
         if (MIN..=MAX).contains(&number) {
             Ok(Self(number))
         } else {
-            Err(format!("{number} is out of range: write a whole number from {MIN} to {MAX}"))
+            Err(format!("{number} is out of range: write an integer from {MIN} to {MAX}"))
         }
     }
 }
@@ -119,7 +119,7 @@ impl<const MIN: u64, const MAX: u64> FromStr for Number<MIN, MAX> {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let number = text.parse::<u64>().map_err(|_| format!("write a whole number from {MIN} to {MAX}"))?;
+        let number = text.parse::<u64>().map_err(|_| format!("write an integer from {MIN} to {MAX}"))?;
         number.try_into()
     }
 }
@@ -237,7 +237,7 @@ pub fn replay_speed(text: &str) -> Result<Speed, String> {
 }
 
 pub fn run_seed(text: &str) -> Result<u64, String> {
-    text.parse().map_err(|_| format!("not a seed: write a whole number from 0 to {}", u64::MAX))
+    text.parse().map_err(|_| format!("not a seed: write an integer from 0 to {}", u64::MAX))
 }
 
 #[cfg(test)]
@@ -331,7 +331,7 @@ mod tests {
         assert_eq!(listen_address("[::1]").unwrap(), IpAddr::from(Ipv6Addr::LOCALHOST));
         assert_errors(listen_address, &[("127.0.0.1:8080", "first argument"), ("lo", "not an address")]);
         assert_eq!(tries("2000").unwrap().0, 2_000);
-        assert_errors(tries, &[("0", "--no-mine"), ("99999999", "out of range"), ("fast", "whole number from 1 to")]);
+        assert_errors(tries, &[("0", "--no-mine"), ("99999999", "out of range"), ("fast", "integer from 1 to")]);
         assert_eq!("unlimited".parse(), Ok(MaxPerIp(None)));
         assert_eq!("4".parse(), Ok(MaxPerIp(Some(4))));
         assert_errors(str::parse::<MaxPerIp>, &[("0", "from 1 to 1000, or unlimited"), ("none", "or unlimited")]);
@@ -343,7 +343,7 @@ mod tests {
             &[("0s", "longer than 0"), ("-5s", "must not be negative"), ("30", "not a duration"), ("1,5s", "with a point")],
         );
         assert_eq!(run_seed("18446744073709551615"), Ok(u64::MAX));
-        assert_errors(run_seed, &[("abc", "whole number from 0 to 18446744073709551615")]);
+        assert_errors(run_seed, &[("abc", "integer from 0 to 18446744073709551615")]);
     }
 
     #[test]

@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Reports")]
 pub struct ReportArguments {
-    /// Write a report after the run: JSON, a page with charts if the name ends with .html, a line for each run if it ends with .csv, or
+    /// Write a report after the run: JSON, HTML with charts if the name ends with .html, a line for each run if it ends with .csv, or
     /// the block tree for Graphviz if it ends with .dot
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
@@ -46,7 +46,7 @@ impl ReportArguments {
         own.into_iter().fold(others, |files, (option, path)| files.replaces(option, path.as_deref())).check(self.force)?;
         if let Some(path) = self.report.as_deref().filter(|path| ReportFormat::named_by(path).is_none()) {
             write_stderr(format_args!(
-                "--report {}: this extension names no format, so the report is JSON. The formats are .json, .html (a page with charts), \
+                "--report {}: this extension names no format, so the report is JSON. The formats are .json, .html (with charts), \
                  .csv and .dot (the block tree)",
                 path.display()
             ));

@@ -8,6 +8,7 @@ use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
 use rumormill_node::proto::{ChainReorg, Protocol, ProtocolContext, ProtocolValue, Time};
 use rumormill_node::util::{Rate, TokenBucket, lock};
 use rumormill_node::wire::limits::MAX_DATA;
+use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::run::node_keys;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -112,7 +113,7 @@ impl Bridge {
             let line = process.read_line()?;
             let quoted = || quote(String::from_utf8_lossy(&line).trim_end());
             let action = serde_json::from_slice(&line).map_err(|error| match line.trim_ascii_start().starts_with(b"{") {
-                true if error.to_string().starts_with("invalid id") => {
+                true if lines::has_wrong_id(&line) => {
                     format!("it printed {}: {error}. Use an id from an event: names such as n3 are only for display", quoted())
                 }
                 true => format!("it printed {}, which is no action: {error}", quoted()),
@@ -158,11 +159,11 @@ impl Bridge {
             Action::Set { name, value } => {
                 let value = match value {
                     Value::Bool(truth) => ProtocolValue::Text(truth.to_string()),
-                    other => serde_json::from_value(other).map_err(|_| "a value is a number, a text or a boolean")?,
+                    other => serde_json::from_value(other).map_err(|_| "a value is a number, a string or a boolean")?,
                 };
                 cx.set_value(&name, value).map_err(|error| error.to_string())?;
             }
-            Action::Pay { to, amount, fee } => cx.pay(to, amount, fee.unwrap_or(1)),
+            Action::Pay { to, amount, fee } => cx.pay(to, amount, fee.unwrap_or(DEFAULT_FEE)),
             Action::Block { .. } | Action::Balance { .. } | Action::Done {} => {}
         }
         Ok(())

@@ -96,6 +96,12 @@ pub(super) enum Action {
     Done {},
 }
 
+/// Whether a line has something else where an [`Action`] has an id.
+pub(super) fn has_wrong_id(line: &[u8]) -> bool {
+    let action: Value = serde_json::from_slice(line).unwrap_or_default();
+    ["to", "id", "account"].iter().filter_map(|key| action[key].as_str()).any(|id| id.parse::<NodeId>().is_err())
+}
+
 /// The answer to a question about the chain.
 #[derive(Serialize)]
 pub(super) struct Answer<T> {

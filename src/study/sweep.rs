@@ -169,7 +169,7 @@ fn check_page(path: &Path) -> Result<(), CliError> {
     if !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html")) {
         let path = path.display();
         return Err(CliError::Usage(format!(
-            "--report {path}: this is a page, so end its name with .html. --out has the results as CSV"
+            "--report {path}: the report is HTML, so end its name with .html. --out has the results as CSV"
         )));
     }
     Ok(())

@@ -57,8 +57,8 @@ fn other_invalid_values_are_named() {
     assert_usage_error(&["node", "0", "--colour"], &["--colour"]);
     assert_usage_error(&["cluster", "--duration", "30"], &["--duration", "30s"]);
     assert_usage_error(&["cluster", "--duration", "-5s"], &["--duration", "'-5s'", "must not be negative"]);
-    assert_usage_error(&["cluster", "--seed", "abc"], &["--seed", "'abc'", "a whole number from 0 to"]);
-    assert_usage_error(&["cluster", "--seed", "-1"], &["--seed", "'-1'", "a whole number from 0 to"]);
+    assert_usage_error(&["cluster", "--seed", "abc"], &["--seed", "'abc'", "an integer from 0 to"]);
+    assert_usage_error(&["cluster", "--seed", "-1"], &["--seed", "'-1'", "an integer from 0 to"]);
     assert_usage_error(&["cluster", "--speed", "-2x"], &["--speed", "'-2x'", "write a factor"]);
     assert_usage_error(&["cluster", "hello", "--speed", "10x"], &["--speed", "real time", "--engine simulation"]);
     assert_usage_error(&[], &["Usage"]);
@@ -120,8 +120,8 @@ fn errors_of_file_and_variables_are_shown_together() {
         "max_inbond = 3",
         "^^^^^^^^^^ did you mean `max_inbound`?",
         "node.toml:3:16",
-        "50000 is out of range: write a whole number from 0 to 10000",
-        "RUMORMILL_MIN_PEERS: 99999 is out of range: write a whole number from 0 to 10000",
+        "50000 is out of range: write an integer from 0 to 10000",
+        "RUMORMILL_MIN_PEERS: 99999 is out of range: write an integer from 0 to 10000",
         "unknown variable RUMORMILL_PROT: did you mean RUMORMILL_PORT?",
     ] {
         assert = assert.stderr(contains(words));

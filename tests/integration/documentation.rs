@@ -55,7 +55,11 @@ fn commands_table(program: &clap::Command) -> String {
 
 fn options_table(command: &clap::Command) -> String {
     let options = command.get_arguments().filter(|option| !["help", "version"].contains(&option.get_id().as_str()));
-    let rows = options.map(|option| format!("| `{option}` | {} |\n", option.get_long_help().or(option.get_help()).unwrap()));
+    let rows = options.map(|option| {
+        let default = option.get_default_values().first().filter(|_| option.get_action().takes_values());
+        let default = default.map(|value| format!(" [default: {}]", value.display())).unwrap_or_default();
+        format!("| `{option}` | {}{default} |\n", option.get_long_help().or(option.get_help()).unwrap())
+    });
     format!("| Option | Description |\n|---|---|\n{}", rows.collect::<String>())
 }
 

@@ -18,7 +18,7 @@ built_in! {
     "selfish-mining": "A pool hides its blocks, and earns more than its share.",
     "fee-market": "Blocks are full, so payments with low fees wait longer.",
     "world": "Blocks cross six regions, and distant miners compete.",
-    "thousand": "Each block spreads over a thousand nodes like a wave.",
+    "thousand": "Each block propagates through a thousand nodes like a wave.",
     "late-joiner": "A new node downloads 20,000 blocks from all of its peers.",
     "spam": "A node floods its peers, loses its reputation, and is banned.",
     "eclipse": "Nine colluding nodes try to surround the honest ones.",

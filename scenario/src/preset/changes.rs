@@ -25,7 +25,7 @@ pub fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'stati
     }
 }
 
-/// In a list of tables, a change applies to the entry with the given number (`expect.0.at_most`), or to all (`expect.at_most`).
+/// In an array of tables, a change applies to the entry with the given number (`expect.0.at_most`), or to all (`expect.at_most`).
 fn apply_to_list<'i>(
     name: &Spanned<DeString<'i>>,
     list: &mut DeArray<'i>,
@@ -36,8 +36,8 @@ fn apply_to_list<'i>(
     let (span, name) = (name.span(), name.get_ref());
     let entries = list.iter_mut().map(|entry| if let DeValue::Table(entry) = entry.get_mut() { Some(entry) } else { None });
     let Some(mut entries) = entries.collect::<Option<Vec<_>>>() else {
-        let label = format!("set the whole list, as in {name}=[...]");
-        return report.add(Diagnostic::new(span, format!("`{name}` is not a list of tables")).label(label));
+        let label = format!("set the whole array, as in {name}=[...]");
+        return report.add(Diagnostic::new(span, format!("`{name}` is not an array of tables")).label(label));
     };
     let number = |key: &str| key.parse::<usize>().ok();
     let known: BTreeSet<String> = entries.iter().flat_map(|entry| entry.keys().map(|key| key.get_ref().to_string())).collect();
@@ -66,7 +66,7 @@ fn apply_to_list<'i>(
             (None, _) => {
                 let label = last.map_or("the list is empty".to_owned(), |last| format!("its entries are numbered 0 to {last}"));
                 let missing = Diagnostic::new(key.span(), format!("`{name}` has no entry {number}")).label(label);
-                report.add(missing.note(format!("to add an entry, set the whole list, as in {name}=[{{ ... }}]")));
+                report.add(missing.note(format!("to add an entry, set the whole array, as in {name}=[{{ ... }}]")));
             }
         }
     }
@@ -109,8 +109,8 @@ mod tests {
             (&["expect.2.by = '5s'"], ["`expect` has no entry 2", "--set:1:8", "numbered 0 to 1"]),
             (&["expect = []", "expect.0.by = '5s'"], ["`expect` has no entry 0", "--set:2:8", "the list is empty"]),
             (&["expect.1 = 5"], ["entry 1 of `expect` is a table", "--set:1:12", "expect.1.KEY=VALUE"]),
-            (&["topology.edges.0 = ['n1', 'n0']"], ["`edges` is not a list of tables", "--set:1:10", "the whole list"]),
-            (&["topology.edges.to = 'n1'"], ["`edges` is not a list of tables", "--set:1:10", "the whole list"]),
+            (&["topology.edges.0 = ['n1', 'n0']"], ["`edges` is not an array of tables", "--set:1:10", "the whole array"]),
+            (&["topology.edges.to = 'n1'"], ["`edges` is not an array of tables", "--set:1:10", "the whole array"]),
         ] {
             let error = changed(changes).unwrap_err();
             assert!(parts.iter().all(|part| error.contains(part)), "{error}");

@@ -328,7 +328,7 @@ impl Reader<'_, '_> {
         let selections: Vec<_> = adversaries.iter().map(|(some, _)| &some.nodes).collect();
         for (position, (some, table)) in adversaries.iter().enumerate() {
             if let Some((node, _)) = self.overlap(&some.nodes, &selections[..position]) {
-                let what = format!("n{node} misbehaves in two ways");
+                let what = format!("n{node} is an adversary twice");
                 self.mistake(value_span(table, "nodes"), what, "a node has one behavior");
             }
             if let AttackKind::DoubleSpend { attempt, .. } = &some.attack
@@ -390,7 +390,7 @@ impl Reader<'_, '_> {
             && matches!(what, What::SameTip | What::Synced)
             && let Some((node, _)) = self.overlap(nodes, &adversaries)
         {
-            let what = format!("n{node} misbehaves, so it need not agree with the others");
+            let what = format!("n{node} is an adversary, so it need not agree with the others");
             self.mistake(value_span(table, "nodes"), what, "leave it out, or select \"honest\"");
         }
     }

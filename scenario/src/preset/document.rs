@@ -251,18 +251,18 @@ pub fn wanted(schema: &Value) -> String {
     };
     let kind = match (unit, schema["type"].as_str()) {
         (Some(unit), _) => unit.example().to_owned(),
-        (None, Some("integer")) => "a whole number".to_owned(),
+        (None, Some("integer")) => "an integer".to_owned(),
         (None, Some("number")) => "a number".to_owned(),
         (None, Some("boolean")) => "true or false".to_owned(),
-        (None, Some("string")) => "text".to_owned(),
+        (None, Some("string")) => "a string".to_owned(),
         (None, Some("array")) => match &schema["items"] {
             items if items["type"] == "array" => "pairs of nodes such as [[\"n0\", \"n1\"], [\"n1\", \"n2\"]]".to_owned(),
             items if Unit::of(items) == Some(Unit::Node) => "a pair of nodes such as [\"n0\", \"n1\"]".to_owned(),
-            items if items["type"] == "string" && Unit::of(items).is_none() => "a list of texts".to_owned(),
-            items if Unit::of(items).is_some() => "a list of groups such as [[\"n0..n5\"], [\"n6\", \"n8\"]]".to_owned(),
+            items if items["type"] == "string" && Unit::of(items).is_none() => "an array of strings".to_owned(),
+            items if Unit::of(items).is_some() => "an array of groups such as [[\"n0..n5\"], [\"n6\", \"n8\"]]".to_owned(),
             _ => schema["maxItems"]
                 .as_u64()
-                .map_or_else(|| "a list of tables".to_owned(), |most| format!("a list of at most {most} tables")),
+                .map_or_else(|| "an array of tables".to_owned(), |most| format!("an array of at most {most} tables")),
         },
         _ => "a table".to_owned(),
     };

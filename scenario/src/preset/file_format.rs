@@ -222,8 +222,8 @@ pub struct Settings {
     /// Whether a node sends long messages to several peers at a time ("shared"), or one after the other ("sequential"). Only in
     /// simulation; default: shared.
     pub uploads: Option<Uploads>,
-    /// The router before each of these nodes, which lets no dial in: one that keeps ports ("home"), one with a random port for each
-    /// connection ("strict"), or "none". Only in simulation; default: none.
+    /// Puts each node behind a NAT router, which refuses inbound connections. It preserves ports ("home"), or maps each connection
+    /// to a random port ("strict"). Only in simulation; default: none.
     pub nat: Option<Nat>,
     /// Nodes behind routers connect to each other by hole punching, and other nodes introduce them. Default: true.
     pub hole_punching: Option<bool>,
@@ -406,8 +406,8 @@ pub struct Links {
     /// Changes to the profile.
     #[serde(flatten)]
     pub change: LinkChange,
-    /// How far the latencies of the links are spread around the common one: for "normal" the standard deviation, for "uniform" the
-    /// largest difference, and for "exponential" the mean addition. Each link has the same latency during the whole run.
+    /// Variation of the latency between links: the standard deviation ("normal"), the largest difference ("uniform") or the mean
+    /// addition ("exponential"). A link keeps its latency during the run.
     #[schemars(schema_with = "duration", extend("maximum" = MAX_LINK_LATENCY.as_secs()))]
     pub spread: Option<Duration>,
     /// Distribution of the latencies.
@@ -577,7 +577,7 @@ impl Preset {
         Some(taken + (node - first) % own.max(1))
     }
 
-    /// How a node misbehaves, if it does.
+    /// The attack of a node, if it is an adversary.
     pub fn attack(&self, node: u32) -> Option<&AttackKind> {
         self.adversaries.iter().find(|adversaries| adversaries.nodes.contains(node)).map(|adversaries| &adversaries.attack)
     }

@@ -42,7 +42,7 @@ impl NodeNames {
         self.add("honest", Selection::of_nodes(honest));
     }
 
-    /// The nodes that a text or a list of texts selects; `None` after a report, or if they cannot be determined.
+    /// The nodes that a string or an array of strings selects; `None` after a report, or if they cannot be determined.
     pub fn resolve(&self, report: &Report, value: &SpannedValue<'_>, may_be_empty: bool) -> Option<Selection> {
         let texts: Vec<_> = value.get_ref().as_array().map_or_else(|| vec![value], |list| list.iter().collect());
         let mut selected = Some(Vec::new());

@@ -43,7 +43,7 @@ function spread([block]) {
   const took = millis(block.took_us / 1000);
   const svg = element("svg", {
     viewBox: `${left - 30} ${top - 30} ${width} ${bottom - top + 60}`, style: `flex:0 1 ${width}px`, class: "spread", role: "img",
-    "aria-label": `The way of ${name} from n${miner.node} to ${entries.length - 1} other nodes. The table has each hop.`,
+    "aria-label": `The path of ${name} from n${miner.node} to ${entries.length - 1} other nodes. The table has each hop.`,
   });
   for (const entry of entries) {
     if (!entry.sender) continue;

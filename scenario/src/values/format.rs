@@ -59,12 +59,12 @@ pub fn decimal(value: f64) -> String {
     if value < 99.95 { format!("{value:.1}") } else { exact(value.round() as u64) }
 }
 
-/// `0 B`, `388 KB`, `1.2 MB`; a KB is 1000 bytes.
+/// `0 B`, `388 kB`, `1.2 MB`; a kB is 1000 bytes.
 pub fn bytes(value: u64) -> String {
-    scaled(value, " ", 100, ["B", "KB", "MB", "GB", "TB", "PB"])
+    scaled(value, " ", 100, ["B", "kB", "MB", "GB", "TB", "PB"])
 }
 
-/// `388 KB/s`, `1.2 MB/s`
+/// `388 kB/s`, `1.2 MB/s`
 pub fn rate(bytes_per_second: u64) -> String {
     let mut text = bytes(bytes_per_second);
     text.push_str("/s");
@@ -214,12 +214,12 @@ mod tests {
     fn values_are_formatted_for_people() {
         assert_eq!(bytes(0), "0 B");
         assert_eq!(bytes(999), "999 B");
-        assert_eq!(bytes(388_000), "388 KB");
+        assert_eq!(bytes(388_000), "388 kB");
         assert_eq!(bytes(999_600), "1.0 MB");
         assert_eq!(rate(1_234_567), "1.2 MB/s");
         assert_eq!(count(12_400), "12.4k");
         assert_eq!(count(1_240), "1.2k");
-        assert_eq!([count(1_288_644), count(99_950), bytes(9_960)], ["1.3M", "100k", "10 KB"]);
+        assert_eq!([count(1_288_644), count(99_950), bytes(9_960)], ["1.3M", "100k", "10 kB"]);
         assert_eq!(exact(1_234_567), "1,234,567");
         assert_eq!(exact(999), "999");
         assert_eq!(duration(Duration::from_secs(221)), "3m 41s");

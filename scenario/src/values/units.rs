@@ -80,7 +80,7 @@ impl Unit {
     /// What can be written, for error messages.
     pub fn example(self) -> &'static str {
         match self {
-            Self::Count => "a whole number such as 3",
+            Self::Count => "an integer such as 3",
             Self::Number => "a number such as 1.5",
             Self::Duration | Self::Seconds => "a duration such as \"250ms\" or \"3m\"",
             Self::ClockSkew => "a duration such as \"5m\" or \"-5m\"",

@@ -28,13 +28,13 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add_in_process(
         "mempool_submit",
         Write,
-        "Submits a signed transfer, which the node keeps. Returns its id once it is stored.",
+        "Submits a signed transaction, which the node keeps. Returns its id once it is stored.",
         submit,
     );
 }
 
 const TRANSACTION: &str = "Finds a transaction in the mempool or in the last 1,000 blocks. Returns null if it is in neither.";
-const HISTORY: &str = "Lists the transfers and rewards of an account, the newest first. A call reads up to 1,000 blocks. For older entries, call it again with `before` set to the returned `next`.";
+const HISTORY: &str = "Lists the transactions and rewards of an account, the newest first. A call reads up to 1,000 blocks. For older entries, call it again with `before` set to the returned `next`.";
 
 /// A header of a block.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -82,7 +82,7 @@ struct BlockInfo {
     transactions: Vec<TransferInfo>,
 }
 
-/// A transfer between accounts. Amounts are in hundredths of a coin.
+/// A transaction between accounts. Amounts are in hundredths of a coin.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct TransferInfo {
     /// 64 hexadecimal digits.
@@ -93,7 +93,7 @@ pub struct TransferInfo {
     pub to: String,
     pub amount: u64,
     pub fee: u64,
-    /// Number of earlier transfers from the same account.
+    /// Number of earlier transactions from the same account.
     pub nonce: u64,
 }
 
@@ -174,11 +174,11 @@ pub(super) struct AccountQuery {
 pub struct AccountInfo {
     /// In hundredths of a coin.
     pub balance: u64,
-    /// Transfers from the account on the main chain.
+    /// Transactions from the account on the main chain.
     pub transfers: u64,
-    /// The nonce of the next transfer, which also counts those in the mempool.
+    /// The nonce of the next transaction, which also counts those in the mempool.
     pub next_nonce: u64,
-    /// The number of the chain, which transfers contain.
+    /// The number of the chain, which transactions contain.
     pub chain: u32,
     /// What payments that wait for a block will add to the balance.
     #[serde(default)]
@@ -320,7 +320,7 @@ pub struct HistoryEntry {
     pub fee: u64,
     /// The sender or the recipient; empty for a mined block.
     pub other_account: String,
-    /// The id of the transfer, or of the mined block.
+    /// The id of the transaction, or of the mined block.
     #[serde(default)]
     pub id: String,
 }
@@ -452,7 +452,7 @@ struct SignedTransfer {
     /// The Ed25519 signature of the bytes that `docs/internals/protocol.md` describes, 128 hexadecimal digits.
     #[schemars(with = "String")]
     signature: Signature,
-    /// Refuses the transfer unless it has the sender's `next_nonce`, so that it replaces no other one. Otherwise a higher fee does.
+    /// Refuses the transaction unless it has the sender's `next_nonce`, so that it replaces no other one. Otherwise a higher fee does.
     #[serde(default)]
     only_next_nonce: bool,
 }

@@ -53,7 +53,7 @@ pub enum RpcError {
     UnknownMethod(String),
     #[error("this connection has {SUBSCRIPTIONS} subscriptions already, which is the limit")]
     TooManySubscriptions,
-    #[error("{0} is not the next nonce of the sender, or another transfer is taking it: sign again with `next_nonce`")]
+    #[error("{0} is not the next nonce of the sender, or another transaction is taking it: sign again with `next_nonce`")]
     NotNextNonce(u64),
 }
 
@@ -382,7 +382,8 @@ pub fn documentation(document: &Value) -> String {
         for parameter in parameters {
             let optional = if parameter["required"] == true { "" } else { ", optional" };
             let (name, about) = (parameter["name"].as_str().unwrap_or_default(), parameter["description"].as_str());
-            let _ = writeln!(text, "- `{name}` ({}{optional}): {}", type_name(&parameter["schema"]), about.unwrap_or_default());
+            let kind = type_name(&parameter["schema"]).replace(" or null", "");
+            let _ = writeln!(text, "- `{name}` ({kind}{optional}): {}", about.unwrap_or_default());
         }
         let _ = write!(text, "- Result: {}\n\n", type_name(&method["result"]["schema"]));
     }
@@ -411,10 +412,10 @@ fn type_name(schema: &Value) -> String {
         names.dedup();
         return names.join(" or ");
     }
+    let name = |name: &str| if name == "array" { format!("array of {}", type_name(&schema["items"])) } else { name.to_owned() };
     match &schema["type"] {
-        Value::String(name) if name == "array" => format!("list of {}", type_name(&schema["items"])),
-        Value::String(name) => name.clone(),
-        Value::Array(names) => names.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" or "),
+        Value::String(only) => name(only),
+        Value::Array(names) => names.iter().filter_map(Value::as_str).map(name).collect::<Vec<_>>().join(" or "),
         _ => "any".to_owned(),
     }
 }

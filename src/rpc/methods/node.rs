@@ -6,7 +6,7 @@ use crate::rpc::limits::{MINED_BLOCKS, MINING_TIMEOUT};
 use rumormill_node::chain::AccountId;
 use rumormill_node::net::node_time;
 use rumormill_node::proto::{Command, Event, Mining, State};
-use rumormill_scenario::limits::MAX_TRIES;
+use rumormill_scenario::limits::{DEFAULT_FEE, MAX_TRIES};
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{Node, Severity, Snapshot, SyncPhase};
 use rumormill_scenario::values::format;
@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 pub(super) fn add(methods: &mut Registry) {
     methods.add("node_list", Read, "Lists the nodes of this server.", list);
     methods.add("node_status", Read, "Describes a node in short: chain, peers, and what is wrong.", status);
-    methods.add_in_process("node_pay", Write, "Pays from the account of the node. Returns the id of the transfer.", pay);
+    methods.add_in_process("node_pay", Write, "Pays from the account of the node. Returns the id of the transaction.", pay);
     methods.add(
         "node_set_log_level",
         Write,
@@ -117,7 +117,7 @@ pub struct NodeStatus {
     pub mempool: u64,
     /// Balance of the node's account, in hundredths of a coin.
     pub balance: u64,
-    /// Tries per second, if the node mines: hashes on a chain with proofs of work.
+    /// The hash rate, if the node mines. On a chain without proof of work: the entries of its plot, or its weight.
     pub mining: Option<u64>,
     /// What is wrong, the worst first.
     pub problems: Vec<String>,
@@ -220,12 +220,12 @@ struct Payment {
 async fn pay(call: Call<Payment>) -> Result<String, RpcError> {
     let (client, Payment { to, amount, fee, replaces }) = (call.any_client()?, call.parameters);
     if let Some(nonce) = replaces {
-        return Ok(client.replace_transfer(to, amount, fee.unwrap_or(1), nonce).await?.to_string());
+        return Ok(client.replace_transfer(to, amount, fee.unwrap_or(DEFAULT_FEE), nonce).await?.to_string());
     }
     if amount == 0 {
         return Err(RpcError::Parameters("amount is 0: the smallest one is 1, a hundredth of a coin".to_owned()));
     }
-    Ok(client.transfer(to, amount, fee.unwrap_or(1)).await?.to_string())
+    Ok(client.transfer(to, amount, fee.unwrap_or(DEFAULT_FEE)).await?.to_string())
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -18,7 +18,7 @@ static RESERVED: Mutex<BTreeSet<Key>> = Mutex::new(BTreeSet::new());
 /// Ends when it is dropped.
 pub struct Reservation(Key);
 
-/// Reserves the nonce of a transfer, if it is the next one of its sender.
+/// Reserves the nonce of a transaction, if it is the next one of its sender.
 pub async fn reserve(node: &NodeClient, &Transfer { chain, from, nonce, .. }: &Transfer) -> Result<Reservation, RpcError> {
     let key = (chain, from, nonce);
     if !lock(&RESERVED).insert(key) {

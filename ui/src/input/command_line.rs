@@ -3,12 +3,13 @@
 use super::edit_keys;
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT, Outcome};
 use super::keys::{Action, Requires};
-use super::payment::{self, DEFAULT_FEE, find_receiver, parse_coins};
+use super::payment::{self, find_receiver, parse_coins};
 use crate::app::state::{RenderContext, UiState};
 use crate::views::ViewId;
 use crate::widgets::layout;
 use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
+use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
 use rumormill_scenario::state::model::{ChainBlock, ClassTopology, Peer, UserCommand};

@@ -4,11 +4,9 @@ use super::command_line::{find_node, find_peer, starts_id};
 use super::fault_keys::Outcome;
 use super::popup::PopUp;
 use crate::app::state::UiState;
+use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::values::{self, format};
-
-/// In hundredths of a coin.
-pub(super) const DEFAULT_FEE: u64 = 1;
 
 /// Digits of an account that the user confirms. A key for the 8 digits of a short id can be found by trying.
 const CONFIRMED_DIGITS: usize = 16;

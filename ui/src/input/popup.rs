@@ -82,7 +82,7 @@ impl Field {
             Unit::Milliseconds => format!("{value} ms"),
             Unit::Percent => format!("{value}%"),
             Unit::Blocks => format::plural(value, "block", "blocks"),
-            Unit::Kilobytes if self.typed => format!("{value} KB/s"),
+            Unit::Kilobytes if self.typed => format!("{value} kB/s"),
             Unit::Kilobytes => format::rate(value.saturating_mul(1000)),
             Unit::Seconds(_) if !self.typed && value >= 3_600 => format!("{} h", value / 3_600),
             Unit::Seconds(_) if !self.typed && value >= 120 => format!("{} min", value / 60),

@@ -60,7 +60,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
     let (spread, below) = layout::top(below, u16::from(!snapshot.is_single()));
     match relay(snapshot, block) {
         Some(relay) => trace::draw_spread(ctx, spread, relay, LABEL),
-        None => drop(ctx.line(spread).skip(1).left(LABEL, "spread", theme.label).put("no longer recorded", theme.text)),
+        None => drop(ctx.line(spread).skip(1).left(LABEL, "reached", theme.label).put("no longer recorded", theme.text)),
     }
     // A gap, if there is room.
     let below = layout::top(below, u16::from(below.height > MIN_ROWS + 2)).1;

@@ -139,7 +139,7 @@ pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay
     let (theme, (seen, running)) = (ctx.theme, relay.seen);
     let style = if seen >= running { theme.ok } else { theme.warn };
     let mut writer = ctx.line(area);
-    writer.skip(1).left(label, "spread", theme.label).put(&format!("{seen} of {running} nodes"), style);
+    writer.skip(1).left(label, "reached", theme.label).put(&format!("{seen} of {running} nodes"), style);
     if !relay.hops.is_empty() {
         let (half, last) = (format::millis(relay.p50), format::millis(relay.took));
         writer.put(&format!(", half after {half}, the last after {last}"), theme.text).skip(3);

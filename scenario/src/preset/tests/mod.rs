@@ -280,8 +280,9 @@ fn engine_rejects_too_many_nodes() {
     );
 }
 
-/// The reference of a table: its variants, if they have names, and its keys.
-fn reference(table: &'static Value) -> String {
+/// The reference of a table: its variants, if they have names, and its keys. `described` has the rows of earlier tables, to which
+/// this one only refers.
+fn reference(table: &'static Value, described: &mut Vec<String>) -> String {
     let variants = Variant::all(table);
     let (mut named, mut keys) = (String::new(), Vec::<(&str, &Value, Vec<String>, &str)>::new());
     for variant in &variants {
@@ -305,7 +306,7 @@ fn reference(table: &'static Value) -> String {
             }
         }
         if !name.is_empty() {
-            named.push_str(&format!("| `{name}` | {} | {} |\n", own.join(", "), variant.0["description"].as_str().unwrap()));
+            named.push_str(&format!("| `{name}` | {} | {} |\n", own.join(", "), description(variant.0)));
         }
     }
     let mut text = match variants[0].tag() {
@@ -313,22 +314,41 @@ fn reference(table: &'static Value) -> String {
         None => String::new(),
     };
     text.push_str("| Key | Value | Default | Meaning |\n|---|---|---|---|\n");
-    for (key, property, wanted, name) in &keys {
+    let row = |(key, property, wanted, name): &(&str, &Value, Vec<String>, &str)| {
         let is_ambiguous = keys.iter().filter(|(other, ..)| other == key).count() > 1;
         let of = if is_ambiguous && !name.is_empty() { format!(" (`{name}`)") } else { String::new() };
-        let is_required =
-            |variant: &Variant<'_>| variant.property(key) == Some(property) && variant.required().any(|name| name == *key);
-        let default = match property.get("default") {
-            _ if variants.iter().any(is_required) => "required".to_owned(),
-            Some(default) => format!("`{default}`"),
-            None => String::new(),
-        };
-        let about = property["description"].as_str().unwrap_or_else(|| panic!("{key} has no description"));
-        // A row of a table is one line.
-        let about = about.replace('\n', " ");
-        text.push_str(&format!("| `{key}`{of} | {} | {default} | {about} |\n", wanted.join("; ")));
+        let default = default_cell(&variants, key, property);
+        (format!("`{key}`"), format!("| `{key}`{of} | {} | {default} | {} |\n", wanted.join("; "), description(property)))
+    };
+    let rows: Vec<_> = keys.iter().map(row).collect();
+    let repeated: Vec<_> = rows.iter().filter(|(_, row)| described.contains(row)).map(|(key, _)| key.as_str()).collect();
+    // A reference to one or two rows would save little.
+    let refers = repeated.len() > 2;
+    text.extend(rows.iter().map(|(_, row)| row.as_str()).filter(|row| !refers || !described.iter().any(|known| known == row)));
+    if refers {
+        text.push_str(&format!("\nThese keys are also accepted, and are described above: {}.\n", repeated.join(", ")));
     }
+    described.extend(rows.into_iter().map(|(_, row)| row));
     text
+}
+
+/// The description of a schema in one line, for a row of a table.
+fn description(schema: &Value) -> String {
+    schema["description"].as_str().unwrap_or_else(|| panic!("{schema} has no description")).replace('\n', " ")
+}
+
+/// The default of a key, or when it is required.
+fn default_cell(variants: &[Variant<'_>], key: &str, property: &Value) -> String {
+    let needs_it = |variant: &&Variant<'_>| variant.property(key) == Some(property) && variant.required().any(|name| name == key);
+    // A variant without a tag is chosen by its first required key.
+    let chosen_by = |variant: &Variant<'_>| variant.tag().map(|(_, name)| name).or(variant.required().next()).map(str::to_owned);
+    let needing: Vec<_> = variants.iter().filter(needs_it).filter_map(chosen_by).collect();
+    match &needing[..] {
+        [] => property.get("default").map(|default| format!("`{default}`")).unwrap_or_default(),
+        all if all.len() == variants.len() => "required".to_owned(),
+        [own] if own == key && variants[0].tag().is_none() => String::new(),
+        some => format!("required with `{}`", some.join("`, `")),
+    }
 }
 
 /// The names that a value can have, and their meaning.
@@ -348,12 +368,12 @@ fn reference_in_documentation_is_up_to_date() {
     let page = std::fs::read_to_string(path).unwrap();
     let mut sections = page.split(MARKER);
     let mut updated = sections.next().unwrap().to_owned();
-    let mut count = 0;
+    let (mut count, mut described) = (0, Vec::new());
     for section in sections {
         let (pointer, rest) = section.split_once(" -->\n").unwrap();
         let (_, rest) = rest.split_once("<!-- end -->").unwrap();
         let part = schema().pointer(pointer).unwrap_or_else(|| panic!("{pointer}"));
-        let tables = if names(part).is_some() { choices(part) } else { reference(part) };
+        let tables = if names(part).is_some() { choices(part) } else { reference(part, &mut described) };
         updated.push_str(&format!("{MARKER}{pointer} -->\n{tables}<!-- end -->{rest}"));
         count += 1;
     }

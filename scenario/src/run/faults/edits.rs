@@ -78,7 +78,7 @@ impl FaultScheduler {
                 format!("no other node mines, so {} has all of the hash power or none", name(node))
             }
             Fault::DoubleSpend { attacker, .. } if self.edits.adversaries.contains(&attacker) => {
-                format!("{} misbehaves already: choose an honest miner", name(attacker))
+                format!("{} is already an adversary: choose an honest miner", name(attacker))
             }
             Fault::DoubleSpend { attacker, .. } if self.edits.hash_rate(attacker) == 0 => {
                 format!("{} does not mine: give it hash power first", name(attacker))

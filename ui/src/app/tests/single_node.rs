@@ -11,7 +11,7 @@ fn single_node(snapshot: Snapshot) -> App {
 fn first_page_shows_a_node_and_nothing_of_a_cluster() {
     for (width, height) in [(80, 24), (100, 30), (130, 40)] {
         let page = text(&drawn(&mut single_node(snapshots::single_node(snapshots::TICK)), width, height));
-        for part in ["Peers ", " rep", "KB/s", "sync ", "Relayed messages", "12011 "] {
+        for part in ["Peers ", " rep", "kB/s", "sync ", "Relayed messages", "12011 "] {
             assert!(page.contains(part), "{part}:\n{page}");
         }
         for part in ["1 node", "Cluster", "Faults", "hops", "max lag", "1.0x"] {

@@ -204,7 +204,7 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::End, "end", &[key(KeyCode::End)]).help("Goes to the last row; in a replay, to its end"),
     hint(Action::Metric, "metric", &[ch('m')])
         .views(&[ViewId::Cluster])
-        .help("Labels the links of the topology with bandwidth or round-trip time; colors more than 40 nodes by lag or branch"),
+        .help("Labels the links of the topology with bandwidth or round-trip time; colors more than 40 nodes by lag or branch, and any nodes by a value of a protocol"),
     bind(Action::NextPanel, "panel", &[ch('w')]).help("Moves the focus to the next panel"),
     bind(Action::PreviousPanel, "panel", &[ch('W')]).help("Moves the focus to the previous panel"),
     bind(Action::Enlarge, "enlarge", &[ch('Z')]).help("Shows only the panel with the focus, or all panels again"),
@@ -220,7 +220,7 @@ static TABLE: &[KeyBinding] = &[
         .help("Shows the next level: errors only, then also warnings, and so on"),
     hint(Action::AllNodes, "all nodes", &[ch('a')]).views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs]).help("Shows all nodes again"),
     hint(Action::Filter, "filter", &[ch('/')])
-        .help("Shows only the rows of the list with the focus that contain a text; in the help, searches the keys"),
+        .help("Shows only the rows of the list with the focus that contain the typed text; in the help, searches the keys"),
     hint(Action::CommandLine, "command", &[ch(':')])
         .help("Opens the command line: a node, peer, block or view to go to, or a command such as kill n3"),
     bind(Action::Copy, "copy", &[ch('y')])

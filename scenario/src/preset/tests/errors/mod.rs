@@ -91,7 +91,7 @@ fn keys() {
             change("seed = 1", "seed = 1\nmoonshine = 3"),
             "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
         ),
-        (change("seed = 1\n", ""), "`seed` is missing in the preset | t |  | seed: a whole number, at least 0"),
+        (change("seed = 1\n", ""), "`seed` is missing in the preset | t |  | seed: an integer, at least 0"),
         (
             change("seed", "sede"),
             "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
@@ -107,9 +107,9 @@ fn keys() {
 fn values() {
     let mining = |text: &str| change("count = 12", &format!("count = 12\nmining = {{ nodes = \"n0\", {text} }}"));
     check(&[
-        (change("seed = 1", "seed = -1"), "`seed` is -1 | -1 | wanted: a whole number, at least 0"),
-        (change("seed = 1", "seed = \"x\""), r#"`seed` is "x" | "x" | wanted: a whole number, at least 0"#),
-        (change("title = \"T\"", "title = [1]"), "`title` is a list | [1] | wanted: text"),
+        (change("seed = 1", "seed = -1"), "`seed` is -1 | -1 | wanted: an integer, at least 0"),
+        (change("seed = 1", "seed = \"x\""), r#"`seed` is "x" | "x" | wanted: an integer, at least 0"#),
+        (change("title = \"T\"", "title = [1]"), "`title` is an array | [1] | wanted: a string"),
         (
             change("2m", "2 moons"),
             r#"`duration` is "2 moons" | "2 moons" | wanted: a duration such as "250ms" or "3m", 1s to 7days"#,
@@ -132,10 +132,7 @@ fn values() {
             mining("block_time = \"5s\", seal = \"spice\""),
             r#"unknown `seal` "spice" | "spice" | did you mean `space`? | allowed: work, space, clock"#,
         ),
-        (
-            mining("block_time = \"5s\", tries_per_second = 0"),
-            "`tries_per_second` is 0 | 0 | wanted: a whole number, 1 to 10000000",
-        ),
+        (mining("block_time = \"5s\", tries_per_second = 0"), "`tries_per_second` is 0 | 0 | wanted: an integer, 1 to 10000000"),
         (
             add("[traffic]\ntransactions_per_second = nan"),
             "`transactions_per_second` is nan | nan | wanted: a number, 0 to 100000",
@@ -179,7 +176,7 @@ fn nodes() {
             change("count = 12", "count = 201"),
             r#"201 nodes, but engine = "sockets" runs 200 at most | 201 | each node has its own sockets and tasks; engine = "simulation" runs more"#,
         ),
-        (change("count = 12", "count = 20001"), "`count` is 20001 | 20001 | wanted: a whole number, 0 to 20000"),
+        (change("count = 12", "count = 20001"), "`count` is 20001 | 20001 | wanted: an integer, 0 to 20000"),
         (change("count = 12\n", ""), "there are no nodes | [nodes] | `count` must be at least 1"),
         (
             add("[[nodes.group]]\nname = \"n3\"\ncount = 1"),
@@ -220,7 +217,7 @@ fn topologies() {
             r#"unknown `kind` "smal-world" | "smal-world" | did you mean `small-world`? | allowed: line, ring, star, mesh, tree, grid, random, small-world, scale-free, regions, degrees, edges, file"#,
         ),
         (kind("kind = \"ring\"\ndegree = 4"), r#"`degree` cannot be used with kind = "ring" | degree |  | allowed: link"#),
-        (kind("kind = \"random\""), r#"kind = "random" needs `degree` | "random" |  | degree: a whole number, 1 to 1000"#),
+        (kind("kind = \"random\""), r#"kind = "random" needs `degree` | "random" |  | degree: an integer, 1 to 1000"#),
         (
             kind("kind = \"random\"\ndegree = 12"),
             "a `degree` of 12 is impossible with 12 nodes | 12 | at most 11: a node has that many others",
@@ -237,7 +234,7 @@ fn topologies() {
             kind("kind = \"degrees\"\ndegrees = [{ degree = 2, share = \"70%\" }, { degree = 4, share = \"20%\" }]"),
             r#"the shares add up to 90% | [{ degree = 2, share = "70%" }, { degree = 4, share = "20%" }] | wanted: 100%"#,
         ),
-        (kind("edges = [[\"n0\"]]"), r#"`edges` is a list | ["n0"] | wanted: a pair of nodes such as ["n0", "n1"]"#),
+        (kind("edges = [[\"n0\"]]"), r#"`edges` is an array | ["n0"] | wanted: a pair of nodes such as ["n0", "n1"]"#),
         (
             kind("edges = [[\"n0\", \"n0\"]]"),
             r#"a node cannot be linked to itself | ["n0", "n0"] | wanted: two different nodes such as ["n0", "n1"]"#,
@@ -287,7 +284,7 @@ fn timelines() {
         ),
         (
             fault("1s", "partition = \"n0\""),
-            r#"`partition` is "n0" | "n0" | wanted: a list of groups such as [["n0..n5"], ["n6", "n8"]]"#,
+            r#"`partition` is "n0" | "n0" | wanted: an array of groups such as [["n0..n5"], ["n6", "n8"]]"#,
         ),
         (
             fault("1s", "kill = \"n3\", pause = \"n3\""),
@@ -364,7 +361,7 @@ fn adversaries() {
         ),
         (
             adversary("behavior = \"spam\""),
-            r#"behavior = "spam" needs `messages_per_second` | "spam" |  | messages_per_second: a whole number, 1 to 100000"#,
+            r#"behavior = "spam" needs `messages_per_second` | "spam" |  | messages_per_second: an integer, 1 to 100000"#,
         ),
         (
             adversary("behavior = \"silent\"\ndelay = \"1s\""),
@@ -372,7 +369,7 @@ fn adversaries() {
         ),
         (
             adversary("behavior = \"silent\"\n[[adversary]]\nnodes = \"n0..n2\"\nbehavior = \"silent\""),
-            r#"n1 misbehaves in two ways | "n0..n2" | a node has one behavior"#,
+            r#"n1 is an adversary twice | "n0..n2" | a node has one behavior"#,
         ),
         (
             add("[[adversary]]\nnodes = \"honest\"\nbehavior = \"silent\""),
@@ -380,7 +377,7 @@ fn adversaries() {
         ),
         (
             adversary("behavior = \"silent\"\n[[expect]]\nwhat = \"same-tip\"\nnodes = \"n0..n2\""),
-            r#"n1 misbehaves, so it need not agree with the others | "n0..n2" | leave it out, or select "honest""#,
+            r#"n1 is an adversary, so it need not agree with the others | "n0..n2" | leave it out, or select "honest""#,
         ),
     ]);
 }
@@ -410,10 +407,10 @@ fn expectations() {
             expect("what = \"block-propagation-p50\"\nat_most = 300"),
             r#"`at_most` is 300 | 300 | wanted: a duration such as "250ms" or "3m", 0s to 7days"#,
         ),
-        (expect("what = \"bans\"\nat_most = 0.5"), "`at_most` is 0.5 | 0.5 | wanted: a whole number, at least 0"),
+        (expect("what = \"bans\"\nat_most = 0.5"), "`at_most` is 0.5 | 0.5 | wanted: an integer, at least 0"),
         (
             expect("what = \"bans\""),
-            r#"this expectation has no bound | "bans" | wanted: at_least or at_most, a whole number such as 3"#,
+            r#"this expectation has no bound | "bans" | wanted: at_least or at_most, an integer such as 3"#,
         ),
         (
             expect("what = \"bans\"\nat_least = 3\nat_most = 2"),
