@@ -1,6 +1,29 @@
 """Controls a headless Chromium through chromedriver, whose log in the directory `work` names its port."""
 import atexit, base64, json, os, re, sys, time, urllib.request
 
+# Keeps the characters that the canvas shows. The page fills the background of a cell before it draws the character.
+WATCH_CANVAS = """{
+    const { fillRect, fillText } = CanvasRenderingContext2D.prototype;
+    let cell;
+    window.cells = new Map();
+    CanvasRenderingContext2D.prototype.fillRect = function (x, y, width, height) {
+        if (width === this.canvas.width) cells.clear();
+        cells.delete(`${x},${y}`);
+        cell = { x, y, width, height };
+        fillRect.apply(this, arguments);
+    };
+    CanvasRenderingContext2D.prototype.fillText = function (text) {
+        cells.set(`${cell.x},${cell.y}`, { ...cell, text });
+        fillText.apply(this, arguments);
+    };
+}"""
+FIND_ON_CANVAS = """
+    const has = ({ x, y, width }) => [...arguments[0]].every((text, at) => (cells.get(`${x + at * width},${y}`)?.text ?? " ") === text);
+    const cell = [...cells.values()].find(has);
+    const { left, top } = document.getElementById("screen").getBoundingClientRect();
+    return cell && [left + (cell.x + cell.width) / devicePixelRatio, top + (cell.y + cell.height / 2) / devicePixelRatio];
+"""
+
 
 class Browser:
     def __init__(self, work):
@@ -11,10 +34,12 @@ class Browser:
         if os.geteuid() == 0:
             # Chromium does not start as root with it.
             arguments.append("--no-sandbox")
-        options = {"browserName": "chrome", "goog:chromeOptions": {"args": arguments}, "goog:loggingPrefs": {"browser": "ALL"}}
+        options = {"browserName": "chrome", "acceptInsecureCerts": True,
+                   "goog:chromeOptions": {"args": arguments}, "goog:loggingPrefs": {"browser": "ALL"}}
         self.session = "/session/" + self.call("POST", "/session", {"capabilities": {"alwaysMatch": options}})["sessionId"]
         # Ends the browser, also after a failure.
         atexit.register(self.call, "DELETE", self.session)
+        self.devtools("Page.addScriptToEvaluateOnNewDocument", source=WATCH_CANVAS)
 
     def call(self, method, path, body=None):
         data = None if body is None else json.dumps(body).encode()
@@ -45,7 +70,15 @@ class Browser:
         """Clicks or taps the middle of an element, as soon as it is shown."""
         self.wait(lambda: self.is_shown(name), f"{name} is not shown")
         script = "const found = document.getElementById(arguments[0]); found.scrollIntoView({block: 'nearest'}); return found"
-        move = {"type": "pointerMove", "origin": self.run(script, name), "x": 0, "y": 0, "duration": 0}
+        self.tap(self.run(script, name), 0, 0, pointer)
+
+    def point_at(self, part):
+        """Clicks a text of the dashboard, as soon as it is shown."""
+        self.wait(lambda: self.run(FIND_ON_CANVAS, part), f"the dashboard does not show {part!r}")
+        self.tap("viewport", *map(round, self.run(FIND_ON_CANVAS, part)), "mouse")
+
+    def tap(self, origin, x, y, pointer):
+        move = {"type": "pointerMove", "origin": origin, "x": x, "y": y, "duration": 0}
         steps = [move, {"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0}]
         source = {"type": "pointer", "id": pointer, "parameters": {"pointerType": pointer}, "actions": steps}
         self.call("POST", f"{self.session}/actions", {"actions": [source]})

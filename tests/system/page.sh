@@ -65,6 +65,20 @@ press("Enter")
 wait(lambda: "#2 kill n0" in text("text"), "keys do not kill a node")
 picture("fault")
 
+# What looks like a button on the dashboard is one, and the buttons of the page are those of the view.
+browser.point_at("? help")
+wait(lambda: "search" in text("text"), "a click on the hint of a key has no effect")
+press("Escape")
+point("more")
+wait(lambda: is_shown("kill") and not is_shown("overview"), "the Cluster view does not have its buttons")
+browser.point_at("6 Chain")
+wait(lambda: not is_shown("kill"), "the Chain view has the buttons of faults")
+point("overview")
+point("kill")
+browser.point_at("Esc cancels")
+wait(lambda: "Esc cancels" not in text("text"), "a click does not close a pop-up")
+point("more")
+
 # The button says it only for a moment.
 run("const link = document.getElementById('link');"
     "new MutationObserver(() => { window.said ??= link.textContent; }).observe(link, {childList: true})")
@@ -154,5 +168,7 @@ run("const editor = document.getElementById('preset'); editor.value = editor.val
     "document.getElementById('at').value = '0:28'")
 point("apply")
 wait(lambda: "Edited:" in text("note"), "an edit of a lesson's preset has no effect")
+browser.point_at("q quit")
+wait(lambda: is_shown("welcome"), "quitting does not lead to the first screen")
 PYTHON
 echo "a browser has the same history as the program; faults, links, lessons and recordings work"

@@ -1,7 +1,7 @@
 // A lesson: its question, the prediction, the answer, and what to try next
 import { element, inputField, setText } from "./elements.js";
 
-/** @typedef {Record<"title" | "introduction" | "question" | "hint" | "numbers" | "answer" | "next", string>} Lesson */
+/** @typedef {Record<"title" | "introduction" | "question" | "hint" | "answer" | "next", string> & {numbers: string[][]}} Lesson */
 
 export class LessonPanel {
   /** The lesson that is shown; 0 for none. */
@@ -39,7 +39,7 @@ export class LessonPanel {
     for (const part of /** @type {const} */ (["introduction", "question", "hint", "answer", "next"])) {
       element(`lesson-${part}`).replaceChildren(...prose(lesson[part]));
     }
-    setText("lesson-numbers", lesson.numbers);
+    element("lesson-numbers").replaceChildren(...table(lesson.numbers));
     inputField("prediction").value = "";
     inputField("setting").value = changes.join(" ") || (/`(?:--set )?([\w.]+=[^`]+)`/.exec(lesson.next)?.[1] ?? "");
     setText("predicted", "");
@@ -57,10 +57,36 @@ export class LessonPanel {
 }
 
 /**
+ * The caption and the rows of a comparison.
+ * @param {string[][]} numbers The heading, and for each figure its title, the values before and after, the change and a remark.
+ */
+function table([[legend, ...names], ...figures]) {
+  const row = (/** @type {string[]} */ [title, before = "", after = "", change = "", remark]) => {
+    const heading = create("th", title.trim());
+    heading.dataset.indentation = String(title.length - title.trimStart().length);
+    // The mean stands above its confidence interval.
+    const cells = [before.split(/ (?=±)/), after.split(/ (?=±)/), [change, remark]];
+    return create("tr", heading, ...cells.map(([value, detail]) => create("td", value, create("small", detail ?? ""))));
+  };
+  const head = create("tr", ...["", ...names, "change"].map((name) => create("th", name)));
+  return [create("caption", legend), create("thead", head), create("tbody", ...figures.map(row))];
+}
+
+/**
+ * @param {string} tag
+ * @param {(string | Node)[]} children
+ */
+function create(tag, ...children) {
+  const created = document.createElement(tag);
+  created.append(...children);
+  return created;
+}
+
+/**
  * Paragraphs keep their breaks, lines do not. What is between backticks becomes code.
  * @param {string} text
  */
 function prose(text) {
   const parts = text.trim().replace(/(?<!\n)\n(?!\n)/g, " ").split("`");
-  return parts.map((part, index) => (index % 2 ? Object.assign(document.createElement("code"), { textContent: part }) : part));
+  return parts.map((part, index) => (index % 2 ? create("code", part) : part));
 }

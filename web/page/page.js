@@ -71,7 +71,7 @@ function replaceWorker(next, message, asked) {
   setRecording(false);
   resize();
   // The whole dashboard has no room for the network there.
-  if (simulates && phone.matches) press("t");
+  if (simulates && phone.matches) send({ action: "topology" });
 }
 
 // Ends the run, for a page without a dashboard.
@@ -155,7 +155,7 @@ const handlers = {
   news: (news) => news && show("news", news),
   status: (status) => {
     player.show(status);
-    element("undo").hidden = !status.hasFaults;
+    showActions(status.actions);
     if (status.account) accountPanel.show(status.account);
   },
   rewind,
@@ -173,7 +173,11 @@ const handlers = {
   preset: (text) => save(text, `${running.name}-manual.toml`, "application/toml"),
   recording: (began) => setRecording(began),
   recorded: (bytes) => save(bytes, `${running.name}.jsonl`, "application/jsonl"),
-  left: () => element("presets").focus(),
+  // A member of a class returns to its form, and others to the first screen.
+  left: () => {
+    if (!running.port) history.pushState(null, "", location.pathname);
+    open();
+  },
 };
 
 // ---- The address ----
@@ -353,11 +357,18 @@ function setRecording(isOn) {
 // ---- The dashboard ----
 
 const send = (message) => worker?.postMessage(message);
-const press = (key) => send({ key: [key] });
+const actionButtons = document.querySelectorAll("[data-action]");
 
-for (const button of document.querySelectorAll("[data-keys]")) {
-  button.onclick = () => button.dataset.keys.split(" ").forEach(press);
+for (const button of actionButtons) button.onclick = () => send({ action: button.dataset.action });
+for (const button of document.querySelectorAll("[data-key]")) button.onclick = () => send({ key: button.dataset.key });
+
+// The style sheet hides the disabled buttons.
+function showActions(actions) {
+  const focused = document.activeElement;
+  for (const button of actionButtons) button.disabled = !actions.includes(button.dataset.action);
+  if (focused.disabled) canvas.focus();
 }
+
 element("more").onclick = ({ target }) => {
   element("keys").hidden = !element("keys").hidden;
   target.setAttribute("aria-expanded", !element("keys").hidden);
@@ -371,7 +382,7 @@ canvas.onkeydown = (event) => {
   if (/^F\d/.test(event.key) && event.key !== "F6") return;
   event.preventDefault();
   if (event.key === "F6") return element("presets").focus();
-  send({ key: [event.key === "Tab" && event.shiftKey ? "BackTab" : event.key] });
+  send({ key: event.key === "Tab" && event.shiftKey ? "BackTab" : event.key });
 };
 // The keys go on working after a click. Who presses a button with the keyboard keeps the focus there.
 addEventListener("click", ({ detail, target }) => {

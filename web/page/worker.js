@@ -115,18 +115,7 @@ function send() {
   if (!playground.is_connected()) socket.close();
 }
 
-// The engine knows its peer only by an IP address. A host with a name, as usual under HTTPS, gets that of this machine.
-const numeric = (address) => (/^([\d.]+|\[.*\]):\d+$/.test(address) ? address : address.replace(/.*:/, "127.0.0.1:"));
-
 // ---- Messages of the page ----
-
-function runCommand(engine, text) {
-  // In an open pop-up, Enter would confirm that.
-  engine.key("Escape");
-  engine.key(":");
-  engine.paste(text);
-  engine.key("Enter");
-}
 
 // Returns what is wrong with the payment, or nothing.
 function pay({ account, amount }) {
@@ -139,7 +128,7 @@ function pay({ account, amount }) {
 }
 
 const handlers = {
-  join: ({ name, key, address, theme }) => Playground.join(name, key, numeric(address), theme),
+  join: ({ name, key, address, theme }) => Playground.join(name, key, address, theme),
   simulate: ({ name, text, changes, seed, speed, at, theme }) =>
     Playground.simulate(name, text, changes, seed, speed, at, theme),
   replay: ({ recording, theme }) => Playground.replay(new Uint8Array(recording), theme),
@@ -160,11 +149,12 @@ onmessage = async ({ data }) => {
   }
   if (!playground) return;
   if (data.size) resize(data.size);
-  if (data.key && playground.key(...data.key)) postMessage({ left: true });
-  if (data.click) playground.click(...data.click);
+  if (data.key && playground.key(data.key)) postMessage({ left: true });
+  if (data.click && playground.click(...data.click)) postMessage({ left: true });
+  if (data.command && playground.command(data.command)) postMessage({ left: true });
+  if (data.action) playground.trigger(data.action);
   if (data.wheel) playground.wheel(...data.wheel);
   if (data.paste) playground.paste(data.paste);
-  if (data.command) runCommand(playground, data.command);
   if (data.togglePause) playground.toggle_pause();
   if (data.seek !== undefined && !playground.seek(data.seek)) postMessage({ rewind: data.seek });
   if (data.pay) postMessage({ paid: pay(data.pay) });
@@ -176,5 +166,5 @@ onmessage = async ({ data }) => {
   }
   due = 0;
   draw();
-  if (data.key || data.command) tell(true);
+  if (data.key || data.command || data.action) tell(true);
 };

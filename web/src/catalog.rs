@@ -27,7 +27,7 @@ pub fn lessons() -> String {
             "introduction": lessons::plain(lesson.introduction),
             "question": lessons::plain(lesson.question),
             "hint": lessons::plain(lesson.hint),
-            "numbers": lesson.numbers.trim_matches(['\r', '\n']),
+            "numbers": lesson.table(),
             "answer": lessons::plain(lesson.answer),
             "next": lessons::plain(lesson.next),
             "preset": watched.get(1),

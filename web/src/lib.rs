@@ -86,7 +86,7 @@ impl Playground {
     }
 
     /// Starts a node that takes part in a network. `seed` is its secret key: 32 random bytes. `address` is that of the node to which the
-    /// page opens a WebSocket, such as `192.168.1.5:8080`.
+    /// page opens a WebSocket, such as `192.168.1.5:8080` or `class.example.org:8080`.
     ///
     /// # Errors
     /// What is wrong with the seed or the address.
@@ -214,8 +214,19 @@ impl Playground {
         key_code(name).is_some_and(|code| self.handle(&Input::Key(Key { code, control: false })))
     }
 
-    pub fn click(&mut self, column: u16, row: u16) {
-        self.handle(&Input::Click { column, row });
+    /// Returns whether the user wants to leave the run.
+    pub fn click(&mut self, column: u16, row: u16) -> bool {
+        self.handle(&Input::Click { column, row })
+    }
+
+    /// Performs one of the `actions` in [`Playground::status`].
+    pub fn trigger(&mut self, action: &str) {
+        self.respond(|app| app.trigger(action));
+    }
+
+    /// Runs a text as the command line does. Returns whether the user wants to leave the run.
+    pub fn command(&mut self, text: &str) -> bool {
+        self.respond(|app| app.run_command(text))
     }
 
     pub fn wheel(&mut self, column: u16, row: u16, up: bool) {
@@ -228,8 +239,13 @@ impl Playground {
 
     /// Returns whether the user wants to leave the run.
     fn handle(&mut self, input: &Input) -> bool {
+        self.respond(|app| app.handle(input))
+    }
+
+    /// Passes something on to the dashboard. Returns whether the user wants to leave the run.
+    fn respond(&mut self, input: impl FnOnce(&mut App) -> Option<UserCommand>) -> bool {
         self.needs_drawing = true;
-        self.app.handle(input).is_some_and(|command| self.execute(command))
+        input(&mut self.app).is_some_and(|command| self.execute(command))
     }
 
     /// Returns whether the user wants to leave the run.
@@ -249,7 +265,7 @@ impl Playground {
     /// What the controls of the page show, as JSON; `status.rs` describes the fields.
     pub fn status(&self) -> String {
         let run = if let Source::Run(run) = &self.source { Some(&**run) } else { None };
-        status::to_json(&self.snapshot, run, matches!(self.source, Source::Member(_)))
+        status::to_json(&self.snapshot, &self.app, run, matches!(self.source, Source::Member(_)))
     }
 
     /// Pauses or continues a simulation or a replay. Unlike the key, it also works while a pop-up is open.

@@ -17,7 +17,7 @@ use rumormill_scenario::state::{CurrentEvents, EventFold, EventQueue, Record, Ru
 use rumormill_scenario::{NodeCommand, node_command, system_time};
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -104,6 +104,12 @@ impl Feed for ClassFeed {
     }
 }
 
+/// The address by which the node knows the one outside. A page cannot resolve a host name, so the loopback address stands for it.
+fn known_address(address: &str) -> Option<SocketAddr> {
+    let named = || Some(SocketAddr::from((Ipv4Addr::LOCALHOST, address.rsplit_once(':')?.1.parse().ok()?)));
+    address.parse().ok().or_else(named)
+}
+
 pub struct Member {
     simulation: Simulation,
     keys: KeyPair,
@@ -124,8 +130,7 @@ impl Member {
     /// Starts a node that mines, and is not connected yet. `seed` is its secret key, which the page keeps. `address` is that of the node
     /// outside.
     pub fn start(name: &str, seed: [u8; 32], address: &str) -> Result<Self, String> {
-        let address =
-            address.replace("localhost", "127.0.0.1").parse().map_err(|_| format!("{address:?} is no IP address with a port"))?;
+        let address = known_address(address).ok_or_else(|| format!("{address:?} is no host with a port"))?;
         let (start, keys) = (system_time(), KeyPair::from_seed(seed));
         let name = if name.is_empty() { keys.node_id().short() } else { name.to_owned() };
         let info = RunInfo { title: name.clone(), start, speed_percent: 100, nodes: vec![name.clone()], ..RunInfo::default() };

@@ -37,7 +37,7 @@ impl Settings {
         }
         preset.engine = EngineKind::Simulation;
         if !seed.is_empty() {
-            preset.seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed: write a whole number"))?;
+            preset.seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed: write an integer"))?;
         }
         let speed = if speed.is_empty() { preset.dashboard_speed() } else { speed.parse()? };
         let moment = || parse_moment(at).ok_or_else(|| format!("{at:?} is not a moment: write 1:10 or 70s"));

@@ -2,17 +2,17 @@
 
 use crate::run::Run;
 use rumormill_node::chain::NodeId;
+use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::state::model::{Clock, ClockMode, Payment, Snapshot, UserCommand};
 use rumormill_scenario::values::{format, parse_coins};
+use rumormill_ui::App;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-/// In hundredths of a coin.
-const FEE: u64 = 1;
 /// The latest payments that a member sees.
 const PAYMENTS: usize = 8;
 
-pub fn to_json(snapshot: &Snapshot, run: Option<&Run>, is_member: bool) -> String {
+pub fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_member: bool) -> String {
     let Clock { elapsed, mode, speed_percent, .. } = snapshot.clock;
     let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.duration));
     json!({
@@ -25,7 +25,8 @@ pub fn to_json(snapshot: &Snapshot, run: Option<&Run>, is_member: bool) -> Strin
         "speed": (speed_percent != Clock::FULL_SPEED).then(|| f64::from(speed_percent) / 100.0),
         "note": snapshot.note().map_or("", |(_, note)| note),
         "waitsForReader": snapshot.waits_for_reader(),
-        "hasFaults": !snapshot.faults.is_empty(),
+        // The page shows only their buttons.
+        "actions": app.actions().collect::<Value>(),
         "hasManualFaults": run.is_some_and(Run::has_manual_faults),
         "account": is_member.then(|| account(snapshot)),
     })
@@ -59,9 +60,9 @@ pub fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Result<UserC
     let amount = parse_coins(&amount.trim().replace(',', ".")).ok().filter(|amount| *amount > 0);
     let amount = amount.ok_or("Write an amount such as 5 or 2.50.")?;
     let balance = snapshot.nodes.first().map_or(0, |own| own.balance);
-    if balance < amount.saturating_add(FEE) {
-        let [balance, amount, fee] = [balance, amount, FEE].map(format::coins);
+    if balance < amount.saturating_add(DEFAULT_FEE) {
+        let [balance, amount, fee] = [balance, amount, DEFAULT_FEE].map(format::coins);
         return Err(format!("You have {balance} coins, and need {amount} and the fee of {fee}."));
     }
-    Ok(UserCommand::Pay { node: 0, to, name, amount, fee: FEE })
+    Ok(UserCommand::Pay { node: 0, to, name, amount, fee: DEFAULT_FEE })
 }
