@@ -298,7 +298,9 @@ impl Study {
     /// How a file with other columns differs.
     pub fn difference(&self, found: &[String]) -> String {
         let keys = |columns: &[String]| {
-            let keys: Vec<_> = columns.iter().take_while(|column| *column != VERSION).cloned().collect();
+            let mut keys: Vec<_> = columns.iter().take_while(|column| *column != VERSION).cloned().collect();
+            // The column after a key may have its values as numbers.
+            keys.dedup_by(|column, key| column.strip_prefix(&**key).is_some_and(|unit| unit.starts_with('_')));
             if keys.is_empty() { "no key".to_owned() } else { keys.join(", ") }
         };
         if !found.iter().any(|column| column == HASH) {

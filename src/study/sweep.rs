@@ -66,6 +66,8 @@ impl Sweep<'_> {
             let text = page::html(study, groups, version);
             output::file::write(path, text).map_err(|error| write_error("--report", path, &error))?;
         }
+        let report = self.page.map(|path| format!(", and the report is {}", path.display())).unwrap_or_default();
+        write_stderr(format_args!("the results are in {}{report}", self.out.display()));
         let sum = |count: fn(&Group) -> u64| groups.iter().map(count).sum::<u64>();
         let (all, missed, crashed) = (sum(|group| group.runs), sum(|group| group.missed), sum(|group| group.crashed));
         for (count, what) in [(missed, "missed an expectation, or ended without agreement"), (crashed, "crashed")] {

@@ -14,7 +14,7 @@ use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
-use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
+use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members, SourceName};
 use rumormill_scenario::state::model::{Abilities, ClassTopology, LogLevel, UserCommand};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::{node_command, system_time};
@@ -122,6 +122,8 @@ pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliE
     };
     let remote = NodeCommands::default();
     for name in watch.nodes {
+        // The tasks start in any order, and the rows have that of the arguments.
+        aggregator.add(&SourceName::Server(name.clone()));
         tokio::spawn(follow(name.clone(), watch.token.clone(), aggregator.clone(), remote.clone()));
     }
     let controls =

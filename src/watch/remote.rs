@@ -76,7 +76,7 @@ impl NodeCommands {
             // A cluster names its nodes by their numbers.
             parameters["node"] = format!("n{index}").into();
         }
-        let name = snapshot.node(node).map_or("", |node| node.stable_name());
+        let name = snapshot.node(node).map_or("", |node| &node.name);
         Some(match client.call::<Value>(method, parameters).await {
             Ok(_) => match node_command(command, |_| None) {
                 Some(Ok(command)) => format!("{name} {}", command.description),

@@ -192,7 +192,7 @@ fn results_of_another_study_are_not_mixed() {
     let before = sorted(directory, "runs.csv");
     let changed = PRESET.replace("tries_per_second = 100", "tries_per_second = 101");
     for (preset, arguments, words) in [
-        (PRESET, &["--vary", "links.jitter=1ms"][..], "varies links.latency, links.latency_us; this one varies links.jitter"),
+        (PRESET, &["--vary", "links.jitter=1ms"][..], "varies links.latency; this one varies links.jitter"),
         (PRESET, &["--vary", "links.latency=10ms", "--set", "duration=5s"], "the file or --set has changed"),
         (&changed, &["--vary", "links.latency=10ms"], "the file or --set has changed"),
     ] {

@@ -64,8 +64,9 @@ function table([[legend, ...names], ...figures]) {
   const row = (/** @type {string[]} */ [title, before = "", after = "", change = "", remark]) => {
     const heading = create("th", title.trim());
     heading.dataset.indentation = String(title.length - title.trimStart().length);
-    // The mean stands above its confidence interval.
-    const cells = [before.split(/ (?=±)/), after.split(/ (?=±)/), [change, remark]];
+    // The mean stands above its confidence interval, and a unit stays with its number.
+    const parts = (/** @type {string} */ text) => text.replace(/ (?![±(])/g, "\u00a0").split(/ (?=±)/);
+    const cells = [parts(before), parts(after), [change, remark]];
     return create("tr", heading, ...cells.map(([value, detail]) => create("td", value, create("small", detail ?? ""))));
   };
   const head = create("tr", ...["", ...names, "change"].map((name) => create("th", name)));

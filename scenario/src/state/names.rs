@@ -70,12 +70,17 @@ impl Names {
         self.ids.insert(id, index) != Some(index)
     }
 
-    /// Calls the only observed node by its port, if its name is just its short id. Returns its id if so.
-    pub(super) fn name_by_port(&mut self, address: SocketAddr) -> Option<NodeId> {
-        let ([name], 1) = (&mut self.nodes[..], self.ids.len()) else { return None };
-        let id = *self.ids.keys().find(|id| id.short() == *name)?;
-        *name = format!(":{}", address.port());
-        Some(id)
+    /// Calls an observed node by its port, if its name is just its short id. Returns its id if so. `is_alone`: no other nodes will be
+    /// observed. Otherwise a port identifies only a node on loopback.
+    pub(super) fn name_by_port(&mut self, index: u32, address: SocketAddr, is_alone: bool) -> Option<NodeId> {
+        let port = format!(":{}", address.port());
+        if !((is_alone && self.nodes.len() == 1) || (address.ip().is_loopback() && !self.nodes.contains(&port))) {
+            return None;
+        }
+        let name = self.nodes.get_mut(index as usize)?;
+        let (id, _) = self.ids.iter().find(|(id, of)| **of == index && id.short() == *name)?;
+        *name = port;
+        Some(*id)
     }
 
     /// Calls a peer by the name in its user agent, or else by its address, which is only the port on this machine. A name is a
@@ -149,6 +154,17 @@ mod tests {
         assert_eq!(learn(&mut names, 1, &agent_with_name("rumormill/1", "alice"), "127.0.0.1:8081"), "alice");
         assert_eq!(learn(&mut names, 2, "rumormill/1", "127.0.0.1:8082"), ":8082");
         assert_eq!(learn(&mut names, 3, "other/1 (not a name)", "192.0.2.1:8080"), "192.0.2.1:8080");
+    }
+
+    #[test]
+    fn several_nodes_are_called_by_their_ports_only_where_these_tell_them_apart() {
+        let ids = [1, 2, 3, 4].map(|number| NodeId([number * 17; 32]));
+        let mut names = Names::new(&ids.map(|id| id.short()));
+        for (index, (id, address)) in (0..).zip(ids.iter().zip(["127.0.0.1:1", "127.0.0.1:2", "127.0.0.2:2", "0.0.0.0:3"])) {
+            names.set_id(index, *id);
+            names.name_by_port(index, address.parse().unwrap(), false);
+        }
+        assert_eq!(ids.map(|id| names.peer(&id)), [":1", ":2", "33333333", "44444444"]);
     }
 
     #[test]

@@ -535,7 +535,7 @@ impl App {
         bars::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), self.selected > 0);
         match text {
             Some(text) => bars::input(ctx, footer, if mode == InputMode::Command { ":" } else { "/" }, &text, mode),
-            None if has_footer => bars::keys(ctx, footer, mode, self.popup.as_ref().is_some_and(PopUp::takes_text)),
+            None if has_footer => bars::keys(ctx, footer, mode, self.popup.as_ref()),
             None => {}
         }
         if self.input == Some(InputMode::Command) {

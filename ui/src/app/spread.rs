@@ -91,14 +91,14 @@ impl Spread {
         block.hops.iter().filter_map(copy).collect()
     }
 
-    /// `block 41, 50 times slower`
+    /// `block 41, slowed down 50x`
     pub fn title(&self, clock: &Clock) -> Option<String> {
         let block = self.block.as_ref()?;
         let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
         let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;
         let slower = LENGTH.as_secs_f64() / block.took.as_secs_f64() * speed;
         let slower =
-            if slower >= 2.0 { format!(", {} times slower", format::exact(slower.round() as u64)) } else { String::new() };
+            if slower >= 2.0 { format!(", slowed down {}x", format::exact(slower.round() as u64)) } else { String::new() };
         Some(format!("block{height}{slower}"))
     }
 }
@@ -180,7 +180,7 @@ mod tests {
         let mut spread = Spread::default();
         spread.advance(&snapshot("a"), Duration::ZERO);
         let clock = Clock { speed_percent: 100, ..Clock::default() };
-        assert_eq!(spread.title(&clock).unwrap(), "block 7, 50 times slower");
+        assert_eq!(spread.title(&clock).unwrap(), "block 7, slowed down 50x");
         assert_eq!(spread.title(&Clock { speed_percent: 2, ..clock }).unwrap(), "block 7");
     }
 

@@ -251,9 +251,14 @@ pub(super) fn starts_id(text: &str, id: &str) -> bool {
     text.len() >= 4 && id.trim_start_matches('0').starts_with(text)
 }
 
+/// Whether a text is a name. The name of a node on this machine can be its port, for which the colon is optional.
+fn is_name(text: &str, name: &str) -> bool {
+    name.eq_ignore_ascii_case(text) || name.strip_prefix(':') == Some(text)
+}
+
 pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
     let nodes = &ui.snapshot.nodes;
-    let named = nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text));
+    let named = nodes.iter().find(|node| is_name(text, &node.name));
     named.or_else(|| nodes.iter().find(|node| starts_id(text, &node.id) || node.address == text)).map(|node| node.index)
 }
 
@@ -266,7 +271,7 @@ fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
 
 /// A peer of the selected node.
 pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
-    let matches = |peer: &&Peer| peer.name.eq_ignore_ascii_case(text) || peer.address == text || starts_id(text, &peer.id);
+    let matches = |peer: &&Peer| is_name(text, &peer.name) || peer.address == text || starts_id(text, &peer.id);
     ui.selected_node()?.peers.iter().find(matches)
 }
 

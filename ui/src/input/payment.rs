@@ -35,16 +35,23 @@ pub(super) fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
 
 /// Pays, or first asks whether the account behind a peer's name is the right one.
 pub(super) fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
-    let Receiver { account, is_claim } =
-        find_receiver(name, ui).ok_or("pay needs a receiver: a node, a peer, or an account of 64 digits")?;
+    let Receiver { account, is_claim } = find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
     if let Some(payer) = ui.snapshot.node(node).filter(|payer| payer.balance < amount.saturating_add(fee)) {
         let [balance, amount, fee] = [payer.balance, amount, fee].map(format::coins);
         return Err(format!("{} has {balance} coins, and needs {amount} and the fee of {fee}", payer.name));
     }
-    let digits = account.get(..CONFIRMED_DIGITS).unwrap_or(&account);
-    let title = format!("Pay {} to {name}, account {digits}", format::coins(amount));
+    // Without leading zeros, it begins like the short id on the receiver's dashboard.
+    let digits: String = account.trim_start_matches('0').chars().take(CONFIRMED_DIGITS).collect();
+    let title = format!("Pay {} to {name}, id {digits}?", format::coins(amount));
     let command = UserCommand::Pay { node, to: account, name: name.to_owned(), amount, fee };
     Ok(if is_claim { Outcome::Prompt(PopUp::new(title, command)) } else { Outcome::Send(command) })
+}
+
+fn unknown_receiver(ui: &UiState, name: &str) -> String {
+    let peer = ui.selected_node().and_then(|node| node.peers.first());
+    let example = peer.map(|peer| format!(" such as {}", peer.name)).unwrap_or_default();
+    let mistake = if name.is_empty() { "pay needs a receiver".to_owned() } else { format!("{name} is unknown") };
+    format!("{mistake}: name a node or peer{example}, or an account of 64 digits")
 }
 
 /// The form for a payment of the selected node.
@@ -52,7 +59,7 @@ pub(crate) fn form(ui: &UiState) -> PopUp {
     let fields = [("receiver", String::new()), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
     let balance = ui.selected_node().map_or(0, |node| node.balance);
     let title = format!("Pay from {}, balance {}", ui.snapshot.node_name(ui.node), format::coins(balance));
-    PopUp::form(title, "The receiver is a name or an account. Tab goes to the next field", fields)
+    PopUp::form(title, "The receiver is a name, a port or an account. Tab: next field", fields)
 }
 
 /// Pays what was typed into the [`form`].

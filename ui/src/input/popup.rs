@@ -182,7 +182,7 @@ impl PopUp {
                 ("An address with a port, such as 127.0.0.1:8081; in a cluster also n5", Some(address))
             }
             UserCommand::Ban { .. } => ("Disconnected, and refused until the ban ends", None),
-            UserCommand::Pay { .. } => ("A peer chooses its own name. Check the account with the receiver", None),
+            UserCommand::Pay { .. } => ("Any peer can claim a name. Ask the receiver whether this is their id", None),
             // The other commands have no details.
             _ => ("", None),
         };
@@ -288,7 +288,7 @@ impl PopUp {
     pub fn line(&self) -> String {
         let fields: Vec<_> = self.fields.iter().map(|field| format!("{} {}", field.name, field.text())).collect();
         let separator = if fields.is_empty() { "" } else { ": " };
-        format!("{}{separator}{}?", self.title, fields.join(", "))
+        format!("{}{separator}{}?", self.title.trim_end_matches('?'), fields.join(", "))
     }
 }
 

@@ -3,6 +3,7 @@
 use super::faults;
 use crate::app::state::{Hit, RenderContext};
 use crate::input::keys::{Action, InputMode, KeyBinding, Requires};
+use crate::input::popup::PopUp;
 use crate::views::ViewId;
 use crate::widgets::layout;
 use crate::widgets::line_writer::width;
@@ -218,14 +219,15 @@ pub(crate) fn recording(ctx: &mut RenderContext<'_>, area: Rect, recording: &Rec
     writer.put(&text, if recording.truncated { theme.warn } else { theme.label });
 }
 
-/// As many key hints as fit. Help and quit, the last two, take precedence. `is_text`: the user types a text.
-pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, is_text: bool) {
+/// As many key hints as fit. Help and quit, the last two, take precedence.
+pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_shown =
         |binding: &&KeyBinding| binding.in_footer && !binding.keys.is_empty() && binding.is_enabled(mode, ctx.snapshot);
     let has_use = |binding: &&KeyBinding| match binding.action {
         Action::Left | Action::Right | Action::AllNodes => !ctx.snapshot.is_single(),
-        Action::Decrease | Action::Increase => !is_text,
+        Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty() && !popup.takes_text()),
+        Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
         _ => true,
     };
     let bindings: Vec<&KeyBinding> = ctx.keys.bindings().iter().filter(is_shown).filter(has_use).collect();
@@ -271,7 +273,7 @@ pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, text:
     let mut writer = ctx.line(area);
     writer.skip(1).put(prompt, theme.accent).put(end, theme.title).put(" ", theme.selection);
     let used = area.width.saturating_sub(writer.room() as u16);
-    keys(ctx, layout::left(area, used + 2).1, mode, true);
+    keys(ctx, layout::left(area, used + 2).1, mode, None);
 }
 
 /// A message to the user or an explanation of the selection on the left, and the active faults on the right. If there is no room for

@@ -16,7 +16,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     let note = if lines.is_empty() { String::new() } else { format!("{met} of {} met", lines.len()) };
     let inside = ctx.frame(area, "Expectations", &note);
     if lines.is_empty() {
-        return ctx.placeholder(inside, "the scenario has no expectations");
+        return ctx.placeholder(inside, "this run has no expectations");
     }
     let inside = ctx.column_titles(inside, lines.len() * 2, "   result  expectation", "");
     let theme = ctx.theme;

@@ -114,7 +114,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     let mut links: Vec<(Change, &Link)> = snapshot.links.iter().map(|link| (change(link, &baseline), link)).collect();
     links.sort_by_key(|(change, _)| *change);
     let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
-    let note = format!("configured and measured {} {changed} of {} worse than most", ctx.glyphs.separator, links.len());
+    let note =
+        format!("configured and measured {} {changed} of {} links are worse than usual", ctx.glyphs.separator, links.len());
     let inside = ctx.frame(area, "Links", &note);
     if links.is_empty() {
         return ctx.placeholder(inside, "none");

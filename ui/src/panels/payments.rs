@@ -102,10 +102,12 @@ impl Payments {
     }
 }
 
-/// The status of a payment in a few words: `block 8, 3 deep`.
+/// The status of a payment in a few words: `3 confirmations`.
 pub(crate) fn state(snapshot: &Snapshot, payment: &Payment) -> String {
     match payment.status {
-        PaymentStatus::Confirmed { height, .. } => return format!("block {height}, {} deep", snapshot.confirmations(payment)),
+        PaymentStatus::Confirmed { .. } => {
+            return format::plural(snapshot.confirmations(payment), "confirmation", "confirmations");
+        }
         PaymentStatus::Pending => "waiting",
         PaymentStatus::Queued => "queued",
         PaymentStatus::Returned => "waiting again",

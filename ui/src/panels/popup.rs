@@ -57,7 +57,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
         }
     }
     let mut writer = ctx.line(layout::bottom(inside, 1).1);
-    let confirm = writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(" applies", theme.label));
+    let verb = if fields == 0 { " confirms" } else { " applies" };
+    let confirm = writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(verb, theme.label));
     let cancel = writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(" cancels", theme.label));
     ctx.hit(confirm, Hit::Action(Action::Confirm));
     ctx.hit(cancel, Hit::Action(Action::Cancel));

@@ -17,7 +17,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) 
     let entries = |line: &TimelineLine| line.more.saturating_add(1);
     let done = lines.iter().filter(|line| line.done).map(entries).fold(0, usize::saturating_add);
     let all = lines.iter().map(entries).fold(0, usize::saturating_add);
-    let note = if lines.is_empty() { String::new() } else { format!("{done} of {all} begun") };
+    let note = if lines.is_empty() { String::new() } else { format!("{done} of {all} have occurred") };
     let inside = ctx.frame(area, "Timeline", &note);
     if lines.is_empty() {
         return ctx.placeholder(inside, "no planned faults");

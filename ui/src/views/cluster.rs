@@ -216,7 +216,7 @@ impl View for Cluster {
     /// On an upright screen, such as a phone, the topology keeps its shape, and the chain and the events get the rest.
     fn enlarged_areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let (topology, rest) = layout::top(area, layout::share(area.width, TOPOLOGY_ROWS));
-        if ctx.ui.focus != TOPOLOGY || Size::of(ctx.buf.area) != Size::Compact || rest.height < ROOM_FOR_RELAYS {
+        if ctx.ui.focus != TOPOLOGY || Size::of(ctx.buf.area) != Size::Compact || rest.height < 2 * MIN_EVENTS {
             return vec![(ctx.ui.focus, area)];
         }
         let (chain, relays) = layout::top(rest, cards::height(ctx, area.width, rest.height / 2));

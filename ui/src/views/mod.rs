@@ -115,7 +115,7 @@ impl ViewId {
             Self::Messages => "Relayed messages by kind and node, and the path of each",
             Self::Sync => "Chain synchronization: the progress of all nodes, or the downloads of one",
             Self::Chain => "The recent blocks of all branches, the nodes' tips, reorgs",
-            Self::Faults => "Active faults, the scenario's timeline and expectations, and links as configured and as measured",
+            Self::Faults => "Active faults, the preset's timeline and expectations, and links as configured and as measured",
             Self::Logs => "Log lines by node and level",
             Self::Payments => "Balances, waiting and recent payments, and the life of each",
         }

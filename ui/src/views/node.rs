@@ -209,7 +209,7 @@ fn draw_identity(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     } else {
         // In a simulation, no one can dial it.
         if !node.address.is_empty() {
-            writer.skip(3).put("dial ", theme.label).put(&node.address, theme.accent);
+            writer.skip(3).put("at ", theme.label).put(&node.address, theme.accent);
         }
         let (reachability, style) = match node.reachability {
             Reachability::Reachable { address } if address.to_string() == node.address => ("reachable".to_owned(), theme.ok),
@@ -287,7 +287,7 @@ fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         ("own block", own_block),
         ("mempool", format!("{} txs, {}", format::count(count), format::bytes(bytes))),
         ("this run", format!("mined {}, received {}", format::count(node.blocks_mined), format::count(node.blocks_received))),
-        ("balance", format!("{}.{:02}", format::exact(node.balance / 100), node.balance % 100)),
+        ("balance", format::coins(node.balance)),
         ("reorgs", reorgs),
         ("addresses", format!("{} known", node.known_addresses)),
     ];

@@ -262,8 +262,14 @@ fn overload(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         report(problems, ProblemKind::Overload, Severity::Warning, Subject::Cluster, text);
         return;
     }
-    let mut rtts: Vec<_> = snapshot.links.iter().filter(|link| !link.cut).filter_map(|link| link.rtt).collect();
-    if rtts.len() >= MIN_MEASURED_LINKS && rtts.iter().all(|rtt| *rtt >= SLOW_RTT) {
+    let measured = || snapshot.links.iter().filter(|link| !link.cut).filter_map(|link| Some((link.rtt?, link.configured)));
+    // A delay that the preset or a fault sets is no sign of a slow machine.
+    let is_slow = measured().all(|(rtt, configured)| {
+        let (there, back) = configured.unwrap_or_default();
+        [there.latency, there.jitter, back.latency, back.jitter].into_iter().fold(rtt, Duration::saturating_sub) >= SLOW_RTT
+    });
+    let mut rtts: Vec<_> = measured().map(|(rtt, _)| rtt).collect();
+    if rtts.len() >= MIN_MEASURED_LINKS && is_slow {
         rtts.sort_unstable();
         let median = format::millis(rtts[rtts.len() / 2]);
         let text = format!("every link is slow, median RTT {median}: suspect this machine, not the nodes");

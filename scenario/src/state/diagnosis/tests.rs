@@ -462,6 +462,10 @@ fn overloaded_machine_is_reported() {
     assert_no_problems(&snapshot);
     snapshot.links.iter_mut().for_each(|link| link.rtt = Some(seconds(3)));
     assert_eq!(problem(&snapshot).kind, ProblemKind::SlowLinks);
+    let mut configured = snapshot.clone();
+    let delayed = rumormill_node::link::LinkConditions { latency: Duration::from_millis(1_500), ..Default::default() };
+    configured.links.iter_mut().for_each(|link| link.configured = Some((delayed, delayed)));
+    assert_no_problems(&configured);
     snapshot.links[0].rtt = Some(Duration::from_millis(30));
     assert_no_problems(&snapshot);
 }

@@ -339,7 +339,7 @@ impl<W: Write> Lines<W> {
                 self.peers.retain(|(of, _), _| *of != node);
             }
             Event::Listening { address } if self.format == Format::Plain => {
-                self.names.name_by_port(*address);
+                self.names.name_by_port(node, *address, true);
             }
             Event::Connected { connection, peer, .. } => {
                 self.peers.insert((node, *connection), *peer);

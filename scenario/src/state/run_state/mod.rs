@@ -94,8 +94,7 @@ impl RunState {
             self.set_id(*index, *id);
         }
         if let Event::Listening { address } = event
-            && !self.base.controls.joining
-            && let Some(id) = self.names.name_by_port(*address)
+            && let Some(id) = self.names.name_by_port(*index, *address, !self.base.controls.joining)
             && let Some(view) = self.nodes.get_mut(index)
         {
             view.node.name = self.names.peer(&id);

@@ -172,7 +172,7 @@ fn spread_of_a_block_tells_how_slow_it_is_shown() {
         let mut app = app();
         assert!(app.animate(Duration::from_millis(100)));
         let shown = text(&drawn(&mut app, width, height));
-        assert!(shown.contains(" times slower"), "{shown}");
+        assert!(shown.contains(", slowed down "), "{shown}");
     }
 }
 

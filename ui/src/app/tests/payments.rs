@@ -55,9 +55,29 @@ fn name_of_a_peer_is_paid_after_its_account_is_confirmed() {
     press(&mut app, ":pay al");
     press_code(&mut app, KeyCode::Tab);
     assert_eq!(press(&mut app, " 12.50 0.05\n"), None);
-    assert!(text(&drawn(&mut app, 80, 24)).contains("Pay 12.50 to alice, account abababababababab"));
+    assert!(text(&drawn(&mut app, 80, 24)).contains("Pay 12.50 to alice, id abababababababab?"));
     assert_eq!(press(&mut app, "\n"), Some(paid));
     assert!(press(&mut app, ":pay abababab 1\n").is_some(), "an id is no claim");
+}
+
+#[test]
+fn peer_without_a_name_is_paid_by_its_port() {
+    let mut snapshot = node_with_alice();
+    let peer = &mut snapshot.nodes[0].peers[0];
+    (peer.name, peer.id) = (":8080".to_owned(), format!("00{}", "12".repeat(31)));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "$8088");
+    press_code(&mut app, KeyCode::Tab);
+    press(&mut app, "5\n");
+    assert!(text(&drawn(&mut app, 80, 24)).contains("8088 is unknown: name a node or peer such as :8080"));
+    press_code(&mut app, KeyCode::BackTab);
+    press_code(&mut app, KeyCode::Backspace);
+    press(&mut app, "0\n");
+    let page = text(&drawn(&mut app, 80, 24));
+    assert!(
+        page.contains("to 8080, id 1212121212121212?") && page.contains("Enter confirms") && !page.contains("field"),
+        "{page}"
+    );
 }
 
 #[test]

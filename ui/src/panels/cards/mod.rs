@@ -76,6 +76,9 @@ fn is_branch_tip(block: &ChainBlock) -> bool {
     matches!(block.place, BlockPlace::Branch(_)) && !block.tip_of.is_empty()
 }
 
+/// Below this height, the border of a card has room for a letter after it.
+const LETTERED_HEIGHTS: u64 = 10_u64.pow(CARD as u32 - 6);
+
 /// The rows that the panel needs, of at most `most`.
 pub(crate) fn height(ctx: &RenderContext<'_>, width: u16, most: u16) -> u16 {
     let size = Size::of(ctx.buf.area);
@@ -86,9 +89,10 @@ pub(crate) fn height(ctx: &RenderContext<'_>, width: u16, most: u16) -> u16 {
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
-    let inside = ctx.frame(area, "Chain", &note(ctx));
-    let window = Window::new(&ctx.snapshot.chain, area.width);
-    let rows = if inside.height >= window.required_lanes() * ROWS && Size::of(ctx.buf.area) == Size::Full { ROWS } else { 1 };
+    let (window, size) = (Window::new(&ctx.snapshot.chain, area.width), Size::of(ctx.buf.area));
+    let has_room = size == Size::Full && area.height >= size.border_rows() + window.required_lanes() * ROWS;
+    let rows = if has_room { ROWS } else { 1 };
+    let inside = ctx.frame(area, "Chain", &note(ctx, rows));
     let place = |height: u64, lane: usize| {
         let column = u16::try_from(height.checked_sub(window.first)?).ok()?;
         let x = inside.x.checked_add(column.checked_mul(CARD + GAP)?)?.checked_add(GAP)?;
@@ -102,7 +106,14 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
         let style = block_style(ctx, block, own);
         let payments = known(block.size, || format::count(block.transactions.into()));
         let footer = if block.place == BlockPlace::Stale { "stale".to_owned() } else { format!("{payments} tx") };
-        let texts = [&*block.height.to_string(), &block.miner, &footer];
+        let title = match block.place {
+            // The letter by which the note and the nodes call the branch. A card of one row needs the room for its miner.
+            BlockPlace::Branch(number) if ctx.ui.summary.has_fork && rows == ROWS && block.height < LETTERED_HEIGHTS => {
+                format!("{} {}", block.height, ctx.theme.branch(number).0)
+            }
+            _ => block.height.to_string(),
+        };
+        let texts = [&*title, &block.miner, &footer];
         draw_card(ctx, card, texts, style, block.is_secret);
         let from = block.parent.and_then(|parent| *window.lanes.get(parent)?).filter(|_| block.height > window.first);
         let row = |lane: usize| inside.y.saturating_add(lane as u16 * rows + rows / 2);
@@ -127,14 +138,15 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
 }
 
 /// What the rows mean.
-fn note(ctx: &RenderContext<'_>) -> String {
+fn note(ctx: &RenderContext<'_>, rows: u16) -> String {
+    let mark = if rows == ROWS { "dashed" } else { "in parentheses" };
     let snapshot = ctx.snapshot;
     let secret = snapshot.chain.iter().filter(|block| block.is_secret && block.place != BlockPlace::Stale).count() as u64;
     let heaviest = heaviest_branch(snapshot).map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
     ctx.join([
         snapshot.fork().map(|fork| format!("fork since block {}", fork.since)),
         heaviest.filter(|_| snapshot.fork().is_some()),
-        (secret > 0).then(|| format!("dashed: {}", format::plural(secret, "secret block", "secret blocks"))),
+        (secret > 0).then(|| format!("{mark}: {}", format::plural(secret, "secret block", "secret blocks"))),
         snapshot.chain.iter().any(|block| block.stream > 0).then(|| "a row for each stream".to_owned()),
     ])
 }
