@@ -40,6 +40,8 @@ pub struct Site {
     directory: Arc<Path>,
     /// The port of the node that the page may connect to.
     node: Option<u16>,
+    /// Origins under which a proxy may serve the page of a class, such as `https://class.example.org`.
+    origins: Arc<[String]>,
 }
 
 impl Site {
@@ -48,7 +50,7 @@ impl Site {
         let beside = || Some(std::env::current_exe().ok()?.parent()?.join("web"));
         let directory = given.or_else(beside).unwrap_or_else(|| "web".into());
         match REQUIRED.iter().find(|name| !directory.join(name).is_file()) {
-            None => Ok(Self { directory: directory.into(), node: None }),
+            None => Ok(Self { directory: directory.into(), node: None, origins: Arc::default() }),
             Some(name) => Err(CliError::Usage(format!(
                 "{} is missing: build the page with scripts/web in a checkout, and name its directory with --directory dist/web",
                 directory.join(name).display()
@@ -57,20 +59,26 @@ impl Site {
     }
 
     /// The policy for a request to this host. The page of a class may connect only to its node, at the same host. Nodes accept only pages
-    /// from IP addresses.
+    /// from IP addresses and from trusted origins.
     fn policy(&self, host: Option<&str>) -> HeaderValue {
         let Some(port) = self.node else { return HeaderValue::from_static(POLICY) };
-        let host = host.unwrap_or_default();
-        let host = host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(host, |(host, _)| host);
+        let host = without_port(host.unwrap_or_default());
         let is_address = host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
-        let node = if is_address { format!(" ws://{host}:{port}") } else { String::new() };
+        let direct = is_address.then(|| format!(" ws://{host}:{port}"));
+        // A proxy has its own port for the node, which is not known here.
+        let proxied = self.origins.iter().map(|origin| format!(" {}:*", without_port(origin).replacen("http", "ws", 1)));
+        let node: String = direct.into_iter().chain(proxied).collect();
         HeaderValue::try_from(POLICY.replace(" ws: wss:", &node)).unwrap_or(HeaderValue::from_static("default-src 'none'"))
     }
 }
 
+fn without_port(address: &str) -> &str {
+    address.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(address, |(host, _)| host)
+}
+
 /// Serves the page to the members of a class, whose node listens on this port. Returns the port of the page, or why there is none.
-pub async fn serve_class(node: u16, directory: Option<PathBuf>) -> Result<u16, CliError> {
-    let site = Site { node: Some(node), ..Site::find(directory)? };
+pub async fn serve_class(node: u16, directory: Option<PathBuf>, origins: &[String]) -> Result<u16, CliError> {
+    let site = Site { node: Some(node), origins: origins.into(), ..Site::find(directory)? };
     let bind = |port| TcpListener::bind((Ipv4Addr::UNSPECIFIED, port));
     let failed = |error| CliError::Runtime(format!("cannot serve the page for browsers: {error}"));
     let listener = match bind(node.saturating_add(PAGE_PORT)).await {
@@ -139,7 +147,7 @@ mod tests {
 
     #[test]
     fn page_of_a_class_connects_to_its_node_only() {
-        let site = Site { directory: Path::new("web").into(), node: Some(8080) };
+        let site = Site { directory: Path::new("web").into(), node: Some(8080), origins: Arc::default() };
         for host in ["192.168.1.5:9080", "192.168.1.5", "[fe80::1]:9080", "localhost:9080"] {
             let policy = site.policy(Some(host));
             let address = format!("connect-src 'self' ws://{}:8080;", host.trim_end_matches(":9080"));
@@ -148,6 +156,9 @@ mod tests {
         for host in ["example.org:9080", "*", "1.2.3.4; script-src *", ""] {
             assert!(site.policy(Some(host)).to_str().unwrap().contains("connect-src 'self';"), "{host}");
         }
+        let site = Site { origins: ["https://example.org:8443", "http://class.lan"].map(str::to_owned).into(), ..site };
+        let policy = site.policy(Some("example.org:8443"));
+        assert!(policy.to_str().unwrap().contains("connect-src 'self' wss://example.org:* ws://class.lan:*;"), "{policy:?}");
     }
 
     #[test]

@@ -101,7 +101,7 @@ pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliE
             session.info.title = format!("node --join {joined}");
             let hint = if address.is_some() { "" } else { ", with the address of this machine as HOST" };
             let mut text = format!("To join, run: rumormill {}{hint}", session.info.title);
-            match page::serve_class(port, watch.page.map(Path::to_owned)).await {
+            match page::serve_class(port, watch.page.map(Path::to_owned), watch.origins).await {
                 Ok(page) => {
                     let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
                     let link = format!("http://{host}:{page}/#join={port}");
