@@ -3,6 +3,7 @@
 use super::guard::{Files, Force};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
+use rumormill_node::util::sanitize;
 use rumormill_scenario::report::{ARRIVAL_COLUMNS, Report, RunReport, to_csv, to_dot, to_html, to_json};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::{Snapshot, Verdict};
@@ -167,7 +168,7 @@ pub fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Pat
     write_stdout(&format!("{}\n", summary(last, log, recording)));
 }
 
-/// `142 blocks; tip 00a4f1c2; expectations: 3 met, 1 missed; recording run.jsonl`
+/// `142 blocks; tip 00a4f1c2; expectations: 3 met, 1 missed; recording run.jsonl`, below a line for each missed expectation.
 fn summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) -> String {
     let mut parts = Vec::new();
     // An adversary can have a higher chain that no other node accepts.
@@ -176,17 +177,19 @@ fn summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) -> Str
         parts.push(format!("{} block{}", best.height, if best.height == 1 { "" } else { "s" }));
         parts.extend(Some(short_id(&best.tip)).filter(|tip| !tip.is_empty()).map(|tip| format!("tip {tip}")));
     }
-    let counts = [(Verdict::Met, "met"), (Verdict::Missed, "missed"), (Verdict::Pending, "pending")].map(|(verdict, word)| {
-        let count = last.expectations.iter().filter(|line| line.verdict == verdict).count();
-        (count > 0).then(|| format!("{count} {word}"))
-    });
+    let counts =
+        [(Verdict::Met, "met"), (Verdict::Missed, "missed"), (Verdict::Pending, "not decided yet")].map(|(verdict, word)| {
+            let count = last.expectations.iter().filter(|line| line.verdict == verdict).count();
+            (count > 0).then(|| format!("{count} {word}"))
+        });
     let counts: Vec<_> = counts.into_iter().flatten().collect();
     if !counts.is_empty() {
         parts.push(format!("expectations: {}", counts.join(", ")));
     }
     parts.extend(log.map(|path| format!("log in {}", path.display())));
     parts.extend(recording.map(|path| format!("recording {}", path.display())));
-    parts.join("; ")
+    let missed = last.expectations.iter().filter(|line| line.verdict == Verdict::Missed);
+    missed.map(|line| format!("missed: {}\n", sanitize(&line.text))).chain([parts.join("; ")]).collect()
 }
 
 /// A run that met its expectations may end just after a new block, before all nodes have it.
@@ -232,6 +235,14 @@ mod tests {
     use rumormill_scenario::measure::TipStatus;
     use rumormill_scenario::state::model::ExpectationLine;
     use std::time::Duration;
+
+    #[test]
+    fn summary_names_the_missed_expectations() {
+        let line = |text: &str, verdict| ExpectationLine { text: text.to_owned(), verdict, ..ExpectationLine::default() };
+        let expectations = vec![line("same tip", Verdict::Pending), line("2 peers", Verdict::Missed)];
+        let last = Snapshot { expectations, ..Snapshot::default() };
+        assert_eq!(summary(&last, None, None), "missed: 2 peers\nexpectations: 1 missed, 1 not decided yet");
+    }
 
     #[test]
     fn disagreement_after_met_expectations_is_explained() {

@@ -354,7 +354,7 @@ fn commands_reach_a_watched_node() {
     let mut terminal = Terminal::run(&["watch", directory]);
     terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.contains("rumormill alice") && screen.contains("> bob"));
     terminal.expect(":publish\r", "alice publishes a message");
-    terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, id {id}"));
+    terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, id {}", &nodes.known[1].id[..16]));
     terminal.expect("\r", "alice pays 1.50 coins to bob");
     terminal.expect(&format!(":ban {id} 5m\r"), "alice bans bob");
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);

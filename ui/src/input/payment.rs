@@ -40,8 +40,7 @@ pub(super) fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) ->
         let [balance, amount, fee] = [payer.balance, amount, fee].map(format::coins);
         return Err(format!("{} has {balance} coins, and needs {amount} and the fee of {fee}", payer.name));
     }
-    // Without leading zeros, it begins like the short id on the receiver's dashboard.
-    let digits: String = account.trim_start_matches('0').chars().take(CONFIRMED_DIGITS).collect();
+    let digits = account.get(..CONFIRMED_DIGITS).unwrap_or(&account);
     let title = format!("Pay {} to {name}, id {digits}?", format::coins(amount));
     let command = UserCommand::Pay { node, to: account, name: name.to_owned(), amount, fee };
     Ok(if is_claim { Outcome::Prompt(PopUp::new(title, command)) } else { Outcome::Send(command) })

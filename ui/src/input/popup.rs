@@ -182,7 +182,7 @@ impl PopUp {
                 ("An address with a port, such as 127.0.0.1:8081; in a cluster also n5", Some(address))
             }
             UserCommand::Ban { .. } => ("Disconnected, and refused until the ban ends", None),
-            UserCommand::Pay { .. } => ("Any peer can claim a name. Ask the receiver whether this is their id", None),
+            UserCommand::Pay { .. } => ("Any peer can claim a name. Compare the id with its `rumormill status`", None),
             // The other commands have no details.
             _ => ("", None),
         };

@@ -116,7 +116,7 @@ pub(super) fn partitioned(snapshot: &Snapshot, partitions: &[Vec<&Node>], proble
     let (cause, keys) = match cut_cause(snapshot, None) {
         Some(cause) => cause,
         None if snapshot.links.iter().any(|link| link.cut) => ("links were cut".to_owned(), ""),
-        None => ("no link connects them. One side must dial the other".to_owned(), ""),
+        None => ("no link connects them, until one side dials the other".to_owned(), ""),
     };
     let text = format!("partition {}{more}: {cause}", labels.join(" | "));
     report_with_keys(problems, ProblemKind::Partition, Severity::Warning, Subject::Cluster, text, keys);

@@ -75,7 +75,7 @@ fn peer_without_a_name_is_paid_by_its_port() {
     press(&mut app, "0\n");
     let page = text(&drawn(&mut app, 80, 24));
     assert!(
-        page.contains("to 8080, id 1212121212121212?") && page.contains("Enter confirms") && !page.contains("field"),
+        page.contains("to 8080, id 0012121212121212?") && page.contains("Enter confirms") && !page.contains("field"),
         "{page}"
     );
 }

@@ -144,6 +144,8 @@ static TABLE: &[KeyBinding] = &[
         .requires(Peers)
         .gives_way()
         .help("Opens a form to pay from the account of the selected node"),
+    // There, the keys of faults need the room in the footer.
+    bind(Action::Pay, "pay", &[ch('$')]).views(&[ViewId::Cluster]).requires(Peers).gives_way().help("Opens the payment form of the selected node"),
     hint(Action::Traffic, "traffic", &[ch('T')])
         .requires(Requires::Traffic)
         .gives_way()
