@@ -269,10 +269,11 @@ fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
     Some(ui.snapshot.nodes.iter().map(|node| node.index).filter(|index| range.contains(index)).collect())
 }
 
-/// A peer of the selected node.
+/// A peer of the selected node. A port comes first, because it is easy to find a key whose id begins with its digits.
 pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
+    let peers = &ui.selected_node()?.peers;
     let matches = |peer: &&Peer| is_name(text, &peer.name) || peer.address == text || starts_id(text, &peer.id);
-    ui.selected_node()?.peers.iter().find(matches)
+    peers.iter().find(|peer| peer.name.strip_prefix(':') == Some(text)).or_else(|| peers.iter().find(matches))
 }
 
 /// A block by its height or the start of its id, the newest one first.

@@ -81,6 +81,19 @@ fn peer_without_a_name_is_paid_by_its_port() {
 }
 
 #[test]
+fn peer_whose_id_begins_like_a_port_does_not_get_its_payments() {
+    let mut snapshot = node_with_alice();
+    let peers = &mut snapshot.nodes[0].peers;
+    peers[0].id = "8080".repeat(16);
+    (peers[1].name, peers[1].id) = (":8080".to_owned(), "12".repeat(32));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "$8080");
+    press_code(&mut app, KeyCode::Tab);
+    assert_eq!(press(&mut app, "5\n"), None);
+    assert!(matches!(press(&mut app, "\n"), Some(UserCommand::Pay { to, .. }) if to == "12".repeat(32)));
+}
+
+#[test]
 fn form_stays_open_until_it_is_right() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());
     press(&mut app, "$abababab");
