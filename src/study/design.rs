@@ -83,7 +83,8 @@ pub struct Study {
     pub base: Preset,
     pub hash: String,
     is_built_in: bool,
-    has_protocols: bool,
+    /// Whether the hash also covers the programs of protocols.
+    has_programs: bool,
     pub vary: Vec<Vary>,
     pub settings: Vec<Setting>,
     pub seeds: Seeds,
@@ -125,7 +126,7 @@ impl Study {
             base,
             hash,
             is_built_in,
-            has_protocols: false,
+            has_programs: false,
             vary: vary.to_vec(),
             settings: Vec::new(),
             seeds,
@@ -148,8 +149,9 @@ impl Study {
         if protocols.is_empty() {
             return Ok(());
         }
-        self.has_protocols = true;
-        self.hash.extend(protocols.hash().map(|programs| format!("-{programs}")));
+        let programs = protocols.hash();
+        self.has_programs = programs.is_some();
+        self.hash.extend(programs.map(|programs| format!("-{programs}")));
         // The run with the same number reports a panic.
         let first = rumormill_node::util::catch_panic(|| super::runs::simulate(&self.preset(0), protocols, cancelled));
         protocols.check()?;
@@ -277,7 +279,7 @@ impl Study {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
         if self.cell(row, HASH).split('+').next() != Some(&self.hash) && !self.has_earlier_built_in(row) {
             return Err(match preset == name {
-                true if self.has_protocols => {
+                true if self.has_programs => {
                     format!("it has results of the preset {name} with other values or another protocol")
                 }
                 true => format!("it has results of the preset {name} with other values: the file or --set has changed since"),

@@ -1,7 +1,7 @@
 //! The faults that can be injected into a run.
 
 use super::DoubleSpend;
-use crate::limits::MAX_HASH_POWER;
+use crate::limits::{DEFAULT_FEE, MAX_HASH_POWER};
 use crate::values::units::{clock_skew, coins, node, share};
 use crate::values::{LinkChange, NameTable, Selection, exact, format, format_duration};
 use schemars::JsonSchema;
@@ -84,7 +84,7 @@ pub enum Fault {
         #[schemars(schema_with = "node")]
         to: u32,
         /// What the miner gets.
-        #[serde(default = "smallest_fee")]
+        #[serde(default = "default_fee")]
         #[schemars(schema_with = "coins")]
         fee: u64,
     },
@@ -131,8 +131,8 @@ pub enum Fault {
     },
 }
 
-fn smallest_fee() -> u64 {
-    1
+fn default_fee() -> u64 {
+    DEFAULT_FEE
 }
 
 impl Fault {

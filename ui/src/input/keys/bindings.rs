@@ -144,7 +144,7 @@ static TABLE: &[KeyBinding] = &[
         .requires(Peers)
         .gives_way()
         .help("Opens a form to pay from the account of the selected node"),
-    // There, the keys of faults need the room in the footer.
+    // In the Cluster view it has no hint, because the keys of faults fill the footer.
     bind(Action::Pay, "pay", &[ch('$')]).views(&[ViewId::Cluster]).requires(Peers).gives_way().help("Opens the payment form of the selected node"),
     hint(Action::Traffic, "traffic", &[ch('T')])
         .requires(Requires::Traffic)
