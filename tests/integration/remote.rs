@@ -68,6 +68,37 @@ fn node_of_another_user_is_found_and_prevents_no_start() {
     assert!(code == Some(0) && output.contains(&format!("http://127.0.0.1:{rpc}\n")), "{output}");
 }
 
+/// The port for peers accepts WebSockets, as an RPC server does. A node that starts has that port before its server.
+#[test]
+fn port_for_peers_is_not_taken_for_the_rpc_server() {
+    let home = tempfile::tempdir().unwrap();
+    let (port, _other) = port_without_rpc();
+    let mut command = program(home.path());
+    command.args(["node", &port.to_string(), "--headless", "--ephemeral", "--no-mine", "--no-rpc"]).stdout(Stdio::piped());
+    let mut node = Background(command.spawn().unwrap());
+    let mut lines = BufReader::new(node.0.stdout.take().unwrap()).lines();
+    assert!(lines.any(|line| line.unwrap().contains("listening on")));
+
+    let mut command = program(home.path());
+    command.args(["status", &port.to_string()]);
+    let (code, _, error) = run(command);
+    assert!(code == Some(1) && error.contains("no RPC server was found") && error.contains("--no-rpc"), "{error}");
+}
+
+#[test]
+fn wrong_token_is_named_although_the_port_for_peers_needs_none() {
+    let homes = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let [owner, stranger] = homes.each_ref().map(|home| home.path());
+    let port = port_without_rpc().0.to_string();
+    let _node = start(owner, &["node", &port, "--headless", "--ephemeral", "--no-mine"]);
+    wait_for(stranger, &["status", &port], "healthy");
+
+    let mut command = program(stranger);
+    command.args(["status", &port]).env("RUMORMILL_RPC_TOKEN", "wrong".repeat(8));
+    let (code, _, error) = run(command);
+    assert!(code == Some(1) && error.contains("needs another token"), "{error}");
+}
+
 #[test]
 fn chains_of_a_cluster_are_saved_and_restored() {
     let home = tempfile::tempdir().unwrap();

@@ -56,6 +56,11 @@ enum ConnectError {
     Refused,
     #[error("{0}")]
     Other(String),
+    #[error(
+        "no RPC server was found there. A node has none while it starts and with --no-rpc, and other machines reach it only with \
+         --rpc-listen"
+    )]
+    NoServer,
     #[error("the token is missing or wrong")]
     Token { given: bool },
 }
@@ -83,9 +88,14 @@ impl Client {
             .collect();
         let (mut reason, mut other) = (ConnectError::Refused, None);
         for (opened, port, is_likely) in opening {
-            match opened.await.unwrap_or_else(|error| Err(ConnectError::Other(error.to_string()))) {
-                Ok(client) if is_sure || client.serves(port).await => return Ok(client),
-                Ok(client) if is_likely => other = other.or(Some(client)),
+            let checked = match opened.await.unwrap_or_else(|error| Err(ConnectError::Other(error.to_string()))) {
+                Ok(client) if is_sure => return Ok(client),
+                Ok(client) => client.node_port().await.map(|served| (client, served)),
+                Err(error) => Err(error),
+            };
+            match checked {
+                Ok((client, served)) if served == port => return Ok(client),
+                Ok((client, _)) if is_likely => other = other.or(Some(client)),
                 Err(error) if is_likely => reason = reason.max(error),
                 _ => {}
             }
@@ -100,11 +110,14 @@ impl Client {
         })
     }
 
-    /// Whether this is the server of the node on a port.
-    async fn serves(&self, port: Option<u16>) -> bool {
-        let status = self.call::<Value>("node_status", json!({})).await;
-        let address = status.ok().and_then(|status| status["address"].as_str()?.parse::<SocketAddr>().ok());
-        address.map(|address| address.port()) == port
+    /// The port of this server's node, if it names one.
+    async fn node_port(&self) -> Result<Option<u16>, ConnectError> {
+        match self.try_call::<Value>("node_status", json!({})).await {
+            Ok(status) => Ok(status["address"].as_str().and_then(|text| text.parse().ok()).as_ref().map(SocketAddr::port)),
+            // A node's port for peers accepts a WebSocket too, for web pages, and closes it at the first request.
+            Err(CallError::Lost) => Err(ConnectError::NoServer),
+            Err(_) => Ok(None),
+        }
     }
 
     async fn connect_to_only() -> Result<Self, ClientError> {
