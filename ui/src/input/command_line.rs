@@ -157,9 +157,13 @@ const COMMANDS: &[Command] = &[
         Requires::Peers,
         "pays from the account of a node, as in pay n3 12.50",
         |arguments| {
-            // The start of an id can look like an amount.
-            let coins =
+            // The start of an id can look like an amount. So can a port, which is the receiver if no other word can be.
+            let number =
                 |text: &str, ui: &UiState| parse_coins(text).filter(|_| text.len() < 8 || find_receiver(text, ui).is_none());
+            let has_name = arguments.words.iter().any(|word| number(word, arguments.ui).is_none());
+            let coins = |text: &str, ui: &UiState| {
+                number(text, ui).filter(|_| has_name || find_receiver(&format!(":{text}"), ui).is_none())
+            };
             let amount = arguments.take(coins).ok_or("pay needs an amount, as in pay n3 12.50")?;
             let fee = arguments.take(coins).unwrap_or(DEFAULT_FEE);
             // The last argument is the receiver.

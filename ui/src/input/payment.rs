@@ -14,7 +14,7 @@ const CONFIRMED_DIGITS: usize = 16;
 pub(super) struct Receiver {
     /// 64 hex digits.
     account: String,
-    /// It was found by what a peer says about itself.
+    /// It was found by what a peer says about itself, or by digits that can be a port.
     is_claim: bool,
 }
 
@@ -29,7 +29,9 @@ pub(super) fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
     let node = || find_node(text, ui).and_then(|node| ui.snapshot.node(node)).map(|node| node.id.clone());
     let member = || ui.snapshot.others.iter().find(|(name, _)| name == text).map(|(_, id)| id.clone());
     let known = is_account.then(|| text.to_owned()).or_else(node).or_else(member);
-    let peer = || find_peer(text, ui).map(|peer| Receiver { account: peer.id.clone(), is_claim: !starts_id(text, &peer.id) });
+    // The user may mean the port of a peer that has left.
+    let is_id = |id: &str| starts_id(text, id) && text.parse::<u16>().is_err();
+    let peer = || find_peer(text, ui).map(|peer| Receiver { account: peer.id.clone(), is_claim: !is_id(&peer.id) });
     known.map(|account| Receiver { account, is_claim: false }).or_else(peer)
 }
 

@@ -94,6 +94,33 @@ fn peer_whose_id_begins_like_a_port_does_not_get_its_payments() {
 }
 
 #[test]
+fn port_of_a_peer_on_the_command_line_is_no_amount() {
+    let mut snapshot = node_with_alice();
+    let peer = &mut snapshot.nodes[0].peers[1];
+    (peer.name, peer.id) = (":8080".to_owned(), "12".repeat(32));
+    snapshot.nodes[0].balance = 1_000_000;
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    assert_eq!(press(&mut app, ":pay 8080 5 0.05\n"), None);
+    let paid = UserCommand::Pay { node: 0, to: "12".repeat(32), name: "8080".to_owned(), amount: 500, fee: 5 };
+    assert_eq!(press(&mut app, "\n"), Some(paid));
+    for receiver in ["abababab", "12121212"] {
+        let paid = press(&mut app, &format!(":pay {receiver} 8080\n"));
+        assert!(matches!(paid, Some(UserCommand::Pay { amount: 808_000, .. })), "{receiver}");
+    }
+}
+
+#[test]
+fn digits_that_can_be_a_port_are_confirmed_as_the_start_of_an_id() {
+    let mut snapshot = node_with_alice();
+    snapshot.nodes[0].peers[0].id = "8080".repeat(16);
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "$8080");
+    press_code(&mut app, KeyCode::Tab);
+    assert_eq!(press(&mut app, "5\n"), None);
+    assert!(text(&drawn(&mut app, 80, 24)).contains("Pay 5.00 to 8080, id 8080808080808080?"));
+}
+
+#[test]
 fn form_stays_open_until_it_is_right() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());
     press(&mut app, "$abababab");
