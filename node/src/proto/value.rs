@@ -22,7 +22,7 @@ pub enum ValueError {
     #[error("the name of a value has 1 to {MAX_VALUE_NAME} lowercase letters, digits and _")]
     Name,
     /// The text is too long, or the number is not finite.
-    #[error("a value is a finite number, or a text of at most {MAX_VALUE_TEXT} bytes")]
+    #[error("a value is a finite number, or a string of at most {MAX_VALUE_TEXT} bytes")]
     Content,
     /// The node has too many names.
     #[error("a node has at most {PROTOCOL_VALUES} values")]
