@@ -88,12 +88,12 @@ fn port_for_peers_is_not_taken_for_the_rpc_server() {
 #[test]
 fn wrong_token_is_named_although_the_port_for_peers_needs_none() {
     let homes = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    let [owner, stranger] = homes.each_ref().map(|home| home.path());
+    let [owner, other_user] = homes.each_ref().map(|home| home.path());
     let port = port_without_rpc().0.to_string();
     let _node = start(owner, &["node", &port, "--headless", "--ephemeral", "--no-mine"]);
-    wait_for(stranger, &["status", &port], "healthy");
+    wait_for(other_user, &["status", &port], "healthy");
 
-    let mut command = program(stranger);
+    let mut command = program(other_user);
     command.args(["status", &port]).env("RUMORMILL_RPC_TOKEN", "wrong".repeat(8));
     let (code, _, error) = run(command);
     assert!(code == Some(1) && error.contains("needs another token"), "{error}");
