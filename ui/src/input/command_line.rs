@@ -3,7 +3,7 @@
 use super::edit_keys;
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT, Outcome};
 use super::keys::{Action, Requires};
-use super::payment::{self, find_receiver, parse_coins};
+use super::payment::{self, find_by_port, find_receiver, parse_coins};
 use crate::app::state::{RenderContext, UiState};
 use crate::views::ViewId;
 use crate::widgets::layout;
@@ -161,9 +161,7 @@ const COMMANDS: &[Command] = &[
             let number =
                 |text: &str, ui: &UiState| parse_coins(text).filter(|_| text.len() < 8 || find_receiver(text, ui).is_none());
             let has_name = arguments.words.iter().any(|word| number(word, arguments.ui).is_none());
-            let coins = |text: &str, ui: &UiState| {
-                number(text, ui).filter(|_| has_name || find_receiver(&format!(":{text}"), ui).is_none())
-            };
+            let coins = |text: &str, ui: &UiState| number(text, ui).filter(|_| has_name || find_by_port(text, ui).is_none());
             let amount = arguments.take(coins).ok_or("pay needs an amount, as in pay n3 12.50")?;
             let fee = arguments.take(coins).unwrap_or(DEFAULT_FEE);
             // The last argument is the receiver.

@@ -23,15 +23,26 @@ pub(super) fn parse_coins(text: &str) -> Option<u64> {
     values::parse_coins(text).ok().filter(|amount| *amount > 0)
 }
 
-/// The id of a node or peer is also its account.
+/// Digits that can be a port name the receiver with that port. Any other match needs a confirmation, because the user may mean a peer
+/// that has left.
 pub(super) fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
+    if text.parse::<u16>().is_err() {
+        return find_account(text, ui);
+    }
+    find_by_port(text, ui).or_else(|| Some(Receiver { is_claim: true, ..find_account(text, ui)? }))
+}
+
+pub(super) fn find_by_port(port: &str, ui: &UiState) -> Option<Receiver> {
+    find_account(&format!(":{port}"), ui)
+}
+
+/// The id of a node or peer is also its account.
+fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
     let is_account = text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
     let node = || find_node(text, ui).and_then(|node| ui.snapshot.node(node)).map(|node| node.id.clone());
     let member = || ui.snapshot.others.iter().find(|(name, _)| name == text).map(|(_, id)| id.clone());
     let known = is_account.then(|| text.to_owned()).or_else(node).or_else(member);
-    // The user may mean the port of a peer that has left.
-    let is_id = |id: &str| starts_id(text, id) && text.parse::<u16>().is_err();
-    let peer = || find_peer(text, ui).map(|peer| Receiver { account: peer.id.clone(), is_claim: !is_id(&peer.id) });
+    let peer = || find_peer(text, ui).map(|peer| Receiver { account: peer.id.clone(), is_claim: !starts_id(text, &peer.id) });
     known.map(|account| Receiver { account, is_claim: false }).or_else(peer)
 }
 

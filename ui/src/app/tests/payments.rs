@@ -121,6 +121,21 @@ fn digits_that_can_be_a_port_are_confirmed_as_the_start_of_an_id() {
 }
 
 #[test]
+fn node_whose_id_begins_like_a_port_does_not_get_its_payments() {
+    let mut snapshot = node_with_alice();
+    snapshot.nodes[0].id = "8080".repeat(16);
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
+    press(&mut app, "$8080");
+    press_code(&mut app, KeyCode::Tab);
+    assert_eq!(press(&mut app, "5\n"), None, "no peer has the port, so the id needs a confirmation");
+
+    snapshot.nodes[0].peers[0].name = ":8080".to_owned();
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    assert_eq!(press(&mut app, ":pay 8080 5\n"), None);
+    assert!(matches!(press(&mut app, "\n"), Some(UserCommand::Pay { to, .. }) if to == "ab".repeat(32)));
+}
+
+#[test]
 fn form_stays_open_until_it_is_right() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_alice());
     press(&mut app, "$abababab");
