@@ -24,7 +24,6 @@ pub struct NodeCommands {
 /// Follows a node, and connects again whenever the connection is lost.
 pub async fn follow(node: String, token: Option<String>, aggregator: Aggregator, commands: NodeCommands) {
     let source = SourceName::Server(node.clone());
-    aggregator.add(&source);
     commands.set(&node, None).await;
     let mut pause = RETRY.0;
     loop {

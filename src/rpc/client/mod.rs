@@ -76,10 +76,8 @@ impl Client {
     /// that runs. `token` replaces the one in the data directory.
     pub async fn connect(node: Option<&str>, token: Option<String>) -> Result<Self, ClientError> {
         let Some(node) = node else { return Self::connect_to_only().await };
-        let candidates = candidates(node)?;
-        let is_sure = candidates.iter().all(|candidate| candidate.port.is_none());
         // All at once, so that several that do not answer take no longer than one.
-        let opening: Vec<_> = candidates
+        let opening: Vec<_> = candidates(node)?
             .into_iter()
             .map(|Candidate { mut endpoint, port, is_likely }| {
                 endpoint.token = token.clone().or(endpoint.token);
@@ -88,14 +86,14 @@ impl Client {
             .collect();
         let (mut reason, mut other) = (ConnectError::Refused, None);
         for (opened, port, is_likely) in opening {
-            let checked = match opened.await.unwrap_or_else(|error| Err(ConnectError::Other(error.to_string()))) {
-                Ok(client) if is_sure => return Ok(client),
-                Ok(client) => client.node_port().await.map(|served| (client, served)),
-                Err(error) => Err(error),
+            let probe = async {
+                let client = opened.await.map_err(|error| ConnectError::Other(error.to_string()))??;
+                let is_right = port.is_none() || client.node_port().await? == port;
+                Ok((client, is_right))
             };
-            match checked {
-                Ok((client, served)) if served == port => return Ok(client),
-                Ok((client, _)) if is_likely => other = other.or(Some(client)),
+            match probe.await {
+                Ok((client, true)) => return Ok(client),
+                Ok((client, false)) if is_likely => other = other.or(Some(client)),
                 Err(error) if is_likely => reason = reason.max(error),
                 _ => {}
             }
