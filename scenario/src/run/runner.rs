@@ -24,7 +24,7 @@ use std::time::Duration;
 use web_time::Instant;
 
 /// How long a simulation runs before commands are read: too short to be noticed as a delay.
-const SIMULATION_SLICE: Duration = Duration::from_millis(20);
+pub(super) const SIMULATION_SLICE: Duration = Duration::from_millis(20);
 /// How long an idle run waits for commands at a time.
 const IDLE_WAIT: Duration = Duration::from_millis(50);
 /// Interval between steps of a simulation that runs at a given speed: shorter than a frame of the dashboard.
@@ -257,6 +257,8 @@ impl<'a> ScenarioRunner<'a> {
         if is_simulation {
             self.listener.wait_until_caught_up();
         }
+        // The slice can end with the last event. What is due must follow in the same turn, because the run may be paused after it.
+        let is_reached = is_reached || (self.backend.elapsed() >= until && self.backend.next().is_none_or(|next| next > until));
         if !is_reached {
             return if is_simulation { Duration::ZERO } else { (until - start).min(IDLE_WAIT) };
         }

@@ -1,6 +1,6 @@
 use super::faults::FaultScheduler;
 use super::listener::RunListener;
-use super::runner::{SavePreset, ScenarioRunner};
+use super::runner::{SIMULATION_SLICE, SavePreset, ScenarioRunner};
 use super::settings::RunSettings;
 use crate::measure::{ExpectationChecker, Outcome};
 use crate::preset::{EngineKind, Fault};
@@ -176,6 +176,31 @@ fn events_that_nobody_reads_are_counted_as_if_somebody_did() {
     assert!(facts.event_counts()["round-trip"] > 100 && facts.round_trips().len() >= 8);
     let reported = read.events.iter().filter(|event| matches!(event.event, Event::RoundTrip { .. })).count() as u64;
     assert_eq!(facts.round_trips().values().map(|times| times.count).sum::<u64>(), reported);
+}
+
+/// A page pauses after the first turn that reaches the moment of its link.
+#[test]
+fn turn_that_ends_at_the_time_of_a_fault_has_applied_it() {
+    let moment = Duration::from_secs(5);
+    for seed in 0..10 {
+        let preset = Preset { seed, ..Preset::parse("small", SMALL).unwrap() };
+        let (plan, mut backend) = (Plan::new(&preset), SimulationBackend::new(&NodeFactory::new(&preset, None)));
+        let start = backend.start_time();
+        // As on a busy machine, each of the last events uses up the real time of a turn.
+        let slow: EventSink = Arc::new(move |event: NodeEvent| {
+            if moment.checked_sub(event.at.since(start)).is_some_and(|left| left < Duration::from_millis(10)) {
+                std::thread::sleep(SIMULATION_SLICE);
+            }
+        });
+        let settings = RunSettings { duration: plan.duration, ..RunSettings::default() };
+        let mut runner =
+            ScenarioRunner::new(&mut backend, &plan, settings, vec![slow], Arc::new(()), Box::new(|_| String::new()));
+        runner.start();
+        while runner.now().since(start) < moment {
+            runner.turn();
+        }
+        assert!(runner.faults.has_active_faults(), "seed {seed}");
+    }
 }
 
 /// The reports of the expectations without repetitions.
