@@ -13,14 +13,14 @@ use crate::output::{report, write_stderr};
 use crate::rpc::{self, RpcServer};
 use crate::timer;
 use rumormill_node::Node;
-use rumormill_node::chain::{KeyPair, PlotSource};
+use rumormill_node::chain::{KeyPair, NodeId, PlotSource};
 use rumormill_node::net::{NodeClient, StartError, StopError, Upnp, Workers};
 use rumormill_node::proto::{Command, Counters, Failure, ProtocolFactories};
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_node::store::{DataDirectory, StoreError, identity};
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::state::model::{Abilities, UserCommand};
-use rumormill_scenario::state::{Names, RunEvent, RunInfo, agent_with_name, diagnosis, tee};
+use rumormill_scenario::state::{Names, RunEvent, RunInfo, agent_with_name, default_name, diagnosis, tee};
 use rumormill_scenario::{NodeClients, NodeCommand, node_command, system_time};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -209,8 +209,9 @@ async fn start(
     failures.extend(LOG, log.as_ref().err().map(|error| format!("the node runs without a log file: {error}")));
     let log = log.ok().flatten();
 
-    let name = settings.name.as_ref().map_or_else(|| keys.node_id().short(), |name| name.0.clone());
-    let (title, nodes) = (name.clone(), vec![name]);
+    let name =
+        |unnamed: fn(&NodeId) -> String| settings.name.as_ref().map_or_else(|| unnamed(&keys.node_id()), |name| name.0.clone());
+    let (title, nodes) = (name(default_name), vec![name(default_name)]);
     let info = RunInfo { title, start: system_time(), speed_percent: 100, nodes, ..RunInfo::default() };
     let (failed, recording_failed) = oneshot::channel();
     // The node may have stopped already.
@@ -222,7 +223,7 @@ async fn start(
     session.survives_lost_lines = true;
     let mut sinks = session.outputs.sinks();
     if log.is_some() {
-        let (names, sync_target) = (Names::new(&session.info.nodes), AtomicU64::default());
+        let (names, sync_target) = (Names::new(&[name(NodeId::short)]), AtomicU64::default());
         sinks.push(Arc::new(move |event| log::event(&event, &names, &sync_target)));
     }
     let miner_threads = NonZeroUsize::new(settings.miner_threads.0 as usize).unwrap_or(NonZeroUsize::MIN);
@@ -302,7 +303,7 @@ async fn start(
         node.command(Command::Report { part: part.into(), error: Some(error) });
     }
     let port = node.address().filter(|_| settings.name.is_none()).map(|address| format!(":{}", address.port()));
-    let name = port.unwrap_or_else(|| session.info.title.clone());
+    let name = port.unwrap_or_else(|| name(NodeId::short));
     Ok(RunningNode { node, name, session, log, rpc, instructions, follower })
 }
 

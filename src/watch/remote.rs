@@ -3,7 +3,7 @@
 use crate::rpc::client::{Client, ClientError};
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::node_command;
-use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Snapshot, Transfer, UserCommand};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -91,6 +91,9 @@ fn translate(command: &UserCommand) -> Option<(u32, &'static str, Value)> {
     Some(match command {
         UserCommand::Publish(node) => (*node, "net_publish", json!({ "protocol": "test", "kind": "message", "data": "test" })),
         UserCommand::Pay { node, to, amount, fee, .. } => (*node, "node_pay", json!({ "to": to, "amount": amount, "fee": fee })),
+        UserCommand::Replace { node, transfer: Transfer { to, amount, fee, nonce, .. } } => {
+            (*node, "node_pay", json!({ "to": to, "amount": amount, "fee": fee, "replaces": nonce }))
+        }
         UserCommand::Connect { node, address } => (*node, "net_connect", json!({ "address": address })),
         UserCommand::Disconnect { node, id, .. } => (*node, "net_disconnect", json!({ "peer": id })),
         UserCommand::Ban { node, id, duration, .. } => {

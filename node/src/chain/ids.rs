@@ -3,15 +3,16 @@
 use std::fmt;
 
 macro_rules! id {
-    ($(#[$doc:meta])* $name:ident) => {
+    ($(#[$doc:meta])* $name:ident, $short:ident) => {
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, bincode::Encode, bincode::Decode)]
         pub struct $name(pub [u8; 32]);
 
         impl $name {
-            /// Eight hexadecimal digits for display, starting with the first one that is not zero. Ids of blocks start with zeros.
+            /// Eight hexadecimal digits for display: the first ones of a node, an account or a transaction. Ids of blocks start with
+            /// zeros, so blocks and hashes omit those.
             pub fn short(&self) -> String {
-                short(&self.0)
+                $short(&self.0)
             }
         }
 
@@ -65,7 +66,11 @@ macro_rules! id {
     };
 }
 
-fn short(bytes: &[u8; 32]) -> String {
+fn first_digits(bytes: &[u8; 32]) -> String {
+    hex::encode(&bytes[..4])
+}
+
+fn significant_digits(bytes: &[u8; 32]) -> String {
     let digits = || bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
     let zeros = digits().take_while(|digit| *digit == 0).count().min(2 * bytes.len() - 8);
     digits().skip(zeros).take(8).filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
@@ -90,23 +95,28 @@ pub struct ParseIdError;
 
 id!(
     /// A SHA-256 hash.
-    Hash256
+    Hash256,
+    significant_digits
 );
 id!(
     /// A block: double SHA-256 of its header's canonical encoding.
-    BlockId
+    BlockId,
+    significant_digits
 );
 id!(
     /// A transaction: double SHA-256 of its canonical encoding, signature included.
-    TxId
+    TxId,
+    first_digits
 );
 id!(
     /// An account: the Ed25519 public key that signs its transfers.
-    AccountId
+    AccountId,
+    first_digits
 );
 id!(
     /// A node: the Ed25519 public key that authenticates its connections.
-    NodeId
+    NodeId,
+    first_digits
 );
 
 impl NodeId {
@@ -122,7 +132,13 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn short_id_omits_leading_zeros() {
+    fn short_id_of_a_node_an_account_or_a_payment_is_its_start() {
+        let id: NodeId = format!("{:0<64}", "00123456789").parse().unwrap();
+        assert_eq!([id.short(), id.account().short(), TxId(id.0).short()], ["00123456"; 3]);
+    }
+
+    #[test]
+    fn short_id_of_a_block_omits_leading_zeros() {
         let short = |start: &str| format!("{start:0<64}").parse::<BlockId>().unwrap().short();
         assert_eq!(short("0123456789"), "12345678");
         assert_eq!(short("0000a0b0c0d0e0"), "a0b0c0d0");

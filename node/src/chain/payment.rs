@@ -50,12 +50,13 @@ pub enum PaymentStatus {
     Returned,
     /// The payer's balance does not cover it together with the payer's earlier payments.
     Unaffordable,
-    /// Another payment with the same nonce took its place before either was in a block, or pays the same receiver instead.
+    /// Another payment with the same nonce took its place: one that differs only in its fee, one with which the user replaced it through
+    /// this node, or any other while neither is in a block.
     Replaced {
         /// The other payment.
         by: Rival,
     },
-    /// Another payment with the same nonce is in a block.
+    /// A different payment with the same nonce is in a block, and the user did not replace this one with it through this node.
     Conflict {
         /// The other payment.
         by: Rival,
@@ -67,7 +68,7 @@ pub enum PaymentStatus {
     },
     /// It left the mempool, because it expired or the mempool was full. Kept payments never do.
     Dropped,
-    /// Its nonce is used in a block that the node has not seen, as after a start from a snapshot.
+    /// Its nonce is used in a block that the node has not seen, as after a start from a snapshot. That block decides when it arrives.
     Unknown,
 }
 

@@ -51,6 +51,22 @@ impl Transfer {
         self.amount.checked_add(self.fee)
     }
 
+    /// Whether another transfer differs in nothing but its fee, so that it does not matter to the recipient which one is mined.
+    pub fn pays_the_same(&self, other: &Self) -> bool {
+        *self == Self { fee: self.fee, ..*other }
+    }
+
+    /// The transfer that cancels this one, if it has a higher fee: it uses the nonce to pay nothing to the payer.
+    #[must_use]
+    pub fn cancellation(&self) -> Self {
+        Self { to: self.from, amount: 0, ..*self }
+    }
+
+    /// Whether it is a [cancellation](Self::cancellation).
+    pub fn is_cancellation(&self) -> bool {
+        *self == self.cancellation()
+    }
+
     /// Checks the rules that need neither state nor signature.
     pub(crate) fn check(&self, chain: ChainId) -> Result<(), TransactionError> {
         if self.chain != chain {

@@ -260,7 +260,7 @@ pub const KEPT_CONFIRMATIONS: u64 = 100;
 pub const FOLLOWED_PAYMENTS: usize = 2_000;
 /// Followed payments that are not kept, with those of dropped blocks: two full blocks of the lab chain, about 8 MB.
 pub const RETURNED_PAYMENTS: usize = 20_000;
-/// Records of payments that were replaced or reversed. The oldest ones of other accounts are removed first.
+/// Records of payments that have lost against a rival or were reversed. The oldest ones of other accounts are removed first.
 pub const FAILED_PAYMENTS: usize = 1_000;
 /// The first and the longest interval between announcements of a payment that is in no block. It doubles each time. The longest
 /// one exceeds [`SEEN_TIME`], so that even a peer that has rejected the payment checks it again.

@@ -7,7 +7,7 @@ use crate::state::RunEvent;
 use crate::state::model::{Abilities, UserCommand};
 use crate::values::format::coins;
 use crate::values::{PEER_FORMAT, PeerAddress, Selection, Speed};
-use rumormill_node::chain::NodeId;
+use rumormill_node::chain::{NodeId, Transfer};
 use rumormill_node::proto::Command;
 use rumormill_node::store::{MemoryStore, SharedStore, Store};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -190,6 +190,12 @@ pub fn node_command(command: &UserCommand, address: impl Fn(u32) -> Option<Socke
                 (transfer, format!("pays {} coins to {}", coins(*amount), called(&id, name)))
             };
             (node, parse_id(to).map(pay))
+        }
+        UserCommand::Replace { node, transfer } => {
+            let Transfer { to, amount, fee, nonce, .. } = *transfer;
+            let verb = if transfer.is_cancellation() { "cancels" } else { "bumps" };
+            let description = format!("{verb} its payment, with a fee of {} coins", coins(fee));
+            (node, Ok((Command::ReplaceTransfer { to, amount, fee, nonce }, description)))
         }
         UserCommand::Connect { node, address: text } => {
             let connect = |address| (Command::Connect(address), format!("connects to {address}, and reconnects if it has to"));

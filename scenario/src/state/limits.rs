@@ -100,3 +100,8 @@ pub const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 pub(super) const LEARNED_NAMES: usize = 1_024;
 /// Peers of a node that are listed although they are not connected.
 pub(super) const ABSENT_PEERS: usize = 6;
+
+/// Missing blocks from which on a node's balances count as old. A node that follows the chain lacks one or two at times.
+pub(super) const FAR_BEHIND: u64 = 6;
+/// How many times the usual fee a user can offer without a warning.
+pub(super) const EXCESSIVE_FEE_FACTOR: u64 = 10;

@@ -1,6 +1,7 @@
 //! What nodes, peers and accounts are called.
 
 use super::limits::{LEARNED_NAMES, NODES};
+use crate::values::format::short_id;
 use rumormill_node::chain::{AccountId, NodeId};
 use std::borrow::Cow;
 use std::collections::{HashMap, VecDeque};
@@ -13,6 +14,17 @@ pub const MAX_NAME: usize = crate::limits::MAX_NODE_NAME;
 pub fn is_in_name(character: char) -> bool {
     let has_accent = matches!(character, 'À'..='ž' | 'Ș'..='ț') && character.is_alphabetic();
     character.is_ascii_alphanumeric() || has_accent || matches!(character, '-' | '_' | '.')
+}
+
+/// What JSON and metrics call a node without a name: eight digits of its id, without leading zeros. People see its port or its
+/// [short id](NodeId::short).
+pub fn default_name(id: &NodeId) -> String {
+    short_id(&id.to_string()).to_owned()
+}
+
+/// A name as people see it.
+pub(super) fn shown_name(id: &NodeId, name: &str) -> String {
+    if name == default_name(id) { id.short() } else { name.to_owned() }
 }
 
 /// The user agent of a node with a name: `rumormill/0.1.1 (alice)`. Older nodes show it as it is.
@@ -62,12 +74,19 @@ impl Names {
 
     /// Sets the names of nodes that are not observed, in place of the ones before.
     pub fn set_peers(&mut self, names: &[(NodeId, String)]) {
-        self.peers = names.iter().cloned().collect();
+        self.peers = names.iter().map(|(id, name)| (*id, shown_name(id, name))).collect();
     }
 
     /// Sets the id of a node. Returns whether it is new.
     pub fn set_id(&mut self, index: u32, id: NodeId) -> bool {
         self.ids.insert(id, index) != Some(index)
+    }
+
+    /// Calls an observed node by its short id, if it has its [`default_name`].
+    pub(super) fn name_by_id(&mut self, index: u32, id: NodeId) {
+        if let Some(name) = self.nodes.get_mut(index as usize) {
+            *name = shown_name(&id, name);
+        }
     }
 
     /// Calls an observed node by its port, if its name is just its short id. Returns its id if so. `is_alone`: no other nodes will be

@@ -41,7 +41,8 @@ impl Payments {
                 PaymentStatus::Reversed { .. } => {
                     payment.warns_until = Some(now.saturating_add(REVERSAL_WARNING.saturating_sub(age)))
                 }
-                PaymentStatus::Confirmed { .. } => payment.warns_until = None,
+                // After a reversal, only a bump or the payer's own decision replaces a payment.
+                PaymentStatus::Confirmed { .. } | PaymentStatus::Replaced { .. } => payment.warns_until = None,
                 _ => {}
             }
         } else if takes_over {
@@ -80,14 +81,18 @@ impl Payments {
 
 /// `payment 4ab6c1d0 of 12.50 from alice to bob is in block 8`
 pub fn describe_payment(id: &TxId, transfer: &Transfer, status: &PaymentStatus, name: &dyn Fn(&AccountId) -> String) -> String {
-    let (amount, from, to) = (coins(transfer.amount), name(&transfer.from), name(&transfer.to));
-    format!("payment {} of {amount} from {from} to {to} {}", id.short(), describe_status(transfer, status, name))
+    let (id, from, status) = (id.short(), name(&transfer.from), describe_status(transfer, status, name));
+    if transfer.is_cancellation() {
+        return format!("cancellation {id} by {from} {status}");
+    }
+    format!("payment {id} of {} from {from} to {} {status}", coins(transfer.amount), name(&transfer.to))
 }
 
 /// What a status means, as the rest of a sentence about the payment: `is in block 8`.
 pub fn describe_status(transfer: &Transfer, status: &PaymentStatus, name: &dyn Fn(&AccountId) -> String) -> String {
     let effect = |rival: &Rival| match rival.to {
         to if to == transfer.from => "leaves the coins with the payer".to_owned(),
+        to if to == transfer.to => "pays the receiver another amount".to_owned(),
         to => format!("pays {} instead", name(&to)),
     };
     match status {

@@ -199,7 +199,12 @@ pub fn direction(direction: Direction) -> &'static str {
     }
 }
 
-/// Eight digits of an id, starting with the first one that is not zero.
+/// The first eight digits of the id of a node, an account or a payment.
+pub fn id_prefix(id: &str) -> &str {
+    id.get(..8).unwrap_or(id)
+}
+
+/// Eight digits of the id of a block, starting with the first one that is not zero.
 pub fn short_id(id: &str) -> &str {
     let zeros = id.len() - id.trim_start_matches('0').len();
     let start = zeros.min(id.len().saturating_sub(8));

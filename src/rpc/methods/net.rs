@@ -8,7 +8,7 @@ use rumormill_node::proto::{Command, HostPeer};
 use rumormill_node::wire::limits::MAX_DATA;
 use rumormill_scenario::state::model::{Ban, Peer};
 use rumormill_scenario::values::format;
-use rumormill_scenario::values::format::short_id;
+use rumormill_scenario::values::format::{id_prefix, short_id};
 use rumormill_scenario::{PeerAddress, system_time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ pub(super) fn add(methods: &mut Registry) {
 struct PeerInfo {
     /// 64 hexadecimal digits.
     id: String,
-    /// The name of a node of this server, or the short id.
+    /// The name of a node of this server, or eight digits of the id without its leading zeros.
     name: String,
     /// What the dashboard calls it: the name that the peer claims, or else its address.
     label: String,
@@ -69,7 +69,7 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
     let is_known = |peer: &Peer| peer.node.is_some() || snapshot.others.iter().any(|(_, id)| *id == peer.id);
     let info = |peer: &Peer| PeerInfo {
         id: peer.id.clone(),
-        name: if is_known(peer) { &peer.name } else { short_id(&peer.id) }.to_owned(),
+        name: if is_known(peer) && peer.name != id_prefix(&peer.id) { &peer.name } else { short_id(&peer.id) }.to_owned(),
         label: peer.name.clone(),
         address: peer.address.clone(),
         direction: format::direction(peer.direction),

@@ -4,7 +4,7 @@ use super::Access::Read;
 use super::chain::{AccountQuery, TransactionQuery, TransferInfo, find_in_blocks};
 use super::{Call, Registry, RpcError};
 use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
-use rumormill_node::chain::{AccountId, Mempool, Payment, PaymentStatus, Transaction, TxId};
+use rumormill_node::chain::{AccountId, Payment, PaymentStatus, Transaction, TxId};
 use rumormill_node::proto::State;
 use rumormill_scenario::state::describe_payment;
 use rumormill_scenario::state::model::Snapshot;
@@ -42,7 +42,7 @@ pub struct PaymentInfo {
     pub confirmations: u64,
     /// The id of the payment with the same nonce that took its place.
     pub rival: Option<String>,
-    /// The lowest fee of a payment that replaces it; `null` if it is too late for that.
+    /// The lowest fee that replaces it and all its known rivals; `null` if a block has used its nonce.
     pub replacement_fee: Option<u64>,
     /// Whether it was submitted to this node, which keeps it until it is deep in the chain.
     pub kept: bool,
@@ -50,7 +50,7 @@ pub struct PaymentInfo {
 
 impl PaymentInfo {
     /// `tip` is the height of the node's tip. `snapshot` has the names of accounts.
-    fn new(id: &TxId, payment: &Payment, tip: u64, snapshot: &Snapshot) -> Self {
+    fn new(id: &TxId, payment: &Payment, replacement_fee: Option<u64>, tip: u64, snapshot: &Snapshot) -> Self {
         let Payment { transaction, status, since, is_kept, dropped_at } = payment;
         let height = if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
         Self {
@@ -64,7 +64,7 @@ impl PaymentInfo {
             height: height.or(*dropped_at),
             confirmations: height.map_or(0, |height| tip.saturating_sub(height) + 1),
             rival: status.rival().map(|rival| rival.id.to_string()),
-            replacement_fee: status.is_open().then(|| Mempool::replacement_fee(transaction.transfer.fee)),
+            replacement_fee,
             kept: *is_kept,
         }
     }
@@ -92,28 +92,31 @@ async fn payment(call: Call<TransactionQuery>) -> Result<Option<PaymentInfo>, Rp
     let find = move |state: &State| {
         let followed = state.payments().find(|(known, _)| *known == id).map(|(_, payment)| *payment);
         let pending = || state.mempool().get(&id).map(|transaction| unfollowed(transaction, PaymentStatus::Pending, 0));
-        (followed.or_else(pending), state.ledger().tip().height)
+        let payment = followed.or_else(pending);
+        (payment, payment.and_then(|payment| state.replacement_fee(&payment.transaction.transfer)), state.ledger().tip().height)
     };
-    let (mut payment, tip) = client.query(find).await?;
-    // After a snapshot, the node may have downloaded its block by now.
-    if payment.is_none_or(|payment| payment.status == PaymentStatus::Unknown)
+    let (mut payment, fee, tip) = client.query(find).await?;
+    if payment.is_none()
         && let Some((header, found)) = find_in_blocks(&client, tip, &id).await?
     {
         payment = Some(unfollowed(&found, PaymentStatus::Confirmed { block: header.id(), height: header.height }, header.time));
     }
-    Ok(payment.map(|payment| PaymentInfo::new(&id, &payment, tip, &call.server.run.snapshot())))
+    Ok(payment.map(|payment| PaymentInfo::new(&id, &payment, fee, tip, &call.server.run.snapshot())))
 }
 
 async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError> {
     let account = call.parameters.account;
-    let list = move |state: &State| (of_account(state, &account), state.ledger().tip().height);
-    let (payments, tip) = call.any_client()?.query(list).await?;
-    let mut payments: Vec<_> = payments.into_iter().collect();
+    let list = move |state: &State| {
+        let with_fee = |(id, payment): (TxId, Payment)| (id, payment, state.replacement_fee(&payment.transaction.transfer));
+        (of_account(state, &account).into_iter().map(with_fee).collect::<Vec<_>>(), state.ledger().tip().height)
+    };
+    let (mut payments, tip) = call.any_client()?.query(list).await?;
     // Many waiting ones must not hide one that has failed.
-    payments
-        .sort_by_key(|(_, payment)| (payment.status.is_waiting(), Reverse((payment.since, payment.transaction.transfer.nonce))));
+    payments.sort_by_key(|(_, payment, _)| {
+        (payment.status.is_waiting(), Reverse((payment.since, payment.transaction.transfer.nonce)))
+    });
     let snapshot = call.server.run.snapshot();
-    Ok(payments.iter().take(ENTRIES).map(|(id, payment)| PaymentInfo::new(id, payment, tip, &snapshot)).collect())
+    Ok(payments.iter().take(ENTRIES).map(|(id, payment, fee)| PaymentInfo::new(id, payment, *fee, tip, &snapshot)).collect())
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -128,7 +131,7 @@ struct ShortId {
 pub struct Matches {
     /// Accounts on the chain, of the node, and of its peers.
     pub accounts: Vec<String>,
-    /// Payments in the mempool, and those that the node keeps.
+    /// Payments in the mempool, those that the node keeps, and recently replaced ones.
     pub payments: Vec<String>,
 }
 

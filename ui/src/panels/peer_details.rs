@@ -9,7 +9,7 @@ use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{Node, Outbox, Peer};
-use rumormill_scenario::values::format::{self, short_id};
+use rumormill_scenario::values::format::{self, id_prefix};
 use std::time::Duration;
 
 /// Nodes disconnect from peers with this reputation (see section 11 of the protocol).
@@ -132,7 +132,7 @@ pub(crate) fn bans(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, selecte
     if node.bans.is_empty() {
         return ctx.placeholder(inside, "none");
     }
-    let has_names = node.bans.iter().any(|ban| ban.name != ban.id && ban.name != short_id(&ban.id));
+    let has_names = node.bans.iter().any(|ban| ban.name != ban.id && ban.name != id_prefix(&ban.id));
     // The reason matters more than the id.
     let ids = if inside.width < ROOM_FOR_BANNED_ID { 0 } else { 9 };
     let name =
@@ -149,7 +149,7 @@ pub(crate) fn bans(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, selecte
         let mut writer = ctx.line(at);
         writer.skip(1).put(symbol, theme.bad).skip(1);
         if has_names {
-            let id = if ban.name == ban.id { "" } else { short_id(&ban.id) };
+            let id = if ban.name == ban.id { "" } else { id_prefix(&ban.id) };
             writer.left(11, &ban.name, theme.text).left(ids, id, theme.accent);
         } else {
             writer.left(16, &ban.name, theme.text);

@@ -12,7 +12,7 @@ use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::MAX_NAME;
 use rumormill_scenario::state::model::{Direction, Node, NodeState, Peer};
-use rumormill_scenario::values::format::{self, short_id};
+use rumormill_scenario::values::format::{self, id_prefix};
 
 pub(crate) type SortValue = fn(&Peer) -> f64;
 
@@ -43,7 +43,7 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
     let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 17 } else { 23 };
     let heights = node.peers.iter().map(|peer| peer.height).max().unwrap_or(0).to_string().len().max(6) + 1;
     // Before its handshake, the name of an external peer is its id.
-    let has_names = node.peers.iter().any(|peer| peer.name != short_id(&peer.id));
+    let has_names = node.peers.iter().any(|peer| peer.name != id_prefix(&peer.id));
     let (names, id_priority) = if has_names { (longest(|peer| &peer.name).clamp(4, MAX_NAME) + 1, 7) } else { (0, 0) };
     let rates = format::BYTES_WIDTH + 1;
     move |ctx, peer, _| {
@@ -65,7 +65,7 @@ fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> 
         };
         [
             Column::text(0, "name", names).cell(&peer.name, if adversary.is_some() { theme.bad } else { theme.text }),
-            Column::text(id_priority, "id", 9).cell(short_id(&peer.id), theme.accent),
+            Column::text(id_priority, "id", 9).cell(id_prefix(&peer.id), theme.accent),
             Column::text(0, "dir", 4).cell(if peer.direction == Direction::Inbound { "in" } else { "out" }, theme.text),
             Column::text(1, "state", 12).cell(format!("{symbol} {word}"), state_style),
             Column::number(0, "height", heights).cell(peer.height.to_string(), theme.text),

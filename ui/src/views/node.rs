@@ -16,7 +16,7 @@ use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{self, NodeState, Reachability, SyncPhase};
-use rumormill_scenario::values::format::{self, short_id};
+use rumormill_scenario::values::format::{self, id_prefix};
 use std::time::Duration;
 
 const PEERS: Panel = 0;
@@ -225,7 +225,7 @@ fn draw_identity(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
             writer.skip(3).put(&reachability, style);
         }
         if !node.id.is_empty() && writer.room() > position.len() + ID_COLUMNS {
-            writer.skip(3).put("id ", theme.label).put(short_id(&node.id), theme.text);
+            writer.skip(3).put("id ", theme.label).put(id_prefix(&node.id), theme.text);
         }
     }
     if let Some(group) = &node.group {

@@ -1,17 +1,16 @@
 //! Follows payments into the blocks of the main chain, and out of those that a reorg drops.
 
 use super::review::{Spending, Spent};
-use super::{Payments, is_own, key, keys};
+use super::{Payments, is_own, new_payment};
 use crate::chain::limits::LOAD_BATCH;
-use crate::chain::{Block, BlockId, Ledger, Mempool, Payment, PaymentStatus, Reorg, Transaction, TxId};
+use crate::chain::{Block, BlockId, Ledger, Mempool, PaymentStatus, Reorg, Transaction, Transfer, TxId};
 use crate::proto::Output;
 use crate::proto::context::Context;
-use crate::proto::limits::RETURNED_PAYMENTS;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl Payments {
-    /// The main chain has a new tip. `is_news`: the node is not far behind, so its user wants to hear of received coins.
+    /// The main chain has a new tip. `is_news`: the node is not far behind, so its user wants to hear of single payments.
     ///
     /// Returns the transactions that came back to the mempool, which have to be announced.
     pub(crate) fn on_new_tip(
@@ -23,20 +22,27 @@ impl Payments {
         reorg: Option<&Reorg>,
         is_news: bool,
     ) -> Vec<TxId> {
-        if is_news {
-            let account = cx.id.account();
-            for transaction in transactions(connected).filter(|transaction| transaction.transfer.to == account) {
+        let account = cx.id.account();
+        for transaction in transactions(connected).filter(|_| is_news) {
+            let Transfer { from, to, nonce, .. } = transaction.transfer;
+            if from == account || to == account {
                 self.follow_new(cx, transaction, PaymentStatus::Pending);
             }
+            if let Some((_, loser)) = mempool.with_nonce(&from, nonce).filter(|(_, waiting)| *waiting != transaction) {
+                self.follow_new(cx, loser, PaymentStatus::Pending);
+            }
         }
-        if let Some(reorg) = reorg {
+        if let Some(reorg) = reorg
+            && (!reorg.missing.is_empty() || (connected.len() as u64) < ledger.tip().height - reorg.fork_height)
+        {
+            // The dropped blocks come first, because the new ones decide what becomes of their payments.
             self.unread.extend(&reorg.missing);
-            self.load_unread(cx);
+            self.read_main_chain(cx, ledger, reorg.fork_height + 1);
         }
         self.update(cx, ledger, mempool, connected, reorg.map_or(&[], |reorg| &reorg.disconnected))
     }
 
-    /// Dropped blocks were read from the store. Returns the same as [`Payments::on_new_tip`].
+    /// Blocks were read from the store. Returns the same as [`Payments::on_new_tip`].
     pub(crate) fn on_loaded(
         &mut self,
         cx: &mut Context,
@@ -46,13 +52,33 @@ impl Payments {
     ) -> Vec<TxId> {
         self.loading = None;
         self.load_unread(cx);
-        let dropped: Vec<_> = blocks.into_iter().filter_map(|(_, block)| block).collect();
+        let is_main = |block: &Arc<Block>| ledger.at_height(block.header.height) == Some(block.id());
+        let (mut main, dropped): (Vec<_>, Vec<_>) = blocks.into_iter().filter_map(|(_, block)| block).partition(is_main);
         if transactions(&dropped).next().is_none() {
-            return Vec::new();
+            return self.on_old_blocks(cx, ledger, mempool, &main);
         }
-        // The blocks of the new branch were just validated, so they are in memory.
-        let in_memory = (1..=ledger.tip().height).rev().map_while(|height| ledger.body(&ledger.at_height(height)?));
-        self.update(cx, ledger, mempool, &in_memory.collect::<Vec<_>>(), &dropped)
+        // The blocks of the new branch were just validated, so most are in memory.
+        main.extend((1..=ledger.tip().height).rev().map_while(|height| ledger.body(&ledger.at_height(height)?)));
+        self.update(cx, ledger, mempool, &main, &dropped)
+    }
+
+    /// Blocks below the tip were downloaded or read from the store. Returns the same as [`Payments::on_new_tip`].
+    pub(crate) fn on_old_blocks(
+        &mut self,
+        cx: &mut Context,
+        ledger: &Ledger,
+        mempool: &mut Mempool,
+        blocks: &[Arc<Block>],
+    ) -> Vec<TxId> {
+        let mut spent = self.spent_in(blocks);
+        spent.retain(|_, spending| ledger.at_height(spending.height) == Some(spending.block));
+        if spent.is_empty() { Vec::new() } else { self.review(cx, ledger, mempool, &spent, false) }
+    }
+
+    /// Reviews the stored blocks of the main chain from a height on.
+    pub(super) fn read_main_chain(&mut self, cx: &mut Context, ledger: &Ledger, from: u64) {
+        self.unread.extend((from..=ledger.tip().height).filter_map(|height| ledger.at_height(height)));
+        self.load_unread(cx);
     }
 
     /// Reads a few blocks at a time, because a deep reorg drops more than fit into memory.
@@ -98,23 +124,15 @@ impl Payments {
         payments.into_iter().for_each(|(transaction, status)| self.follow_new(cx, transaction, status));
     }
 
-    /// Follows a payment without a report, unless it is followed already.
-    fn follow_new(&mut self, cx: &Context, transaction: &Transaction, status: PaymentStatus) {
-        let id = transaction.id();
-        if self.unkept() < RETURNED_PAYMENTS && !self.entries.contains_key(&key(id, transaction)) {
-            self.follow(id, new_payment(cx, transaction, status), cx.now);
-        }
-    }
-
     /// The transactions in these blocks that use the nonces of followed payments.
     fn spent_in<'a>(&self, blocks: &'a [Arc<Block>]) -> Spent<'a> {
         let mut spent = Spent::new();
         for block in blocks.iter().filter(|_| !self.entries.is_empty()) {
             let (id, height) = (block.id(), block.header.height);
             for transaction in &block.transactions {
-                let (from, nonce) = (transaction.transfer.from, transaction.transfer.nonce);
-                if self.entries.range(keys(from, nonce..=nonce)).next().is_some() {
-                    spent.insert((from, nonce), Spending { transaction, block: id, height });
+                let transfer = &transaction.transfer;
+                if self.with_nonce(transfer).next().is_some() {
+                    spent.insert((transfer.from, transfer.nonce), Spending { transaction, block: id, height });
                 }
             }
         }
@@ -124,8 +142,4 @@ impl Payments {
 
 fn transactions(blocks: &[Arc<Block>]) -> impl Iterator<Item = &Transaction> {
     blocks.iter().flat_map(|block| &block.transactions)
-}
-
-fn new_payment(cx: &Context, transaction: &Transaction, status: PaymentStatus) -> Payment {
-    Payment { transaction: *transaction, status, since: cx.now.as_millis(), is_kept: false, dropped_at: None }
 }

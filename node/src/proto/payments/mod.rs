@@ -8,8 +8,8 @@
 //! | Those that a reorg took out of the chain | they are in a block again | yes |
 //! | Those from or to the node's account; with [`Config::reports_transfers`](super::Config) all | they leave the mempool | no |
 //!
-//! The first two return to the mempool whenever they are valid, and are announced again at growing intervals. If they fail, their
-//! records remain, so that users can look them up.
+//! The first two return to the mempool whenever they are valid, and are announced again at growing intervals. Any payment that loses
+//! against a rival leaves a record, so that users can name a payment by any of its versions, and a later block can correct it.
 //!
 //! `chain` follows the changes of the main chain, and `review` derives the status of each payment.
 
@@ -21,7 +21,8 @@ use super::limits::{FOLLOWED_PAYMENTS, KEPT_PAYMENTS, REANNOUNCED, REANNOUNCEMEN
 use super::timers::Timer;
 use super::{Event, Failure, SubmitError, Time};
 use crate::chain::{
-    AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError, StoredPayments, Transaction, TxId,
+    AccountId, BlockId, Ledger, Mempool, Payment, PaymentChanges, PaymentStatus, PoolError, StoredPayments, Transaction,
+    Transfer, TxId,
 };
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
@@ -78,7 +79,7 @@ pub(super) struct Payments {
     changes: PaymentChanges,
     /// The stored mempool, until the node starts.
     restored: Vec<Transaction>,
-    /// Dropped blocks that were not in memory, lowest first.
+    /// Blocks that no review has seen, because they were not in memory.
     unread: VecDeque<BlockId>,
     /// The request with which some of them are read from the store.
     pub(super) loading: Option<u64>,
@@ -110,6 +111,9 @@ impl Payments {
             let _ = self.submit(cx, mempool, transaction.id(), transaction, Origin::Peer);
         }
         self.refresh(cx, ledger, mempool);
+        if self.iter().any(|(_, payment)| payment.status == PaymentStatus::Unknown) {
+            self.read_main_chain(cx, ledger, ledger.first_block());
+        }
     }
 
     /// Stores the transactions of the mempool that are not stored as payments.
@@ -143,6 +147,18 @@ impl Payments {
         payments.filter(|payment| payment.is_kept && payment.status.is_open())
     }
 
+    /// The payments with the payer and the nonce of a transfer.
+    fn with_nonce(&self, transfer: &Transfer) -> impl Iterator<Item = (TxId, &Payment)> {
+        self.entries.range(keys(transfer.from, transfer.nonce..=transfer.nonce)).map(|((.., id), entry)| (*id, &entry.payment))
+    }
+
+    /// The lowest fee that replaces a transfer and all its known rivals, of which peers can hold any.
+    pub(super) fn replacement_fee(&self, mempool: &Mempool, transfer: &Transfer) -> u64 {
+        let followed = self.with_nonce(transfer).map(|(_, payment)| &payment.transaction);
+        let rivals = followed.chain(mempool.with_nonce(&transfer.from, transfer.nonce).map(|(_, rival)| rival));
+        Mempool::replacement_fee(rivals.map(|rival| rival.transfer.fee).fold(transfer.fee, u64::max))
+    }
+
     /// The first nonce of an account that neither the mempool nor a kept payment uses.
     pub(super) fn next_nonce(&self, mempool: &Mempool, from: &AccountId) -> u64 {
         let is_taken = |nonce: u64| mempool.with_nonce(from, nonce).is_some() || self.open(*from, nonce..=nonce).next().is_some();
@@ -161,9 +177,13 @@ impl Payments {
         if origin != Origin::Peer {
             self.check(cx, id, &transaction, origin)?;
         }
+        let replaced = mempool.with_nonce(&transaction.transfer.from, transaction.transfer.nonce).map(|(_, old)| *old);
         mempool.insert_known(id, transaction, cx.now.as_millis())?;
-        let (status, since, is_kept) = (PaymentStatus::Pending, cx.now.as_millis(), origin == Origin::User);
-        let mut payment = Payment { transaction, status, since, is_kept, dropped_at: None };
+        if let Some(replaced) = &replaced {
+            self.follow_new(cx, replaced, PaymentStatus::Pending);
+        }
+        let is_kept = origin == Origin::User;
+        let mut payment = Payment { is_kept, ..new_payment(cx, &transaction, PaymentStatus::Pending) };
         if let Some(Entry { payment: known, .. }) = self.entries.get(&key(id, &transaction)) {
             (payment.is_kept, payment.dropped_at) = (is_kept || known.is_kept, known.dropped_at);
             payment.status = review::waiting(&payment);
@@ -173,7 +193,7 @@ impl Payments {
             self.follow(id, payment, cx.now);
             self.record(cx, id, &payment);
         }
-        self.displace_rivals(cx, id, &transaction);
+        self.displace_rivals(cx, id, &transaction, is_kept && replaced.is_some());
         Ok(())
     }
 
@@ -223,6 +243,14 @@ impl Payments {
         self.entries.len() - self.kept
     }
 
+    /// Follows a payment without a report, unless it is followed already.
+    fn follow_new(&mut self, cx: &Context, transaction: &Transaction, status: PaymentStatus) {
+        let id = transaction.id();
+        if self.unkept() < RETURNED_PAYMENTS && !self.entries.contains_key(&key(id, transaction)) {
+            self.follow(id, new_payment(cx, transaction, status), cx.now);
+        }
+    }
+
     fn follow(&mut self, id: TxId, payment: Payment, now: Time) {
         let entry = Entry { payment, announced: now, interval: REANNOUNCEMENT.0 };
         let old = self.entries.insert(key(id, &payment.transaction), entry);
@@ -251,6 +279,10 @@ impl Payments {
             cx.set_timer(REANNOUNCEMENT.0, Timer::Reannounce);
         }
     }
+}
+
+fn new_payment(cx: &Context, transaction: &Transaction, status: PaymentStatus) -> Payment {
+    Payment { transaction: *transaction, status, since: cx.now.as_millis(), is_kept: false, dropped_at: None }
 }
 
 fn report(cx: &mut Context, id: TxId, payment: &Payment) {

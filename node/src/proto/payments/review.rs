@@ -1,13 +1,41 @@
 //! Derives the status of each payment from the main chain and the mempool, and returns valid payments to the mempool.
+//!
+//! A *rival* of a payment has its payer and its nonce. It is a *version* of the payment if it also has its receiver and its amount, or
+//! if the user has replaced the payment with it through this node. A payment has *lost its block* from the reorg that drops that
+//! block until it is in another one.
+//!
+//! A review applies the first row that matches. No status is final, because a reorg can change what holds the nonce.
+//!
+//! | What holds the nonce | Condition | New status |
+//! |---|---|---|
+//! | the payment, in a block | | `Confirmed` |
+//! | a version, in a block or in the mempool | | `Replaced` |
+//! | another rival, in a block or in the mempool | the payment has lost its block | `Reversed` |
+//! | another rival, in the mempool | | `Replaced` |
+//! | another rival, in a block | the payment is not kept, and this rival has replaced it in the mempool | `Replaced` |
+//! | | otherwise | `Conflict` |
+//! | a block that this review does not see | the payment was open, or in a block that has just been dropped | `Unknown` |
+//! | | otherwise | unchanged |
+//! | the payment, in the mempool | it has lost its block | `Returned` |
+//! | | an earlier nonce is missing | `Queued` |
+//! | | otherwise | `Pending` |
+//! | nothing | a kept rival has a higher fee | as if that rival were in the mempool |
+//! | | the payment is not stored, or is not kept and has waited for an hour | `Dropped` |
+//! | | the payer has the coins | as if it were in the mempool, to which it returns |
+//! | | a returned payment will bring the coins | `Returned` or `Pending` |
+//! | | the payment has lost its block | `Reversed` |
+//! | | otherwise | `Unaffordable` |
+//!
+//! Blocks that a review did not see get a review of their own when they are downloaded or read from the store.
 
-use super::{Entry, Key, Payments, is_own, is_stored, key, keys};
+use super::{Entry, Key, Payments, is_own, is_stored, key};
 use crate::chain::limits::POOL_EXPIRY_MS;
 use crate::chain::{AccountId, BlockId, Ledger, Mempool, Payment, PaymentStatus, PoolError, Rival, Transaction, TxId};
 use crate::proto::context::Context;
 use crate::proto::limits::{FAILED_PAYMENTS, KEPT_CONFIRMATIONS};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A transaction in a block that has just joined the main chain.
+/// A transaction in a block of the main chain that a review sees.
 pub(super) struct Spending<'a> {
     pub(super) transaction: &'a Transaction,
     pub(super) block: BlockId,
@@ -66,13 +94,13 @@ impl Payments {
                     Some(spending) if *spending.transaction == payment.transaction => {
                         PaymentStatus::Confirmed { block: spending.block, height: spending.height }
                     }
-                    Some(Spending { transaction, .. }) => displaced(&payment, transaction.id(), transaction, true),
+                    Some(Spending { transaction, .. }) => self.displaced(&payment, transaction.id(), transaction, true),
                     None if nonce < payer.nonce && (was_dropped.is_some() || payment.status.is_open()) => PaymentStatus::Unknown,
                     None if nonce < payer.nonce => payment.status,
                     None => self.status_of_unspent(cx, mempool, &mut payer, (id, &payment), &mut added),
                 };
                 self.set_status(cx, id, &mut payment, status);
-                match retention(ledger, &payment, nonce < payer.nonce) {
+                match self.retention(ledger, &payment, nonce < payer.nonce) {
                     Retention::Follow => self.set_timer(cx, &payment),
                     Retention::Record => failed.push((is_own(cx, &payment), payment.since, key)),
                     Retention::Forget => self.forget(&key),
@@ -112,7 +140,7 @@ impl Payments {
         let rival = mempool.with_nonce(&payer.account, nonce).map(|(id, transaction)| (id, *transaction));
         match rival.or_else(|| self.replacement(payment)) {
             Some((other, _)) if other == id => {}
-            Some((other, transaction)) => return displaced(payment, other, &transaction, false),
+            Some((other, transaction)) => return self.displaced(payment, other, &transaction, false),
             None if !is_stored(payment) => return PaymentStatus::Dropped,
             // The payments of others get as much time as in the mempool.
             None if !payment.is_kept && now.saturating_sub(payment.since) > POOL_EXPIRY_MS && payment.status.is_open() => {
@@ -145,18 +173,51 @@ impl Payments {
     /// The kept payment with which the user replaced this one. It holds even while it is not in the mempool.
     fn replacement(&self, payment: &Payment) -> Option<(TxId, Transaction)> {
         let transfer = &payment.transaction.transfer;
-        let rivals = self.entries.range(keys(transfer.from, transfer.nonce..=transfer.nonce));
-        let kept = rivals.filter(|(_, entry)| entry.payment.is_kept).map(|((.., id), entry)| (*id, entry.payment.transaction));
+        let kept = self.with_nonce(transfer).filter(|(_, rival)| rival.is_kept).map(|(id, rival)| (id, rival.transaction));
         kept.filter(|(_, rival)| rival.transfer.fee > transfer.fee).max_by_key(|(_, rival)| rival.transfer.fee)
     }
 
     /// A transaction entered the mempool. Payments with the same nonce have lost their place.
-    pub(super) fn displace_rivals(&mut self, cx: &mut Context, id: TxId, transaction: &Transaction) {
-        let (from, nonce, _) = key(id, transaction);
-        let rivals = self.entries.range(keys(from, nonce..=nonce)).filter(|((.., other), _)| *other != id);
-        for (other, mut payment) in rivals.map(|((.., other), entry)| (*other, entry.payment)).collect::<Vec<_>>() {
-            let status = displaced(&payment, id, transaction, false);
+    ///
+    /// `keeps_them`: a user has replaced them on purpose, and waits for whichever version wins.
+    pub(super) fn displace_rivals(&mut self, cx: &mut Context, id: TxId, transaction: &Transaction, keeps_them: bool) {
+        let rivals = self.with_nonce(&transaction.transfer).filter(|(other, _)| *other != id);
+        for (other, mut payment) in rivals.map(|(other, payment)| (other, *payment)).collect::<Vec<_>>() {
+            payment.is_kept |= keeps_them;
+            let status = self.displaced(&payment, id, transaction, false);
             self.set_status(cx, other, &mut payment, status);
+        }
+    }
+
+    /// The status of a payment whose nonce a rival has taken, in a block or in the mempool.
+    fn displaced(&self, payment: &Payment, id: TxId, rival: &Transaction, is_in_block: bool) -> PaymentStatus {
+        let (transfer, by) = (&payment.transaction.transfer, Rival { id, to: rival.transfer.to });
+        // A node accepts a second payment for the nonce of a kept one only as a replacement, which has the higher fee.
+        let is_by_user = payment.is_kept
+            && rival.transfer.fee > transfer.fee
+            && self.entries.get(&key(id, rival)).is_some_and(|entry| entry.payment.is_kept);
+        let replaced = PaymentStatus::Replaced { by };
+        if is_by_user || transfer.pays_the_same(&rival.transfer) {
+            replaced
+        } else if payment.dropped_at.is_some() {
+            PaymentStatus::Reversed { by: Some(by) }
+        } else if !is_in_block || !payment.is_kept && payment.status == replaced {
+            replaced
+        } else {
+            PaymentStatus::Conflict { by }
+        }
+    }
+
+    /// `is_spent`: the main chain has used the payment's nonce.
+    fn retention(&self, ledger: &Ledger, payment: &Payment, is_spent: bool) -> Retention {
+        match payment.status {
+            PaymentStatus::Confirmed { .. } | PaymentStatus::Dropped if !payment.is_kept => Retention::Forget,
+            PaymentStatus::Confirmed { height, .. } if ledger.tip().height - height < KEPT_CONFIRMATIONS => Retention::Follow,
+            // The records of its rivals name it, and their status depends on who made it.
+            PaymentStatus::Confirmed { .. } if self.with_nonce(&payment.transaction.transfer).count() > 1 => Retention::Record,
+            PaymentStatus::Confirmed { .. } => Retention::Forget,
+            status if status.is_waiting() || payment.is_kept && !is_spent => Retention::Follow,
+            _ => Retention::Record,
         }
     }
 
@@ -180,19 +241,6 @@ pub(super) fn waiting(payment: &Payment) -> PaymentStatus {
     if payment.dropped_at.is_some() { PaymentStatus::Returned } else { PaymentStatus::Pending }
 }
 
-/// The status of a payment whose nonce a rival has taken, in a block or in the mempool.
-fn displaced(payment: &Payment, id: TxId, rival: &Transaction, is_in_block: bool) -> PaymentStatus {
-    let (transfer, by) = (&payment.transaction.transfer, Rival { id, to: rival.transfer.to });
-    // A higher fee takes nothing from the receiver.
-    let pays_the_same = by.to == transfer.to && rival.transfer.amount >= transfer.amount;
-    let replaced = PaymentStatus::Replaced { by };
-    match payment.dropped_at {
-        Some(_) if !pays_the_same => PaymentStatus::Reversed { by: Some(by) },
-        None if is_in_block && !pays_the_same && payment.status != replaced => PaymentStatus::Conflict { by },
-        _ => replaced,
-    }
-}
-
 /// The height of a payment's block, if it counts as confirmed although that block has left the main chain.
 fn dropped_height(ledger: &Ledger, payment: &Payment) -> Option<u64> {
     let PaymentStatus::Confirmed { block, height } = payment.status else { return None };
@@ -201,23 +249,7 @@ fn dropped_height(ledger: &Ledger, payment: &Payment) -> Option<u64> {
 
 enum Retention {
     Follow,
-    /// It has failed, and remains among the last [`FAILED_PAYMENTS`].
+    /// It remains among the last [`FAILED_PAYMENTS`].
     Record,
     Forget,
-}
-
-/// `is_spent`: the main chain has used the payment's nonce.
-fn retention(ledger: &Ledger, payment: &Payment, is_spent: bool) -> Retention {
-    match payment.status {
-        PaymentStatus::Confirmed { height, .. } if payment.is_kept && ledger.tip().height - height < KEPT_CONFIRMATIONS => {
-            Retention::Follow
-        }
-        PaymentStatus::Confirmed { .. } => Retention::Forget,
-        status if status.is_waiting() || payment.is_kept && !is_spent => Retention::Follow,
-        PaymentStatus::Reversed { .. } => Retention::Record,
-        _ if payment.is_kept => Retention::Record,
-        // A returned payment can still be mined in place of its replacement, or be reversed by a third one.
-        PaymentStatus::Replaced { .. } if payment.dropped_at.is_some() && !is_spent => Retention::Record,
-        _ => Retention::Forget,
-    }
 }

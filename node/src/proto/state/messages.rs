@@ -104,7 +104,7 @@ impl State {
                 sync.on_block(cx, peers, connection, block, true);
                 let history = sync.take_history();
                 if !history.is_empty() {
-                    self.storage.store(cx, &sync.ledger, &history);
+                    self.on_history(&history);
                 }
             }
             Message::NewBlock { block } => sync.on_block(cx, peers, connection, block, false),

@@ -1,10 +1,11 @@
 //! Signs the payments of the node's account, and passes on what returns to the mempool.
 
 use super::State;
-use crate::chain::{AccountId, Payment, StoredPayments, Transfer, TxId};
+use crate::chain::{AccountId, Block, Payment, StoredPayments, Transfer, TxId};
 use crate::proto::limits::MEMPOOL_EXPIRY_CHECK;
 use crate::proto::payments::Origin;
 use crate::proto::timers::Timer;
+use std::sync::Arc;
 
 impl State {
     /// Restores the payments and the mempool that an earlier run stored. Call it before [`State::start`](super::NodeBehavior::start).
@@ -23,6 +24,12 @@ impl State {
         self.payments.next_nonce(&self.mempool, account)
     }
 
+    /// The lowest fee that replaces a transfer and all others with its nonce that the node knows; `None` if a block has used the nonce.
+    pub fn replacement_fee(&self, transfer: &Transfer) -> Option<u64> {
+        let is_unspent = transfer.nonce >= self.sync.ledger.state().get(&transfer.from).unwrap_or_default().nonce;
+        is_unspent.then(|| self.payments.replacement_fee(&self.mempool, transfer))
+    }
+
     /// Pays from the node's account, by default with its next nonce.
     pub(super) fn transfer(&mut self, to: AccountId, amount: u64, fee: u64, nonce: Option<u64>, origin: Origin) {
         let from = self.cx.id.account();
@@ -32,6 +39,13 @@ impl State {
         if self.relay.submit_own(cx, peers, mempool, payments, transaction, origin) {
             self.miner.on_new_transactions(cx);
         }
+    }
+
+    /// Blocks from before the snapshot have arrived. They can hold the nonce of a followed payment.
+    pub(super) fn on_history(&mut self, blocks: &[Arc<Block>]) {
+        let returned = self.payments.on_old_blocks(&mut self.cx, &self.sync.ledger, &mut self.mempool, blocks);
+        self.store(blocks);
+        self.on_returned(&returned);
     }
 
     /// Transactions came back to the mempool.

@@ -7,6 +7,7 @@ use crate::proto::limits::{KEPT_CONFIRMATIONS, KEPT_PAYMENTS};
 use crate::proto::payments::{Origin, Payments};
 use crate::testing::chain::keys;
 use PaymentStatus::{Conflict, Pending, Queued, Replaced, Returned, Reversed, Unaffordable};
+use std::collections::BTreeSet;
 
 /// The keys of an account without coins at genesis.
 const POOR: u8 = 50;
@@ -28,6 +29,14 @@ impl TestNode {
     fn submit(&mut self, transaction: Transaction) -> Result<(), SubmitError> {
         self.handle(Input::Command(Command::Submit(Box::new(transaction))));
         self.events.iter().rev().find_map(Event::submission).unwrap().1
+    }
+
+    fn relay_from_peer(&mut self, transaction: Transaction) {
+        if self.node.ready_peers().is_empty() {
+            self.complete_handshake(1);
+        }
+        self.receive(1, Message::Transactions { transactions: vec![transaction] });
+        assert!(self.node.mempool().contains(&transaction.id()));
     }
 
     /// Gives the node all blocks of a chain that it does not have.
@@ -130,9 +139,93 @@ fn kept_payment_names_what_took_its_place() {
     assert_eq!(test.life(&second), [Pending, Conflict { by: rival(&elsewhere) }]);
     chain.grow(KEPT_CONFIRMATIONS as usize, 1);
     test.adopt(&chain);
-    let mut left: Vec<_> = test.node.payments().map(|(id, _)| id).collect();
-    left.retain(|id| ![first.id(), second.id()].contains(id));
-    assert_eq!((test.node.payments().count(), left), (2, Vec::new()), "only those that failed remain");
+    let left: BTreeSet<_> = test.node.payments().map(|(id, _)| id).collect();
+    assert_eq!(left, [first.id(), cancel.id(), second.id()].into(), "only those that failed remain, with their replacements");
+}
+
+/// Where the rival of a user's payment comes from.
+#[derive(Clone, Copy, Debug)]
+enum Made {
+    ByTheUser,
+    /// It arrives in a block.
+    Elsewhere,
+    /// It arrives in the mempool first.
+    ElsewhereAndRelayed,
+}
+
+/// The status of a user's payment of 5 after a rival is mined, in place of the payment's own block if it `had_block`.
+fn status_after(rival: Transaction, made: Made, had_block: bool) -> PaymentStatus {
+    let (mut test, mut chain) = start();
+    let (payment, mut other) = (pay(0, 0, 5, 1), chain.clone());
+    test.submit(payment).unwrap();
+    match made {
+        Made::ByTheUser => test.submit(rival).unwrap(),
+        Made::Elsewhere => {}
+        Made::ElsewhereAndRelayed => test.relay_from_peer(rival),
+    }
+    if had_block {
+        chain.mine(vec![payment], 1);
+        test.adopt(&chain);
+    }
+    other.mine(vec![rival], 2);
+    other.grow(1, 2);
+    test.adopt(&other);
+    *test.life(&payment).last().unwrap()
+}
+
+#[test]
+fn only_a_bump_or_a_replacement_by_the_user_replaces_a_payment() {
+    let (bump, larger) = (pay(0, 0, 5, 2), pay(0, 0, 6, 2));
+    let cancellation = bump.transfer.cancellation().sign(&keys(0));
+    for had_block in [false, true] {
+        for made in [Made::ByTheUser, Made::Elsewhere, Made::ElsewhereAndRelayed] {
+            assert_eq!(status_after(bump, made, had_block), Replaced { by: rival(&bump) }, "{made:?}, {had_block}");
+            for other in [larger, cancellation] {
+                let expected = match (made, had_block) {
+                    (Made::ByTheUser, _) => Replaced { by: rival(&other) },
+                    (_, true) => Reversed { by: Some(rival(&other)) },
+                    (_, false) => Conflict { by: rival(&other) },
+                };
+                assert_eq!(status_after(other, made, had_block), expected, "{made:?}, {had_block}");
+            }
+        }
+    }
+}
+
+#[test]
+fn payment_that_beats_its_cancellation_is_no_replacement_of_it() {
+    let (mut test, mut chain) = start();
+    let mut other = chain.clone();
+    let (payment, cancellation) = (pay(0, 0, 5, 1), transfer(0, keys(0).account_id(), 0, 0, 2));
+    [payment, cancellation].into_iter().for_each(|transaction| test.submit(transaction).unwrap());
+    let block = chain.mine(vec![cancellation], 1);
+    test.adopt(&chain);
+    other.mine(vec![payment], 2);
+    other.grow(1, 2);
+    test.adopt(&other);
+    assert_eq!(test.life(&cancellation), [Pending, confirmed(&block), Reversed { by: Some(rival(&payment)) }]);
+}
+
+#[test]
+fn node_knows_each_version_that_was_in_its_mempool() {
+    let (mut test, mut chain) = start();
+    let [first, second, third] = [10, 20, 30].map(|fee| pay(0, 0, 5, fee));
+    let status = |test: &TestNode, version: Transaction| {
+        test.node.payments().find(|(id, _)| *id == version.id()).map(|(_, payment)| (payment.status, payment.is_kept))
+    };
+    [first, second].into_iter().for_each(|version| test.relay_from_peer(version));
+    assert_eq!(status(&test, first), Some((Replaced { by: rival(&second) }, false)));
+    assert_eq!(test.node.replacement_fee(&first.transfer), Some(22));
+    test.submit(third).unwrap();
+    assert_eq!(status(&test, second), Some((Replaced { by: rival(&third) }, true)), "the user waits for it too");
+
+    let [winner, loser] = [1, 2].map(|fee| pay(1, 0, 5, fee));
+    test.relay_from_peer(loser);
+    let block = chain.mine(vec![first, winner], 1);
+    test.adopt(&chain);
+    assert_eq!(status(&test, first), Some((confirmed(&block), true)));
+    assert_eq!(status(&test, loser), Some((Replaced { by: rival(&winner) }, false)));
+    assert_eq!(test.node.replacement_fee(&third.transfer), None);
 }
 
 #[test]

@@ -1,7 +1,10 @@
 //! Payments survive restarts, and reach the miners after a reorg.
 
 use super::*;
-use rumormill_node::chain::Transfer;
+use rumormill_node::chain::limits::MAX_BODIES;
+use rumormill_node::chain::{Payment, PaymentChanges, PaymentStatus, Rival, Snapshot, Transaction, Transfer};
+use rumormill_node::proto::{Sync, SyncMode};
+use rumormill_node::testing::chain::{easy_spec, pay};
 
 const SHOP: AccountId = AccountId([9; 32]);
 
@@ -107,4 +110,66 @@ fn kept_payment_is_announced_again_at_growing_intervals() {
     net.sim.kill(0);
     net.sim.restart(0).unwrap();
     assert!(net.sim.run_until(700 * SECOND, SECOND, |sim| sim.node(0).unwrap().mempool().len() == 1));
+}
+
+/// Each status that node 0 has reported for a payment.
+fn life(net: &Net, payment: &Transaction) -> Vec<PaymentStatus> {
+    let status = |event: &NodeEvent| match event.event {
+        Event::Payment { id, status, .. } if event.node == 0 && id == payment.id() => Some(status),
+        _ => None,
+    };
+    net.events.lock().unwrap().iter().filter_map(status).collect()
+}
+
+/// A chain with some payments in its first block, a network at the time of its tip, and the status of those payments.
+fn chain_with(payments: &[Transaction], blocks: usize) -> (Builder, Net, PaymentStatus) {
+    let mut chain = Builder::new(easy_spec());
+    let block = chain.mine(payments.to_vec(), 1).id();
+    chain.grow(blocks - 1, 1);
+    let mut net = Net::new(easy_spec(), 5);
+    net.sim.run_for(after(&chain));
+    (chain, net, PaymentStatus::Confirmed { block, height: 1 })
+}
+
+#[test]
+fn blocks_before_a_snapshot_decide_an_unknown_payment() {
+    let (mined, lost, winner) = (pay(0, 0, 5, 1), pay(1, 0, 5, 1), pay(1, 0, 6, 1));
+    let (chain, mut net, confirmed) = chain_with(&[mined, winner], 700);
+    net.add(Config { sync: Sync { mode: SyncMode::Snapshot, ..Sync::default() }, ..config(&[1], false) });
+    [mined, lost].into_iter().for_each(|payment| run(&mut net, 0, Command::Submit(Box::new(payment))));
+    let snapshot = Some(Snapshot { id: chain.blocks[512].id(), state: chain.fork_at(512).state });
+    let mut store = Box::new(MemoryStore::new());
+    store.commit(&Batch { snapshot, ..Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone()) }).unwrap();
+    net.sim.add(config(&[0], false), keys(1), store).unwrap();
+    net.sim.run_for(120 * SECOND);
+    let conflict = PaymentStatus::Conflict { by: Rival { id: winner.id(), to: winner.transfer.to } };
+    assert_eq!(life(&net, &mined), [PaymentStatus::Pending, PaymentStatus::Unknown, confirmed]);
+    assert_eq!(life(&net, &lost), [PaymentStatus::Pending, PaymentStatus::Unknown, conflict]);
+}
+
+#[test]
+fn stored_blocks_decide_a_payment_that_was_unknown_at_the_start() {
+    let transaction = pay(0, 0, 5, 1);
+    let (chain, mut net, confirmed) = chain_with(&[transaction], 50);
+    let unknown = Payment { transaction, status: PaymentStatus::Unknown, since: 0, is_kept: true, dropped_at: None };
+    let payments = PaymentChanges { payments: [(transaction.id(), Some(unknown))].into(), mempool: None };
+    let mut store = Box::new(MemoryStore::new());
+    store.commit(&Batch { payments, ..Batch::new(chain.blocks[1..].to_vec(), chain.tip(), chain.state.clone()) }).unwrap();
+    net.sim.add(config(&[], false), keys(0), store).unwrap();
+    net.sim.run_for(SECOND);
+    assert_eq!(life(&net, &transaction), [confirmed]);
+}
+
+#[test]
+fn reorg_with_more_blocks_than_fit_into_memory_finds_the_payment() {
+    let payment = pay(0, 0, 5, 1);
+    let (winner, mut net, confirmed) = chain_with(&[payment], 2 * MAX_BODIES);
+    let mut loser = Builder::new(easy_spec());
+    loser.grow(2 * MAX_BODIES - 10, 2);
+    net.sim.add(config(&[], false), keys(0), stored(&loser)).unwrap();
+    run(&mut net, 0, Command::Submit(Box::new(payment)));
+    net.sim.add(config(&[0], false), keys(1), stored(&winner)).unwrap();
+    assert!(net.sim.run_until(600 * SECOND, SECOND, Simulation::agrees));
+    net.sim.run_for(10 * SECOND);
+    assert_eq!(life(&net, &payment), [PaymentStatus::Pending, PaymentStatus::Unknown, confirmed]);
 }

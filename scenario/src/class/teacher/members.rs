@@ -1,7 +1,7 @@
 //! The members of a class: their names, and what the dashboard wants of each.
 
 use crate::class::{MAX_MEMBERS, Orders};
-pub use crate::state::{MAX_NAME, is_in_name};
+pub use crate::state::{MAX_NAME, default_name, is_in_name};
 use rumormill_node::chain::NodeId;
 use rumormill_node::util::lock;
 use std::collections::BTreeMap;
@@ -128,10 +128,11 @@ impl Members {
 impl Roster {
     fn free_name(&self, id: NodeId, requested: &str) -> String {
         let requested: String = requested.chars().filter(|character| is_in_name(*character)).take(MAX_NAME).collect();
-        let wanted = if requested.is_empty() { id.short() } else { requested };
+        let wanted = if requested.is_empty() { default_name(&id) } else { requested };
         // A name must not look like the id or the number of another node.
         let is_number = wanted.strip_prefix('n').is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()));
-        let is_id = wanted.len() >= 8 && wanted.bytes().all(|byte| byte.is_ascii_hexdigit()) && wanted != id.short();
+        let is_own_id = wanted == default_name(&id) || wanted == id.short();
+        let is_id = wanted.len() >= 8 && wanted.bytes().all(|byte| byte.is_ascii_hexdigit()) && !is_own_id;
         let is_free = |name: &str| {
             let mut others = self.members.iter().filter(|(other, _)| **other != id);
             others.all(|(_, other)| other.name.to_lowercase() != name.to_lowercase())
@@ -157,7 +158,7 @@ mod tests {
         assert_eq!([join(1, "anna"), join(2, "ANNA"), join(3, "a\u{1b}nna")], ["anna", "ANNA-2", "anna-3"]);
         members.leave(&id(1));
         assert_eq!([join(4, "anna"), join(1, "anna")], ["anna-4", "anna"]);
-        assert_eq!([join(5, "n3"), join(6, &id(1).short()), join(7, "")], ["n3-2", "10101010-2", "70707070"]);
+        assert_eq!([join(5, "n3"), join(6, &id(1).short()), join(7, "")], ["n3-2", "01010101-2", "70707070"]);
         assert_eq!(join(8, "a-very-long-name-indeed"), "a-very-long-name");
         assert_eq!(join(9, "a-very-long-name"), "a-very-long-na-2");
         let (names, version) = members.names_after(0);

@@ -335,6 +335,9 @@ impl<W: Write> Lines<W> {
         match &event.event {
             Event::Started { id, .. } => {
                 self.names.set_id(node, *id);
+                if self.format == Format::Plain {
+                    self.names.name_by_id(node, *id);
+                }
                 self.syncs.remove(&node);
                 self.peers.retain(|(of, _), _| *of != node);
             }

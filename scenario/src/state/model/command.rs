@@ -1,6 +1,6 @@
 //! Commands from the dashboard to the run.
 
-use super::ClassTopology;
+use super::{ClassTopology, Transfer};
 use crate::preset::{Fault, TimedFault};
 use std::time::Duration;
 
@@ -93,6 +93,12 @@ pub enum UserCommand {
         id: String,
         /// The name that the user knows it by.
         name: String,
+    },
+    /// Bump or cancel a waiting payment of a node's account.
+    Replace {
+        node: u32,
+        /// What takes its place, with the same nonce and a higher fee.
+        transfer: Transfer,
     },
 }
 

@@ -7,7 +7,7 @@ use super::{
 use crate::preset::AttackKind;
 use crate::state::diagnosis::{SETTLED, partitions};
 use crate::values::format;
-use rumormill_node::chain::{AccountId, NodeId};
+use rumormill_node::chain::{AccountId, Mempool, NodeId};
 use rumormill_node::proto::{DropReason, Failure};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -123,6 +123,18 @@ impl Snapshot {
         self.node(payment.node).map_or(height, |node| node.height).saturating_sub(height) + 1
     }
 
+    /// The payments with the payer and the nonce of one, itself included, oldest first. A chain can contain only one of them.
+    pub fn versions(&self, payment: &Payment) -> Vec<&Payment> {
+        let has_nonce =
+            |other: &&Payment| (other.transfer.from, other.transfer.nonce) == (payment.transfer.from, payment.transfer.nonce);
+        self.payments.iter().rev().map(|other| &**other).filter(has_nonce).collect()
+    }
+
+    /// The lowest fee that replaces all versions of a payment.
+    pub fn replacement_fee(&self, payment: &Payment) -> u64 {
+        Mempool::replacement_fee(self.versions(payment).iter().map(|version| version.transfer.fee).fold(0, u64::max))
+    }
+
     /// Indexes of the nodes that a node is linked with.
     pub fn linked_nodes(&self, node: u32) -> BTreeSet<u32> {
         let ends = self.links.iter().filter_map(|link| match link.to {
@@ -203,9 +215,10 @@ impl Node {
         if self.address.is_empty() { &self.name } else { &self.address }
     }
 
-    /// What programs call it: its name, but the short id in place of a port, because a port can change.
+    /// What programs call it: its name, or else its [default name](crate::state::default_name), because a port can change.
     pub fn stable_name(&self) -> &str {
-        if self.name.starts_with(':') { format::short_id(&self.id) } else { &self.name }
+        let is_unnamed = self.name.starts_with(':') || self.name == format::id_prefix(&self.id);
+        if is_unnamed { format::short_id(&self.id) } else { &self.name }
     }
 
     /// Whether it is an adversary that keeps blocks secret.

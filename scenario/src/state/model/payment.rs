@@ -23,7 +23,7 @@ pub struct Payment {
     pub node: u32,
     /// Every status so far, oldest first. Of a long life, the latest ones.
     pub steps: Vec<PaymentStep>,
-    /// Until when its reversal is a problem; `None` if it was not reversed, or is confirmed again.
+    /// Until when its reversal is a problem; `None` if it was not reversed, or is confirmed or replaced since.
     pub warns_until: Option<Duration>,
 }
 

@@ -8,6 +8,7 @@ use super::limits::{DEBUG_LOG_LINES, LOG_LINES, MAX_TICKS, MOMENTS, NODES, TICK,
 use super::model::{
     BlockPlace, Clock, ExternalPeer, Link, LinkEnd, LogLevel, LogLine, MessageCount, NodeState, Snapshot, TrafficSample,
 };
+use super::names::shown_name;
 use super::node_view::NodeView;
 use super::payments::Payments;
 use super::relays::Relays;
@@ -131,6 +132,10 @@ impl RunState {
 
     /// Sets the name of a node wherever it is a peer or a miner. A node can have blocks of others that start later.
     fn update_name(&mut self, index: u32, id: NodeId) {
+        self.names.name_by_id(index, id);
+        if let Some(view) = self.nodes.get_mut(&index) {
+            view.node.name = self.names.node(index).into_owned();
+        }
         let connections = self.nodes.values_mut().flat_map(|node| node.connections.list.iter_mut());
         connections.filter(|connection| connection.id == id).for_each(|connection| connection.peer.node = Some(index));
         self.rename(&[id]);
@@ -174,7 +179,7 @@ impl RunState {
             RunEvent::Ranking { places } => self.base.ranking = Some(places.clone()),
             RunEvent::PeerNames { names } => {
                 self.names.set_peers(names);
-                self.base.others = names.iter().map(|(id, name)| (name.clone(), id.to_string())).collect();
+                self.base.others = names.iter().map(|(id, name)| (shown_name(id, name), id.to_string())).collect();
                 self.rename(&names.iter().map(|(id, _)| *id).collect::<Vec<_>>());
             }
             RunEvent::Down { node, reason } => {

@@ -435,9 +435,10 @@ fn stored_blocks_are_shown() {
 
 #[test]
 fn single_node_is_called_by_its_port_and_its_stored_blocks_keep_their_age() {
+    use crate::state::default_name;
     use rumormill_node::chain::{AccountId, BlockId};
     let (id, tip) = (NodeId([7; 32]), BlockId([1; 32]));
-    let mut state = RunState::new(&RunInfo { nodes: vec![id.short()], ..RunInfo::default() });
+    let mut state = RunState::new(&RunInfo { nodes: vec![default_name(&id)], ..RunInfo::default() });
     let age = Duration::from_secs(600);
     let stored = rumormill_node::proto::StoredBlock {
         id: tip,
@@ -456,6 +457,16 @@ fn single_node_is_called_by_its_port_and_its_stored_blocks_keep_their_age() {
     }
     let snapshot = state.snapshot(Time::default() + Duration::from_secs(3));
     let (node, block) = (&snapshot.nodes[0], &snapshot.chain[0]);
-    assert_eq!((&*node.name, node.stable_name(), &*block.miner), (":8081", &*id.short(), ":8081"));
+    assert_eq!((&*node.name, node.stable_name(), &*block.miner), (":8081", "70707070", ":8081"));
     assert_eq!(block.age_at(snapshot.clock.elapsed), Duration::from_secs(603));
+}
+
+#[test]
+fn people_see_the_start_of_an_id_and_programs_the_same_name_as_ever() {
+    let id = NodeId([7; 32]);
+    let mut state = RunState::new(&RunInfo { nodes: vec![crate::state::default_name(&id)], ..RunInfo::default() });
+    let event = Event::Started { id, height: 0, tip: Default::default(), balance: 0, max_peers: 8, mining: None };
+    state.observe(&NodeEvent { at: Time::default(), node: 0, event });
+    let node = &state.snapshot(Time::default()).nodes[0];
+    assert_eq!((&*node.name, node.stable_name()), ("07070707", "70707070"));
 }

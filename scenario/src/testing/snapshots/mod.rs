@@ -405,7 +405,7 @@ pub fn single_node(tick: u64) -> Snapshot {
     for position in 0..6_u32 {
         let mut peer = peer(0, position + 10, tick, 12_000 + u64::from(position));
         peer.node = None;
-        peer.name = short_id(&peer.id);
+        peer.name = peer.id[..8].to_owned();
         snapshot.external_peers.push(ExternalPeer { name: peer.name.clone(), height: peer.height });
         snapshot.links.push(Link {
             from: 0,
