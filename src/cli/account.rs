@@ -6,12 +6,13 @@ use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::{History, HistoryEntry, PaymentInfo};
-use crate::wallet::{TypedId, WalletFile, account, unconfirmed};
-use rumormill_node::chain::{AccountId, TxId};
+use crate::wallet::{TypedId, WalletFile, account, unconfirmed, warn_of_lag};
+use rumormill_node::chain::AccountId;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::system_time;
-use rumormill_scenario::values::format;
+use rumormill_scenario::values::format::{self, id_prefix};
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -47,6 +48,7 @@ pub struct HistoryArguments {
 pub fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
     let typed = TypedId::or_wallet(arguments.account.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
+        warn_of_lag(&client).await?;
         let id = typed.account(&client).await?;
         let account = account(&client, &id).await?;
         if arguments.json {
@@ -60,10 +62,10 @@ pub fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
         }
         let recently = system_time().as_millis().saturating_sub(RECENT.as_millis() as u64);
         let mut failed = unconfirmed(&client, &id).await?;
-        // The user has replaced the others on purpose.
+        // A replaced payment was bumped, or the user has cancelled it.
         failed.retain(|payment| !payment.waiting && payment.state != "replaced");
         failed.retain(|payment| payment.replacement_fee.is_some() || payment.since.is_some_and(|since| since > recently));
-        print_notes(&failed);
+        print_notes(failed);
         Ok(ExitCode::SUCCESS)
     })
 }
@@ -72,6 +74,7 @@ pub fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
 pub fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) -> Result<ExitCode, CliError> {
     let typed = TypedId::or_wallet(arguments.account.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
+        warn_of_lag(&client).await?;
         let id = typed.account(&client).await?;
         let unconfirmed = unconfirmed(&client, &id).await?;
         for payment in unconfirmed.iter().filter(|_| *all) {
@@ -90,7 +93,7 @@ pub fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) 
             }
         }
         if !all {
-            print_notes(&unconfirmed);
+            print_notes(unconfirmed);
         }
         if first_block > 1 {
             write_stderr(format_args!(
@@ -102,7 +105,14 @@ pub fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) 
     })
 }
 
-fn print_notes(payments: &[PaymentInfo]) {
+fn print_notes(mut payments: Vec<PaymentInfo>) {
+    // Nobody relies on a payment that was neither made through this node nor ever in a block.
+    payments.retain(|payment| payment.waiting || payment.kept || payment.state == "reversed");
+    // Versions that have failed together are one payment.
+    let mut seen = BTreeSet::new();
+    payments.retain(|PaymentInfo { transfer, state, .. }| {
+        seen.insert((transfer.from.clone(), transfer.nonce, transfer.to.clone(), transfer.amount, state.clone()))
+    });
     for payment in payments.iter().take(NOTES) {
         let warning = if payment.waiting || payment.state == "replaced" { "" } else { "warning: " };
         write_stderr(format_args!("{warning}{}", sanitize(&payment.description)));
@@ -115,7 +125,7 @@ fn print_notes(payments: &[PaymentInfo]) {
 fn confirmed_line(entry: &HistoryEntry, shows_id: bool) -> String {
     let account = if entry.other_account.is_empty() { "reward of a block" } else { &entry.other_account };
     let id = if shows_id && entry.kind != "mined" && !entry.id.is_empty() {
-        format!(", payment {}", short(&entry.id))
+        format!(", payment {}", id_prefix(&entry.id))
     } else {
         String::new()
     };
@@ -128,8 +138,8 @@ fn unconfirmed_line(payment: &PaymentInfo, account: &AccountId) -> String {
         true => ("sent", &transfer.to, transfer.fee),
         false => ("received", &transfer.from, 0),
     };
-    let rival = payment.rival.as_ref().map(|rival| format!(", its rival is {}", short(rival))).unwrap_or_default();
-    line(&payment.state, kind, (transfer.amount, fee), other, &format!(", payment {}{rival}", short(&transfer.id)))
+    let rival = payment.rival.as_ref().map(|rival| format!(", its rival is {}", id_prefix(rival))).unwrap_or_default();
+    line(&payment.state, kind, (transfer.amount, fee), other, &format!(", payment {}{rival}", id_prefix(&transfer.id)))
 }
 
 /// A line of the history. `place` is the height of a block, or the state of a payment that is in none.
@@ -137,8 +147,4 @@ fn line(place: &str, kind: &str, (amount, fee): (u64, u64), account: &str, detai
     let amount = format!("{}{}", if kind == "sent" { '-' } else { '+' }, format::coins(amount));
     let fee = if fee > 0 { format!(", fee {}", format::coins(fee)) } else { String::new() };
     sanitize(&format!("{place:>8}  {kind:<8} {amount:>14}  {account}{fee}{details}")) + "\n"
-}
-
-fn short(id: &str) -> String {
-    id.parse::<TxId>().map_or_else(|_| id.to_owned(), |id| id.short())
 }

@@ -6,11 +6,13 @@ use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::Client;
 use crate::rpc::{AccountInfo, NodeStatus, PaymentInfo};
-use crate::wallet::{self, MAX_CONFIRMATIONS, SMALLEST, TypedId, WalletFile, account, wait_for_block};
-use rumormill_node::chain::{AccountId, ChainId, ChainSpec, Transfer, TxId};
-use rumormill_scenario::values::format;
+use crate::wallet::{
+    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, account, confirm, is_interactive, note_twin, parse_id,
+    parse_transfer, wait_for_block, warn_of_fee, warn_of_lag,
+};
+use rumormill_node::chain::{ChainId, ChainSpec, Transfer, TxId};
+use rumormill_scenario::values::format::{self, id_prefix};
 use serde_json::json;
-use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
@@ -33,12 +35,14 @@ Examples:
   rumormill pay 8f3ac21e 12.50
   rumormill pay 8f3ac21e 12.50 --fee 0.05 --wait --node 8081
   rumormill pay 8f3ac21e 12.50 --wait=6     until five more blocks follow its own
+  rumormill pay bob 12.50                   the peer with this name, after you confirm its account
 
-TO is an account: 64 hexadecimal digits, or the first 8 if the node knows it. The id of a node is also its account.")]
+TO is an account: 64 hexadecimal digits, or the first 8 if the node knows it. The id of a node is also its account. On a terminal, TO \
+can also be what the dashboard calls a peer, such as bob or :8081. Hexadecimal digits always mean an account.")]
 pub struct PayArguments {
-    /// The account of the recipient
+    /// The account of the recipient, or the name of a peer
     #[arg(value_name = "TO")]
-    to: TypedId,
+    to: Receiver,
     /// The amount in coins, such as 12.50
     #[arg(value_name = "AMOUNT", value_parser = coins, allow_negative_numbers = true)]
     amount: u64,
@@ -47,7 +51,7 @@ pub struct PayArguments {
     fee: u64,
     #[command(flatten)]
     wait: WaitArgument,
-    /// Do not ask before paying an account that is new to the chain
+    /// Do not ask about a new account, a high fee or a node that is behind
     #[arg(long, short)]
     yes: bool,
     #[command(flatten)]
@@ -79,10 +83,11 @@ Examples:
   rumormill bump 4ab6c1d0 --fee 0.50
   rumormill cancel 4ab6c1d0 --wait
 
-Both replace the payment by one with the same nonce and a higher fee. The first one can still win if a miner has it in a block already.
+Both replace the payment by one with the same nonce and a higher fee. An earlier version can still win if a miner has it already. With \
+--wait, bump succeeds if any version that pays the receiver is confirmed, and cancel if a cancellation is.
 The payment is one of the wallet, of the faucet or of the node.")]
 pub struct ReplaceArguments {
-    /// The id of the payment, as `pay` and `history --all` print it; the first 8 digits are enough
+    /// The id of any version of the payment, as `pay` and `history --all` print it; the first 8 digits are enough
     #[arg(value_name = "PAYMENT")]
     id: TypedId,
     /// The new fee [default: the lowest one that replaces it, a tenth more]
@@ -90,6 +95,9 @@ pub struct ReplaceArguments {
     fee: Option<u64>,
     #[command(flatten)]
     wait: WaitArgument,
+    /// Do not ask about a high fee or a node that is behind
+    #[arg(long, short)]
+    yes: bool,
     #[command(flatten)]
     file: WalletFile,
     #[command(flatten)]
@@ -111,29 +119,36 @@ struct WaitArgument {
 }
 
 impl WaitArgument {
-    /// Prints the id of a payment that the node has accepted, and waits if the user wants to. `done` says what it does.
-    async fn finish(&self, client: Client, remote: &RemoteArguments, id: TxId, done: &str) -> Result<ExitCode, CliError> {
+    /// Prints the id of a payment that the node has accepted, and waits if the user wants to.
+    async fn finish(&self, client: Client, remote: &RemoteArguments, id: TxId, goal: &Transfer) -> Result<ExitCode, CliError> {
         write_stdout(&format!("{id}\n"));
-        if let Some(confirmations) = self.confirmations {
+        if self.confirmations.is_some() {
             write_stderr(format_args!("waiting for a block with the payment"));
-            let height = wait_for_block(client, remote.token.read()?, &id, confirmations).await?;
-            write_stderr(format_args!("{done} in block {height}"));
+            self.wait(client, remote, id, goal).await?;
         }
         Ok(ExitCode::SUCCESS)
     }
-}
 
-fn paid(amount: u64) -> String {
-    format!("paid {} coins", format::coins(amount))
-}
-
-/// The account that the user means. A short id is completed on standard error.
-async fn receiver(client: &Client, to: &TypedId) -> Result<AccountId, CliError> {
-    let account = to.account(client).await?;
-    if to.is_short() {
-        write_stderr(format_args!("the receiver is {account}"));
+    /// Waits until the nonce of a payment is used. Returns the id of the transaction that has used it.
+    ///
+    /// # Errors
+    /// If that transaction does not pay the same as `goal`.
+    async fn wait(&self, client: Client, remote: &RemoteArguments, id: TxId, goal: &Transfer) -> Result<String, CliError> {
+        let winner = wait_for_block(client, remote.token.read()?, &id, self.confirmations.unwrap_or(1)).await?;
+        let (done, failed) = match goal.is_cancellation() {
+            true => ("cancelled the payment".to_owned(), "the payment was not cancelled"),
+            false => (format!("paid {} coins", format::coins(goal.amount)), "the payment was not made"),
+        };
+        if !parse_transfer(goal.chain, &winner.transfer)?.pays_the_same(goal) {
+            return Err(CliError::Runtime(format!("{failed}, because another one has its nonce: {}", winner.description)));
+        }
+        let version = match winner.transfer.id == id.to_string() {
+            true => String::new(),
+            false => format!(", as {} with a fee of {}", id_prefix(&winner.transfer.id), format::coins(winner.transfer.fee)),
+        };
+        write_stderr(format_args!("{done} in block {}{version}", winner.height));
+        Ok(winner.transfer.id)
     }
-    Ok(account)
 }
 
 /// Creates a wallet, or shows the account of an existing one.
@@ -146,42 +161,53 @@ pub fn create(arguments: &WalletArguments) -> Result<ExitCode, CliError> {
 }
 
 pub fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
+    let &PayArguments { amount, fee, yes, .. } = arguments;
+    let name = if let Receiver::Name(name) = &arguments.to { Some(name) } else { None };
+    if let Some(name) = name.filter(|_| !is_interactive()) {
+        return Err(CliError::Usage(format!(
+            "{name:?} is not an account: write its hexadecimal digits. A peer's name works only on a terminal, where you can confirm \
+             its account"
+        )));
+    }
     let keys = arguments.file.keys()?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
-        let to = receiver(&client, &arguments.to).await?;
-        if !arguments.yes && io::stdin().is_terminal() && io::stderr().is_terminal() {
+        let is_behind = warn_of_lag(&client).await?;
+        let (from, to) = (keys.account_id(), arguments.to.account(&client).await?);
+        let is_expensive = warn_of_fee(&client, &from, amount, fee).await?;
+        note_twin(&client, &from, &to, amount).await?;
+        if name.is_some() || !yes && is_interactive() {
             let AccountInfo { balance, next_nonce, .. } = account(&client, &to).await?;
             // One wrong digit leads to an account whose key nobody has.
-            if balance == 0 && next_nonce == 0 && !confirm(&to, arguments.amount)? {
-                return Err(CliError::Runtime("nothing was paid".to_owned()));
+            let is_new = balance == 0 && next_nonce == 0;
+            if let Some(name) = name {
+                write_stderr(format_args!(
+                    "any peer can call itself {name}: compare the account with the id in its `rumormill status`"
+                ));
+            } else if is_new {
+                write_stderr(format_args!("the receiver is new to this chain: it has no coins, and never paid"));
+            }
+            if name.is_some() || is_new || is_behind || is_expensive {
+                confirm(&format!("Pay {} coins and a fee of {} to\n{to}?", format::coins(amount), format::coins(fee)))?;
             }
         }
-        let id = wallet::pay(&client, &keys, to, arguments.amount, arguments.fee).await?;
-        arguments.wait.finish(client, &arguments.remote, id, &paid(arguments.amount)).await
+        let paid = wallet::pay(&client, &keys, to, amount, fee).await?;
+        arguments.wait.finish(client, &arguments.remote, paid.id(), &paid.transfer).await
     })
-}
-
-/// Asks whether to pay an account that is new to the chain.
-fn confirm(to: &AccountId, amount: u64) -> Result<bool, CliError> {
-    eprint!("{to}\nis new to this chain: it has no coins, and never paid. Pay {} coins to it? [y/N] ", format::coins(amount));
-    let mut answer = String::new();
-    let read = io::stdin().read_line(&mut answer);
-    read.map_err(|error| CliError::Runtime(format!("cannot read the answer: {error}. Use --yes to pay without a question")))?;
-    Ok(matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes"))
 }
 
 /// Pays from the account whose key is public on lab chains.
 pub fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> {
-    let to = TypedId::or_wallet(arguments.to.as_ref(), &arguments.file)?;
+    let to = Receiver::Account(TypedId::or_wallet(arguments.to.as_ref(), &arguments.file)?);
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
+        warn_of_lag(&client).await?;
         let keys = ChainSpec::lab_faucet();
         if account(&client, &keys.account_id()).await?.balance == 0 {
             return Err(CliError::Runtime(
                 "the faucet has no coins on this chain: use `rumormill pay` from another account".to_owned(),
             ));
         }
-        let id = wallet::pay(&client, &keys, receiver(&client, &to).await?, arguments.amount, SMALLEST).await?;
-        arguments.wait.finish(client, &arguments.remote, id, &paid(arguments.amount)).await
+        let paid = wallet::pay(&client, &keys, to.account(&client).await?, arguments.amount, SMALLEST).await?;
+        arguments.wait.finish(client, &arguments.remote, paid.id(), &paid.transfer).await
     })
 }
 
@@ -196,22 +222,68 @@ pub enum Replacement {
 
 pub fn replace(arguments: &ReplaceArguments, replacement: Replacement) -> Result<ExitCode, CliError> {
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
-        let old = arguments.id.payment(&client).await?;
-        let unknown = || CliError::Runtime(format!("the node does not know the payment {}, or is of version 0.1.0", old.short()));
-        let PaymentInfo { transfer, replacement_fee, description, .. } =
-            wallet::payment(&client, &old).await?.ok_or_else(unknown)?;
-        let lowest = replacement_fee.ok_or_else(|| CliError::Runtime(format!("it is too late: {description}")))?;
-        let parse = |id: &str| id.parse::<AccountId>().map_err(|error| CliError::Runtime(format!("the node gave an {error}")));
-        let (from, fee, nonce) = (parse(&transfer.from)?, arguments.fee.unwrap_or(lowest), transfer.nonce);
-        let (to, amount, done) = match replacement {
-            Replacement::Bump => (parse(&transfer.to)?, transfer.amount, paid(transfer.amount)),
-            Replacement::Cancel => (from, 0, format!("cancelled {}", old.short())),
+        let is_behind = warn_of_lag(&client).await?;
+        let id = arguments.id.payment(&client).await?;
+        let (named, holder) = versions(&client, &id).await?;
+        let chain = ChainId(account(&client, &parse_id(&named.transfer.from)?).await?.chain);
+        let named = parse_transfer(chain, &named.transfer)?;
+        let goal = match replacement {
+            Replacement::Bump => named,
+            Replacement::Cancel => named.cancellation(),
         };
-        let chain = ChainId(account(&client, &from).await?.chain);
-        let id = sign_as_payer(&client, &arguments.file, Transfer { chain, from, to, amount, fee, nonce }).await?;
-        write_stderr(format_args!("{} replaces {}, with a fee of {} coins", id.short(), old.short(), format::coins(fee)));
-        arguments.wait.finish(client, &arguments.remote, id, &done).await
+        let submitted = match holder.replacement_fee {
+            None => Err(CliError::Runtime(format!("it is too late: {}", holder.description))),
+            Some(lowest) => {
+                let transfer = Transfer { fee: arguments.fee.unwrap_or(lowest), ..goal };
+                let is_expensive = transfer.fee > lowest && warn_of_fee(&client, &goal.from, named.amount, transfer.fee).await?;
+                if (is_behind || is_expensive) && !arguments.yes && is_interactive() {
+                    confirm(&format!("Replace {}, with a fee of {} coins?", id.short(), format::coins(transfer.fee)))?;
+                }
+                submit_replacement(&client, &arguments.file, &holder, transfer).await
+            }
+        };
+        let waits = arguments.wait.confirmations.is_some();
+        match submitted {
+            Ok(new) => arguments.wait.finish(client, &arguments.remote, new, &goal).await,
+            // A block has used the nonce, perhaps just now, and perhaps for what the user wants.
+            Err(_) if waits && versions(&client, &id).await.is_ok_and(|(_, holder)| holder.replacement_fee.is_none()) => {
+                write_stderr(format_args!("it is too late to replace {}", id.short()));
+                write_stdout(&format!("{}\n", arguments.wait.wait(client, &arguments.remote, id, &goal).await?));
+                Ok(ExitCode::SUCCESS)
+            }
+            Err(error) => Err(error),
+        }
     })
+}
+
+/// The payment with an id, and the version of it that holds its nonce.
+async fn versions(client: &Client, id: &TxId) -> Result<(PaymentInfo, PaymentInfo), CliError> {
+    let named = wallet::payment(client, id).await?.ok_or_else(|| {
+        CliError::Runtime(format!(
+            "the node does not know the payment {}, or is of version 0.1.0: use --node with the node that it was sent through",
+            id.short()
+        ))
+    })?;
+    let holder = wallet::holder(client, &named).await?.unwrap_or_else(|| named.clone());
+    Ok((named, holder))
+}
+
+/// Replaces `old` by a transfer, unless it is that transfer. Returns the id of the transfer.
+async fn submit_replacement(client: &Client, file: &WalletFile, old: &PaymentInfo, transfer: Transfer) -> Result<TxId, CliError> {
+    let (old_id, old) = (parse_id::<TxId>(&old.transfer.id)?, parse_transfer(transfer.chain, &old.transfer)?);
+    if old == transfer {
+        write_stderr(format_args!("the node already has this very payment"));
+        return Ok(old_id);
+    }
+    let id = sign_as_payer(client, file, transfer).await?;
+    let what = if old.is_cancellation() { "the cancellation " } else { "" };
+    write_stderr(format_args!(
+        "{} replaces {what}{}, with a fee of {} coins",
+        id.short(),
+        old_id.short(),
+        format::coins(transfer.fee)
+    ));
+    Ok(id)
 }
 
 /// Submits a replacement with the key of its payer, which is the node, the faucet or the wallet.

@@ -4,8 +4,9 @@ use super::WalletFile;
 use crate::error::CliError;
 use crate::rpc::client::{CallError, Client, ClientError};
 use crate::rpc::limits::SHORT_ID_DIGITS;
-use crate::rpc::{AccountInfo, Matches, PaymentInfo, RpcError};
-use rumormill_node::chain::{AccountId, TxId};
+use crate::rpc::{AccountInfo, Matches, PaymentInfo, RpcError, TransferInfo};
+use rumormill_node::chain::{AccountId, ChainId, Transfer, TxId};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::str::FromStr;
@@ -43,7 +44,7 @@ impl TypedId {
     }
 
     pub async fn payment(&self, client: &Client) -> Result<TxId, CliError> {
-        self.resolve(client, "waiting payment", |matches| matches.payments).await
+        self.resolve(client, "recent payment", |matches| matches.payments).await
     }
 
     async fn resolve<T: FromStr>(&self, client: &Client, what: &str, select: fn(Matches) -> Vec<String>) -> Result<T, CliError> {
@@ -53,7 +54,7 @@ impl TypedId {
             false => vec![typed.clone()],
         };
         match &ids[..] {
-            [id] => id.parse().map_err(|_| CliError::Runtime("the node gave an invalid id".to_owned())),
+            [id] => parse_id(id),
             [] => {
                 Err(CliError::Usage(format!("the node knows no {what} that begins with {typed}: write all {ID_DIGITS} digits")))
             }
@@ -71,8 +72,25 @@ pub async fn unconfirmed(client: &Client, id: &AccountId) -> Result<Vec<PaymentI
     Ok(call_if_known(client, "chain_payments", json!({ "account": id })).await?.unwrap_or_default())
 }
 
-pub async fn payment(client: &Client, id: &TxId) -> Result<Option<PaymentInfo>, CallError> {
+pub async fn payment(client: &Client, id: &(impl Serialize + ?Sized)) -> Result<Option<PaymentInfo>, CallError> {
     Ok(call_if_known(client, "chain_payment", json!({ "id": id })).await?.flatten())
+}
+
+/// What holds the nonce of a payment now: the payment itself, or the rival that has taken its place.
+pub async fn holder(client: &Client, known: &PaymentInfo) -> Result<Option<PaymentInfo>, CallError> {
+    match &known.rival {
+        Some(rival) => payment(client, rival).await,
+        None => Ok(Some(known.clone())),
+    }
+}
+
+pub fn parse_transfer(chain: ChainId, info: &TransferInfo) -> Result<Transfer, CliError> {
+    let TransferInfo { from, to, amount, fee, nonce, .. } = info;
+    Ok(Transfer { chain, from: parse_id(from)?, to: parse_id(to)?, amount: *amount, fee: *fee, nonce: *nonce })
+}
+
+pub fn parse_id<T: FromStr>(id: &str) -> Result<T, CliError> {
+    id.parse().map_err(|_| CliError::Runtime("the node gave an invalid id".to_owned()))
 }
 
 /// Calls a method that a node of version 0.1.0 does not have. Returns `None` for such a node.

@@ -8,10 +8,14 @@ mod file;
 mod lookup;
 mod passphrase;
 mod payment;
+mod receiver;
 mod wait;
+mod warnings;
 
 pub use encryption::ENCRYPTED;
 pub use file::WalletFile;
-pub use lookup::{TypedId, account, payment, unconfirmed};
+pub use lookup::{TypedId, account, holder, parse_id, parse_transfer, payment, unconfirmed};
 pub use payment::{SMALLEST, pay, replace};
+pub use receiver::Receiver;
 pub use wait::{MAX_CONFIRMATIONS, wait_for_block};
+pub use warnings::{confirm, is_interactive, note_twin, warn_of_fee, warn_of_lag};

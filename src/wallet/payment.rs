@@ -1,6 +1,6 @@
 //! Signs payments and their replacements, and submits them to a node.
 
-use super::lookup::account;
+use super::lookup::{account, payment};
 use crate::error::CliError;
 use crate::rpc::client::{CallError, Client};
 use crate::rpc::{AccountInfo, RpcError};
@@ -17,7 +17,7 @@ const ATTEMPTS: u32 = 1_000;
 const RETRY: Duration = Duration::from_millis(20);
 
 /// Signs with the next nonce and submits. If another command takes that nonce first, signs again with the one after it.
-pub async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: u64, fee: u64) -> Result<TxId, CliError> {
+pub async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: u64, fee: u64) -> Result<Transaction, CliError> {
     if amount == 0 {
         return Err(CliError::Usage(format!("AMOUNT is 0: the smallest one is {}", format::coins(SMALLEST))));
     }
@@ -28,11 +28,18 @@ pub async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: u64, fe
         check_balance(&from, &payer, amount, fee)?;
         let transaction = Transfer { chain: ChainId(payer.chain), from, to, amount, fee, nonce: payer.next_nonce }.sign(keys);
         match submit(client, &transaction, node_checks_nonce).await {
-            Ok(()) => return Ok(transaction.id()),
+            Ok(()) => return Ok(transaction),
             Err(CallError::Rejected { code: Some(RpcError::NOT_NEXT_NONCE), .. }) => tokio::time::sleep(RETRY).await,
             // A node of version 0.1.0 does not know the parameter.
             Err(CallError::Rejected { code: Some(RpcError::INVALID_PARAMETERS), .. }) if node_checks_nonce => {
                 node_checks_nonce = false
+            }
+            Err(CallError::Rejected { .. }) if came_from_peer(client, &transaction).await => {
+                return Err(CliError::Runtime(format!(
+                    "the node already has this very payment, {}, which was made through another node. Nothing more was paid: repeat \
+                     the command to pay a second time",
+                    transaction.id()
+                )));
             }
             Err(error) => return Err(submission_error(&transaction, error)),
         }
@@ -47,6 +54,12 @@ pub async fn replace(client: &Client, keys: &KeyPair, transfer: Transfer) -> Res
     let transaction = transfer.sign(keys);
     submit(client, &transaction, false).await.map_err(|error| submission_error(&transaction, error))?;
     Ok(transaction.id())
+}
+
+/// Equal payments with the same nonce have the same id, so one that was made through another node can arrive first.
+async fn came_from_peer(client: &Client, transaction: &Transaction) -> bool {
+    let known = payment(client, &transaction.id()).await;
+    known.is_ok_and(|known| known.is_some_and(|known| !known.kept && (known.waiting || known.confirmations > 0)))
 }
 
 fn check_balance(from: &AccountId, payer: &AccountInfo, amount: u64, fee: u64) -> Result<(), CliError> {

@@ -1,11 +1,12 @@
-//! Waits for the confirmations of a payment, also while its node restarts.
+//! Waits until the chain has decided between a payment and its rivals, also while its node restarts.
 
 use super::lookup;
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::client::{CallError, Client};
-use crate::rpc::{RpcError, TransactionInfo};
+use crate::rpc::{PaymentInfo, RpcError, TransactionInfo, TransferInfo};
 use rumormill_node::chain::TxId;
+use rumormill_node::util::sanitize;
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -19,63 +20,105 @@ const POLL: Duration = Duration::from_millis(500);
 const MISSES: u32 = 3;
 /// How long a node may take to come back: enough for a reboot.
 const RESTART: Duration = Duration::from_secs(600);
+/// How long a node may take to download the blocks before its snapshot. One that keeps only recent blocks never does.
+const OLD_BLOCKS: Duration = Duration::from_secs(600);
 
-/// Where a payment is.
+/// The transaction in a block that has the nonce of a payment.
+pub struct Winner {
+    pub transfer: TransferInfo,
+    pub height: u64,
+    /// The transaction and its block in words.
+    pub description: String,
+    confirmations: u64,
+}
+
+/// What holds the nonce of a payment.
 enum Progress {
     Waiting,
-    InBlock {
-        height: u64,
-        confirmations: u64,
-    },
-    /// With the reason.
+    InBlock(Winner),
+    /// A block that the node has yet to download. With the payment's state in words.
+    Unknown(String),
+    /// Nothing that can be mined. With the reason.
     Failed(String),
     Missing,
 }
 
-/// Returns the height of the block with a payment, once it has this number of confirmations. Its own block is the first. `token` is
+/// Returns the payment or the rival that is mined, once it has this number of confirmations. Its own block is the first. `token` is
 /// the one that the user gave.
-pub async fn wait_for_block(mut client: Client, token: Option<String>, id: &TxId, wanted: u64) -> Result<u64, CliError> {
-    let (mut misses, mut shown) = (0, 0);
+///
+/// A replacement in the mempool decides nothing, because a miner can still have the payment that it replaces.
+pub async fn wait_for_block(mut client: Client, token: Option<String>, id: &TxId, wanted: u64) -> Result<Winner, CliError> {
+    let (mut misses, mut shown, mut noted, mut unknown_since) = (0, 0, None, None);
     while misses < MISSES {
-        let confirmations = match poll(&client, id).await {
-            Ok(Progress::InBlock { height, confirmations }) if confirmations >= wanted => return Ok(height),
-            Ok(Progress::InBlock { confirmations, .. }) => Some(confirmations),
-            Ok(Progress::Waiting) => Some(0),
-            Ok(Progress::Missing) => None,
-            Ok(Progress::Failed(reason)) => return Err(CliError::Runtime(reason)),
+        let (progress, note) = match poll(&client, id).await {
+            Ok(polled) => polled,
             Err(CallError::Lost | CallError::Timeout) => {
                 client = reconnect(&client, token.as_deref(), id).await?;
                 continue;
             }
             // It shuts down, or is a node of a cluster that a fault has killed.
-            Err(CallError::Rejected { code: Some(RpcError::NODE_DOWN), .. }) => Some(shown),
+            Err(CallError::Rejected { code: Some(RpcError::NODE_DOWN), .. }) => {
+                sleep(POLL).await;
+                continue;
+            }
             Err(error) => return Err(error.into()),
         };
-        misses = if confirmations.is_some() { 0 } else { misses + 1 };
+        let confirmations = match progress {
+            Progress::InBlock(winner) if winner.confirmations >= wanted => return Ok(winner),
+            Progress::InBlock(winner) => Some(winner.confirmations),
+            Progress::Waiting => Some(0),
+            Progress::Unknown(_) if unknown_since.get_or_insert_with(Instant::now).elapsed() < OLD_BLOCKS => Some(0),
+            Progress::Unknown(state) => {
+                return Err(CliError::Runtime(format!("{state}. Look for it on a node with all blocks before you pay again")));
+            }
+            Progress::Failed(reason) => return Err(CliError::Runtime(reason)),
+            Progress::Missing => None,
+        };
+        if let Some(note) = note.as_ref().filter(|_| note != noted) {
+            write_stderr(format_args!("{}; waiting for the chain to decide", sanitize(note)));
+        }
+        (noted, misses) = (note, if confirmations.is_some() { 0 } else { misses + 1 });
         if let Some(confirmations) = confirmations.filter(|confirmations| *confirmations != shown) {
             shown = confirmations;
-            write_stderr(format_args!("{confirmations} of {wanted} confirmations"));
+            let whose = if noted.is_some() { " for its rival" } else { "" };
+            write_stderr(format_args!("{confirmations} of {wanted} confirmations{}", if shown > 0 { whose } else { "" }));
         }
         sleep(POLL).await;
     }
     Err(CliError::Runtime(format!(
-        "the node no longer knows the payment {}: it has restarted without its data, or is of version 0.1.0 and has dropped it. Look \
-         for it with `rumormill history` before you pay again",
+        "the node no longer knows what became of the payment {}: it has restarted without its data, or is of version 0.1.0 and has \
+         dropped it. Look for it with `rumormill history` before you pay again",
         id.short()
     )))
 }
 
-async fn poll(client: &Client, id: &TxId) -> Result<Progress, CallError> {
-    let (height, confirmations) = match lookup::payment(client, id).await? {
-        Some(payment) if !payment.waiting && payment.confirmations == 0 => return Ok(Progress::Failed(payment.description)),
-        Some(payment) => (payment.height.filter(|_| !payment.waiting), payment.confirmations),
-        // Nodes of version 0.1.0 have only this method.
-        None => match client.try_call::<Option<TransactionInfo>>("chain_transaction", json!({ "id": id })).await? {
-            Some(found) => (found.height, found.confirmations),
-            None => return Ok(Progress::Missing),
-        },
+/// Also returns the state of the payment in words, unless it holds its nonce itself.
+async fn poll(client: &Client, id: &TxId) -> Result<(Progress, Option<String>), CallError> {
+    let Some(payment) = lookup::payment(client, id).await? else { return Ok((poll_transaction(client, id).await?, None)) };
+    let progress = match lookup::holder(client, &payment).await? {
+        None => Progress::Missing,
+        Some(PaymentInfo { transfer, height: Some(height), confirmations: confirmations @ 1.., description, .. }) => {
+            Progress::InBlock(Winner { transfer, height, description, confirmations })
+        }
+        // A rival that has a rival has lost its place between the two requests.
+        Some(holder) if holder.waiting || holder.rival.is_some() => Progress::Waiting,
+        Some(holder) if holder.state == "unknown" => Progress::Unknown(holder.description),
+        Some(holder) => Progress::Failed(holder.description),
     };
-    Ok(height.map_or(Progress::Waiting, |height| Progress::InBlock { height, confirmations }))
+    let is_noted = payment.rival.is_some() || matches!(progress, Progress::Unknown(_));
+    Ok((progress, is_noted.then_some(payment.description)))
+}
+
+/// Nodes of version 0.1.0 have only this method.
+async fn poll_transaction(client: &Client, id: &TxId) -> Result<Progress, CallError> {
+    Ok(match client.try_call("chain_transaction", json!({ "id": id })).await? {
+        Some(TransactionInfo { transfer, height: Some(height), confirmations }) => {
+            let description = format!("payment {} is in block {height}", id.short());
+            Progress::InBlock(Winner { transfer, height, description, confirmations })
+        }
+        Some(_) => Progress::Waiting,
+        None => Progress::Missing,
+    })
 }
 
 /// Connects to the same node again. Its server has a new token, and may have another port.

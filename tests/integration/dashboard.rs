@@ -2,153 +2,17 @@
 
 #![cfg(unix)]
 
-use crate::common::{EXIT_TIMEOUT, TIMEOUT, TestNodes};
-use portable_pty::{Child, CommandBuilder, ExitStatus, PtyPair, PtySize, native_pty_system};
+use crate::common::terminal::{PROGRAM, Terminal};
+use crate::common::{TIMEOUT, TestNodes};
+use portable_pty::CommandBuilder;
 use rumormill_node::chain::NodeId;
 use rustix::fs::{Mode, OFlags};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use rustix::termios::{Action, tcflow};
-use std::io::{Read, Write};
-use std::sync::mpsc::{Receiver, channel};
-use std::time::{Duration, Instant};
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_rumormill");
+use std::time::Duration;
 
 /// Time from the start to the first block on the screen: the promised 5 s, doubled for a busy test machine.
 const FIRST_BLOCK: Duration = Duration::from_secs(10);
-
-/// A run in a terminal.
-struct Terminal {
-    /// `None` after the window was closed.
-    pty: Option<PtyPair>,
-    child: Option<Box<dyn Child + Send + Sync>>,
-    process: Pid,
-    keys: Box<dyn Write + Send>,
-    output: Receiver<Vec<u8>>,
-    screen: vt100::Parser,
-    /// The terminal's modes before the run.
-    modes: String,
-}
-
-impl Terminal {
-    fn run(arguments: &[&str]) -> Self {
-        // Not the configuration of the user who runs the tests.
-        Self::run_with(arguments, "/nonexistent")
-    }
-
-    fn run_with(arguments: &[&str], configuration: &str) -> Self {
-        let mut command = CommandBuilder::new(PROGRAM);
-        command.args(arguments);
-        command.env("XDG_CONFIG_HOME", configuration);
-        Self::start(command)
-    }
-
-    fn start(mut command: CommandBuilder) -> Self {
-        let pty = native_pty_system().openpty(PtySize { rows: 36, cols: 120, pixel_width: 0, pixel_height: 0 }).unwrap();
-        let modes = modes(&pty);
-        command.env("TERM", "xterm-256color");
-        // Without it, the dashboard draws ASCII characters.
-        command.env("LC_ALL", "C.UTF-8");
-        command.env("RUST_BACKTRACE", "0");
-        command.env_remove("NO_COLOR");
-        let child = pty.slave.spawn_command(command).unwrap();
-        let process = Pid::from_raw(i32::try_from(child.process_id().unwrap()).unwrap()).unwrap();
-        let mut reader = pty.master.try_clone_reader().unwrap();
-        let keys = pty.master.take_writer().unwrap();
-        let (send, output) = channel();
-        // Ends with the terminal.
-        std::thread::spawn(move || {
-            let mut bytes = [0; 16_384];
-            while let Ok(count @ 1..) = reader.read(&mut bytes) {
-                if send.send(bytes[..count].to_vec()).is_err() {
-                    break;
-                }
-            }
-        });
-        Self { pty: Some(pty), child: Some(child), process, keys, output, screen: vt100::Parser::new(36, 120, 0), modes }
-    }
-
-    fn wait(&mut self, time: Duration, what: &str, done: impl Fn(&str) -> bool) {
-        let deadline = Instant::now() + time;
-        while !done(&self.screen.screen().contents()) {
-            match self.output.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
-                Ok(bytes) => self.screen.process(&bytes),
-                Err(_) => panic!("not within {time:?}: {what}; the screen:\n{}", self.screen.screen().contents()),
-            }
-        }
-    }
-
-    fn resize(&mut self, rows: u16, cols: u16) {
-        self.screen.screen_mut().set_size(rows, cols);
-        let pty = self.pty.as_ref().unwrap();
-        pty.master.resize(PtySize { rows, cols, pixel_width: 0, pixel_height: 0 }).unwrap();
-    }
-
-    /// Presses keys and waits for a text.
-    fn expect(&mut self, keys: &str, text: &str) {
-        self.press(keys);
-        self.wait(TIMEOUT, text, |screen| screen.contains(text));
-    }
-
-    fn press(&mut self, keys: &str) {
-        self.keys.write_all(keys.as_bytes()).unwrap();
-        self.keys.flush().unwrap();
-    }
-
-    fn signal(&self, signal: Signal) {
-        kill_process(self.process, signal).unwrap();
-    }
-
-    /// Closes the terminal's window and everything that holds it open.
-    fn close_window(&mut self) {
-        self.pty = None;
-        self.keys = Box::new(std::io::sink());
-        // The reader thread notices it with the next frame and closes its end too.
-        self.output = channel().1;
-    }
-
-    /// Waits until the process has ended.
-    fn end(&mut self) -> ExitStatus {
-        let mut child = self.child.take().unwrap();
-        let (send, ended) = channel();
-        std::thread::spawn(move || send.send(child.wait()));
-        let Ok(status) = ended.recv_timeout(EXIT_TIMEOUT) else {
-            let _ = kill_process(self.process, Signal::KILL);
-            panic!("still running; the screen:\n{}", self.screen.screen().contents());
-        };
-        status.unwrap()
-    }
-
-    fn assert_ends_with_terminal_restored(mut self) {
-        let status = self.end();
-        // All output is in the pipe by now.
-        while let Ok(bytes) = self.output.recv_timeout(Duration::from_millis(200)) {
-            self.screen.process(&bytes);
-        }
-        let screen = self.screen.screen();
-        assert_eq!(status.exit_code(), 0, "{}", screen.contents());
-        assert!(!screen.alternate_screen(), "the alternate screen was not left");
-        assert!(!screen.hide_cursor(), "the cursor is still hidden");
-        assert_eq!(screen.mouse_protocol_mode(), vt100::MouseProtocolMode::None, "the mouse is still captured");
-        assert!(!screen.bracketed_paste(), "bracketed paste is still on");
-        assert_eq!(modes(self.pty.as_ref().unwrap()), self.modes, "the terminal's modes have changed");
-    }
-}
-
-impl Drop for Terminal {
-    fn drop(&mut self) {
-        if let Some(mut child) = self.child.take() {
-            let _ = child.kill();
-            let _ = child.wait();
-        }
-    }
-}
-
-/// The modes that raw mode changes.
-fn modes(pty: &PtyPair) -> String {
-    let modes = pty.master.get_termios().unwrap();
-    format!("{:?} {:?} {:?}", modes.local_flags, modes.input_flags, modes.output_flags)
-}
 
 fn shows_a_block(screen: &str) -> bool {
     screen.lines().any(|line| line.contains("BLOCK"))
@@ -372,7 +236,7 @@ fn failed_start_does_not_change_the_terminal() {
     terminal.wait(TIMEOUT, "the error", |screen| screen.contains("error: PORT"));
     let screen = terminal.screen.screen();
     assert!(!screen.alternate_screen() && !screen.hide_cursor());
-    assert_eq!(modes(terminal.pty.as_ref().unwrap()), terminal.modes);
+    terminal.assert_modes_restored();
 }
 
 #[test]

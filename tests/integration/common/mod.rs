@@ -4,6 +4,7 @@
 
 pub mod background;
 pub mod run_preset;
+pub mod terminal;
 
 use serde_json::Value;
 use std::collections::BTreeMap;

@@ -1,12 +1,16 @@
 //! The wallet's commands with real nodes and a simulated cluster.
 
+mod versions;
+mod warnings;
+
 use crate::common::background::{Background, mine, program, start, wait_for, with_client};
-use crate::common::run;
+use crate::common::{TIMEOUT, run};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Stdio;
+use std::time::{Duration, Instant};
 
 /// Runs a command. Returns its exit code, its output and its messages.
 fn command(home: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
@@ -21,9 +25,36 @@ fn status(home: &Path, label: &str) -> String {
     status.lines().find_map(|line| line.strip_prefix(label)).unwrap().trim().to_owned()
 }
 
+fn call(home: &Path, method: &str, parameters: Value) -> Value {
+    with_client(home, async |client| client.call(method, parameters).await.unwrap())
+}
+
+/// Starts a node that mines only on request.
+fn quiet_node(home: &Path, options: &[&str]) -> Background {
+    let node = start(home, &[&["node", "0", "--headless", "--ephemeral", "--no-mine"], options].concat());
+    wait_for(home, &["status"], "address");
+    node
+}
+
+/// Creates a wallet with 100 coins. Returns its account.
+fn fund(home: &Path) -> String {
+    let account = wait_for(home, &["wallet", "--plain"], "\n");
+    wait_for(home, &["faucet"], "\n");
+    mine(home, 1);
+    account.trim().to_owned()
+}
+
+fn wait_until(what: &str, mut is_done: impl FnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !is_done() {
+        assert!(Instant::now() < deadline, "not in time: {what}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
 /// An id as the dashboard shows it.
 fn short(id: &str) -> &str {
-    &id.trim_start_matches('0')[..8]
+    &id[..8]
 }
 
 #[test]
@@ -56,12 +87,9 @@ fn coins_are_paid_from_a_wallet() {
 fn payments_at_the_same_time_replace_none_of_each_other() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
-    let _node = start(home, &["node", "0", "--headless", "--ephemeral", "--no-mine"]);
-    wait_for(home, &["status"], "healthy");
+    let _node = quiet_node(home, &[]);
     let receiver = "ab".repeat(32);
-    wait_for(home, &["wallet", "--plain"], "\n");
-    wait_for(home, &["faucet"], "\n");
-    mine(home, 1);
+    fund(home);
     // With the same nonce, equal transfers would be one, and a higher fee would replace a lower one.
     let fees: Vec<_> = (1..=8).map(|fee| format!("0.{fee}")).collect();
     let payments = fees.iter().map(|fee| vec!["pay", &receiver, "1", "--fee", fee]);
@@ -76,8 +104,7 @@ fn payments_at_the_same_time_replace_none_of_each_other() {
 fn payment_waits_for_its_confirmations() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
-    let _node = start(home, &["node", "0", "--headless", "--ephemeral", "--no-mine"]);
-    wait_for(home, &["status"], "healthy");
+    let _node = quiet_node(home, &[]);
     let mut command = program(home);
     command.args(["faucet", "--to", &"ab".repeat(32), "--wait=3"]).stdout(Stdio::null()).stderr(Stdio::piped());
     let mut faucet = Background(command.spawn().unwrap());
@@ -138,11 +165,9 @@ fn payment_and_its_wait_survive_a_killed_node() {
 fn waiting_payments_are_shown_bumped_and_cancelled() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
-    let _node = start(home, &["node", "0", "--headless", "--ephemeral", "--no-mine"]);
+    let _node = quiet_node(home, &[]);
     let shop = status(home, "id");
-    wait_for(home, &["wallet", "--plain"], "\n");
-    wait_for(home, &["faucet"], "\n");
-    mine(home, 1);
+    fund(home);
     let (_, first, receiver) = command(home, &["pay", short(&shop), "10", "--fee", "0.50"]);
     assert_eq!(receiver, format!("the receiver is {shop}\n"));
     let (_, second, _) = command(home, &["pay", &shop, "20"]);

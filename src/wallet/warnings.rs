@@ -1,0 +1,72 @@
+//! Warns of mistakes on standard error, and lets a user at a terminal decide.
+
+use super::lookup::{account, unconfirmed};
+use crate::error::CliError;
+use crate::output::write_stderr;
+use crate::rpc::client::Client;
+use crate::rpc::{NodeStatus, TransferInfo};
+use rumormill_node::chain::AccountId;
+use rumormill_node::util::sanitize;
+use rumormill_scenario::state::{fee_warning, lag_warning};
+use rumormill_scenario::values::format::{coins, id_prefix};
+use serde_json::json;
+use std::io::{self, IsTerminal};
+
+/// Warns if the node is far behind its peers. Returns whether it is.
+pub async fn warn_of_lag(client: &Client) -> Result<bool, CliError> {
+    let NodeStatus { sync, .. } = client.call("node_status", json!({})).await?;
+    Ok(warn(lag_warning(sync.height, sync.target), "`rumormill status` shows the progress of its synchronization"))
+}
+
+/// Warns if a fee is probably a mistake. Returns whether it is.
+pub async fn warn_of_fee(client: &Client, payer: &AccountId, amount: u64, fee: u64) -> Result<bool, CliError> {
+    // The market can only raise the usual fee, and the mempool can be large.
+    if fee_warning(amount, fee, Vec::new()).is_none() {
+        return Ok(false);
+    }
+    let (waiting, payer): (Vec<TransferInfo>, _) = (client.call("mempool_transactions", json!({})).await?, payer.to_string());
+    let fees = waiting.iter().filter(|transfer| transfer.from != payer).map(|transfer| transfer.fee).collect();
+    Ok(warn(fee_warning(amount, fee, fees), "The fee goes to the miner, and not to the receiver"))
+}
+
+fn warn(warning: Option<String>, advice: &str) -> bool {
+    warning.map(|warning| write_stderr(format_args!("warning: {warning}. {advice}"))).is_some()
+}
+
+/// Says so if the node already has a payment of this amount between these accounts that can still be mined. A user who repeats a
+/// command that seemed to fail would pay twice.
+pub async fn note_twin(client: &Client, from: &AccountId, to: &AccountId, amount: u64) -> Result<(), CliError> {
+    let payer = account(client, from).await?;
+    if payer.next_nonce == payer.transfers {
+        return Ok(());
+    }
+    let (payments, wanted) = (unconfirmed(client, from).await?, (&from.to_string(), &to.to_string(), amount));
+    let open = payments.iter().filter(|payment| payment.replacement_fee.is_some() && payment.rival.is_none());
+    if let Some(twin) = open.map(|payment| &payment.transfer).find(|twin| (&twin.from, &twin.to, twin.amount) == wanted) {
+        let (amount, twin) = (coins(amount), sanitize(id_prefix(&twin.id)));
+        write_stderr(format_args!(
+            "warning: the node already has a payment of {amount} to this receiver, {twin}, which is in no block yet. This command \
+             makes a second one; `rumormill cancel {twin}` takes the first one back"
+        ));
+    }
+    Ok(())
+}
+
+/// Whether a user can answer questions.
+pub fn is_interactive() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// Asks a question.
+///
+/// # Errors
+/// If the answer is not yes.
+pub fn confirm(question: &str) -> Result<(), CliError> {
+    eprint!("{question} [y/N] ");
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer).map_err(|error| CliError::Runtime(format!("cannot read the answer: {error}")))?;
+    match answer.trim().to_ascii_lowercase().as_str() {
+        "y" | "yes" => Ok(()),
+        _ => Err(CliError::Runtime("nothing was paid".to_owned())),
+    }
+}
