@@ -30,6 +30,7 @@ impl App {
                 parts.push(popup.line());
                 if !last.is_asking {
                     parts.push(popup.help.to_owned());
+                    parts.extend(popup.warnings.iter().cloned());
                 }
             } else if self.help.is_some() {
                 parts.push(plain_text(buf, last.page));

@@ -286,7 +286,7 @@ impl App {
                 self.message = self.popup.as_ref().and_then(PopUp::incomplete);
                 if self.message.is_none() {
                     let popup = self.popup.take()?;
-                    if popup.is_form() {
+                    if popup.is_form {
                         let outcome = payment::submit(&popup, &self.ui);
                         // A mistake can be corrected.
                         self.popup = outcome.is_err().then_some(popup);

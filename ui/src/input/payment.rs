@@ -1,11 +1,12 @@
-//! Turns a receiver, an amount and a fee into a payment, for the form and for the command line.
+//! Turns what the user types into a payment, or into the replacement of one.
 
 use super::command_line::{find_node, find_peer, starts_id};
 use super::fault_keys::Outcome;
 use super::popup::PopUp;
 use crate::app::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::{Payment, Snapshot, Transfer, UserCommand};
+use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 
 /// Digits of an account that the user confirms. A key for the 8 digits of a short id can be found by trying.
@@ -46,7 +47,7 @@ fn find_account(text: &str, ui: &UiState) -> Option<Receiver> {
     known.map(|account| Receiver { account, is_claim: false }).or_else(peer)
 }
 
-/// Pays, or first asks whether the account behind a peer's name is the right one.
+/// Pays, or first asks if that may be a mistake.
 pub(super) fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) -> Result<Outcome, String> {
     let Receiver { account, is_claim } = find_receiver(name, ui).ok_or_else(|| unknown_receiver(ui, name))?;
     if let Some(payer) = ui.snapshot.node(node).filter(|payer| payer.balance < amount.saturating_add(fee)) {
@@ -56,7 +57,25 @@ pub(super) fn pay(ui: &UiState, node: u32, name: &str, amount: u64, fee: u64) ->
     let digits = account.get(..CONFIRMED_DIGITS).unwrap_or(&account);
     let title = format!("Pay {} to {name}, id {digits}?", format::coins(amount));
     let command = UserCommand::Pay { node, to: account, name: name.to_owned(), amount, fee };
-    Ok(if is_claim { Outcome::Prompt(PopUp::new(title, command)) } else { Outcome::Send(command) })
+    let mut warnings = warnings(&ui.snapshot, node, amount, Some(fee));
+    warnings.extend(is_claim.then(|| "Any peer can claim a name. Compare the id with its `rumormill status`".to_owned()));
+    Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
+}
+
+/// Why a payment of a node may be a mistake. `fee` is `None` unless the user has chosen it.
+fn warnings(snapshot: &Snapshot, node: u32, amount: u64, fee: Option<u64>) -> Vec<String> {
+    let Some(node) = snapshot.node(node) else { return Vec::new() };
+    let others =
+        snapshot.payments.iter().filter(|payment| payment.status.is_waiting() && payment.transfer.from.to_string() != node.id);
+    let of_fee = fee.and_then(|fee| fee_warning(amount, fee, others.map(|payment| payment.transfer.fee).collect()));
+    let capitalize = |text: String| text[..1].to_uppercase() + &text[1..];
+    lag_warning(node.height, node.sync.target).into_iter().chain(of_fee).map(capitalize).collect()
+}
+
+fn ask(title: String, command: UserCommand, warnings: Vec<String>) -> Outcome {
+    let mut popup = PopUp::new(title, command);
+    popup.warnings = warnings;
+    Outcome::Prompt(popup)
 }
 
 fn unknown_receiver(ui: &UiState, name: &str) -> String {
@@ -71,14 +90,56 @@ pub(crate) fn form(ui: &UiState) -> PopUp {
     let fields = [("receiver", String::new()), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
     let balance = ui.selected_node().map_or(0, |node| node.balance);
     let title = format!("Pay from {}, balance {}", ui.snapshot.node_name(ui.node), format::coins(balance));
-    PopUp::form(title, "The receiver is a name, a port or an account. Tab: next field", fields)
+    PopUp::form(title, "The receiver is a name, a port or an account. Tab: next field", None, fields)
 }
 
-/// Pays what was typed into the [`form`].
+/// The form for a higher fee.
+pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
+    let (node, transfer) = replacement(snapshot, payment, "bump")?;
+    let title = format!("Bump {}, which offers {}", payment.id.short(), format::coins(payment.transfer.fee));
+    let (command, fields) = (UserCommand::Replace { node, transfer }, [("fee", format::coins(transfer.fee))]);
+    Ok(Outcome::Prompt(PopUp::form(title, "Miners take the payments with the highest fees first", Some(command), fields)))
+}
+
+/// Asks whether to cancel a payment.
+pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
+    let (node, transfer) = replacement(snapshot, payment, "cancel")?;
+    let title = format!("Cancel {}, for a fee of {}?", payment.id.short(), format::coins(transfer.fee));
+    let command = UserCommand::Replace { node, transfer: transfer.cancellation() };
+    Ok(ask(title, command, warnings(snapshot, node, 0, None)))
+}
+
+/// The node that can replace a payment, and the payment with the lowest fee that replaces all its versions. `verb` is the command that
+/// does the same for other payers.
+fn replacement(snapshot: &Snapshot, payment: &Payment, verb: &str) -> Result<(u32, Transfer), String> {
+    let (id, versions) = (payment.id.short(), snapshot.versions(payment));
+    if let Some(mined) = versions.iter().find(|version| snapshot.confirmations(version) > 0) {
+        return Err(format!("it is too late: {} is in a block", mined.id.short()));
+    }
+    if !versions.iter().any(|version| version.status.is_open()) {
+        return Err(format!("it is too late: no version of {id} waits for a block"));
+    }
+    let payer = payment.transfer.from.to_string();
+    let node = snapshot.nodes.iter().find(|node| node.id == payer);
+    let node = node.ok_or_else(|| format!("only its payer can {verb} it; for a wallet, run `rumormill {verb} {id}`"))?;
+    Ok((node.index, Transfer { fee: snapshot.replacement_fee(payment), ..payment.transfer }))
+}
+
+/// Carries out what was typed into the [`form`] for a payment or for a [`bump`].
 ///
 /// # Errors
 /// A message for the user.
 pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, String> {
     let coins = |name| parse_coins(form.text(name)).ok_or_else(|| format!("the {name} is a number of coins, such as 12.50"));
-    pay(ui, ui.node, form.text("receiver"), coins("amount")?, coins("fee")?)
+    let Some(UserCommand::Replace { node, transfer: lowest }) = form.command() else {
+        return pay(ui, ui.node, form.text("receiver"), coins("amount")?, coins("fee")?);
+    };
+    let fee = coins("fee")?;
+    if fee < lowest.fee {
+        return Err(format!("the lowest fee that replaces the payment is {}", format::coins(lowest.fee)));
+    }
+    let command = UserCommand::Replace { node, transfer: Transfer { fee, ..lowest } };
+    let warnings = warnings(&ui.snapshot, node, lowest.amount, Some(fee).filter(|fee| *fee > lowest.fee));
+    let title = format!("Offer a fee of {}?", format::coins(fee));
+    Ok(if warnings.is_empty() { Outcome::Send(command) } else { ask(title, command, warnings) })
 }

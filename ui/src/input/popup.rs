@@ -158,14 +158,18 @@ fn details(fault: &Fault) -> (&'static str, Option<Field>) {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PopUp {
     /// The action and its target.
     pub title: String,
     /// What the action does, in one sentence.
     pub help: &'static str,
-    /// `None` if it chooses columns, or is a form.
+    /// Why the action may be a mistake, in one sentence each.
+    pub warnings: Vec<String>,
+    /// `None` if it chooses columns. Of a form, the command that its texts change, if it has one yet.
     command: Option<UserCommand>,
+    /// Whether its texts are checked before anything is sent.
+    pub is_form: bool,
     pub fields: Vec<Field>,
     /// Position of the field that the keys change.
     pub selected: usize,
@@ -182,7 +186,8 @@ impl PopUp {
                 ("An address with a port, such as 127.0.0.1:8081; in a cluster also n5", Some(address))
             }
             UserCommand::Ban { .. } => ("Disconnected, and refused until the ban ends", None),
-            UserCommand::Pay { .. } => ("Any peer can claim a name. Compare the id with its `rumormill status`", None),
+            UserCommand::Pay { .. } => ("A payment that is in a block cannot be taken back", None),
+            UserCommand::Replace { .. } => ("An earlier version can still win, if a miner has it already", None),
             // The other commands have no details.
             _ => ("", None),
         };
@@ -190,7 +195,7 @@ impl PopUp {
         let lasts = command
             .duration_mut()
             .map(|duration| Field::new("lasts", Unit::Seconds(unlimited), duration.map(|duration| duration.as_secs())));
-        Self { title, help, command: Some(command), fields: detail.into_iter().chain(lasts).collect(), selected: 0 }
+        Self { title, help, command: Some(command), fields: detail.into_iter().chain(lasts).collect(), ..Self::default() }
     }
 
     /// Asks which columns to show.
@@ -198,17 +203,18 @@ impl PopUp {
         let field = |title: &&'static str| Field::new(title, Unit::Column, Some(u64::from(!table.hidden.contains(title))));
         let fields = table.titles.iter().map(field).collect();
         let help = "As many of the shown ones as fit are drawn";
-        Self { title: "Columns".to_owned(), help, command: None, fields, selected: 0 }
+        Self { title: "Columns".to_owned(), help, fields, ..Self::default() }
     }
 
     /// Asks for texts, given by their names and defaults.
-    pub fn form(title: String, help: &'static str, texts: impl IntoIterator<Item = (&'static str, String)>) -> Self {
+    pub fn form(
+        title: String,
+        help: &'static str,
+        command: Option<UserCommand>,
+        texts: impl IntoIterator<Item = (&'static str, String)>,
+    ) -> Self {
         let fields = texts.into_iter().map(|(name, text)| Field { text, ..Field::new(name, Unit::Text, None) }).collect();
-        Self { title, help, command: None, fields, selected: 0 }
-    }
-
-    pub fn is_form(&self) -> bool {
-        self.command.is_none() && self.takes_text()
+        Self { title, help, command, is_form: true, fields, ..Self::default() }
     }
 
     /// The text in a field of a form.
@@ -288,7 +294,8 @@ impl PopUp {
     pub fn line(&self) -> String {
         let fields: Vec<_> = self.fields.iter().map(|field| format!("{} {}", field.name, field.text())).collect();
         let separator = if fields.is_empty() { "" } else { ": " };
-        format!("{}{separator}{}?", self.title.trim_end_matches('?'), fields.join(", "))
+        let warnings: String = self.warnings.iter().flat_map(|warning| [" ", warning]).collect();
+        format!("{}{separator}{}?{warnings}", self.title.trim_end_matches('?'), fields.join(", "))
     }
 }
 

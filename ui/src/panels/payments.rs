@@ -13,6 +13,7 @@ use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::model::{AccountId, Payment, PaymentStatus, Snapshot, TxId};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 /// Columns of a time.
 const TIME: usize = 8;
@@ -30,7 +31,8 @@ pub(crate) struct Payments {
 }
 
 impl Payments {
-    /// First those that a user waits for or was warned of, then those that wait, by fee, and then the others, the newest first.
+    /// First those that a user waits for or was warned of, then those that wait, by fee, and then the others, the newest first. The
+    /// versions of a payment follow the one that holds its nonce.
     fn matching<'a>(&self, ui: &'a UiState) -> Vec<&'a Payment> {
         let snapshot = &*ui.snapshot;
         let matches = |payment: &&Payment| {
@@ -38,12 +40,23 @@ impl Payments {
             let text = || contains(&payment.id.short(), &self.filter) || contains(&state(snapshot, payment), &self.filter);
             self.filter.is_empty() || text() || name(&payment.transfer.from) || name(&payment.transfer.to)
         };
-        let mut payments: Vec<&Payment> = snapshot.payments.iter().map(|payment| &**payment).filter(matches).collect();
-        payments.sort_by_key(|payment| {
-            let fee = payment.status.is_waiting().then_some(payment.transfer.fee);
-            Reverse((payment.needs_attention(snapshot.clock.elapsed), fee))
+        let (mut groups, mut positions) = (Vec::<Vec<&Payment>>::new(), BTreeMap::new());
+        for payment in &snapshot.payments {
+            let position = *positions.entry(nonce(payment)).or_insert_with(|| {
+                groups.push(Vec::new());
+                groups.len() - 1
+            });
+            groups[position].push(payment);
+        }
+        groups.retain(|versions| versions.iter().any(matches));
+        for versions in &mut groups {
+            versions.sort_by_key(|version| (snapshot.confirmations(version) == 0, version.status.rival().is_some()));
+        }
+        groups.sort_by_key(|versions| {
+            let fee = versions[0].status.is_waiting().then_some(versions[0].transfer.fee);
+            Reverse((versions.iter().any(|version| version.needs_attention(snapshot.clock.elapsed)), fee))
         });
-        payments
+        groups.concat()
     }
 
     pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Payment> {
@@ -86,20 +99,29 @@ impl Payments {
         let (selected, visible) = self.cursor.visible(list.height.into(), &payments, |payment| payment.id);
         for (at, position) in layout::rows(list, visible) {
             let (payment, transfer) = (payments[position], &payments[position].transfer);
-            let cells = [
-                &*format::moment(payment.at),
-                &payment.id.short(),
-                &snapshot.account_name(&transfer.from),
-                &snapshot.account_name(&transfer.to),
-                &format::coins(transfer.amount),
-                &format::coins(transfer.fee),
-                &state(snapshot, payment),
-            ];
-            let status = status_style(ctx, &payment.status);
-            draw_row(ctx, at, cells, [theme.label, theme.accent, theme.text, theme.text, theme.title, theme.label, status]);
+            let has_nonce = |other: Option<&&Payment>| other.is_some_and(|other| nonce(other) == nonce(payment));
+            let is_version = has_nonce(payments[..position].last());
+            let from = match (is_version, has_nonce(payments.get(position + 1))) {
+                (false, _) => snapshot.account_name(&transfer.from),
+                (true, true) => ctx.glyphs.set.choose("├─", "|-").into(),
+                (true, false) => ctx.glyphs.set.choose("└─", "`-").into(),
+            };
+            let (to, amount) = match transfer.is_cancellation() {
+                true => ("cancel".into(), String::new()),
+                false => (snapshot.account_name(&transfer.to), format::coins(transfer.amount)),
+            };
+            let (time, id, fee) = (format::moment(payment.at), payment.id.short(), format::coins(transfer.fee));
+            let (text, title) = if is_version { (theme.label, theme.label) } else { (theme.text, theme.title) };
+            let styles = [theme.label, theme.accent, text, text, title, theme.label, status_style(ctx, &payment.status)];
+            draw_row(ctx, at, [&time, &id, &from, &to, &amount, &fee, &state(snapshot, payment)], styles);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
     }
+}
+
+/// What the versions of a payment have in common.
+fn nonce(payment: &Payment) -> (AccountId, u64) {
+    (payment.transfer.from, payment.transfer.nonce)
 }
 
 /// The status of a payment in a few words: `3 confirmations`.
@@ -126,11 +148,12 @@ pub(crate) fn status_style(ctx: &RenderContext<'_>, status: &PaymentStatus) -> S
         PaymentStatus::Confirmed { .. } => ctx.theme.ok,
         PaymentStatus::Pending | PaymentStatus::Queued => ctx.theme.busy,
         PaymentStatus::Reversed { .. } | PaymentStatus::Conflict { .. } => ctx.theme.bad,
+        PaymentStatus::Replaced { .. } => ctx.theme.label,
         _ => ctx.theme.warn,
     }
 }
 
-/// Draws each status that a payment has had. If they do not all fit, the latest ones are shown.
+/// Draws each status that the versions of a payment have had. If they do not all fit, the latest ones are shown.
 pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option<&Payment>) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let Some(payment) = payment else {
@@ -138,21 +161,27 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
         return ctx.placeholder(inside, "none is selected");
     };
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
-    let transfer = &payment.transfer;
+    let versions = snapshot.versions(payment);
+    let transfer =
+        versions.iter().find(|_| payment.transfer.is_cancellation()).map_or(&payment.transfer, |first| &first.transfer);
     let note = format!("{} from {} to {}", format::coins(transfer.amount), name(&transfer.from), name(&transfer.to));
     let inside = ctx.frame(area, &format!("Life of {}", payment.id.short()), &note);
     let mut steps = Vec::new();
-    steps.extend(payment.sent_by.map(|node| (Some(payment.at), format!("sent by {}", snapshot.node_name(node)), theme.text)));
-    steps.extend(
-        payment
-            .steps
-            .iter()
-            .map(|step| (Some(step.at), describe_status(transfer, &step.status, &name), status_style(ctx, &step.status))),
-    );
-    let confirmations = snapshot.confirmations(payment);
-    if confirmations > 0 {
-        steps.push((None, format!("has {}", format::plural(confirmations, "confirmation", "confirmations")), theme.text));
+    for version in &versions {
+        let subject = if versions.len() > 1 { version.id.short() + " " } else { String::new() };
+        let mut add = |at, text: String, style| steps.push((at, format!("{subject}{text}"), style));
+        if let Some(node) = version.sent_by {
+            let what = if version.transfer.is_cancellation() { " as a cancellation" } else { "" };
+            add(Some(version.at), format!("sent by {}{what}", snapshot.node_name(node)), theme.text);
+        }
+        for step in &version.steps {
+            add(Some(step.at), describe_status(&version.transfer, &step.status, &name), status_style(ctx, &step.status));
+        }
+        if let confirmations @ 1.. = snapshot.confirmations(version) {
+            add(None, format!("has {}", format::plural(confirmations, "confirmation", "confirmations")), theme.text);
+        }
     }
+    steps.sort_by_key(|(at, ..)| (at.is_none(), *at));
     let columns = usize::from(inside.width).saturating_sub(TIME + 4).max(1);
     let lines: Vec<_> = steps
         .iter()

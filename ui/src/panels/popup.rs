@@ -17,22 +17,26 @@ const MIN_VALUE: usize = 12;
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     let theme = ctx.theme;
     let fields = popup.fields.len() as u16;
-    let height = EXTRA_ROWS + fields - u16::from(fields == 0);
+    let warnings = popup.warnings.len();
+    let height = EXTRA_ROWS + warnings as u16 + fields - u16::from(fields == 0);
     if area.height < height || area.width < MIN_WIDTH {
         let line = layout::bottom(area, 1).1;
         ctx.clear(line);
         ctx.line(line).put(&popup.line(), theme.title);
         return;
     }
-    let longest = width(&popup.title).max(width(popup.help)) + 6;
+    let longest = popup.warnings.iter().chain([&popup.title]).map(|text| width(text)).fold(width(popup.help), usize::max) + 6;
     let columns = u16::try_from(longest).unwrap_or(u16::MAX).clamp(MIN_WIDTH, area.width);
     let area = Rect { x: area.x + (area.width - columns) / 2, y: area.y + (area.height - height) / 3, width: columns, height };
     let inside = ctx.floating_frame(area, &popup.title, true);
-    ctx.line(layout::row(inside, 1)).skip(2).put(popup.help, theme.label);
+    for (position, warning) in popup.warnings.iter().enumerate() {
+        ctx.line(layout::row(inside, 1 + position)).skip(2).put(warning, theme.warn);
+    }
+    ctx.line(layout::row(inside, 1 + warnings)).skip(2).put(popup.help, theme.label);
     let names = popup.fields.iter().map(|field| width(field.name)).max().unwrap_or(0).max(7) + 1;
     let [decrease, increase] = ctx.glyphs.set.choose(["◂", "▸"], ["<", ">"]);
     for (position, field) in popup.fields.iter().enumerate() {
-        let row = layout::row(inside, 3 + position);
+        let row = layout::row(inside, 3 + warnings + position);
         let selected = position == popup.selected;
         let text = field.text();
         ctx.hit(row, Hit::Field(position));

@@ -4,6 +4,7 @@ use super::{Panel, View};
 use crate::app::state::{RenderContext, UiState};
 use crate::input::fault_keys::Outcome;
 use crate::input::keys::Action;
+use crate::input::payment;
 use crate::panels::payments::{Balances, Payments, draw_life};
 use crate::widgets::layout::{self, Size};
 use ratatui::layout::Rect;
@@ -28,8 +29,16 @@ impl View for PaymentsPage {
         if ui.focus == BALANCES { Balances::step(ui, by) } else { self.payments.step(ui, by) }
     }
 
-    fn perform(&mut self, action: Action, _ui: &mut UiState) -> Outcome {
-        if action == Action::Back { Outcome::Back } else { Outcome::Nothing }
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+        let replace = match action {
+            Action::Bump => payment::bump,
+            Action::CancelPayment => payment::cancel,
+            Action::Back => return Outcome::Back,
+            _ => return Outcome::Nothing,
+        };
+        let selected =
+            self.payments.selected(ui).filter(|_| ui.focus != BALANCES).ok_or_else(|| "select a payment first".to_owned());
+        selected.and_then(|payment| replace(&ui.snapshot, payment)).unwrap_or_else(Outcome::Rejected)
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {

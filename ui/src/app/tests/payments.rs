@@ -163,3 +163,67 @@ fn reorg_names_a_reversed_payment_and_its_rival() {
         assert!(page.contains(part), "{part}:\n{page}");
     }
 }
+
+/// A payment of the node that was bumped and then cancelled, between two payments of others.
+fn node_with_versions() -> Snapshot {
+    let mut snapshot = node_with_alice();
+    let from = snapshot.nodes[0].id.parse().unwrap();
+    let replaced = PaymentStatus::Replaced { by: Rival { id: TxId([0x33; 32]), to: from } };
+    let version = |number, fee, status| {
+        let version = payment(number, fee, status);
+        Payment { transfer: Transfer { from, nonce: 0, ..version.transfer }, is_kept: true, sent_by: Some(0), ..version }
+    };
+    let mut cancellation = version(0x33, 22, PaymentStatus::Pending);
+    cancellation.transfer = cancellation.transfer.cancellation();
+    cancellation.steps.pop();
+    let other = |number| payment(number, 1, PaymentStatus::Pending);
+    snapshot.payments =
+        [other(0x44), cancellation, other(0x2a), version(0x22, 20, replaced), version(0x11, 1, replaced)].map(Arc::new).into();
+    snapshot
+}
+
+#[test]
+fn versions_of_a_payment_are_shown_together() {
+    assert_pages("payment_versions", &node_with_versions(), "9");
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, node_with_versions());
+    press(&mut app, "9/1111\n");
+    let page = text(&drawn(&mut app, 80, 24));
+    assert!(page.contains("22222222 ├─") && !page.contains("44444444"), "{page}");
+}
+
+#[test]
+fn any_version_is_bumped_and_cancelled_with_a_fee_above_all() {
+    let snapshot = node_with_versions();
+    let first = snapshot.payments[4].transfer;
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    let replace = |transfer| Some(UserCommand::Replace { node: 0, transfer });
+    assert_eq!(press(&mut app, "9jjb\n"), replace(Transfer { fee: 25, ..first }));
+    assert_eq!(press(&mut app, "c\n"), replace(Transfer { fee: 25, ..first.cancellation() }));
+    press(&mut app, "b");
+    press_code(&mut app, KeyCode::Backspace);
+    assert_eq!(press(&mut app, "\n"), None);
+    assert!(text(&drawn(&mut app, 80, 24)).contains("the lowest fee that replaces the payment is 0.25"));
+    assert_eq!(press(&mut app, "9\n"), replace(Transfer { fee: 29, ..first }));
+    press(&mut app, "jb");
+    assert!(text(&drawn(&mut app, 80, 24)).contains("run `rumormill bump 44444444`"));
+}
+
+#[test]
+fn payment_with_a_version_in_a_block_cannot_be_replaced() {
+    let mut snapshot = node_with_versions();
+    Arc::make_mut(&mut snapshot.payments[4]).status = PaymentStatus::Confirmed { block: Default::default(), height: 8 };
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "9jc");
+    assert!(text(&drawn(&mut app, 80, 24)).contains("it is too late: 11111111 is in a block"));
+}
+
+#[test]
+fn high_fee_and_old_balance_are_confirmed() {
+    let mut snapshot = node_with_alice();
+    snapshot.nodes[0].sync.target = snapshot.nodes[0].height + 500;
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    assert_eq!(press(&mut app, ":pay abababab 0.01 90\n"), None);
+    let page = text(&drawn(&mut app, 80, 24));
+    assert!(page.contains("The fee of 90.00 is above the amount") && page.contains("its balances and nonces are old"), "{page}");
+    assert!(matches!(press(&mut app, "\n"), Some(UserCommand::Pay { amount: 1, fee: 9_000, .. })));
+}

@@ -51,6 +51,10 @@ const fn peer(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
     hint(action, name, keys).views(&[ViewId::Peers]).requires(Peers)
 }
 
+const fn payment(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
+    hint(action, name, keys).views(&[ViewId::Payments]).requires(Peers).gives_way()
+}
+
 /// A key of the Peers view that the first page of a single node has too.
 const fn single(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     hint(action, name, keys).views(&[ViewId::Node]).requires(Requires::SingleNode).gives_way()
@@ -146,6 +150,8 @@ static TABLE: &[KeyBinding] = &[
         .help("Opens a form to pay from the account of the selected node"),
     // In the Cluster view it has no hint, because the keys of faults fill the footer.
     bind(Action::Pay, "pay", &[ch('$')]).views(&[ViewId::Cluster]).requires(Peers).gives_way().help("Opens the payment form of the selected node"),
+    payment(Action::Bump, "bump", &[ch('b')]).help("Offers a higher fee for the selected payment of a node; asks for the fee"),
+    payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment of a node, after confirmation"),
     hint(Action::Traffic, "traffic", &[ch('T')])
         .requires(Requires::Traffic)
         .gives_way()

@@ -37,6 +37,9 @@ pub(crate) enum Action {
     Back,
     /// Opens the form for a payment.
     Pay,
+    /// Replaces the selected payment by one with a higher fee.
+    Bump,
+    CancelPayment,
     /// Starts or stops small payments to the peers.
     Traffic,
     Topology,
