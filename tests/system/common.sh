@@ -12,10 +12,14 @@ cleanup() {
 }
 trap cleanup EXIT
 
+# Automake and Meson also read the exit code 77 as a skipped test.
 skip() {
     echo "skipped: $*"
-    exit 0
+    exit 77
 }
+
+# The test goes on without one of its parts. `.ci/run` counts these lines.
+skip_part() { echo "skipped part: $*"; }
 
 fail() {
     echo "failed: $*"
@@ -76,5 +80,7 @@ need_page() {
     need chromedriver chromium-driver
     need python3 python3
     web=${WEB:-$work/web}
-    [ -e "$web/index.html" ] || "$root/scripts/web" "$web" || skip "the page cannot be built here"
+    [ ! -e "$web/index.html" ] || return 0
+    rustup target add wasm32-unknown-unknown >/dev/null 2>&1 || skip "the standard library for WebAssembly cannot be installed"
+    "$root/scripts/web" "$web" || fail "the page does not build"
 }

@@ -14,7 +14,7 @@ done
 
 # A node starts with these files as the platform prepares them: for another user, with a private umask, without a home directory, and
 # again after Kubernetes has given the volume to the group.
-[ "$(id -u)" -eq 0 ] && command -v setpriv >/dev/null || { echo "the exported files are valid"; skip "only root can start a node as another user"; }
+[ "$(id -u)" -eq 0 ] && command -v setpriv >/dev/null || { echo "the exported files are valid"; skip_part "only root can start a node as another user"; exit; }
 (umask 027 && "$rumormill" preset export hello --to compose --out "$work/private")
 mkdir "$work/volume"
 chown 65532:65532 "$work/volume"

@@ -108,7 +108,7 @@ mines
 echo "the node continues after kill -9"
 
 # The unit in the documentation.
-need systemd-analyze systemd
+(need systemd-analyze systemd) || { skip_part "the unit cannot be verified without systemd"; exit; }
 sed -n '/^```ini$/,/^```$/p' "$root/docs/reference/deploy.md" | grep -v '^```' | sed "s#/usr/local/bin/rumormill#$rumormill#" >"$work/rumormill.service"
 errors=$(systemd-analyze verify "$work/rumormill.service" 2>&1 | grep rumormill.service || true)
 [ -z "$errors" ] || fail "$errors"

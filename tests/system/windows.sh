@@ -76,4 +76,6 @@ if [ "$(id -u)" -eq 0 ] && mkdir "$folder/voll" && mount -t tmpfs -o size=3m tmp
     wineserver --kill
     umount --lazy "$folder/voll"
     echo "a full disk is reported"
+else
+    skip_part "a full disk needs the right to mount a file system"
 fi

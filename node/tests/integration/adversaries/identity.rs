@@ -5,11 +5,12 @@ use super::fixture::{Fixture, Lab, ipv4_address};
 use super::noise::Identity;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Config, ConnectionId, Direction, Event, Timing};
-use rumormill_node::testing::nodes::{EventLog, LoggedEvent, NEVER, PATIENT};
+use rumormill_node::testing::nodes::{EventLog, LoggedEvent, NEVER, PATIENT, TIMEOUT};
 use rumormill_node::wire::{GoodbyeReason, Message};
 use std::collections::BTreeSet;
+use std::io::Write;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
@@ -39,7 +40,9 @@ fn only_connection(log: &[LoggedEvent]) -> Option<ConnectionId> {
 
 /// Waits until both nodes have exactly one connection at the same time.
 async fn one_connection(one: &EventLog, two: &EventLog) -> [ConnectionId; 2] {
+    let deadline = Instant::now() + TIMEOUT;
     loop {
+        assert!(Instant::now() < deadline, "the connections keep changing");
         let connections =
             [one.wait_until("one connection", only_connection).await, two.wait_until("one connection", only_connection).await];
         if one.read(only_connection) == Some(connections[0]) && two.read(only_connection) == Some(connections[1]) {
@@ -139,7 +142,8 @@ async fn node_with_several_addresses_has_one_connection() {
 #[tokio::test]
 async fn ipv4_address_and_its_mapped_form_are_one_address() {
     if let Err(error) = TcpListener::bind("[::1]:0").await {
-        println!("skipped: this machine has no IPv6: {error}");
+        // The test harness would capture `eprintln!`, and `.ci/run` counts these lines.
+        writeln!(std::io::stderr(), "skipped part: this machine has no IPv6: {error}").unwrap();
         return;
     }
     let fixture = Fixture::listening("[::]:0", |config| config.max_outbound = 4).await;
