@@ -2,13 +2,15 @@
 
 #![cfg(unix)]
 
+use crate::common::background::Background;
 use crate::common::{TIMEOUT, rumormill, run};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
-use std::io::{BufRead, BufReader, Read};
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::mpsc::channel;
+use std::time::{Duration, Instant};
 
 const PRESET: &str = r#"
 title = "Pair"
@@ -46,10 +48,25 @@ fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+fn wait_until(what: &str, mut done: impl FnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !done() {
+        assert!(Instant::now() < deadline, "not within {TIMEOUT:?}: {what}");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+/// Waits for the end of a process. Returns the exit code and standard error, which has to fit into its pipe.
+fn end(mut process: Background) -> (Option<i32>, String) {
+    wait_until("the process ends", || process.0.try_wait().unwrap().is_some());
+    let errors = std::io::read_to_string(process.0.stderr.take().unwrap()).unwrap();
+    (process.0.wait().unwrap().code(), errors)
+}
+
 /// Sends a signal once `count` lines with `text` are printed. Returns the exit code, standard output and standard error.
 fn interrupt(mut command: Command, signal: Signal, text: &'static str, count: usize) -> (Option<i32>, String, String) {
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let (out, mut errors) = (BufReader::new(child.stdout.take().unwrap()), child.stderr.take().unwrap());
+    let out = BufReader::new(child.stdout.take().unwrap());
     let (sender, found) = channel();
     let out = std::thread::spawn(move || {
         let (mut all, mut matching) = (String::new(), 0);
@@ -64,9 +81,8 @@ fn interrupt(mut command: Command, signal: Signal, text: &'static str, count: us
     });
     let is_found = found.recv_timeout(TIMEOUT).is_ok();
     kill_process(Pid::from_child(&child), if is_found { signal } else { Signal::KILL }).unwrap();
-    let code = child.wait().unwrap().code();
-    let (mut message, out) = (String::new(), out.join().unwrap());
-    errors.read_to_string(&mut message).unwrap();
+    let (code, message) = end(Background(child));
+    let out = out.join().unwrap();
     assert!(is_found, "no line with {text:?}: {out}{message}");
     (code, out, message)
 }
@@ -185,9 +201,9 @@ fn full_disk_exits_with_1() {
         &["--help"],
     ] {
         let mut command = rumormill();
-        let output = command.current_dir(directory.path()).args(arguments).stdin(Stdio::null()).stdout(full()).output().unwrap();
-        let errors = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(1), "{arguments:?}: {errors}");
+        command.current_dir(directory.path()).args(arguments).stdin(Stdio::null()).stdout(full()).stderr(Stdio::piped());
+        let (code, errors) = end(Background(command.spawn().unwrap()));
+        assert_eq!(code, Some(1), "{arguments:?}: {errors}");
         assert_eq!(errors.matches("No space left").count(), 1, "{arguments:?}: {errors}");
     }
     // Options that name a file.
@@ -225,17 +241,20 @@ fn recording_that_ends_early_exits_with_1() {
 #[test]
 #[cfg(target_os = "linux")]
 fn node_goes_on_when_its_lines_cannot_be_written() {
+    use crate::common::background::{mine, program, wait_for};
+    let home = tempfile::tempdir().unwrap();
+    let (home, errors) = (home.path(), home.path().join("errors"));
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
-    let mut node = crate::common::rumormill();
-    node.args(["node", "0", "--ephemeral", "--headless", "--no-rpc"]).stdout(full).stderr(std::process::Stdio::piped());
-    let mut node = node.spawn().unwrap();
-    // The first lines have failed when it says so.
-    let mut errors = std::io::BufReader::new(node.stderr.take().unwrap());
-    let mut line = String::new();
-    std::io::BufRead::read_line(&mut errors, &mut line).unwrap();
-    assert!(line.contains("cannot write to standard output"), "{line}");
-    std::thread::sleep(std::time::Duration::from_millis(500));
-    assert_eq!(node.try_wait().unwrap(), None, "the node has ended");
-    node.kill().unwrap();
-    node.wait().unwrap();
+    let mut command = program(home);
+    command.args(["node", "0", "--ephemeral", "--headless", "--no-mine"]).stdin(Stdio::null()).stdout(full);
+    let mut node = Background(command.stderr(std::fs::File::create(&errors).unwrap()).spawn().unwrap());
+    wait_until("the first lines fail", || read(&errors).contains('\n'));
+    assert!(read(&errors).starts_with("error: cannot write to standard output"), "{}", read(&errors));
+    // The line about each block fails too.
+    for height in 1..=3 {
+        wait_for(home, &["status"], "healthy");
+        mine(home, 1);
+        wait_for(home, &["status"], &format!("block {height}"));
+    }
+    assert_eq!(node.0.try_wait().unwrap(), None, "the node has ended");
 }

@@ -1,5 +1,6 @@
 //! Over QUIC, nodes have the limits and give the reasons that they have over TCP.
 
+use crate::transports::with_stopped_clock;
 use rumormill_node::Node;
 use rumormill_node::link::{LinkConditions, MILLION};
 use rumormill_node::net::limits::REFERRALS;
@@ -9,8 +10,8 @@ use rumormill_node::testing::nodes::{EventLog, Lab, PATIENT, address, config, ke
 use rumormill_node::testing::raw_peer::RawPeer;
 use rumormill_node::wire::GoodbyeReason;
 use std::net::{SocketAddr, UdpSocket};
-use std::time::Duration;
-use tokio::task::JoinSet;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 
 async fn start(lab: &Lab, number: u32, config: Config) -> (Node, EventLog) {
     let (builder, events) = lab.node(number, config);
@@ -75,27 +76,31 @@ async fn failed_dial_names_the_transport() {
     assert!(matches!(reason, DialError::OverQuic(_)) && reason.to_string().contains("QUIC"), "{reason}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn full_node_refuses_dials() {
     let lab = Lab::new();
     let (builder, events) = lab.node(1, Config { max_inbound: 1_000, timing: PATIENT, ..Config::default() });
     let full = with_admission(Admission { full: true, ..Admission::default() });
     let node = builder.transport(Transport::Quic).behavior(full).spawn().await.unwrap();
-    // It accepts some dials, to name other nodes to them. Those over TCP use up the same rate, and cost far less.
     let address = address(&node);
-    let mut others = JoinSet::new();
-    others.spawn(async move {
-        loop {
-            drop(tokio::net::TcpStream::connect(address).await);
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-    });
+    let is_accepted =
+        async |number: u32| RawPeer::new(key_seed(100 + number), Transport::Quic, &lab.spec).connect(address).await.is_some();
     let mut accepted = 0;
-    while RawPeer::new(key_seed(100 + accepted), Transport::Quic, &lab.spec).connect(address).await.is_some() {
-        accepted += 1;
-        assert!(u64::from(accepted) < 4 * REFERRALS.burst, "no dial is refused");
-    }
-    others.shutdown().await;
+    let dials = async {
+        // It accepts some dials, to name other nodes to them. Those over TCP use up the same rate, and cost far less.
+        for _ in 1..REFERRALS.burst {
+            let mut stream = TcpStream::connect(address).await.unwrap();
+            let _ = stream.shutdown().await;
+            let _ = stream.read_to_end(&mut Vec::new()).await;
+        }
+        while is_accepted(accepted).await {
+            accepted += 1;
+            assert!(u64::from(accepted) < REFERRALS.burst, "no dial is refused");
+        }
+    };
+    // On a busy machine, the dials might never exceed a rate in real time.
+    with_stopped_clock(dials).await;
+    assert!(accepted > 0, "the last dial within the rate is refused");
     let connected = events.collect(0, |event| matches!(event, Event::Connected { .. }).then_some(())).len();
     assert!(connected <= accepted as usize, "a refused dial does not reach the state machine");
 }

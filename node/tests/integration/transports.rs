@@ -120,24 +120,36 @@ async fn read_to_end(stream: &mut TcpStream) -> Vec<u8> {
     received
 }
 
+/// Stops the clock of a runtime with one thread while `work` runs. Panics after [`TIMEOUT`] of real time.
+pub async fn with_stopped_clock<T>(work: impl Future<Output = T>) -> T {
+    // A paused clock skips to the next timer unless a blocking task runs.
+    let (_running, ended) = std::sync::mpsc::channel::<()>();
+    let deadline = tokio::task::spawn_blocking(move || ended.recv_timeout(TIMEOUT));
+    tokio::time::pause();
+    let result = tokio::select! {
+        result = work => result,
+        _ = deadline => panic!("not done within {TIMEOUT:?}"),
+    };
+    tokio::time::resume();
+    result
+}
+
 /// Opens connections that send nothing until the node answers one. The clock stands still meanwhile: on a busy machine, the connections
 /// might never exceed the rate at which a full node accepts them.
 async fn first_answer(node: SocketAddr) -> Vec<u8> {
-    // A paused clock skips to the next timer unless a blocking task runs.
-    let (_running, ended) = std::sync::mpsc::channel::<()>();
-    tokio::task::spawn_blocking(move || ended.recv_timeout(TIMEOUT));
-    tokio::time::pause();
-    for _ in 0..2 * REFERRALS.burst {
-        let mut stream = TcpStream::connect(node).await.unwrap();
-        // This fails if the node has closed the connection. Its answer can still be read.
-        let _ = stream.shutdown().await;
-        let answer = read_to_end(&mut stream).await;
-        if !answer.is_empty() {
-            tokio::time::resume();
-            return answer;
+    let connections = async {
+        for _ in 0..2 * REFERRALS.burst {
+            let mut stream = TcpStream::connect(node).await.unwrap();
+            // This fails if the node has closed the connection. Its answer can still be read.
+            let _ = stream.shutdown().await;
+            let answer = read_to_end(&mut stream).await;
+            if !answer.is_empty() {
+                return answer;
+            }
         }
-    }
-    panic!("no connection is refused");
+        panic!("no connection is refused");
+    };
+    with_stopped_clock(connections).await
 }
 
 #[tokio::test]

@@ -373,8 +373,9 @@ async fn subscription_is_a_recording() {
     let mut events = client.events().await.unwrap();
     let mut lines = Vec::new();
     server.node.command(Command::MineBlock);
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
     while !lines.iter().any(|line: &String| line.contains("\"block-mined\"")) {
-        let line = tokio::time::timeout(TIMEOUT, events.next()).await.unwrap().unwrap();
+        let line = tokio::time::timeout_at(deadline, events.next()).await.unwrap().unwrap();
         lines.push(line.get().to_owned());
     }
     assert_eq!(RunInfo::read(lines[0].as_bytes()).unwrap().nodes, ["alice"]);
@@ -401,6 +402,7 @@ async fn subscriptions_are_filtered_and_limited() {
     let mut open = vec![blocks];
     while let Ok(subscription) = client.events().await {
         open.push(subscription);
+        assert!(open.len() <= limits::SUBSCRIPTIONS, "no subscription is refused");
     }
     assert_eq!(open.len(), limits::SUBSCRIPTIONS);
     server.stop().await;
@@ -492,7 +494,8 @@ async fn node_that_does_not_reach_its_peers_is_not_ready() {
     let server = Server::start_with(Config { bootstrap: vec![silent.local_addr().unwrap()], ..Config::default() }).await;
     let mut events = server.node.events();
     for _ in 0..2 {
-        while !matches!(events.next().await.unwrap(), Event::TrafficStats { .. }) {}
+        let stats = async { while !matches!(events.next().await.unwrap(), Event::TrafficStats { .. }) {} };
+        tokio::time::timeout(TIMEOUT, stats).await.expect("the node reports no traffic");
         assert_eq!(server.http("GET", "/ready", &[], "").await, (503, "alice has no peers\n".to_owned()));
     }
     server.stop().await;
@@ -526,7 +529,9 @@ async fn failures_are_visible_until_they_are_over() {
     report(Failure::STORE, None);
     readiness(&server, 200).await;
     report(Failure::MINING, None);
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
     while metrics().await.contains("rumormill_failures{") {
+        assert!(tokio::time::Instant::now() < deadline, "the metrics still have a failure");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();

@@ -191,8 +191,10 @@ async fn every_method_takes_its_parameters_as_the_document_describes_them() {
     let (mut socket, _) = client_async(format!("ws://localhost/?token={}", server.token), stream).await.unwrap();
     let mut error_of = async |method: &str, params: Value| {
         socket.send(Message::text(request(method, &params))).await.unwrap();
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
         loop {
-            let answer: Value = serde_json::from_slice(&socket.next().await.unwrap().unwrap().into_data()).unwrap_or_default();
+            let message = tokio::time::timeout_at(deadline, socket.next()).await.expect("the request gets no answer");
+            let answer: Value = serde_json::from_slice(&message.unwrap().unwrap().into_data()).unwrap_or_default();
             if answer.get("id").is_some() {
                 return answer["error"]["message"].as_str().unwrap_or_default().to_owned();
             }

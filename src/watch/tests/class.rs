@@ -1,5 +1,6 @@
 //! A teacher gives orders, and the members carry them out.
 
+use super::TIMEOUT;
 use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
@@ -16,9 +17,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 use tokio::time::sleep;
-
-/// What a busy machine takes to connect some nodes.
-const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// All have blocks soon.
 fn fast_chain() -> ChainSpec {
@@ -194,7 +192,9 @@ fn inject(fault: Fault, seconds: u64) -> UserCommand {
 #[tokio::test(flavor = "multi_thread")]
 async fn partition_of_a_class_ends() {
     let (mut teacher, _students, cara) = class_of_three().await;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
+        assert!(Instant::now() < deadline, "no partition has led to two branches");
         let text = teacher.run(&inject(Fault::separate([cara]), 6)).unwrap();
         assert!(text.contains("partition cara | rest"), "{text}");
         teacher.wait("a partition", |snapshot| !snapshot.faults.is_empty()).await;

@@ -4,15 +4,20 @@ mod class;
 
 use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
-use rumormill_node::chain::ChainSpec;
-use rumormill_node::proto::{Command, Event, HostPeer, NodeEvent, Time};
+use rumormill_node::chain::{ChainSpec, NodeId};
+use rumormill_node::proto::{Command, Event, HostPeer, NodeEvent, Protocol, ProtocolContext, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::PeerAddress;
-use rumormill_scenario::class::{Aggregator, Collector, Members, Reporter};
+use rumormill_scenario::class::{Aggregator, Collector, Members, REQUEST, Reporter};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo};
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// What a busy machine takes to connect some nodes.
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 fn now() -> Time {
     rumormill_scenario::system_time()
@@ -34,6 +39,56 @@ fn collector(aggregator: Aggregator) -> Collector {
     Collector::new(aggregator, Members::default(), "dashboard".to_owned())
 }
 
+async fn wait_until(what: &str, done: impl Fn() -> bool) {
+    let poll = async {
+        while !done() {
+            sleep(Duration::from_millis(20)).await;
+        }
+    };
+    timeout(TIMEOUT, poll).await.unwrap_or_else(|_| panic!("not within {TIMEOUT:?}: {what}"));
+}
+
+/// The nodes whose start is among the events.
+fn started(events: &Received<NodeEvent>) -> BTreeSet<NodeId> {
+    lock(events).iter().filter_map(|event| if let Event::Started { id, .. } = event.event { Some(id) } else { None }).collect()
+}
+
+/// A reporter that tells when it has decided on its first request, because it sends no refusal.
+struct ObservedReporter {
+    reporter: Reporter,
+    is_asked: bool,
+    has_decided: Arc<AtomicBool>,
+}
+
+fn observe(reporter: Reporter) -> (ObservedReporter, Arc<AtomicBool>) {
+    let has_decided = Arc::default();
+    (ObservedReporter { reporter, is_asked: false, has_decided: Arc::clone(&has_decided) }, has_decided)
+}
+
+impl Protocol for ObservedReporter {
+    fn name(&self) -> &'static str {
+        self.reporter.name()
+    }
+
+    fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {
+        self.reporter.on_start(cx);
+    }
+
+    fn on_peer_disconnected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
+        self.reporter.on_peer_disconnected(cx, peer);
+    }
+
+    fn on_message(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, kind: &str, data: &[u8]) {
+        self.reporter.on_message(cx, from, kind, data);
+        self.is_asked |= kind == REQUEST;
+    }
+
+    fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, timer: u64) {
+        self.reporter.on_timer(cx, timer);
+        self.has_decided.store(self.is_asked, Ordering::Relaxed);
+    }
+}
+
 /// Students only dial out, and their dashboard still shows everything.
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_that_join_report_over_their_own_connection() {
@@ -47,16 +102,8 @@ async fn nodes_that_join_report_over_their_own_connection() {
         let node = Node::builder(ChainSpec::lab()).bootstrap(dashboard.address()).event_sink(0, run.sink());
         students.push(node.protocol(Reporter::new(run, None, |_| {})).spawn().await.unwrap());
     }
-    let mut started = BTreeSet::new();
-    let deadline = std::time::Instant::now() + Duration::from_secs(60);
-    while started.len() < 2 && std::time::Instant::now() < deadline {
-        let received = std::mem::take(&mut *lock(&events));
-        started.extend(
-            received.iter().filter_map(|event| if let Event::Started { id, .. } = event.event { Some(id) } else { None }),
-        );
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    assert_eq!(started, students.iter().map(|node| node.id()).collect());
+    wait_until("both students report", || started(&events).len() >= 2).await;
+    assert_eq!(started(&events), students.iter().map(|node| node.id()).collect());
     let text = format!("{:?}", lock(&controls));
     assert!(text.contains("\"anna\"") && text.contains("\"ben\""), "{text}");
     for student in students {
@@ -76,17 +123,11 @@ async fn only_the_dashboard_joined_by_its_host_name_gets_the_events() {
     let run = RunInfo { nodes: vec!["anna".to_owned()], start: now(), ..RunInfo::default() };
     let run = LiveRun::start(run, RunClock::default(), true).unwrap();
     let student = Node::builder(ChainSpec::lab()).event_sink(0, run.sink()).bootstrap(curious.address());
-    let student = student.protocol(Reporter::new(run, Some(joined.clone()), |_| {})).spawn().await.unwrap();
-    // Longer than it takes to answer a request.
-    while student.peers().await.unwrap().is_empty() {
-        tokio::time::sleep(Duration::from_millis(600)).await;
-    }
+    let (reporter, has_decided) = observe(Reporter::new(run, Some(joined.clone()), |_| {}));
+    let student = student.protocol(reporter).spawn().await.unwrap();
+    wait_until("the given peer asks", || has_decided.load(Ordering::Relaxed)).await;
     student.command(Command::ConnectHost(HostPeer { host: joined.host, port: joined.port, node: None }));
-    let deadline = std::time::Instant::now() + Duration::from_secs(60);
-    while lock(&events).is_empty() && std::time::Instant::now() < deadline {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    assert!(!lock(&events).is_empty());
+    wait_until("the dashboard gets the events", || started(&events).contains(&student.id())).await;
     assert!(lock(&curious_events).is_empty());
     for node in [student, curious, dashboard] {
         node.stop().await.unwrap();
@@ -103,22 +144,12 @@ async fn only_the_joined_dashboard_gets_the_events() {
     let run = RunInfo { nodes: vec!["anna".to_owned()], start: now(), ..RunInfo::default() };
     let run = LiveRun::start(run, RunClock::default(), true).unwrap();
     let student = Node::builder(ChainSpec::lab()).listen(([127, 0, 0, 1], 0)).event_sink(0, run.sink());
-    let student = student.protocol(Reporter::new(run, None, |_| {})).spawn().await.unwrap();
+    let (reporter, has_decided) = observe(Reporter::new(run, None, |_| {}));
+    let student = student.protocol(reporter).spawn().await.unwrap();
     let curious = node(curious).bootstrap(student.address()).spawn().await.unwrap();
-    while !student.peers().await.unwrap().contains(&curious.id()) {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    wait_until("the other node asks", || has_decided.load(Ordering::Relaxed)).await;
     student.connect(dashboard.address().unwrap()).await.unwrap();
-    let mut received = Vec::new();
-    let started = |received: &[NodeEvent]| {
-        received.iter().any(|event| matches!(event.event, Event::Started { id, .. } if id == student.id()))
-    };
-    let deadline = std::time::Instant::now() + Duration::from_secs(60);
-    while !started(&received) && std::time::Instant::now() < deadline {
-        received.append(&mut lock(&events));
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    assert!(started(&received));
+    wait_until("the dashboard gets the events", || started(&events).contains(&student.id())).await;
     assert!(lock(&curious_events).is_empty());
     for node in [student, curious, dashboard] {
         node.stop().await.unwrap();

@@ -4,10 +4,12 @@ use crate::chain::{KeyPair, Transfer, ValidationJob};
 use crate::proto::{BehaviorWrapper, Config, Event, Input, Mining, NodeBehavior, Output, Time};
 use crate::store::fixture::{Chain, spec};
 use crate::store::{Batch, DiskSwitch, MemoryStore, SharedStore, Store};
+use crate::testing::nodes::TIMEOUT;
 use std::path::PathBuf;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tokio::time::timeout;
 
 async fn start() -> Node {
     Node::builder(ChainSpec::lab()).keys(ChainSpec::lab_faucet()).listen(([127, 0, 0, 1], 0)).spawn().await.unwrap()
@@ -38,7 +40,8 @@ async fn builder_calls_have_no_order() {
         (Node::builder(ChainSpec::lab()).config(config("b")).bootstrap(first.address()), "b"),
     ] {
         let node = builder.spawn().await.unwrap();
-        while !matches!(events.next().await.unwrap(), Event::NewPeer { agent, .. } if agent == expected) {}
+        let met = async { while !matches!(events.next().await.unwrap(), Event::NewPeer { agent, .. } if agent == expected) {} };
+        timeout(TIMEOUT, met).await.expect("the node does not connect");
         node.stop().await.unwrap();
     }
 }
@@ -64,7 +67,7 @@ async fn requests_fail_after_the_node_has_stopped() {
     let node = start().await;
     let mut events = node.events();
     node.command(Command::Shutdown);
-    while events.next().await.is_some() {}
+    timeout(TIMEOUT, async { while events.next().await.is_some() {} }).await.expect("the node does not stop");
     assert_eq!(node.tip().await, Err(RequestError::Stopped));
     assert_eq!(node.transfer(node.id().account(), 1, 1).await, Err(RequestError::Stopped));
     assert_eq!(node.connect(([127, 0, 0, 1], 1).into()).await, Err(RequestError::Stopped));
@@ -146,9 +149,12 @@ async fn event_stream_ends_with_the_node() {
     let mut events = node.events();
     node.execute(Command::Shutdown).await.unwrap_err();
     let mut last = None;
-    while let Some(event) = events.next().await {
-        last = Some(event);
-    }
+    let end = async {
+        while let Some(event) = events.next().await {
+            last = Some(event);
+        }
+    };
+    timeout(TIMEOUT, end).await.expect("the events do not end");
     assert_eq!(last, Some(Event::Stopped));
 }
 

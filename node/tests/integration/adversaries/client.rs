@@ -7,7 +7,7 @@ use rumormill_node::testing::raw_peer;
 use rumormill_node::wire::{Hello, Message, decode, encode};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::timeout;
@@ -155,7 +155,10 @@ impl Session {
 
     /// Receives the next message and answers pings. Returns `None` if the connection closes.
     pub async fn receive(&mut self) -> Option<Message> {
+        // Pings would renew the timeout of each read forever.
+        let deadline = Instant::now() + TIMEOUT;
         loop {
+            assert!(Instant::now() < deadline, "the node sends nothing but pings");
             if let Some((length, rest)) = self.plain.split_first_chunk::<4>() {
                 let length = u32::from_le_bytes(*length) as usize;
                 if rest.len() >= length {
@@ -179,8 +182,9 @@ impl Session {
 
     /// Receives all messages until the node closes its side, and closes the other. A node waits for that for a moment.
     pub async fn receive_all(&mut self) -> Vec<Message> {
-        let mut messages = Vec::new();
+        let (mut messages, deadline) = (Vec::new(), Instant::now() + TIMEOUT);
         while let Some(message) = self.receive().await {
+            assert!(Instant::now() < deadline, "the node does not close the connection");
             messages.push(message);
         }
         let _ = self.stream.shutdown().await;
@@ -189,7 +193,9 @@ impl Session {
 
     /// Receives messages until `find` returns a result.
     pub async fn find<T>(&mut self, what: &str, mut find: impl FnMut(Message) -> Option<T>) -> T {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
+            assert!(Instant::now() < deadline, "not within {TIMEOUT:?}: {what}");
             let message = self.receive().await.unwrap_or_else(|| panic!("closed before {what}"));
             if let Some(found) = find(message) {
                 return found;
