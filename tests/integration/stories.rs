@@ -134,19 +134,32 @@ fn lesson_on_partitions_shows_a_reorg_of_the_depth_that_it_answers() {
     assert!(Lesson::parse(&lessons::ALL[5]).unwrap().answer.contains("one block"));
 }
 
-fn check_twenty_seeds(preset: Preset) {
-    let is_whole = |seed: &u64| check(&Preset { seed: *seed, ..preset.clone() }).is_empty();
-    println!("{}: {} of 20 stories reach their end", preset.name, (1..=20).filter(is_whole).count());
+/// Seeds of twenty with which a demo has to reach its end. Chance decides whether a fork or an attack happens in time, but a story
+/// must not need a lucky seed.
+const WHOLE_DEMOS: usize = 10;
+/// The same for a lesson, which may show a borderline case: a short partition leads to a reorg with only half of the seeds.
+const WHOLE_LESSONS: usize = 5;
+
+fn check_twenty_seeds(presets: impl Iterator<Item = Preset>, at_least: usize) {
+    let mut too_rare = Vec::new();
+    for preset in presets {
+        let whole = (1..=20).filter(|&seed| check(&Preset { seed, ..preset.clone() }).is_empty()).count();
+        println!("{}: {whole} of 20 stories reach their end", preset.name);
+        if whole < at_least {
+            too_rare.push((preset.name, whole));
+        }
+    }
+    assert!(too_rare.is_empty(), "fewer than {at_least} of 20 stories reach their end: {too_rare:?}");
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
 fn demos_are_true_with_twenty_seeds() {
-    demos().for_each(check_twenty_seeds);
+    check_twenty_seeds(demos(), WHOLE_DEMOS);
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
 fn lessons_are_true_with_twenty_seeds() {
-    lesson_runs().for_each(check_twenty_seeds);
+    check_twenty_seeds(lesson_runs(), WHOLE_LESSONS);
 }
