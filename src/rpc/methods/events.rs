@@ -50,7 +50,7 @@ pub(super) fn add(methods: &mut Registry) {
 impl Methods {
     /// What a subscriber with these parameters wants.
     pub fn selection(&self, params: Option<&str>) -> Result<Selection, RpcError> {
-        let (node, filter) = parse(params, &self.entry(SUBSCRIBE)?.names)?;
+        let (node, filter) = parse(SUBSCRIBE, params, &self.entry(SUBSCRIBE)?.names)?;
         let mut filter = named_error(&filter, |filter| Filter::deserialize(filter))?;
         filter.nodes = filter.nodes.or(node.map(|node| vec![node]));
         Selection::new(&self.server, filter)

@@ -1,7 +1,7 @@
 //! The methods by namespace, and their description as an OpenRPC document.
 //!
 //! A method is defined by one call of [`Registry::add`]. The types of its parameters and its result are described by their doc
-//! comments.
+//! comments. `positions` says how to add a parameter to a released method.
 
 pub mod chain;
 mod events;
@@ -10,12 +10,14 @@ mod net;
 pub mod node;
 mod nonces;
 pub mod payments;
+mod positions;
 
 pub use events::{SUBSCRIBE, Selection, UNSUBSCRIBE, forward};
 
 use super::Context;
 use super::limits::SUBSCRIPTIONS;
 use super::server::access::Access;
+use positions::{AFTER_NODE, NODE, name_values};
 use rumormill_node::net::{NodeClient, RequestError};
 use rumormill_scenario::state::model::{Node, Snapshot};
 use rumormill_scenario::values::toml_errors::nearest;
@@ -167,6 +169,10 @@ type Method = Arc<dyn Fn(Arc<Context>, Option<String>, Value) -> MethodFuture + 
 type MethodFuture = Pin<Box<dyn Future<Output = Result<Box<RawValue>, RpcError>> + Send>>;
 
 impl Registry {
+    fn new(schemas: SchemaGenerator) -> Self {
+        Self { entries: BTreeMap::new(), schemas, methods: Vec::new() }
+    }
+
     fn add<P, R, F>(&mut self, name: &'static str, access: Access, description: &str, method: fn(Call<P>) -> F)
     where
         P: DeserializeOwned + JsonSchema + Send + 'static,
@@ -229,6 +235,7 @@ impl Registry {
         let required = schema.get("required").and_then(Value::as_array).cloned().unwrap_or_default();
         let properties = schema.get("properties").and_then(Value::as_object).cloned().unwrap_or_default();
         let mut names: Vec<String> = properties.keys().cloned().collect();
+        let node_position = properties.values().position(|schema| schema[AFTER_NODE] == true).unwrap_or(names.len());
         let mut parameters: Vec<Value> = Vec::new();
         for (name, mut schema) in properties {
             let text = schema.as_object_mut().and_then(|schema| schema.remove("description"));
@@ -237,8 +244,9 @@ impl Registry {
         }
         if name != "rpc.discover" {
             let text = "The name or id of the node, if the server has several. The default is the first one.";
-            parameters.push(json!({ "name": "node", "description": text, "required": false, "schema": { "type": "string" } }));
-            names.push("node".to_owned());
+            let node = json!({ "name": NODE, "description": text, "required": false, "schema": { "type": "string" } });
+            parameters.insert(node_position, node);
+            names.insert(node_position, NODE.to_owned());
         }
         // OpenRPC wants the required ones first. Arrays keep their order.
         let is_optional = |parameter: &Value| parameter["required"] != true;
@@ -273,17 +281,17 @@ impl Registry {
 }
 
 /// Splits the parameters into the name of the node and those of the method. An array has them in the order of `names`.
-fn parse(params: Option<&str>, names: &[String]) -> Result<(Option<String>, Value), RpcError> {
+fn parse(method: &str, params: Option<&str>, names: &[String]) -> Result<(Option<String>, Value), RpcError> {
     let mut object = match params.map(serde_json::from_str).transpose().map_err(invalid)? {
         None | Some(Value::Null) => Map::new(),
         Some(Value::Object(object)) => object,
-        Some(Value::Array(values)) if values.len() <= names.len() => names.iter().cloned().zip(values).collect(),
+        Some(Value::Array(values)) if values.len() <= names.len() => name_values(method, names, values),
         Some(Value::Array(_)) => {
             return Err(RpcError::Parameters(format!("too many parameters: there are {}", names.join(", "))));
         }
         Some(_) => return Err(RpcError::Parameters("invalid parameters: write them as an object or a list".to_owned())),
     };
-    let node = object.remove("node").filter(|node| !node.is_null());
+    let node = object.remove(NODE).filter(|node| !node.is_null());
     let node = node.map(String::deserialize).transpose().map_err(|error| RpcError::Parameters(format!("node: {error}")))?;
     Ok((node, Value::Object(object)))
 }
@@ -344,7 +352,7 @@ impl Methods {
         if entry.access == Access::Write && self.server.is_readonly {
             return Err(RpcError::ReadOnly);
         }
-        let (node, parameters) = parse(params, &entry.names)?;
+        let (node, parameters) = parse(name, params, &entry.names)?;
         let method = entry.method.as_ref().ok_or(RpcError::Unsupported("this method needs a WebSocket"))?;
         method(Arc::clone(&self.server), node, parameters).await
     }
@@ -353,7 +361,7 @@ impl Methods {
 /// All methods, and the document that describes them.
 fn methods() -> (BTreeMap<&'static str, RegisteredMethod>, Value) {
     let settings = SchemaSettings::draft07().with(|settings| settings.definitions_path = "/components/schemas".into());
-    let mut registry = Registry { entries: BTreeMap::new(), schemas: settings.into_generator(), methods: Vec::new() };
+    let mut registry = Registry::new(settings.into_generator());
     node::add(&mut registry);
     net::add(&mut registry);
     chain::add(&mut registry);
@@ -378,7 +386,11 @@ pub fn documentation(document: &Value) -> String {
         };
         // Writing to a string cannot fail.
         let _ = write!(text, "### `{name}`\n\n{}{token}{sockets}\n\n", method["description"].as_str().unwrap_or_default());
-        let parameters = method["params"].as_array().into_iter().flatten().filter(|parameter| parameter["name"] != "node");
+        // All methods have `node`, so it is listed only where it is not the last one.
+        let parameters = match method["params"].as_array().map_or(&[][..], Vec::as_slice) {
+            [others @ .., last] if last["name"] == NODE => others,
+            all => all,
+        };
         for parameter in parameters {
             let optional = if parameter["required"] == true { "" } else { ", optional" };
             let (name, about) = (parameter["name"].as_str().unwrap_or_default(), parameter["description"].as_str());
