@@ -1,6 +1,7 @@
 //! Applies the changes of `--set` to a preset, before it is checked.
 
 use super::schema::Variant;
+use super::trigger::without_event_values;
 use crate::values::toml_errors::{Diagnostic, Report};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -10,10 +11,19 @@ use toml::de::{DeArray, DeString, DeTable, DeValue};
 /// Replaces the values of a table. Tables in it keep their other keys. Reports changes that have no place in it.
 pub fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'static Value, report: &Report) {
     let variants = Variant::all(schema);
-    let is_chosen = |(tag, name)| changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name));
-    if let Some(variant) = variants.iter().find(|variant| variant.tag().is_some_and(is_chosen)) {
+    let has_tag = |(tag, name)| changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name));
+    // In a timeline, a fixed time replaces the event that an entry waits for.
+    let replaces_event = changes.contains_key("at") && table.contains_key("when");
+    let is_chosen = |variant: &&Variant<'static>| match variant.tag() {
+        Some(tag) => has_tag(tag),
+        None => replaces_event && variant.required().eq(["at"]),
+    };
+    if let Some(variant) = variants.iter().find(is_chosen) {
         // Such as another kind of topology: the keys of the old one do not belong to it.
         *table = std::mem::take(table).into_iter().filter(|(key, _)| variant.property(key.get_ref()).is_some()).collect();
+    }
+    if replaces_event && let Some(DeValue::String(note)) = table.get_mut("note").map(Spanned::get_mut) {
+        *note = without_event_values(note).into();
     }
     for (key, value) in changes {
         let schema = variants.iter().find_map(|variant| variant.property(key.get_ref())).unwrap_or(&Value::Null);
@@ -23,6 +33,15 @@ pub fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'stati
             _ => drop(table.insert(key.clone(), value.clone())),
         }
     }
+}
+
+/// Removes the entries of the timeline that have no fault, unless a change has set one of their values. Changes are written behind
+/// `file_length`.
+pub fn remove_story(document: &mut DeTable<'_>, file_length: usize) {
+    let Some(DeValue::Array(entries)) = document.get_mut("timeline").map(Spanned::get_mut) else { return };
+    let is_story =
+        |entry: &DeTable<'_>| !entry.contains_key("fault") && entry.values().all(|value| value.span().end <= file_length);
+    *entries = entries.iter().filter(|entry| !entry.get_ref().as_table().is_some_and(is_story)).cloned().collect();
 }
 
 /// In an array of tables, a change applies to the entry with the given number (`expect.0.at_most`), or to all (`expect.at_most`).
@@ -75,7 +94,7 @@ fn apply_to_list<'i>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::preset::Preset;
+    use crate::preset::{Preset, When};
     use serde::Deserialize;
 
     #[test]
@@ -115,6 +134,45 @@ mod tests {
             let error = changed(changes).unwrap_err();
             assert!(parts.iter().all(|part| error.contains(part)), "{error}");
         }
+    }
+
+    fn built_in(name: &str, changes: &[&str]) -> Result<Preset, String> {
+        let changes: Vec<_> = changes.iter().map(|change| (*change).to_owned()).collect();
+        Preset::find_with(name, &changes).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn time_replaces_the_event_of_an_entry() {
+        let preset = built_in("partition-heal", &["timeline.5.at = '55s'"]).unwrap();
+        let moment = preset.story.iter().find(|moment| moment.at.as_secs() == 55).unwrap();
+        assert!(moment.scene.note.as_ref().unwrap().starts_with("-- has dropped -- for"), "{moment:?}");
+        // The next entry still follows this one.
+        let named = preset.triggers.iter().find(|trigger| trigger.name.as_deref() == Some("reorg")).unwrap();
+        assert_eq!((named.when, named.delay.as_secs(), &named.after), (When::Time, 55, &None));
+
+        let all = built_in("world", &["timeline.at = '9s'"]).unwrap();
+        assert!(all.story.len() == 4 && all.story.iter().all(|moment| moment.at.as_secs() == 9), "{:?}", all.story);
+        assert!(all.story[1].scene.note.as_ref().unwrap().contains("{propagation}"), "the values of the whole run stay");
+        let both = built_in("world", &["timeline.1 = { at = '9s', when = 'reorg' }"]).unwrap_err();
+        assert!(both.contains("cannot be used with"), "{both}");
+    }
+
+    #[test]
+    fn fault_with_a_name_and_a_note_can_become_random() {
+        let preset = built_in("partition-heal", &["timeline.2.every = '40s'"]).unwrap();
+        assert_eq!((preset.timeline.len(), preset.random_faults.len(), preset.warnings.len()), (0, 1, 0));
+        assert!(preset.story.iter().any(|moment| moment.at.as_secs() == 30), "{:?}", preset.story);
+    }
+
+    #[test]
+    fn story_of_a_built_in_preset_gives_way_to_changes() {
+        let honest = ["adversary = []", "expect = []"];
+        let preset = built_in("spam", &honest).unwrap();
+        assert!(preset.story.is_empty() && preset.warnings.concat().contains("left out"), "{:?}", preset.warnings);
+        assert!(built_in("spam", &["nodes.count = 13"]).unwrap().warnings.is_empty());
+        assert!(built_in("spam", &["timeline.0.select = 'n99'"]).unwrap_err().contains("n99"));
+        let own = Preset::text("spam").unwrap().replace("floods", "spams");
+        assert!(Preset::parse_with("own", &own, &honest.map(str::to_owned)).is_err(), "its author can correct it");
     }
 
     #[test]

@@ -8,7 +8,9 @@ use super::renamed::rename_keys;
 use super::schema::{Variant, fault_schema, schema};
 use super::timeline::TimelineItem;
 use super::tuning::Tuning;
-use super::{Adversaries, EngineKind, Fault, Moment, PresetError, RandomFault, Scene, TimedFault, TimelineEntry, Trigger};
+use super::{
+    Adversaries, BUILT_IN, EngineKind, Fault, Moment, PresetError, RandomFault, Scene, TimedFault, TimelineEntry, Trigger,
+};
 use crate::limits::MAX_NODE_NAME;
 use crate::topology::{NetworkFile, Region, Topology, TopologyTable, is_defined};
 use crate::values::toml_errors::{Diagnostic, Report, Span};
@@ -21,6 +23,17 @@ use toml::de::DeTable;
 
 /// Parses a preset. Errors call its file `origin`. `changes` are lines of TOML that replace values of the file.
 pub fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<Preset, PresetError> {
+    let error = match read_changed(name, origin, text, changes, true) {
+        Err(error) if !changes.is_empty() && BUILT_IN.iter().any(|(_, built_in)| *built_in == text) => error,
+        result => return result,
+    };
+    // The story of a built-in preset can name nodes that the changes remove. It does not affect the run, so it must not prevent it.
+    let mut preset = read_changed(name, origin, text, changes, false).map_err(|_| error)?;
+    preset.warnings.push(format!("warning: the notes of {name} do not fit the changed values, and are left out"));
+    Ok(preset)
+}
+
+fn read_changed(name: &str, origin: &str, text: &str, changes: &[String], has_story: bool) -> Result<Preset, PresetError> {
     let (document, syntax) = DeTable::parse_recoverable(text);
     let mut document = document.into_inner();
     rename_keys(&mut document);
@@ -43,6 +56,9 @@ pub fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<
         }
         changes::apply(&mut document, &changed, schema(), &report);
         report.add_syntax(change, &syntax);
+    }
+    if !has_story {
+        changes::remove_story(&mut document, text.len());
     }
     let preset = Reader::new(&report, &document).preset(name, origin);
     report.add_syntax(text, &syntax);
@@ -231,21 +247,22 @@ impl<'d, 'i> Reader<'d, 'i> {
         let mut parts = TimelineParts::default();
         for (item, table) in items {
             let (at, fault, name, scene) = match item {
-                TimelineItem::Random(fault) => {
+                TimelineItem::Random { fault, name, scene } => {
+                    let at = fault.at;
                     parts.random.push((fault, table));
-                    continue;
+                    (at, None, name, scene)
                 }
                 TimelineItem::When(trigger) => {
                     parts.triggers.push((trigger, table));
                     continue;
                 }
+                TimelineItem::Once { fault: None, name: None, scene, .. } if scene == Scene::default() => {
+                    self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
+                    continue;
+                }
                 TimelineItem::Once { at, fault, name, scene } => (at, fault, name, scene),
             };
-            let is_named = name.is_some();
             parts.triggers.extend(name.map(|name| (Trigger::named_time(name, at), table)));
-            if fault.is_none() && !is_named && scene == Scene::default() {
-                self.mistake(table.span(), "nothing happens in this entry", "add a `fault` or a `note`");
-            }
             parts.faults.extend(fault.map(|fault| (TimelineEntry { at, fault }, table)));
             parts.story.extend((scene != Scene::default()).then_some(Moment { at, scene }));
         }

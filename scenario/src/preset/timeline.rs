@@ -142,7 +142,15 @@ pub struct Moment {
 #[schemars(transform = once_first)]
 pub(crate) enum TimelineItem {
     When(Trigger),
-    Random(RandomFault),
+    /// A fault that repeats at random times, each time on one node. The seed of the run determines times and nodes.
+    Random {
+        #[serde(flatten)]
+        fault: RandomFault,
+        /// What `after` and `before` of other entries call this one.
+        name: Option<String>,
+        #[serde(flatten)]
+        scene: Scene,
+    },
     /// A fault, a scene, or both.
     Once {
         /// Time since the start of the run.

@@ -147,6 +147,14 @@ impl Variable {
     }
 }
 
+/// In place of a value that is not known.
+pub(crate) const UNKNOWN: &str = "--";
+
+/// The note of an entry that no longer waits for an event, and so lacks the values of that event.
+pub(super) fn without_event_values(note: &str) -> String {
+    fill(note, |name| name.parse().is_ok_and(|variable: Variable| !variable.is_general()).then(|| UNKNOWN.to_owned()))
+}
+
 /// Replaces each name in braces for which `value` returns a text. Other braces stay.
 pub(crate) fn fill(text: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
     let mut parts = text.split('{');

@@ -3,13 +3,10 @@
 
 use super::Stage;
 use crate::preset::Scene;
-use crate::preset::trigger::{Variable, fill};
+use crate::preset::trigger::{UNKNOWN, Variable, fill};
 use crate::values::format;
 use std::collections::BTreeMap;
 use std::fmt::Display;
-
-/// In place of a value that was not measured yet.
-const UNKNOWN: &str = "--";
 
 /// The values of what an entry has waited for.
 #[derive(Clone, Default)]

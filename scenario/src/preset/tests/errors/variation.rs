@@ -20,12 +20,12 @@ fn random_faults() {
             r#"`at` is missing in [[timeline]] | [[timeline]] |  | at: a duration such as "250ms" or "3m", 0s to 7days"#,
         ),
         (
-            random("every = \"1m\"\nnote = \"Now\"\nfault = { kill = \"n3\" }"),
-            "`note` cannot be used with `every` | note |  | allowed: every, at, until, fault",
+            random("every = \"1m\"\ndelay = \"1s\"\nfault = { kill = \"n3\" }"),
+            "`delay` cannot be used with `every` | delay |  | allowed: every, at, until, fault, name, note, pause, view, select",
         ),
         (
             random("every = \"1m\"\nsession = \"1m\"\nfault = { kill = \"n3\" }"),
-            "`session` cannot be used with `every` | session | use a separate entry; several can have the same time | allowed: every, at, until, fault",
+            "`session` cannot be used with `every` | session | use a separate entry; several can have the same time | allowed: every, at, until, fault, name, note, pause, view, select",
         ),
         (
             random("every = \"10s\"\nat = \"1m\"\nuntil = \"30s\"\nfault = { kill = \"n3\" }"),
