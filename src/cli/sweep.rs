@@ -8,6 +8,7 @@ use crate::session::cluster::INTERRUPTED;
 use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{signals, start_runtime};
 use crate::study::design::{Shard, Study};
+use crate::study::results;
 use crate::study::seed_list::Seeds;
 use crate::study::sweep::Sweep;
 use crate::study::vary::Vary;
@@ -101,7 +102,11 @@ pub fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &
         return Ok(ExitCode::from(INTERRUPTED));
     }
     let SweepArguments { preset, out, report, shard, jobs, .. } = arguments;
-    let sweep = Sweep { study: &study, preset, out, page: report.as_deref(), shard: *shard, jobs: *jobs };
+    if let Some((header, first_row)) = results::peek(out) {
+        study.adopt_columns(header, &first_row);
+    }
+    let command_line = &std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>();
+    let sweep = Sweep { study: &study, preset, out, page: report.as_deref(), shard: *shard, jobs: *jobs, command_line };
     let end = sweep.run(&protocols, &shutdown.flag)?;
     Ok(match shutdown.reason() {
         Some(Reason::Signal) if !end.is_complete => ExitCode::from(INTERRUPTED),

@@ -8,7 +8,9 @@ use rumormill_node::proto::Event;
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::{AttackKind, Fault};
 use rumormill_scenario::report::Figures;
-use rumormill_scenario::report::{ABSENT_EVENTS, RunReport, csv_cells, preset_hash, text_cell};
+use rumormill_scenario::report::{
+    ABSENT_EVENTS, RunReport, csv_cells, preset_hash, preset_hash_of_0_1_0, sort_columns, text_cell,
+};
 use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -24,8 +26,8 @@ const VERSION: &str = "version";
 const HASH: &str = "preset_hash";
 
 /// Values of a report that a row does not have. The hash there is that of one setting. Several runs share the memory of the process.
-/// Without the commit, a study can be continued by another build of the same version. The files of version 0.1.0 must have all
-/// columns, so they include no count of a newer kind of event.
+/// Without the commit, a study can be continued by another build of the same version. The kinds of events that version 0.1.1 added
+/// would move the columns behind them.
 const LEFT_OUT: &[&str] = &[
     VERSION,
     "commit",
@@ -82,6 +84,7 @@ pub struct Study {
     /// The preset without varied values.
     pub base: Preset,
     pub hash: String,
+    hash_of_0_1_0: String,
     is_built_in: bool,
     /// Whether the hash also covers the programs of protocols.
     has_programs: bool,
@@ -103,13 +106,14 @@ impl Study {
         let seeds = seeds.unwrap_or_else(|| base.seed.into());
         // The results have the seed of each run.
         base.seed = 0;
-        let hash = preset_hash(&base);
+        let (hash, hash_of_0_1_0) = (preset_hash(&base), preset_hash_of_0_1_0(&base));
         check_size(vary, &seeds)?;
 
         // Lists are no columns, but a missing one would be.
         let report = RunReport { preset_file: Some(Vec::new()), figures: possible_figures(&base, vary), ..RunReport::default() };
         let figures = report_columns(&report.figures).collect();
-        let others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
+        let mut others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
+        sort_columns(&mut others);
         for (index, Vary { key, .. }) in vary.iter().enumerate() {
             let problem = match &**key {
                 "seed" => "use --seeds",
@@ -125,6 +129,7 @@ impl Study {
         let mut study = Self {
             base,
             hash,
+            hash_of_0_1_0,
             is_built_in,
             has_programs: false,
             vary: vary.to_vec(),
@@ -161,7 +166,21 @@ impl Study {
         let columns: Vec<_> = csv_cells(&json!({ "values": values })).into_iter().map(|(name, _)| name).collect();
         self.figures.extend_from_slice(&columns);
         self.columns.extend(columns);
+        let keys = keys_of(&self.columns).len();
+        sort_columns(&mut self.columns[keys..]);
         Ok(())
+    }
+
+    /// Takes the columns of a file in which another version has varied the same keys, because each version can add columns.
+    pub fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
+        let keys = keys_of(&header);
+        if keys == keys_of(&self.columns)
+            && header.get(keys.len() + 1).is_some_and(|column| column == HASH)
+            && first_row.len() == header.len()
+            && first_row[keys.len()] != THIS_VERSION
+        {
+            self.columns = header;
+        }
     }
 
     /// The preset without varied values, and one setting for each other network file.
@@ -277,7 +296,8 @@ impl Study {
     /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not from this study.
     pub fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
-        if self.cell(row, HASH).split('+').next() != Some(&self.hash) && !self.has_earlier_built_in(row) {
+        let hash = if self.version(row) == "0.1.0" && !self.has_programs { &self.hash_of_0_1_0 } else { &self.hash };
+        if self.cell(row, HASH).split('+').next() != Some(hash) && !self.has_earlier_built_in(row) {
             return Err(match preset == name {
                 true if self.has_programs => {
                     format!("it has results of the preset {name} with other values or another protocol")
@@ -300,7 +320,7 @@ impl Study {
     /// How a file with other columns differs.
     pub fn difference(&self, found: &[String]) -> String {
         let keys = |columns: &[String]| {
-            let mut keys: Vec<_> = columns.iter().take_while(|column| *column != VERSION).cloned().collect();
+            let mut keys = keys_of(columns).to_vec();
             // The column after a key may have its values as numbers.
             keys.dedup_by(|column, key| column.strip_prefix(&**key).is_some_and(|unit| unit.starts_with('_')));
             if keys.is_empty() { "no key".to_owned() } else { keys.join(", ") }
@@ -319,6 +339,11 @@ impl Study {
             (None, None) => "its columns are in another order".to_owned(),
         }
     }
+}
+
+/// The columns of all varied keys, which come first.
+fn keys_of(columns: &[String]) -> &[String] {
+    &columns[..columns.iter().take_while(|column| *column != VERSION).count()]
 }
 
 /// The columns of a varied key: its values as they are written and, if they have a unit, as numbers.
@@ -361,8 +386,8 @@ fn read_setting(preset: &str, set: &[String], vary: &[Vary], values: Vec<String>
     Ok(Setting { values, preset })
 }
 
-/// Empty figures. Those about double spends, fees and routers are columns only where a run can have them, so that other files of earlier
-/// releases can be continued.
+/// Empty figures. Those about double spends, fees and routers are columns only where a run can have them, so that other files keep the
+/// columns of earlier releases.
 fn possible_figures(preset: &Preset, vary: &[Vary]) -> Figures {
     let faults =
         preset.timeline.iter().map(|entry| &entry.fault).chain(preset.triggers.iter().flat_map(|trigger| &trigger.fault));

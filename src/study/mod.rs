@@ -7,7 +7,7 @@ pub mod compare;
 pub mod design;
 mod figure_style;
 mod page;
-mod results;
+pub mod results;
 pub mod runs;
 pub mod seed_list;
 pub mod seeds;

@@ -47,7 +47,8 @@ impl Results {
         } else if found.strip_suffix(b"\r\n") != Some(header.trim_end().as_bytes()) || has_decimal_commas {
             // Another program has saved it. New rows need the same form.
             file.rewind().map_err(failed)?;
-            let line = read_header(&file).or_else(|error| match error.kind() {
+            let line = first_lines(&file).and_then(|mut lines| lines.next().unwrap_or(Ok(String::new())));
+            let line = line.or_else(|error| match error.kind() {
                 ErrorKind::InvalidData => Ok(String::new()),
                 _ => Err(failed(error)),
             })?;
@@ -176,10 +177,24 @@ pub fn foreign_file(path: &Path, difference: &str) -> CliError {
     CliError::Usage(format!("--out {}: {difference}. Choose another file", path.display()))
 }
 
-/// The names of the columns.
-fn read_header(file: &File) -> io::Result<String> {
-    let mut lines = BufReader::new(TextReader::new(file)?.take(LONGEST_HEADER)).lines();
-    lines.find(|line| !matches!(line, Ok(line) if names_separator(line))).unwrap_or(Ok(String::new()))
+/// The header and the first row of a file; `None` if it lacks them or cannot be read, which [`Results::open`] reports.
+pub fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
+    // Opening a pipe would wait for a writer.
+    let file = path.is_file().then(|| File::open(path))?.ok()?;
+    let mut lines = first_lines(&file).ok()?.map_while(Result::ok);
+    let header = lines.next()?;
+    let splits = SEPARATORS.map(Splitter::new).map(|mut splitter| (splitter.split_saved(&header, 0), splitter));
+    let (columns, mut splitter) = splits.into_iter().max_by_key(|(columns, _)| columns.len())?;
+    // In joined files, a header can follow the header.
+    let row = lines.find(|line| *line != header && !line.trim().is_empty())?;
+    let row = splitter.split_saved(&row, columns.len());
+    Some((columns, row))
+}
+
+/// The first lines of a file, beginning with the names of the columns.
+fn first_lines(file: &File) -> io::Result<impl Iterator<Item = io::Result<String>>> {
+    let lines = BufReader::new(TextReader::new(file)?.take(LONGEST_HEADER)).lines();
+    Ok(lines.filter(|line| !matches!(line, Ok(line) if names_separator(line))))
 }
 
 /// Whether a line tells spreadsheets what separates the cells, as in `sep=;`.

@@ -1,7 +1,7 @@
 //! Carries out a study: runs what its results do not have yet, and shows them.
 
 use super::design::{Shard, Study, THIS_VERSION};
-use super::results::{Results, foreign_file};
+use super::results::Results;
 use super::summary::{self, Group, Summary};
 use super::{page, runs};
 use crate::error::CliError;
@@ -12,7 +12,7 @@ use crate::program::Protocols;
 use rumormill_node::util::catch_panic;
 use rumormill_scenario::Preset;
 use std::num::NonZeroUsize;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -31,6 +31,8 @@ pub struct Sweep<'a> {
     pub shard: Shard,
     /// The highest number of runs at the same time.
     pub jobs: Option<NonZeroUsize>,
+    /// The words of the command that has started it.
+    pub command_line: &'a [String],
 }
 
 /// How a sweep ended.
@@ -56,8 +58,6 @@ impl Sweep<'_> {
             results.repair()?;
             self.run_missing(&summary, &mut results, protocols, cancelled)?;
             summary = summary::read(study, &mut results)?;
-        } else {
-            self.check_other_version(&summary)?;
         }
 
         let Summary { groups, version, .. } = &summary;
@@ -65,6 +65,9 @@ impl Sweep<'_> {
         if let Some(path) = self.page {
             let text = page::html(study, groups, version);
             output::file::write(path, text).map_err(|error| write_error("--report", path, &error))?;
+        }
+        if version != THIS_VERSION {
+            self.check_other_version(&summary)?;
         }
         let report = self.page.map(|path| format!(", and the report is {}", path.display())).unwrap_or_default();
         write_stderr(format_args!("the results are in {}{report}", self.out.display()));
@@ -88,10 +91,12 @@ impl Sweep<'_> {
         let origin = format!("results of version {} of the program", summary.version);
         if let missing @ 1.. = self.missing(summary).count() {
             let all = self.study.runs(self.shard).count();
-            let reason = format!(
-                "it has {origin}, and this is version {THIS_VERSION}, which cannot add the missing {missing} of {all} runs"
-            );
-            return Err(foreign_file(self.out, &reason));
+            return Err(CliError::Usage(format!(
+                "--out {}: it has {origin}, and this is version {THIS_VERSION}, which cannot add the missing {missing} of {all} runs. \
+                 To complete the sweep in a new file: {}",
+                self.out.display(),
+                with_out(self.command_line, &new_file(self.out))
+            )));
         }
         write_stderr(format_args!("all runs are in {} already, as {origin}", self.out.display()));
         Ok(())
@@ -157,6 +162,25 @@ impl Sweep<'_> {
     }
 }
 
+/// A path beside `old` that names this version and does not exist: `runs-0.1.2.csv`.
+fn new_file(old: &Path) -> PathBuf {
+    let stem = old.file_stem().unwrap_or_default().to_string_lossy();
+    let extension = old.extension().map(|extension| format!(".{}", extension.display())).unwrap_or_default();
+    let suffixes = std::iter::once(String::new()).chain((2_u64..).map(|number| format!("-{number}")));
+    let mut paths = suffixes.map(|suffix| old.with_file_name(format!("{stem}-{THIS_VERSION}{suffix}{extension}")));
+    paths.find(|path| !path.exists()).unwrap_or_default()
+}
+
+/// A command with another `--out`, quoted for a shell.
+fn with_out(command_line: &[String], out: &Path) -> String {
+    let (options, rest) = command_line.split_at(command_line.iter().take_while(|word| *word != "--").count());
+    let mut options = options.to_vec();
+    options.retain(|word| !word.starts_with("--out="));
+    let start = options.iter().take_while(|word| *word != "--out").count();
+    options.splice(start..options.len().min(start + 2), ["--out".to_owned(), out.display().to_string()]);
+    shell_words::join(options.iter().chain(rest))
+}
+
 /// `60 of 180 runs, 2.5 per second`
 fn describe_progress(done: u64, all: u64, rate: Option<f64>) -> String {
     let text = format!("{done} of {all} runs");
@@ -207,7 +231,15 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("runs.csv");
         let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], "1..2".parse().ok()).unwrap();
-        let sweep = Sweep { study: &study, preset: "hello", out: &path, page: None, shard: "1/1".parse().unwrap(), jobs: None };
+        let sweep = Sweep {
+            study: &study,
+            preset: "hello",
+            out: &path,
+            page: None,
+            shard: "1/1".parse().unwrap(),
+            jobs: None,
+            command_line: &[],
+        };
         let broken = ProtocolFactories::default().with(|| Broken);
         for protocols in [broken, ProtocolFactories::default()].map(Protocols::of) {
             let end = sweep.run(&protocols, &false.into()).unwrap();
@@ -215,6 +247,17 @@ mod tests {
             let mut results = Results::open(&path, &study.columns, |found| study.difference(found)).unwrap();
             let groups = summary::read(&study, &mut results).unwrap().groups;
             assert_eq!((groups[0].runs, groups[0].crashed), (2, 2), "a crash is a result, and does not run again");
+        }
+    }
+
+    #[test]
+    fn command_gets_another_file() {
+        for (line, expected) in [
+            ("r sweep p", "r sweep p --out 'new file'"),
+            ("r sweep --out old p --seeds 1..3", "r sweep --out 'new file' p --seeds 1..3"),
+            ("r sweep --out=old -- p", "r sweep --out 'new file' -- p"),
+        ] {
+            assert_eq!(with_out(&shell_words::split(line).unwrap(), Path::new("new file")), expected);
         }
     }
 

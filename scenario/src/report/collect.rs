@@ -221,7 +221,16 @@ fn portable_text(preset: &Preset) -> String {
 
 /// The hash of a preset without its seed, so that runs with the same settings have the same one.
 pub fn preset_hash(preset: &Preset) -> String {
-    let text = portable_text(preset);
+    hash_without_seed(&portable_text(preset))
+}
+
+/// The [`preset_hash`] in the results of version 0.1.0, which wrote the start of a random fault even if it was the default.
+pub fn preset_hash_of_0_1_0(preset: &Preset) -> String {
+    let with_start = |text: String, key| text.replace(&format!("]]\n{key} = "), &format!("]]\nat = \"0s\"\n{key} = "));
+    hash_without_seed(&["every", "session"].into_iter().fold(portable_text(preset), with_start))
+}
+
+fn hash_without_seed(text: &str) -> String {
     let settings = text.lines().filter(|line| !line.starts_with("seed = "));
     let hash = settings.fold(Sha256::new(), |hash, line| hash.chain_update(line).chain_update("\n")).finalize();
     Hash256(hash.into()).to_string()

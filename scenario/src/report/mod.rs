@@ -6,6 +6,7 @@
 
 mod arrivals_csv;
 mod collect;
+mod csv_columns;
 mod data;
 mod dot;
 mod html;
@@ -20,7 +21,8 @@ mod version;
 
 pub use crate::compat::moved_from_report::*;
 pub use arrivals_csv::ARRIVAL_COLUMNS;
-pub use collect::preset_hash;
+pub use collect::{preset_hash, preset_hash_of_0_1_0};
+pub use csv_columns::sort_columns;
 pub use data::{
     ArrivalTimes, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes, MessageTotals,
     MinerTotals, PropagationTimes, RankedMember, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts, WaitingTimes,

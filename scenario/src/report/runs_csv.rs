@@ -1,5 +1,6 @@
 //! Reports as CSV for spreadsheets and data analysis: a line for each run, and a column for each value that is not a list.
 
+use super::sort_columns;
 use rumormill_node::util::escape_unprintable;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -16,6 +17,7 @@ pub fn to_csv(rows: &[impl Serialize]) -> String {
             columns.push(name);
         }
     }
+    sort_columns(&mut columns);
     let line = |row: &Vec<(String, String)>| {
         csv_line(columns.iter().map(|column| row.iter().find(|(name, _)| name == column).map_or(ABSENT_EVENTS, |(_, cell)| cell)))
     };
