@@ -4,4 +4,5 @@
 #![allow(deprecated, unused_imports, reason = "the imports are the test")]
 
 mod of_113ffc67;
+mod of_2ce8f7ea;
 mod of_4b1b7f4a;

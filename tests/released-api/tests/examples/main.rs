@@ -1,4 +1,4 @@
-//! The examples that `113ffc67` contained, unchanged. They only have to compile.
+//! The examples of `113ffc67`, and those that a later release changed, with its commit in their name. They only have to compile.
 #![allow(dead_code, missing_docs, reason = "nothing runs them")]
 
 mod chat;
@@ -6,6 +6,7 @@ mod epidemic;
 mod events;
 mod file_drop;
 mod leader_election;
+mod leader_election_2ce8f7ea;
 mod payment;
 mod ping_pong;
 mod simulation;
