@@ -1,24 +1,24 @@
-//! Files of earlier releases work. `tests/fixtures/released` has a folder for each of these commits. The files were written by the
-//! program of that commit and never change; only files are added.
+//! Files of earlier releases work.
 
+use crate::common::background::wait_for;
+use crate::common::released::{RELEASES, released};
 use crate::common::{TIMEOUT, TestNodes, rumormill, run};
 use flate2::read::GzDecoder;
+use rumormill::rpc::PaymentInfo;
+use rumormill::rpc::client::Client;
 use rumormill_node::chain::{AccountId, ChainSpec};
 use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, Store, identity};
 use rumormill_scenario::recording::Player;
-use rumormill_scenario::state::model::LogLevel;
+use rumormill_scenario::state::model::{LogLevel, Snapshot};
 use rumormill_scenario::{Plan, Preset};
+use serde_json::json;
 use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// The account of `113ffc67/wallet-encrypted`.
 const ACCOUNT: &str = "566f301c8a072c51b49a39e824d90d77240b876a2430eaec0dd5ef8549255333";
-
-fn released(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released").join(path)
-}
 
 fn unpack(from: &Path, to: &Path) {
     std::io::copy(&mut GzDecoder::new(File::open(from).unwrap()), &mut File::create(to).unwrap()).unwrap();
@@ -44,8 +44,8 @@ struct Node {
     id: &'static str,
     height: u64,
     tip: &'static str,
-    /// The only entry of its address book.
-    peer: &'static str,
+    /// The only entry of its address book, if it has one.
+    peer: Option<&'static str>,
     /// Whether the format of the chain changes with the next block.
     is_upgraded: bool,
 }
@@ -59,15 +59,17 @@ impl Node {
         drop(DataDirectory::open(&directory).unwrap());
         unpack(&file("chain.redb.gz"), &directory.join("chain.redb"));
         copy_key(&file("identity.key"), &directory.join("identity.key"));
-        fs::copy(file("addresses.json"), directory.join("addresses.json")).unwrap();
 
         let keys = identity::load(&directory.join("identity.key")).unwrap().unwrap();
         assert_eq!(keys.node_id().to_string(), self.id);
-        let (addresses, warning) = AddressFile::in_directory(&directory).load();
-        let addresses: Vec<_> = addresses.unwrap().addresses.iter().map(|entry| entry.address.to_string()).collect();
-        assert_eq!((addresses, warning), (vec![self.peer.to_owned()], None));
-        // Nodes dial the addresses that they know, and another program may use this port today.
-        fs::remove_file(directory.join("addresses.json")).unwrap();
+        if let Some(peer) = self.peer {
+            fs::copy(file("addresses.json"), directory.join("addresses.json")).unwrap();
+            let (addresses, warning) = AddressFile::in_directory(&directory).load();
+            let addresses: Vec<_> = addresses.unwrap().addresses.iter().map(|entry| entry.address.to_string()).collect();
+            assert_eq!((addresses, warning), (vec![peer.to_owned()], None));
+            // Nodes dial the addresses that they know, and another program may use this port today.
+            fs::remove_file(directory.join("addresses.json")).unwrap();
+        }
 
         let old_blocks = self.check_store(&directory);
         let mut nodes = TestNodes::new();
@@ -114,7 +116,7 @@ fn store_of_format_2_continues_and_its_coins_can_be_spent() {
         id: "7e550ca1320ffb98d31ec8973bba690644938510dd24af36599dff4e6ca7af38",
         height: 22,
         tip: "0004a2305914196b5624945518da204349405025a76ea549339c85eff6d90427",
-        peer: "127.0.0.1:28111",
+        peer: Some("127.0.0.1:28111"),
         is_upgraded: false,
     };
     node.check(|directory| {
@@ -142,7 +144,7 @@ fn store_of_format_1_is_migrated_and_continues() {
         id: "5c7d696a7d0656182322366d1b7b637df0d21bf4eee79e8600ff5239a1f5cd37",
         height: 16,
         tip: "000156cdf4c13d622889b14c91621a62df7e9d9380ce258a0b78dbdd7de18f88",
-        peer: "127.0.0.1:28121",
+        peer: Some("127.0.0.1:28121"),
         is_upgraded: true,
     };
     node.check(|_| {});
@@ -155,18 +157,46 @@ fn store_with_a_payment_continues() {
         id: "7af33dd483442b46d3da62edbc47e77125cba0423a35b9f3ba043f73be6dc55d",
         height: 10,
         tip: "0005710b55a40eb0265f9f81ebc25cfa5d8cc57914a44ba1309d2b8b145a1f25",
-        peer: "127.0.0.1:28112",
+        peer: Some("127.0.0.1:28112"),
         is_upgraded: false,
     };
     node.check(|_| {});
 }
 
 #[test]
+fn waiting_payments_of_a_store_reach_a_block() {
+    let node = Node {
+        release: "2ce8f7ea",
+        id: "e9d815cf7637655492ca9717b7711600d7209db7ec30e401b3868eb50a65cedd",
+        height: 6,
+        tip: "00016de6e1a6d4ccb62fce0341408aebd937a6354023edb1cbb98319c28d9df2",
+        peer: None,
+        is_upgraded: false,
+    };
+    node.check(|directory| {
+        // The wallet has 100.00 at the stored tip, and four payments from and to it wait.
+        let wallet = directory.join("wallet");
+        copy_key(&released("2ce8f7ea/wallet-plain"), &wallet);
+        let balance = ["balance", "--wallet", wallet.to_str().unwrap(), "--node", directory.to_str().unwrap()];
+        wait_for(directory, &balance, "86.98");
+
+        let runtime = tokio::runtime::Runtime::new().unwrap();
+        let client = runtime.block_on(Client::connect(directory.to_str(), None)).unwrap();
+        let replaced = json!(["0945347439986c250fa14a260c23fbfef45531d379d8006da913171146c8efe3"]);
+        let payment: PaymentInfo = runtime.block_on(client.call("chain_payment", replaced)).unwrap();
+        let bump = "807b754756bb40cef082e881ee93b309652c690909adf0f8b54e8f1906e89373";
+        assert_eq!((&*payment.state, payment.rival.as_deref()), ("replaced", Some(bump)));
+    });
+}
+
+#[test]
 fn wallets_have_the_same_accounts() {
     let directory = tempfile::tempdir().unwrap();
-    for (name, account) in [("wallet-plain", "75f421c6"), ("wallet-encrypted", ACCOUNT)] {
-        let wallet = directory.path().join(name);
-        copy_key(&released("113ffc67").join(name), &wallet);
+    for (name, account) in
+        [("113ffc67/wallet-plain", "75f421c6"), ("113ffc67/wallet-encrypted", ACCOUNT), ("2ce8f7ea/wallet-plain", "c68a7d6c")]
+    {
+        let wallet = directory.path().join(account);
+        copy_key(&released(name), &wallet);
         let output = succeed(rumormill(), &["wallet", "--wallet", wallet.to_str().unwrap()]);
         assert!(output.trim().parse::<AccountId>().is_ok() && output.starts_with(account), "{name}: {output}");
     }
@@ -182,15 +212,32 @@ fn recordings_can_be_replayed() {
         let output = succeed(rumormill(), &["replay", compressed.to_str().unwrap(), "--headless", "--speed", "100x"]);
         assert!(output.contains(&format!("n0 mined block {height}")), "{output}");
 
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("hello.jsonl");
-        unpack(&compressed, &path);
-        let mut player = Player::open(&path, LogLevel::Info).unwrap();
-        player.seek(Duration::MAX).unwrap();
-        let end = player.snapshot();
-        assert_eq!(end.nodes.iter().map(|node| node.height).collect::<Vec<_>>(), [height; 3]);
-        assert!(end.recording.as_ref().is_some_and(|recording| !recording.truncated));
+        assert_eq!(end_of(&compressed).nodes.iter().map(|node| node.height).collect::<Vec<_>>(), [height; 3]);
     }
+}
+
+/// The last state of a compressed recording, which must be complete.
+fn end_of(compressed: &Path) -> Snapshot {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("run.jsonl");
+    unpack(compressed, &path);
+    let mut player = Player::open(&path, LogLevel::Info).unwrap();
+    player.seek(Duration::MAX).unwrap();
+    let end = Snapshot::clone(&player.snapshot());
+    assert!(end.recording.as_ref().is_some_and(|recording| !recording.truncated));
+    end
+}
+
+#[test]
+fn recordings_keep_their_payments_and_values() {
+    let attack = released("2ce8f7ea/double-spend.jsonl.gz");
+    let output = succeed(rumormill(), &["replay", attack.to_str().unwrap(), "--headless", "--speed", "100x"]);
+    assert!(output.lines().any(|line| line.contains("90.00") && line.contains("reversed")), "{output}");
+    let honest = end_of(&attack).nodes.into_iter().filter(|node| node.adversary.is_none());
+    assert_eq!(honest.map(|node| node.height).collect::<Vec<_>>(), [10; 7]);
+
+    let nodes = end_of(&released("2ce8f7ea/values.jsonl.gz")).nodes;
+    assert_eq!(nodes.iter().map(|node| json!(node.values["alive"])).collect::<Vec<_>>(), [8.0; 8]);
 }
 
 #[test]
@@ -203,37 +250,12 @@ fn reports_can_be_compared() {
     }
 }
 
-#[test]
-fn studies_keep_their_columns_and_do_not_mix_versions() {
-    let directory = tempfile::tempdir().unwrap();
-    let path = directory.path().join("runs.csv");
-    let arguments = ["sweep", "partition-heal", "--vary", "relay.fan_out=1", "--seeds", "1..1", "--out", path.to_str().unwrap()];
-    let old = fs::read_to_string(released("4b1b7f4a/runs.csv")).unwrap();
-
-    succeed(rumormill(), &arguments);
-    let new = fs::read_to_string(&path).unwrap();
-    let columns: Vec<_> = new.lines().next().unwrap().split(',').collect();
-    for column in old.lines().next().unwrap().split(',') {
-        assert!(columns.contains(&column), "the column {column} is gone");
-    }
-
-    fs::write(&path, &old).unwrap();
-    // The file has the seeds 1 and 2: they are shown, and a third one is not added.
-    for (seeds, expected) in [("1..2", 0), ("1..3", 2)] {
-        let mut command = rumormill();
-        command.args(arguments.map(|argument| if argument == "1..1" { seeds } else { argument }));
-        let (code, _, errors) = run(command);
-        assert!(code == Some(expected) && errors.contains("results of version 0.1.0"), "{code:?}: {errors}");
-        assert_eq!(fs::read_to_string(&path).unwrap(), old);
-    }
-}
-
 /// Reads each `presets/*.toml` of each release, so that a new file needs no new test.
 #[test]
 fn presets_are_valid() {
     let mut read = 0;
-    for release in fs::read_dir(released("")).unwrap() {
-        let Ok(presets) = fs::read_dir(release.unwrap().path().join("presets")) else { continue };
+    for release in RELEASES {
+        let presets = fs::read_dir(released(release).join("presets")).unwrap();
         for path in presets.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|it| it == "toml")) {
             let preset = Preset::find(path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
             // Releases did not warn of values that only some links of a network have.
@@ -248,7 +270,7 @@ fn presets_are_valid() {
 
 #[test]
 fn node_files_and_arguments_of_earlier_releases_are_accepted() {
-    for commit in ["18bfe24", "113ffc67", "4b1b7f4a"] {
+    for commit in RELEASES {
         let mut command = rumormill();
         command.args(["node", "--print-config", "--config"]).arg(released(commit).join("node.toml"));
         let (code, _, errors) = run(command);

@@ -1,18 +1,21 @@
-//! The reports and studies of earlier releases can be read, and today's reports have all their fields.
+//! The reports and studies of earlier releases can be read, and today's have all their fields and columns.
 
+use crate::common::released::{released, since};
 use crate::common::{rumormill, run};
 use rumormill_node::proto::Event;
-use rumormill_scenario::report::from_json;
+use rumormill_scenario::report::{RankedMember, from_json, sort_columns, to_csv};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+use tempfile::TempDir;
 
-const REPORTS: [&str; 2] = ["113ffc67/hello-report.json", "4b1b7f4a/hello-report.json"];
-
-fn released(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released").join(path)
-}
+const REPORTS: [&str; 4] = [
+    "113ffc67/hello-report.json",
+    "4b1b7f4a/hello-report.json",
+    "2ce8f7ea/double-spend-report.json",
+    "2ce8f7ea/values-report.json",
+];
 
 fn read(path: &Path) -> Value {
     serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap()
@@ -34,20 +37,36 @@ fn fields(value: &Value, path: &str) -> BTreeSet<(String, &'static str)> {
     [(path.to_owned(), kind)].into()
 }
 
+/// Runs a command line in a new directory, with the inputs of the commands that write CSV.
+fn run_in_copy(line: &str) -> TempDir {
+    let directory = tempfile::tempdir().unwrap();
+    for file in fs::read_dir(released("csv")).unwrap().map(Result::unwrap) {
+        fs::copy(file.path(), directory.path().join(file.file_name())).unwrap();
+    }
+    let mut command = rumormill();
+    command.current_dir(directory.path()).args(shell_words::split(line).unwrap());
+    let (code, _, errors) = run(command);
+    // A short run can miss its expectations.
+    assert!(matches!(code, Some(0 | 1)) && !errors.contains("error"), "{line}: {errors}");
+    directory
+}
+
 #[test]
 fn reports_have_all_fields_of_earlier_releases() {
-    let directory = tempfile::tempdir().unwrap();
-    let mut command = rumormill();
-    command.current_dir(directory.path());
-    command.args(["cluster", "hello", "--engine", "simulation", "--headless", "--duration", "20s", "--report", "today.json"]);
-    let (code, _, errors) = run(command);
-    assert_eq!(code, Some(0), "{errors}");
-    let mut today = fields(&read(&directory.path().join("today.json")), "");
+    let mut today = BTreeSet::new();
+    let hello = "hello --engine simulation --duration 20s";
+    let with_fault = format!("{hello} --set traffic.messages_per_second=1 --set \"timeline=[{{at='9s', fault={{kill='n2'}}}}]\"");
+    for arguments in [hello, &with_fault, "double-spend --duration 2m"] {
+        let directory = run_in_copy(&format!("cluster {arguments} --headless --report today.json"));
+        today.extend(fields(&read(&directory.path().join("today.json")), ""));
+    }
     // These are in the report of any run in which they occur.
     let counted = Event::NAMES.iter().filter(|name| !Event::READINGS.contains(name));
     today.extend(counted.map(|name| (format!("/figures/events/{name}"), "integer")));
     for name in REPORTS {
-        let earlier = fields(&read(&released(name)), "");
+        let mut earlier = fields(&read(&released(name)), "");
+        // These need a protocol. `csv_files_keep_their_columns` has them.
+        earlier.retain(|(path, _)| !path.starts_with("/figures/values/"));
         assert!(earlier.len() > 70, "{name}: {earlier:?}");
         assert_eq!(earlier.difference(&today).collect::<Vec<_>>(), Vec::<&(String, &str)>::new(), "{name}");
     }
@@ -64,7 +83,7 @@ fn reports_of_earlier_releases_are_read_whole() {
         }
     }
     let mut command = rumormill();
-    command.arg("compare").args(REPORTS.map(released));
+    command.arg("compare").args(REPORTS[..2].iter().map(|name| released(name)));
     let (code, table, errors) = run(command);
     assert_eq!(code, Some(0), "{errors}");
     let row = table.lines().find(|line| line.starts_with("lowest height of a node")).unwrap();
@@ -72,35 +91,112 @@ fn reports_of_earlier_releases_are_read_whole() {
 }
 
 #[test]
+fn csv_files_keep_their_columns() {
+    for (release, text) in since("2ce8f7ea", "csv-headers.txt") {
+        for block in text.split("$ ").skip(1).filter(|block| cfg!(unix) || !block.contains("--protocol")) {
+            let (line, headers) = block.split_once('\n').unwrap();
+            let directory = run_in_copy(line);
+            let mut paths = fs::read_dir(directory.path()).unwrap().map(|file| file.unwrap().path());
+            let file = fs::read_to_string(paths.find(|path| path.extension().is_some_and(|it| it == "csv")).unwrap()).unwrap();
+            let mut tables = file.split("\n\n");
+            for header in headers.lines() {
+                let mut earlier: Vec<_> = header.split(',').collect();
+                let mut today: Vec<_> = tables.next().unwrap().lines().next().unwrap().split(',').collect();
+                if line.contains("--report") {
+                    // A report counts the kinds of events that occur, and those depend on the run.
+                    earlier.retain(|column| !column.starts_with("events_") || today.contains(column));
+                    today.retain(|column| !column.starts_with("events_") || earlier.contains(column));
+                }
+                assert_eq!(today[..earlier.len().min(today.len())], earlier, "{release}: {line}");
+                // The columns of reports and sweeps, without varied keys, must stay in front of those of later releases.
+                if let Some(version) = earlier.iter().position(|column| *column == "version") {
+                    let mut columns = [&["later"], &earlier[version..]].concat();
+                    sort_columns(&mut columns);
+                    assert_eq!(columns.last(), Some(&"later"), "add the columns of {release} to csv_columns.rs");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn ranking_of_a_class_keeps_its_columns() {
+    let member = RankedMember { place: 1, name: "anna".to_owned(), blocks: 3, share: None, coins: "1.00".to_owned() };
+    let (today, earlier) = (to_csv(&[member]), fs::read_to_string(released("2ce8f7ea/ranking.csv")).unwrap());
+    assert!(today.starts_with(earlier.lines().next().unwrap()), "{today}");
+}
+
+#[test]
 fn study_of_an_earlier_version_is_shown_but_not_continued() {
+    for (release, text) in since("4b1b7f4a", "runs.csv") {
+        let version = text.lines().nth(1).unwrap().split(',').nth(1).unwrap();
+        let origin = format!("results of version {version}");
+        let directory = tempfile::tempdir().unwrap();
+        let (path, page) = (directory.path().join("runs.csv"), directory.path().join("study.html"));
+        // Returns the exit code, the setting and the number of runs in each row of the table, and the errors.
+        let sweep = |text: &str, preset: &Path, seeds: &str| {
+            fs::write(&path, text).unwrap();
+            let mut command = rumormill();
+            command.current_dir(directory.path()).arg("sweep").arg(preset);
+            command.args(["--vary", "relay.fan_out=1,3", "--seeds", seeds, "--report", "study.html"]);
+            let (code, table, errors) = run(command);
+            assert_eq!(fs::read_to_string(&path).unwrap(), text, "the file stays as it is");
+            let row = |row: &str| row.split_whitespace().take(2).collect::<Vec<_>>().join(": ");
+            (code, table.lines().skip(1).map(row).collect::<Vec<_>>().join(", "), errors)
+        };
+        let (file, built_in) = (released(release).join("presets/partition-heal.toml"), Path::new("partition-heal"));
+        // A later version has more columns, and a file that was joined with itself has the same runs.
+        let fewer_columns: String = text.lines().map(|line| format!("{}\n", line.rsplit_once(',').unwrap().0)).collect();
+        for (text, preset) in [(&text, built_in), (&text, &file), (&fewer_columns, &file), (&text.repeat(2), &file)] {
+            let (code, rows, errors) = sweep(text, preset, "1..2");
+            assert!(code == Some(0) && errors.contains(&origin) && rows == "1: 2, 3: 2", "{release}: {rows}: {errors}");
+            let page = fs::read_to_string(&page).unwrap();
+            assert!(page.contains("4 of 4 runs") && page.contains(&format!("Rumormill {version}.")), "{page}");
+        }
+
+        let (code, rows, errors) = sweep(&text, built_in, "1..3");
+        assert!(code == Some(2) && errors.contains(&origin) && errors.contains("the missing 2 of 6 runs"), "{errors}");
+        assert_eq!(rows, "1: 2, 3: 2");
+        assert!(fs::read_to_string(&page).unwrap().contains("4 of 6 runs"));
+        let (code, rows, errors) = sweep(text.trim_end(), &file, "1..2");
+        assert!(code == Some(2) && errors.contains("the missing 1 of 4 runs") && rows.contains(": 1"), "{rows}: {errors}");
+
+        let mixed = text.replacen(&format!(",{version},"), concat!(",", env!("CARGO_PKG_VERSION"), ","), 1);
+        let (code, _, errors) = sweep(&mixed, &file, "1..2");
+        assert!(code == Some(2) && errors.contains("results of the versions") && errors.contains(version), "{errors}");
+    }
+}
+
+#[test]
+fn study_with_random_faults_of_the_first_version_is_recognized() {
     let directory = tempfile::tempdir().unwrap();
-    let sweep = |text: &str, seeds: &str| {
-        let path = directory.path().join("runs.csv");
-        fs::write(&path, text).unwrap();
+    fs::copy(released("4b1b7f4a/random-fault-runs.csv"), directory.path().join("runs.csv")).unwrap();
+    for (changes, expected) in [(&[][..], "all runs are in runs.csv already"), (&["--set", "duration=5m"], "has changed")] {
         let mut command = rumormill();
-        command.current_dir(directory.path()).arg("sweep").arg(released("4b1b7f4a/presets/partition-heal.toml"));
-        command.args(["--vary", "relay.fan_out=1,3", "--seeds", seeds, "--report", "study.html"]);
-        let result = run(command);
-        assert_eq!(fs::read_to_string(&path).unwrap(), text, "the file stays as it is");
-        result
+        command.current_dir(directory.path()).arg("sweep").arg(released("4b1b7f4a/presets/documentation-15.toml"));
+        command.args(["--set", "engine=simulation"]).args(changes);
+        let (_, _, errors) = run(command);
+        assert!(errors.contains(expected), "{errors}");
+    }
+}
+
+#[test]
+fn incomplete_study_of_an_earlier_version_names_the_command_that_completes_it() {
+    let study = "sweep figures.toml --set 'title=A B' --vary relay.fan_out=1,3 --out 'my runs.csv' --seeds";
+    let directory = run_in_copy(&format!("{study} 1"));
+    let (version, read) = (env!("CARGO_PKG_VERSION"), |name: &str| fs::read_to_string(directory.path().join(name)).unwrap());
+    let earlier = read("my runs.csv").replace(&format!(",{version},"), ",0.0.1,");
+    fs::write(directory.path().join("my runs.csv"), &earlier).unwrap();
+    fs::write(directory.path().join(format!("my runs-{version}.csv")), "another file").unwrap();
+    let run_words = |words: &[String]| {
+        let mut command = rumormill();
+        command.current_dir(directory.path()).args(words);
+        run(command).2
     };
-    let text = fs::read_to_string(released("4b1b7f4a/runs.csv")).unwrap();
-    // A file that was joined with itself has the same runs.
-    for text in [text.clone(), text.repeat(2)] {
-        let (code, table, errors) = sweep(&text, "1..2");
-        assert!(code == Some(0) && errors.contains("results of version 0.1.0"), "{errors}");
-        let rows: Vec<Vec<_>> = table.lines().skip(1).map(|row| row.split_whitespace().take(2).collect()).collect();
-        assert_eq!(rows, [["1", "2"], ["3", "2"]], "{table}");
-        let page = fs::read_to_string(directory.path().join("study.html")).unwrap();
-        assert!(page.contains("4 of 4 runs") && page.contains("Rumormill 0.1.0."), "{page}");
-    }
-    let mixed = text.replacen(",0.1.0,", concat!(",", env!("CARGO_PKG_VERSION"), ","), 1);
-    for (text, seeds, reason) in [
-        (&*text, "1..3", "cannot add the missing 2 of 6 runs"),
-        (text.trim_end(), "1..2", "cannot add the missing 1 of 4 runs"),
-        (&*mixed, "1..2", "results of the versions"),
-    ] {
-        let (code, _, errors) = sweep(text, seeds);
-        assert!(code == Some(2) && errors.contains(reason) && errors.contains("0.1.0"), "{errors}");
-    }
+    let errors = run_words(&shell_words::split(&format!("{study} 1..2")).unwrap());
+    let command = shell_words::split(errors.split_once("in a new file: ").expect(&errors).1).unwrap();
+    let errors = run_words(&command[1..]);
+    assert!(errors.starts_with("4 runs: 2 settings with 2 seeds"), "{errors}");
+    assert_eq!(read(&format!("my runs-{version}-2.csv")).matches(",A B,").count(), 4);
+    assert_eq!(read("my runs.csv"), earlier);
 }

@@ -312,6 +312,7 @@ pub(super) mod tests {
             include_str!("../../../tests/fixtures/released/18bfe24/preset-names.txt"),
             include_str!("../../../tests/fixtures/released/113ffc67/preset-names.txt"),
             include_str!("../../../tests/fixtures/released/4b1b7f4a/preset-names.txt"),
+            include_str!("../../../tests/fixtures/released/2ce8f7ea/preset-names.txt"),
         ];
         for line in released.into_iter().flat_map(str::lines) {
             let (path, value) = line.split_once(" = ").map_or((line, None), |(path, value)| (path, Some(value)));

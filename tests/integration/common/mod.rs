@@ -3,6 +3,7 @@
 #![allow(dead_code, reason = "some test files are compiled for one platform only")]
 
 pub mod background;
+pub mod released;
 pub mod run_preset;
 pub mod terminal;
 
