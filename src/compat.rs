@@ -127,6 +127,6 @@ pub(crate) mod moved_from_compare {
     }
 }
 
-// The guard had these traits before it contained that of `tracing-appender`. A panic cannot leave it half changed.
+// The guard had these traits in earlier releases. A panic cannot leave it half changed.
 impl std::panic::RefUnwindSafe for crate::session::log::LogGuard {}
 impl std::panic::UnwindSafe for crate::session::log::LogGuard {}

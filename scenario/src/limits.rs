@@ -89,6 +89,9 @@ pub const ALLOCATION: u64 = 1_000 * COIN;
 /// Largest amount of a generated transfer: one coin. Accounts then last for hours.
 pub const MAX_PAYMENT: u64 = COIN;
 
+/// Largest payment that a single node generates with `--traffic`, in hundredths of a coin.
+pub const MAX_SAMPLE_PAYMENT: u64 = 25;
+
 /// The fee of a payment for which the user names none: the lowest one, in hundredths of a coin.
 pub const DEFAULT_FEE: u64 = 1;
 

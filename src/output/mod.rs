@@ -56,6 +56,11 @@ pub fn is_lost(error: &io::Error) -> bool {
     error.kind() != ErrorKind::BrokenPipe
 }
 
+/// Whether an error ends once somebody frees space.
+pub fn is_disk_full(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
+}
+
 /// Writes text for people, or JSON, to standard output, and ignores a closed pipe.
 pub fn write_stdout(text: &str) {
     write_unchanged(&escape_unprintable(text));

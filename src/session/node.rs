@@ -1,7 +1,7 @@
 //! Runs a single node in a session: starts it with its data directory, log and RPC server, and follows it until the shutdown.
 
 use super::display::DisplayArguments;
-use super::log::{self, LogGuard};
+use super::log::{EventLog, LogGuard};
 use super::rpc::{free_address, start_for_node};
 use super::shutdown::{Reason, Shutdown};
 use super::traffic::{Traffic, parse_rate};
@@ -18,6 +18,7 @@ use rumormill_node::net::{NodeClient, StartError, StopError, Upnp, Workers};
 use rumormill_node::proto::{Command, Counters, Failure, ProtocolFactories};
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_node::store::{DataDirectory, StoreError, identity};
+use rumormill_node::util::lock;
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::state::model::{Abilities, UserCommand};
 use rumormill_scenario::state::{Names, RunEvent, RunInfo, agent_with_name, default_name, diagnosis, tee};
@@ -26,8 +27,7 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::process::ExitCode;
-use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -223,8 +223,8 @@ async fn start(
     session.survives_lost_lines = true;
     let mut sinks = session.outputs.sinks();
     if log.is_some() {
-        let (names, sync_target) = (Names::new(&[name(NodeId::short)]), AtomicU64::default());
-        sinks.push(Arc::new(move |event| log::event(&event, &names, &sync_target)));
+        let events = Mutex::new(EventLog::new(Names::new(&[name(NodeId::short)])));
+        sinks.push(Arc::new(move |event| lock(&events).add(event)));
     }
     let miner_threads = NonZeroUsize::new(settings.miner_threads.0 as usize).unwrap_or(NonZeroUsize::MIN);
     let mut config = configuration.protocol();

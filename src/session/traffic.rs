@@ -1,16 +1,18 @@
 //! Small payments from a node to its peers, so that there is something to watch.
 
 use crate::timer;
+use rumormill_node::chain::limits::POOL_ACCOUNT_CHAIN;
 use rumormill_node::net::Node;
 use rumormill_node::proto::Command;
+use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use std::time::Duration;
 use tokio::time::{Instant, Interval};
 
 /// Payments a second if the key starts them and `--traffic` has not named a rate.
 const DEFAULT_RATE: f64 = 1.0;
 const RATES: std::ops::RangeInclusive<f64> = 0.001..=100.0;
-/// The largest amount, in hundredths of a coin.
-const MAX_AMOUNT: u64 = 25;
+/// The highest fee, in hundredths of a coin.
+const MAX_FEE: u64 = 3;
 /// The balance that is left for the user, and for payments that still wait.
 const RESERVE: u64 = 1_000;
 
@@ -57,14 +59,26 @@ impl Traffic {
 
     /// Pays the next peer, if the node has peers and coins.
     pub async fn pay(&mut self, node: &Node) {
-        let (Ok(peers), Ok(account)) = (node.peers().await, node.account(node.id().account()).await) else { return };
-        if peers.is_empty() || account.balance <= RESERVE {
+        let own = node.id().account();
+        let (Ok(peers), Ok(account)) = (node.peers().await, node.account(own).await) else { return };
+        let Ok(next_nonce) = node.query(move |state| state.next_nonce(&own)).await else { return };
+        if peers.is_empty() || !can_pay(account.balance, next_nonce.saturating_sub(account.nonce)) {
             return;
         }
         self.count += 1;
         let to = peers[self.count as usize % peers.len()].account();
-        node.command(Command::SampleTransfer { to, amount: 1 + self.count * 7 % MAX_AMOUNT, fee: 1 + self.count % 3 });
+        node.command(Command::SampleTransfer {
+            to,
+            amount: 1 + self.count * 7 % MAX_SAMPLE_PAYMENT,
+            fee: 1 + self.count % MAX_FEE,
+        });
     }
+}
+
+/// Whether the mempool takes another payment after those that wait. While nobody mines, each rejected one would be a warning.
+fn can_pay(balance: u64, waiting: u64) -> bool {
+    // The other half of the nonces is left for the user.
+    balance > RESERVE && waiting < POOL_ACCOUNT_CHAIN / 2 && (waiting + 1) * (MAX_SAMPLE_PAYMENT + MAX_FEE) <= balance
 }
 
 #[cfg(test)]
@@ -78,6 +92,12 @@ mod tests {
         for invalid in ["0", "-1", "101", "NaN", "inf", "fast", ""] {
             assert!(parse_rate(invalid).is_err_and(|error| error.contains("--traffic 0.5")), "{invalid}");
         }
+    }
+
+    #[test]
+    fn payments_stop_before_the_mempool_rejects_them() {
+        assert!(can_pay(RESERVE + 1, 20) && !can_pay(RESERVE, 0));
+        assert!(!can_pay(100 * MAX_SAMPLE_PAYMENT, 100) && !can_pay(u64::MAX, POOL_ACCOUNT_CHAIN - 1));
     }
 
     #[tokio::test(start_paused = true)]

@@ -24,7 +24,7 @@ pub const MAX_HOPS: usize = 256;
 pub const BLOCK_HOPS: usize = 1_000;
 /// Scenes of a story.
 pub const MOMENTS: usize = 1_000;
-/// Log lines of the levels error to info.
+/// Log lines of the level info; as many warnings and errors, and as many about the payments of users.
 pub const LOG_LINES: usize = 600;
 /// Log lines of the levels debug and trace.
 pub const DEBUG_LOG_LINES: usize = 400;

@@ -1,28 +1,24 @@
-//! The files of the log, and the thread that writes them. `tracing-appender` does both; this adds what it does not report or repair.
+//! The files of the log. `tracing-appender` rotates them; this adds what it does not report or repair.
 
 use rumormill_node::store::directory::create_private;
-use rumormill_node::util::catch_panic;
+use std::error::Error;
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
-use tracing_appender::non_blocking::{ErrorCounter, NonBlocking, NonBlockingBuilder, WorkerGuard};
 use tracing_appender::rolling::{RollingFileAppender, Rotation};
 
 const PREFIX: &str = "rumormill";
 const SUFFIX: &str = "log";
 /// Daily log files that are kept.
 pub const LOG_FILES: usize = 7;
-/// Records that wait for the disk. Later ones are dropped and counted.
-const WAITING_RECORDS: usize = 16_384;
 
 /// Writes to `rumormill.<day>.log`, and creates that file and its directory again if somebody removes them.
 #[derive(Debug)]
 pub struct DailyFiles {
     directory: PathBuf,
-    appender: RollingFileAppender,
+    /// `None` until a file could be created.
+    appender: Option<RollingFileAppender>,
     /// The file that got the last record.
     current: PathBuf,
 }
@@ -31,22 +27,30 @@ impl DailyFiles {
     pub fn open(directory: &Path) -> io::Result<Self> {
         create_private(directory)?;
         let builder = RollingFileAppender::builder().rotation(Rotation::DAILY).filename_prefix(PREFIX).filename_suffix(SUFFIX);
-        let appender = builder.build(directory).map_err(io::Error::other)?;
+        let appender = builder.build(directory).map_err(|error| {
+            let cause = error.source().and_then(|cause| cause.downcast_ref()).map(io::Error::kind);
+            io::Error::new(cause.unwrap_or(io::ErrorKind::Other), error)
+        })?;
         remove_old(directory);
-        Ok(Self { directory: directory.to_owned(), appender, current: todays_file(directory) })
+        Ok(Self { appender: Some(appender), ..Self::unopened(directory) })
+    }
+
+    /// Each record tries to create the file, until that succeeds.
+    pub fn unopened(directory: &Path) -> Self {
+        Self { directory: directory.to_owned(), appender: None, current: todays_file(directory) }
     }
 }
 
 impl Write for DailyFiles {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
-        let written = self.appender.write(record);
+        let written = self.appender.as_mut().map(|appender| appender.write(record));
         let file = todays_file(&self.directory);
         // The appender succeeds although its file was removed, or although it could not create that of a new day.
-        if !file.is_file() {
+        let Some(written) = written.filter(|_| file.is_file()) else {
             let failed = |error: io::Error| io::Error::new(error.kind(), format!("cannot create {}: {error}", file.display()));
             *self = Self::open(&self.directory).map_err(failed)?;
-            return self.appender.write(record);
-        }
+            return self.appender.as_mut().map_or(Ok(0), |appender| appender.write(record));
+        };
         if file != self.current {
             self.current = file;
             remove_old(&self.directory);
@@ -55,7 +59,7 @@ impl Write for DailyFiles {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.appender.flush()
+        self.appender.as_mut().map_or(Ok(()), Write::flush)
     }
 }
 
@@ -81,76 +85,9 @@ fn remove_old(directory: &Path) {
     }
 }
 
-/// The records that were dropped because too many waited for the disk.
-#[derive(Default)]
-struct Dropped {
-    /// It exists only after the thread has started.
-    counter: OnceLock<ErrorCounter>,
-    /// How many of them the log mentions.
-    reported: AtomicUsize,
-}
-
-impl Dropped {
-    fn unreported(&self) -> usize {
-        let all = self.counter.get().map_or(0, ErrorCounter::dropped_lines);
-        all.saturating_sub(self.reported.load(Ordering::Relaxed))
-    }
-}
-
-/// Says in the log how many records were dropped.
-struct ReportDropped<W> {
-    out: W,
-    dropped: Arc<Dropped>,
-}
-
-impl<W: Write> Write for ReportDropped<W> {
-    fn write(&mut self, record: &[u8]) -> io::Result<usize> {
-        let count = self.dropped.unreported();
-        if count > 0 {
-            self.out
-                .write_all(format!("{count} records are missing: they came faster than they could be written\n").as_bytes())?;
-            self.dropped.reported.fetch_add(count, Ordering::Relaxed);
-        }
-        self.out.write(record)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.out.flush()
-    }
-}
-
-/// The thread that writes the records. Dropping this writes the remaining ones, for at most a second.
-pub struct WriterThread {
-    guard: Option<WorkerGuard>,
-    dropped: Arc<Dropped>,
-}
-
-impl WriterThread {
-    /// Also returns the writer that takes records without waiting for the disk.
-    pub fn start(out: impl Write + Send + 'static) -> io::Result<(NonBlocking, Self)> {
-        let dropped = Arc::new(Dropped::default());
-        let out = ReportDropped { out, dropped: Arc::clone(&dropped) };
-        let builder = NonBlockingBuilder::default().buffered_lines_limit(WAITING_RECORDS).thread_name("log");
-        // The builder panics if the system refuses a thread.
-        let (writer, guard) = catch_panic(|| builder.finish(out)).ok_or(io::ErrorKind::QuotaExceeded)?;
-        dropped.counter.get_or_init(|| writer.error_counter());
-        Ok((writer, Self { guard: Some(guard), dropped }))
-    }
-}
-
-impl Drop for WriterThread {
-    fn drop(&mut self) {
-        // With a disk that hangs, the guard would give up and say so on standard output, which may carry JSON.
-        if self.dropped.unreported() > 0 {
-            std::mem::forget(self.guard.take());
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::mpsc::{SyncSender, sync_channel};
 
     fn files(directory: &Path) -> Vec<PathBuf> {
         let mut files: Vec<_> = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
@@ -190,35 +127,15 @@ mod tests {
         assert_eq!(std::os::unix::fs::MetadataExt::mode(&fs::metadata(&path).unwrap()) & 0o777, 0o700);
     }
 
-    /// A disk that is busy until the test takes what it is given.
-    struct Disk(SyncSender<String>);
-
-    impl Write for Disk {
-        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-            self.0.send(String::from_utf8_lossy(bytes).into_owned()).map_err(io::Error::other)?;
-            Ok(bytes.len())
-        }
-
-        fn flush(&mut self) -> io::Result<()> {
-            Ok(())
-        }
-    }
-
     #[test]
-    fn busy_disk_delays_nobody_and_missing_records_are_counted() {
-        let (disk, written) = sync_channel(0);
-        let (mut records, thread) = WriterThread::start(Disk(disk)).unwrap();
-        let count = 3 * WAITING_RECORDS;
-        (0..count).for_each(|_| records.write_all(b"x\n").unwrap());
-        let (mut whole, mut missing) = (0, 0);
-        while whole + missing < count {
-            match written.recv().unwrap().split_once(" records are missing") {
-                Some((number, _)) => missing += number.parse::<usize>().unwrap(),
-                None => whole += 1,
-            }
-        }
-        assert!(missing >= WAITING_RECORDS, "{missing}");
-        drop(thread);
-        assert_eq!((whole + missing, written.iter().count()), (count, 0));
+    fn file_that_could_not_be_created_at_the_start_is_created_later() {
+        let parent = tempfile::tempdir().unwrap();
+        let path = parent.path().join("logs");
+        fs::write(&path, "").unwrap();
+        let mut log = DailyFiles::unopened(&path);
+        assert!(log.write_all(b"lost\n").is_err());
+        fs::remove_file(&path).unwrap();
+        log.write_all(b"a record\n").unwrap();
+        assert_eq!(fs::read(todays_file(&path)).unwrap(), b"a record\n");
     }
 }

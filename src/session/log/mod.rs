@@ -1,24 +1,31 @@
-//! The log file: one for each day, with a limited size. `tracing-appender` writes it on a background thread and rotates it at midnight
-//! (UTC). Nothing is logged to the screen.
+//! The log file: one for each day (UTC), with a limited size. Nothing is logged to the screen.
+//!
+//! Each record has a priority. The queue of the `writer` thread and the daily `limit` keep room for the higher ones, so routine
+//! records never displace warnings or the payments of users. `events` has the lines of a node's events, and `files` the rotation.
 
+mod events;
 mod files;
+mod limit;
+mod writer;
 
+pub(crate) use events::EventLog;
+pub use events::event;
 pub use files::LOG_FILES;
 
-use files::{DailyFiles, WriterThread};
-use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
+use crate::output::is_disk_full;
+use files::DailyFiles;
+use limit::DailyLimit;
 use rumormill_scenario::preset::renamed::rename_modules;
 use rumormill_scenario::state::model::LogLevel;
-use rumormill_scenario::state::{Names, describe, level};
-use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;
+use tracing::{Level, Metadata};
 use tracing_subscriber::filter::{ParseError, Targets};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{Registry, fmt, registry, reload};
+use writer::WriterThread;
 
 /// Bytes logged in a day by all runs with the same data directory. A quiet node writes about 3 MiB at level info.
 pub const LOG_BYTES: u64 = 32 << 20;
@@ -71,18 +78,17 @@ pub fn init(directory: &Path, level: Option<&str>) -> Result<LogGuard, LogError>
         Some(level) => parse_filter(level)?,
         None => environment_filter(&std::env::var("RUST_LOG").unwrap_or_default()),
     };
-    let limited = DailyLimit::new(open(directory)?, bytes_written_today(directory), today);
+    let mut limited = DailyLimit::new(open(directory)?, bytes_written_today(directory), today);
     let failure = limited.failure.subscribe();
-    let (queue, writer) = WriterThread::start(limited).map_err(LogError::Thread)?;
+    let writer = WriterThread::start(move |priority, record| limited.write(priority, record)).map_err(LogError::Thread)?;
     let (layer, filter) = reload::Layer::new(filter);
-    let lines = fmt::layer().with_writer(queue).with_ansi(false);
+    let lines = fmt::layer().with_writer(writer.records.clone()).with_ansi(false);
     registry().with(layer).with(lines).try_init().map_err(|_| LogError::AlreadySetUp)?;
     Ok(LogGuard { directory: directory.to_owned(), failure, filter, _writer: writer })
 }
 
 /// The highest level of the events that a log with this filter contains.
 pub fn event_level(filter: &Targets) -> LogLevel {
-    use tracing::Level;
     let levels = [(LogLevel::Trace, Level::TRACE), (LogLevel::Debug, Level::DEBUG), (LogLevel::Info, Level::INFO)];
     let enabled =
         levels.into_iter().chain([(LogLevel::Warn, Level::WARN)]).find(|(_, level)| filter.would_enable(EVENT_TARGET, level));
@@ -113,8 +119,11 @@ fn environment_filter(text: &str) -> Targets {
 }
 
 fn open(directory: &Path) -> Result<DailyFiles, LogError> {
-    DailyFiles::open(directory)
-        .map_err(|error| LogError::Directory { directory: directory.to_owned(), reason: error.to_string() })
+    match DailyFiles::open(directory) {
+        // The first record reports the failure, which ends once there is space.
+        Err(error) if is_disk_full(&error) => Ok(DailyFiles::unopened(directory)),
+        opened => opened.map_err(|error| LogError::Directory { directory: directory.to_owned(), reason: error.to_string() }),
+    }
 }
 
 /// The size of all logs changed since midnight (UTC).
@@ -137,81 +146,25 @@ fn day(time: SystemTime) -> u64 {
 /// The target of events of nodes.
 const EVENT_TARGET: &str = "rumormill::event";
 
-/// Logs an event of a node, which synchronizes up to the height `sync_target`.
-pub fn event(event: &NodeEvent, names: &Names, sync_target: &AtomicU64) {
-    if let Event::Sync { target, .. } = event.event {
-        sync_target.store(target, Ordering::Relaxed);
-    }
-    let peer_name = |connection: ConnectionId| format!("connection {}", connection.0);
-    /// Logs with a level that is known only at run time.
-    macro_rules! log {
-        ($level:expr) => {
-            // The event is described only if the level is enabled.
-            tracing::event!(
-                target: EVENT_TARGET, $level, node = %names.node(event.node), "{}", describe(&event.event, names, &peer_name)
-            )
-        };
-    }
-    match level(&event.event, sync_target.load(Ordering::Relaxed)) {
-        Some((LogLevel::Error, _)) => log!(tracing::Level::ERROR),
-        Some((LogLevel::Warn, _)) => log!(tracing::Level::WARN),
-        Some((LogLevel::Info, _)) => log!(tracing::Level::INFO),
-        Some((LogLevel::Debug, _)) => log!(tracing::Level::DEBUG),
-        Some((LogLevel::Trace, _)) => log!(tracing::Level::TRACE),
-        None => {}
-    }
+/// The name of the records about a payment of a user. Lines do not show it.
+const USERS_PAYMENT: &str = "payment of a user";
+
+/// Which records are kept if there is no room for all.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Priority {
+    Routine,
+    /// Peers can cause any number of these, so they rank below payments.
+    Warning,
+    Payment,
 }
 
-/// The last line when the limit of a day is reached.
-const LIMIT_REACHED: &str = "the log of this day is full: nothing more until midnight (UTC)\n";
-
-/// Writes at most `LOG_BYTES` a day, since remote peers can cause log records.
-struct DailyLimit<W, D> {
-    inner: W,
-    today: D,
-    day: u64,
-    written: u64,
-    is_full: bool,
-    /// Why records are lost, which nobody could read in the log.
-    failure: watch::Sender<Option<String>>,
-}
-
-impl<W: Write, D: FnMut() -> u64> DailyLimit<W, D> {
-    fn new(inner: W, written: u64, mut today: D) -> Self {
-        Self { inner, day: today(), today, written, is_full: false, failure: watch::Sender::new(None) }
-    }
-
-    fn write_limited(&mut self, record: &[u8]) -> std::io::Result<usize> {
-        let day = (self.today)();
-        if day != self.day {
-            (self.day, self.written, self.is_full) = (day, 0, false);
+impl Priority {
+    fn of(record: &Metadata<'_>) -> Self {
+        match *record.level() {
+            _ if record.name() == USERS_PAYMENT => Self::Payment,
+            Level::ERROR | Level::WARN => Self::Warning,
+            _ => Self::Routine,
         }
-        // After the first omitted record all are omitted, so that there is no gap before the last one.
-        if self.is_full || self.written.saturating_add(record.len() as u64) > LOG_BYTES {
-            if !std::mem::replace(&mut self.is_full, true) {
-                self.inner.write_all(LIMIT_REACHED.as_bytes())?;
-            }
-            return Ok(record.len());
-        }
-        let count = self.inner.write(record)?;
-        self.written = self.written.saturating_add(count as u64);
-        Ok(count)
-    }
-}
-
-impl<W: Write, D: FnMut() -> u64> Write for DailyLimit<W, D> {
-    fn write(&mut self, record: &[u8]) -> std::io::Result<usize> {
-        let result = self.write_limited(record);
-        let failure = match &result {
-            Err(error) => Some(format!("the log cannot be written: {error}")),
-            Ok(_) => self.is_full.then(|| LIMIT_REACHED.trim_end().to_owned()),
-        };
-        self.failure.send_if_modified(|known| std::mem::replace(known, failure.clone()) != failure);
-        result
-    }
-
-    fn flush(&mut self) -> std::io::Result<()> {
-        self.inner.flush()
     }
 }
 

@@ -1,5 +1,10 @@
 use super::*;
+use rumormill_node::chain::{AccountId, BlockId, ChainSpec, PaymentStatus, Transfer, TxId};
+use rumormill_node::proto::{Event, NodeEvent, Time};
+use rumormill_scenario::state::Names;
 use std::cell::Cell;
+use std::io::Write;
+use std::time::Duration;
 
 #[test]
 fn missing_directory_is_created_and_a_file_is_rejected() {
@@ -46,15 +51,59 @@ fn filters_are_levels_or_lists() {
 fn each_day_has_a_limit() {
     let (day, mut written) = (Cell::new(5), Vec::new());
     let mut log = DailyLimit::new(&mut written, 3 << 20, || day.get());
-    for _ in 0..200 {
-        log.write_all(&[b'x'; 1 << 20]).unwrap();
+    let mut failures = Vec::new();
+    for (priority, letter) in [(Priority::Routine, b'R'), (Priority::Warning, b'W'), (Priority::Payment, b'P')] {
+        (0..40).for_each(|_| log.write(priority, &vec![letter; 1 << 20]));
+        log.write(Priority::Routine, b"R");
+        failures.push(log.failure.borrow().is_some());
     }
-    log.write_all(b"a record that would fit").unwrap();
+    assert_eq!(failures, [false, true, true]);
     day.set(6);
-    log.write_all(b"next day").unwrap();
-    log.flush().unwrap();
-    let limit = usize::try_from(LOG_BYTES).unwrap() - (3 << 20);
-    assert_eq!(written[limit..], *format!("{LIMIT_REACHED}next day").as_bytes());
+    log.write(Priority::Routine, b"next day");
+    let part = |letter: &str, mebibytes: usize, priority: Priority| {
+        format!("{}{}\n", letter.repeat(mebibytes << 20), priority.limit().1)
+    };
+    let parts = [part("R", 21, Priority::Routine), part("W", 6, Priority::Warning), part("P", 2, Priority::Payment)];
+    assert!(written == (parts.concat() + "next day").as_bytes());
+}
+
+#[test]
+fn generated_payments_share_a_line_and_those_of_users_have_their_own() {
+    let (sender, written) = std::sync::mpsc::channel();
+    let record = move |priority, line: &[u8]| sender.send((priority, String::from_utf8_lossy(line).into_owned())).unwrap();
+    let thread = WriterThread::start(record).unwrap();
+    let lines = registry().with(parse_filter("info").unwrap()).with(fmt::layer().with_writer(thread.records.clone()));
+    let id = |number| TxId([number; 32]);
+    let payment = |number, amount, status, is_kept| {
+        let (from, to) = (AccountId([0xab; 32]), AccountId([2; 32]));
+        let transfer = Transfer { chain: ChainSpec::lab().chain, from, to, amount, fee: 1, nonce: 0 };
+        let is_received = status != PaymentStatus::Pending;
+        Event::Payment { id: id(number), transfer, status, is_kept, is_received, age: Duration::ZERO }
+    };
+    let submitted = |number, is_kept| {
+        [payment(number, 5, PaymentStatus::Pending, is_kept), Event::TransactionAccepted { id: id(number), from: None }]
+    };
+    let received =
+        |number, amount, height| payment(number, amount, PaymentStatus::Confirmed { block: BlockId([0; 32]), height }, false);
+    let blocks = [received(0x33, 25, 7), received(0x44, 26, 7), received(0x55, 1, 7), received(0x66, 1, 8), Event::Stopped];
+    tracing::subscriber::with_default(lines, || {
+        let mut log = EventLog::new(Names::new(&["alice".to_owned()]));
+        for event in submitted(0x11, false).into_iter().chain(submitted(0x22, true)).chain(blocks) {
+            log.add(NodeEvent { at: Time(0), node: 0, event });
+        }
+    });
+    drop(thread);
+    let expected = [
+        (Priority::Payment, "submitted transaction 22222222"),
+        (Priority::Payment, "44444444"),
+        (Priority::Routine, "2 small payments in block 7; from abababab: 33333333 0.25, 55555555 0.01"),
+        (Priority::Payment, "66666666"),
+        (Priority::Routine, "stopped"),
+    ];
+    let written: Vec<_> = written.iter().collect();
+    let is_expected =
+        written.iter().zip(expected).all(|((priority, line), wanted)| *priority == wanted.0 && line.contains(wanted.1));
+    assert!(is_expected && written.len() == expected.len(), "{written:#?}");
 }
 
 #[test]
@@ -75,7 +124,7 @@ fn lost_records_are_a_failure_until_the_next_one_is_written() {
     let mut log = DailyLimit::new(Disk(&room), LOG_BYTES - 20, || day.get());
     let mut failure = log.failure.subscribe();
     let mut write = |text: &str| {
-        let _ = log.write_all(text.as_bytes());
+        log.write(Priority::Payment, text.as_bytes());
         (failure.has_changed().unwrap(), failure.borrow_and_update().clone().unwrap_or_default())
     };
     assert_eq!(write("12345"), (false, String::new()));

@@ -4,7 +4,8 @@ use super::apply_event::saturating_u32;
 use super::block_tree::BlockTree;
 use super::connections::{push_bounded, sum_traffic};
 use super::diagnosis::diagnose;
-use super::limits::{DEBUG_LOG_LINES, LOG_LINES, MAX_TICKS, MOMENTS, NODES, TICK, TRAFFIC_SAMPLES};
+use super::limits::{MAX_TICKS, MOMENTS, NODES, TICK, TRAFFIC_SAMPLES};
+use super::log_buffer::{LogBuffer, is_users_payment};
 use super::model::{
     BlockPlace, Clock, ExternalPeer, Link, LinkEnd, LogLevel, LogLine, MessageCount, NodeState, Snapshot, TrafficSample,
 };
@@ -13,12 +14,13 @@ use super::node_view::NodeView;
 use super::payments::Payments;
 use super::relays::Relays;
 use super::{LinkLine, Names, Record, RunEvent, RunInfo, labels};
+use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::{Moment, NodeRole};
 use crate::values::format::plural;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, KindCount, NodeEvent, Time};
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -75,7 +77,7 @@ impl RunState {
         if level <= self.log_level {
             let at = now.since(self.start);
             let (target, text) = (target.to_owned(), text.to_owned());
-            self.log.add(LogLine { at, level, node, target, text, ..LogLine::default() });
+            self.log.add(LogLine { at, level, node, target, text, ..LogLine::default() }, false);
         }
     }
 
@@ -115,7 +117,10 @@ impl RunState {
                 None => format!("connection {}", id.0),
             };
             let text = labels::describe(event, &self.names, &peer_name);
-            self.log.add(LogLine { at, level, node: Some(*index), target: target.to_owned(), text, ..LogLine::default() });
+            // Only a cluster has a seed.
+            let generated = if self.base.seed.is_none() { MAX_SAMPLE_PAYMENT } else { MAX_PAYMENT };
+            let line = LogLine { at, level, node: Some(*index), target: target.to_owned(), text, ..LogLine::default() };
+            self.log.add(line, is_users_payment(event, generated));
         }
         // The tasks of a killed node can still emit events.
         if !is_down || matches!(event, Event::Started { .. } | Event::Listening { .. }) {
@@ -388,33 +393,6 @@ fn parts_per_million(part: u64, whole: u64) -> u32 {
     const MILLION: u32 = 1_000_000;
     let parts = u128::from(part) * u128::from(MILLION) / u128::from(whole.max(1));
     u32::try_from(parts).unwrap_or(MILLION).min(MILLION)
-}
-
-/// The latest log lines. Debug lines have a limit of their own, so that they do not displace warnings.
-#[derive(Clone, Default)]
-struct LogBuffer {
-    lines: VecDeque<Arc<LogLine>>,
-    debug_lines: VecDeque<Arc<LogLine>>,
-    next: u64,
-}
-
-impl LogBuffer {
-    fn add(&mut self, line: LogLine) {
-        let (lines, max) =
-            if line.level <= LogLevel::Info { (&mut self.lines, LOG_LINES) } else { (&mut self.debug_lines, DEBUG_LOG_LINES) };
-        if lines.len() == max {
-            lines.pop_front();
-        }
-        lines.push_back(Arc::new(LogLine { number: self.next, ..line }));
-        self.next += 1;
-    }
-
-    fn lines(&self) -> Vec<Arc<LogLine>> {
-        let mut lines: Vec<_> = self.lines.iter().chain(&self.debug_lines).cloned().collect();
-        // Merges two sorted runs.
-        lines.sort_by_key(|line| line.number);
-        lines
-    }
 }
 
 #[cfg(test)]

@@ -328,10 +328,28 @@ fn debug_lines_do_not_displace_warnings() {
         run.event(7_000, 0, Event::Warning { text: format!("{number}") });
     }
     let snapshot = run.snapshot(8_000);
-    assert_eq!(snapshot.logs.len(), limits::LOG_LINES + limits::DEBUG_LOG_LINES);
+    let count = |level| snapshot.logs.iter().filter(|line| line.level == level).count();
+    assert_eq!([LogLevel::Warn, LogLevel::Debug].map(count), [limits::LOG_LINES, limits::DEBUG_LOG_LINES]);
     run.run_state.log_level = LogLevel::Warn;
     run.event(9_000, 0, Event::Mining { height: 77, difficulty: 7_777 });
     assert!(!run.snapshot(9_000).logs.iter().any(|line| line.text.contains("7777")));
+}
+
+#[test]
+fn generated_payments_displace_no_warning_and_no_payment_of_a_user() {
+    use rumormill_node::chain::{BlockId, ChainSpec, PaymentStatus, Transfer, TxId};
+    let received = |amount| {
+        let transfer =
+            Transfer { chain: ChainSpec::lab().chain, from: id(8).account(), to: id(9).account(), amount, fee: 1, nonce: 0 };
+        let status = PaymentStatus::Confirmed { block: BlockId([1; 32]), height: 1 };
+        Event::Payment { id: TxId([1; 32]), transfer, status, is_kept: false, is_received: true, age: Duration::ZERO }
+    };
+    let mut run = Run::new(1);
+    run.event(1, 0, Event::Warning { text: "important".into() });
+    run.event(1, 0, received(1_250));
+    (0..2 * limits::LOG_LINES).for_each(|_| run.event(2, 0, received(25)));
+    let logs = &run.snapshot(3).logs;
+    assert!(["important", "12.50"].iter().all(|text| logs.iter().any(|line| line.text.contains(text))));
 }
 
 #[test]

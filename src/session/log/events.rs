@@ -1,0 +1,111 @@
+//! The lines of a node's events. Generated payments would fill the log with two lines each, so they get fewer.
+
+use super::{EVENT_TARGET, USERS_PAYMENT};
+use rumormill_node::chain::{PaymentStatus, TxId};
+use rumormill_node::proto::{ConnectionId, Event, NodeEvent};
+use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
+use rumormill_scenario::state::model::LogLevel;
+use rumormill_scenario::state::{Names, describe, is_users_payment, level};
+use rumormill_scenario::values::format::coins;
+use std::sync::atomic::{AtomicU64, Ordering};
+use tracing::Level;
+
+/// Logs the events of a single node.
+pub struct EventLog {
+    names: Names,
+    sync_target: AtomicU64,
+    /// The payments of users among the latest events. The node reports the status of a payment just before its submission.
+    kept: Vec<TxId>,
+    /// Small payments to the node in the latest block, which share a line. Nothing tells whether a user or a generator has made them.
+    received: Vec<NodeEvent>,
+    /// The height of that block.
+    height: u64,
+}
+
+impl EventLog {
+    pub fn new(names: Names) -> Self {
+        Self { names, sync_target: AtomicU64::default(), kept: Vec::new(), received: Vec::new(), height: 0 }
+    }
+
+    pub fn add(&mut self, event: NodeEvent) {
+        let is_users = is_users_payment(&event.event, MAX_SAMPLE_PAYMENT);
+        let mut level = level_of(&event, &self.sync_target);
+        match event.event {
+            Event::Payment { status: PaymentStatus::Confirmed { height, .. }, is_received: true, .. } if !is_users => {
+                if self.height != height {
+                    self.write_received();
+                    self.height = height;
+                }
+                self.received.push(event);
+            }
+            Event::Payment { id, is_kept, .. } => {
+                self.kept.extend(is_kept.then_some(id));
+                write(&event, &self.names, level, is_users);
+            }
+            _ => {
+                self.write_received();
+                let mut is_users = false;
+                if let Event::TransactionAccepted { id, from: None } = event.event {
+                    is_users = self.kept.contains(&id);
+                    level = if is_users { level } else { Some(LogLevel::Debug) };
+                }
+                self.kept.clear();
+                write(&event, &self.names, level, is_users);
+            }
+        }
+    }
+
+    fn write_received(&mut self) {
+        match &std::mem::take(&mut self.received)[..] {
+            [] => {}
+            [only] => write(only, &self.names, Some(LogLevel::Info), true),
+            all @ [first, ..] => {
+                let (mut list, mut payer) = (String::new(), None);
+                for event in all {
+                    let Event::Payment { id, transfer, .. } = &event.event else { continue };
+                    let is_same = payer.replace(transfer.from) == Some(transfer.from);
+                    let before = if is_same { ",".to_owned() } else { format!("; from {}:", self.names.account(&transfer.from)) };
+                    list.push_str(&format!("{before} {} {}", id.short(), coins(transfer.amount)));
+                }
+                let node = self.names.node(first.node);
+                tracing::info!(target: EVENT_TARGET, %node, "received {} small payments in block {}{list}", all.len(), self.height);
+            }
+        }
+    }
+}
+
+/// Logs an event of a node, which synchronizes up to the height `sync_target`.
+pub fn event(event: &NodeEvent, names: &Names, sync_target: &AtomicU64) {
+    write(event, names, level_of(event, sync_target), is_users_payment(&event.event, MAX_SAMPLE_PAYMENT));
+}
+
+fn level_of(event: &NodeEvent, sync_target: &AtomicU64) -> Option<LogLevel> {
+    if let Event::Sync { target, .. } = event.event {
+        sync_target.store(target, Ordering::Relaxed);
+    }
+    level(&event.event, sync_target.load(Ordering::Relaxed)).map(|(level, _)| level)
+}
+
+fn write(event: &NodeEvent, names: &Names, level: Option<LogLevel>, is_users_payment: bool) {
+    let peer_name = |connection: ConnectionId| format!("connection {}", connection.0);
+    /// Logs with a level and a name that are known only at run time.
+    macro_rules! log {
+        ($level:expr, $name:expr) => {
+            // The event is described only if the level is enabled.
+            tracing::event!(
+                name: $name, target: EVENT_TARGET, $level,
+                { node = %names.node(event.node) }, "{}", describe(&event.event, names, &peer_name)
+            )
+        };
+    }
+    match level {
+        Some(LogLevel::Warn) if is_users_payment => log!(Level::WARN, USERS_PAYMENT),
+        Some(LogLevel::Info) if is_users_payment => log!(Level::INFO, USERS_PAYMENT),
+        Some(LogLevel::Error) => log!(Level::ERROR, "event"),
+        Some(LogLevel::Warn) => log!(Level::WARN, "event"),
+        Some(LogLevel::Info) => log!(Level::INFO, "event"),
+        Some(LogLevel::Debug) => log!(Level::DEBUG, "event"),
+        Some(LogLevel::Trace) => log!(Level::TRACE, "event"),
+        None => {}
+    }
+}
