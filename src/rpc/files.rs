@@ -1,6 +1,7 @@
 //! Address and token of a server, in files for other programs of the same user.
 
 use super::limits::MIN_TOKEN;
+use crate::output::is_disk_full;
 use rumormill_node::chain::Hash256;
 use rumormill_node::store::StoreError;
 use rumormill_node::store::directory::{self, replace_file};
@@ -52,35 +53,46 @@ impl RpcDirectory {
         self.path().map(|path| path.join(TOKEN_FILE))
     }
 
-    /// Writes the addresses of the server and its node, if it has a single one. Returns the token, which stays the same while
-    /// the server runs or its file exists.
-    pub(super) fn publish(&mut self, server: SocketAddr, node: Option<SocketAddr>) -> io::Result<String> {
-        self.remove_listed();
-        // A server also works if the list cannot be written, as in a container with a read-only file system.
-        (self.listed, self.lock) = create_listed(server).ok().unzip();
-        if let (Some(path), Some(data)) = (&self.listed, self.path()) {
-            let node = node.map(|address| reachable(address).to_string()).unwrap_or_default();
-            replace_file(&path.join(NODE_FILE), format!("{node}\n{}\n", data.display()).as_bytes())?;
-        }
-        for path in self.data.iter().chain(&self.listed) {
-            replace_file(&path.join(ADDRESS_FILE), format!("{}\n", reachable(server)).as_bytes())?;
-        }
+    /// Chooses the token, which stays the same while the server runs or its file exists. Nothing is written yet.
+    pub(super) fn choose_token(&mut self) -> io::Result<String> {
         let shared = token_variable();
         if let Some(short) = shared.as_ref().filter(|token| token.len() < MIN_TOKEN) {
             let error = format!("{TOKEN_VARIABLE} has {} characters, at least {MIN_TOKEN} are needed", short.len());
             return Err(io::Error::new(io::ErrorKind::InvalidInput, error));
         }
-        let path = self.token_file();
-        let saved = path.as_ref().filter(|path| is_private(path)).and_then(|path| read_line(path).ok());
-        let token = match shared.or(self.token.take()).or_else(|| saved.clone()) {
-            Some(token) => token,
-            None => new_token()?,
-        };
-        if let Some(path) = path.filter(|_| saved.as_ref() != Some(&token)) {
-            replace_file(&path, format!("{token}\n").as_bytes())?;
+        let token = shared.or(self.token.take()).or_else(|| self.saved_token()).map_or_else(new_token, Ok)?;
+        Ok(self.token.insert(token).clone())
+    }
+
+    fn saved_token(&self) -> Option<String> {
+        self.token_file().filter(|path| is_private(path)).and_then(|path| read_line(&path).ok())
+    }
+
+    /// Writes the token and the addresses of the server and its node, if it has a single one. Returns the token.
+    ///
+    /// The list and the data directory can be on different disks, so all files are tried before an error is returned.
+    pub(super) fn publish(&mut self, server: SocketAddr, node: Option<SocketAddr>) -> io::Result<String> {
+        let (token, mut result) = (self.choose_token()?, Ok(()));
+        if self.listed.is_none() {
+            match create_listed(server) {
+                Ok((path, lock)) => (self.listed, self.lock) = (Some(path), Some(lock)),
+                Err(error) if is_disk_full(&error) => result = Err(error),
+                // A server also works if the list cannot be written, as in a container with a read-only file system.
+                Err(_) => {}
+            }
         }
-        self.token = Some(token.clone());
-        Ok(token)
+        let mut files = Vec::new();
+        files.extend(self.token_file().filter(|_| self.saved_token().as_ref() != Some(&token)).map(|path| (path, token.clone())));
+        if let (Some(path), Some(data)) = (&self.listed, self.path()) {
+            let node = node.map(|address| reachable(address).to_string()).unwrap_or_default();
+            files.push((path.join(NODE_FILE), format!("{node}\n{}", data.display())));
+        }
+        // The address comes last, because clients that find it read the other files.
+        files.extend(self.data.iter().chain(&self.listed).map(|path| (path.join(ADDRESS_FILE), reachable(server).to_string())));
+        for (path, text) in files {
+            result = result.and(replace_file(&path, format!("{text}\n").as_bytes()));
+        }
+        result.map(|()| token)
     }
 
     /// Removes the address.
@@ -89,10 +101,6 @@ impl RpcDirectory {
         if let Some(path) = self.data.take() {
             let _ = std::fs::remove_file(path.join(ADDRESS_FILE));
         }
-        self.remove_listed();
-    }
-
-    fn remove_listed(&mut self) {
         // Windows removes no open files.
         self.lock = None;
         if let Some(path) = self.listed.take() {

@@ -8,6 +8,9 @@ pub const PORT_OFFSET: u16 = 1_000;
 pub const OTHER_PORT_OFFSETS: [u16; 3] = [1_500, 2_500, 3_500];
 /// Characters of a token, at least.
 pub const MIN_TOKEN: usize = 16;
+/// Interval between attempts to write the address and the token of a server, while that fails. Wallets work soon after space is freed.
+#[cfg(feature = "rpc")]
+pub(super) const PUBLISH_RETRY: Duration = Duration::from_secs(2);
 /// Bytes of a request, or of a batch. A published message has at most 64 KiB, written as 128 Ki digits.
 pub const REQUEST_BYTES: usize = 1 << 20;
 /// Bytes of a response. The largest block has 16 MiB, and more as JSON.

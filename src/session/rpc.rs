@@ -12,7 +12,7 @@ use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
 
-/// Starts the server of a single node. If its files cannot be written, as on a full disk, the node reports that and runs without it.
+/// Starts the server of a single node. If that is impossible, as in a build without it, the node reports that and runs without it.
 pub fn start_for_node(
     listen: ListenAddress,
     context: rpc::Context,

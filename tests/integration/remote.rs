@@ -1,7 +1,7 @@
 //! Commands for running nodes: status, the RPC server of a cluster, and recordings of single nodes.
 
-use crate::common::background::{Background, program, start, wait_for, with_client};
-use crate::common::{TIMEOUT, rumormill, run};
+use crate::common::background::{Background, mine, program, start, wait_for, with_client};
+use crate::common::{Known, TIMEOUT, TestNodes, rumormill, run};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
@@ -145,4 +145,20 @@ fn replay(path: &Path, input: Vec<u8>) -> String {
     command.arg("replay").arg(path).arg("--json");
     let output = assert_cmd::Command::from_std(command).write_stdin(input).timeout(TIMEOUT).output().unwrap();
     String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn node_that_cannot_write_the_files_of_its_server_writes_them_later() {
+    let home = tempfile::tempdir().unwrap();
+    let directory = home.path().join("node");
+    // Like a full disk, this lets no new address be written.
+    let obstacle = directory.join("rpc-address.new");
+    std::fs::create_dir_all(&obstacle).unwrap();
+    let (mut nodes, path) = (TestNodes::new(), directory.to_str().unwrap());
+    nodes.start_by(program(home.path()), &["0", "--rpc-port", "0", "--no-mine", "--data-dir", path]);
+    let has_warned = |known: &Known, start| known.warnings.iter().any(|text| text.starts_with(start));
+    nodes.wait("the failure", |known| has_warned(&known[0], "cannot write the address"));
+    std::fs::remove_dir(obstacle).unwrap();
+    nodes.wait("its end", |known| has_warned(&known[0], "resolved: cannot write the address"));
+    mine(home.path(), 1);
 }

@@ -1,6 +1,8 @@
 //! Where a server listens and is found, and how it leaves its port to a node that needs it.
 
-use crate::rpc::limits::ACCEPT_RETRY;
+use super::FAILURE;
+use crate::error::CliError;
+use crate::rpc::limits::{ACCEPT_RETRY, PUBLISH_RETRY};
 use crate::rpc::{Context, Endpoint, ListenAddress, RpcDirectory};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::diagnosis::RPC_PORT;
@@ -12,6 +14,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 /// The path at which another node of this user asks for the port.
 pub const MOVE: &str = "/move";
@@ -22,8 +25,10 @@ const MOVE_TIMEOUT: Duration = Duration::from_secs(10);
 pub struct Binding {
     /// The address of the node, if there is a single one.
     node: Option<SocketAddr>,
-    /// Removed when the server stops.
-    pub directory: Mutex<RpcDirectory>,
+    /// `None` once the server has stopped.
+    pub directory: Mutex<Option<RpcDirectory>>,
+    /// When the files are written again; `None` while they are up to date.
+    retry: Mutex<Option<Instant>>,
     /// The port that the server should have; 0: any.
     wanted: AtomicU16,
     /// Whether the server leaves its port to a node that needs it.
@@ -35,8 +40,24 @@ pub struct Binding {
 
 impl Binding {
     pub fn new(node: Option<SocketAddr>, directory: RpcDirectory, context: Arc<Context>) -> Self {
-        let (wanted, can_move, moves) = Default::default();
-        Self { node, directory: Mutex::new(directory), wanted, can_move, moves, context }
+        let (retry, wanted, can_move, moves) = Default::default();
+        Self { node, directory: Mutex::new(Some(directory)), retry, wanted, can_move, moves, context }
+    }
+
+    /// Tells other programs where the server is. If that fails, as on a full disk, it is a failure until a later call succeeds.
+    pub fn publish(&self, address: SocketAddr) {
+        let Some(result) = lock(&self.directory).as_mut().map(|directory| directory.publish(address, self.node)) else { return };
+        let error = result.err().map(|error| CliError::rpc_files(error).to_string());
+        let retry = error.is_some().then(|| Instant::now() + PUBLISH_RETRY);
+        if std::mem::replace(&mut *lock(&self.retry), retry).is_some() != retry.is_some() {
+            self.context.report(FAILURE, error);
+        }
+    }
+
+    /// Waits until [`Binding::publish`] has to be called again.
+    pub async fn retry_due(&self) {
+        let Some(retry) = *lock(&self.retry) else { return std::future::pending().await };
+        tokio::time::sleep_until(retry).await;
     }
 
     /// Sets the port that the server should have, and reports if it has another one.
@@ -68,7 +89,7 @@ impl Binding {
         // The present port is still in use.
         let moved = listen.bind_for(self.node.map_or(0, |node| node.port()))?;
         let address = moved.local_addr()?;
-        lock(&self.directory).publish(address, self.node)?;
+        self.publish(address);
         self.report(address);
         Ok(moved)
     }

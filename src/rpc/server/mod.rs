@@ -53,7 +53,8 @@ pub struct RpcServer {
 impl RpcServer {
     /// Starts a server in the current runtime, and writes its address to `directory`.
     ///
-    /// `node` is the address of the node, if there is a single one.
+    /// `node` is the address of the node, if there is a single one. Its server also starts if the files cannot be written, as on a
+    /// full disk. The node reports that, and the server writes them once it can.
     pub fn start(
         listener: TcpListener,
         node: Option<SocketAddr>,
@@ -61,9 +62,13 @@ impl RpcServer {
         context: Context,
     ) -> io::Result<Self> {
         let address = listener.local_addr()?;
-        let token = directory.publish(address, node)?;
+        let is_cluster = context.commands.is_some();
+        let token = if is_cluster { directory.publish(address, node)? } else { directory.choose_token()? };
         let context = Arc::new(context);
         let binding = Arc::new(Binding::new(node, directory, Arc::clone(&context)));
+        if !is_cluster {
+            binding.publish(address);
+        }
         let (stop, stopped) = watch::channel(false);
         let service = Service {
             context: Arc::clone(&context),
@@ -88,7 +93,7 @@ impl RpcServer {
 
     /// Where the server and its token are, in words.
     pub fn describe(&self) -> String {
-        match lock(&self.binding.directory).token_file() {
+        match lock(&self.binding.directory).as_ref().and_then(RpcDirectory::token_file) {
             Some(file) => format!("JSON-RPC on http://{}, with the token in {}", self.address, file.display()),
             None if token_variable().is_some() => {
                 format!("JSON-RPC on http://{}, with the token in {TOKEN_VARIABLE}", self.address)
@@ -101,7 +106,8 @@ impl RpcServer {
     /// Closes all connections.
     pub fn stop(self) {
         self.stop.send_replace(true);
-        lock(&self.binding.directory).remove();
+        // This removes the address.
+        *lock(&self.binding.directory) = None;
     }
 }
 
@@ -121,6 +127,10 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
                     Ok(moved) => listener = moved,
                     Err(error) => failure.begin(format!("the RPC server cannot leave its port to another node: {error}")),
                 }
+                continue;
+            }
+            () = service.binding.retry_due() => {
+                listener.local_addr().into_iter().for_each(|address| service.binding.publish(address));
                 continue;
             }
             () = failure.is_over() => continue,
