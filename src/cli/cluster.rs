@@ -109,8 +109,8 @@ pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: 
     if listens_first {
         signals::listen(shutdown.clone())?;
     }
-    let files = Files::default().reads_preset(&arguments.preset, &preset).writes("--record", arguments.record.as_deref());
-    arguments.reports.check(files)?;
+    let inputs = Files::default().reads(arguments.programs.files()).reads_preset(&arguments.preset, &preset);
+    arguments.reports.check(inputs.writes("--record", arguments.record.as_deref()))?;
     preset.engine = arguments.engine.unwrap_or(preset.engine);
     preset.transport = arguments.transport.unwrap_or(preset.transport);
     arguments.check(&preset)?;

@@ -90,7 +90,8 @@ pub fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &
     if let Some(Target::Kubernetes) = arguments.to {
         return print_job(arguments, &study);
     }
-    let inputs = presets.iter().fold(Files::default(), |files, preset| files.reads_preset(&arguments.preset, preset));
+    let programs = Files::default().reads(arguments.programs.files());
+    let inputs = presets.iter().fold(programs, |files, preset| files.reads_preset(&arguments.preset, preset));
     inputs.writes("--out", Some(&arguments.out)).replaces("--report", arguments.report.as_deref()).check(arguments.force)?;
     // Only for signals.
     let runtime = start_runtime(1)?;

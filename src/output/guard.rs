@@ -5,6 +5,7 @@ use crate::error::CliError;
 use crate::wallet::ENCRYPTED;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::Preset;
+use rumormill_scenario::recording::destination::is_stream;
 use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::topology::formats::Network;
 use std::fs::File;
@@ -24,7 +25,7 @@ pub struct Force {
 /// The files that a command reads and writes.
 #[derive(Default)]
 pub struct Files<'a> {
-    inputs: Vec<&'a Path>,
+    inputs: Vec<PathBuf>,
     outputs: Vec<Output<'a>>,
 }
 
@@ -36,13 +37,13 @@ struct Output<'a> {
 }
 
 impl<'a> Files<'a> {
-    pub fn reads(mut self, paths: impl IntoIterator<Item = &'a Path>) -> Self {
-        self.inputs.extend(paths);
+    pub fn reads(mut self, paths: impl IntoIterator<Item = impl Into<PathBuf>>) -> Self {
+        self.inputs.extend(paths.into_iter().map(Into::into));
         self
     }
 
     /// The file of a preset with this name or path, and that of its network.
-    pub fn reads_preset(self, name: &'a str, preset: &'a Preset) -> Self {
+    pub fn reads_preset(self, name: &str, preset: &Preset) -> Self {
         let is_built_in = rumormill_scenario::BUILT_IN.iter().any(|(known, _)| *known == name);
         self.reads((!is_built_in).then_some(Path::new(name))).reads(preset.topology.file().map(|file| file.path()))
     }
@@ -64,6 +65,11 @@ impl<'a> Files<'a> {
     pub fn check(&self, Force { force }: Force) -> Result<(), CliError> {
         for (position, &Output { option, path, replaces }) in self.outputs.iter().enumerate() {
             let refusal = |reason: String| Err(CliError::Usage(format!("{option} {}: {reason}", path.display())));
+            if is_stream(path) {
+                // Outputs can share a stream, and destroy nothing in it. A trial would end the reader of a named pipe.
+                path.metadata().map_err(|error| write_error(option, path, &error))?;
+                continue;
+            }
             let place = Place::of(path).filter(|_| !force);
             let is_same = |other: &Path| place.is_some() && Place::of(other) == place;
             if let Some(other) = self.outputs[..position].iter().find(|other| is_same(other.path)) {
@@ -94,7 +100,7 @@ enum Place {
 }
 
 impl Place {
-    /// `None` for devices and pipes, which several outputs can share.
+    /// `None` for what is no regular file.
     fn of(path: &Path) -> Option<Self> {
         match path.metadata() {
             Ok(metadata) if !metadata.is_file() => None,

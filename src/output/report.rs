@@ -74,27 +74,24 @@ impl ReportArguments {
             .as_ref()
             .map_or(Ok(()), |path| file::write(path, report.junit()).map_err(|error| write_error("--junit", path, &error)));
         let data = if self.report.is_some() { self.write_run(&report.data()) } else { Ok(()) };
-        data.and(junit).and(self.write_arrivals(true, |mut out| report.write_arrivals(&mut out)))
+        data.and(junit).and(self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out)))
     }
 
-    /// Writes the arrivals of a run, or adds them to those of earlier ones.
+    /// Writes the arrivals of a run, or adds them to those of earlier ones. The caller keeps the file `open` between runs.
     pub fn write_arrivals(
         &self,
-        is_first: bool,
+        open: &mut Option<File>,
         write_run: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), CliError> {
         let Some(path) = &self.arrivals else { return Ok(()) };
+        let header = if open.is_none() { format!("{ARRIVAL_COLUMNS}\n") } else { String::new() };
         let write = |file: &mut File| {
             let mut file = BufWriter::new(file);
-            if is_first {
-                writeln!(file, "{ARRIVAL_COLUMNS}")?;
-            }
-            write_run(&mut file)?;
-            file.flush()
+            file::unless_closed(file.write_all(header.as_bytes()).and_then(|()| write_run(&mut file)).and_then(|()| file.flush()))
         };
-        let written = match is_first {
-            true => file::write_with(path, write),
-            false => File::options().append(true).open(path).and_then(|mut file| write(&mut file)),
+        let written = match open {
+            Some(file) => write(file),
+            None => file::write_with(path, write).map(|file| *open = Some(file)),
         };
         written.map_err(|error| write_error(ARRIVALS, path, &error))
     }

@@ -20,7 +20,7 @@ use crate::session::shutdown::{Reason, Shutdown};
 use bridge::{Bridge, Shared};
 use rumormill_node::proto::ProtocolFactories;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 
@@ -59,6 +59,24 @@ pub struct ProgramArguments {
     /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see `rumormill protocol --help`); can be repeated
     #[arg(long, value_name = "COMMAND")]
     pub protocol: Vec<Program>,
+}
+
+impl ProgramArguments {
+    /// The existing files that the commands name: as a word, as the value of an option, in the command of a shell, or as a module of Python.
+    pub fn files(&self) -> Vec<PathBuf> {
+        let mut files = Vec::new();
+        for Program { words, .. } in &self.protocol {
+            for word in words {
+                let value = word.split_once('=').map(|(_, value)| value);
+                let parts = word.split(|c: char| c.is_whitespace() || "=<>|&;'\"".contains(c));
+                files.extend(parts.chain(value).chain([word.as_str()]).map(PathBuf::from));
+            }
+            let modules = words.windows(2).filter(|pair| pair[0] == "-m");
+            files.extend(modules.map(|pair| PathBuf::from(pair[1].replace('.', "/") + ".py")));
+        }
+        files.retain(|path| path.is_file());
+        files
+    }
 }
 
 /// All custom protocols of a command: those in this program, and those in others.

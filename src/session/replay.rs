@@ -11,7 +11,7 @@ use rumormill_node::store::text_file::TextReader;
 use rumormill_node::util::lock;
 use rumormill_scenario::Speed;
 use rumormill_scenario::measure::LoadMeter;
-use rumormill_scenario::recording::{Player, Reader, RecordingError, shiviz};
+use rumormill_scenario::recording::{Player, Reader, RecordingError, destination, shiviz};
 use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::state::{Format, Record, RunEvent};
 use std::fs::File;
@@ -60,13 +60,13 @@ impl<'a> Replay<'a> {
         let file: Box<dyn Write> = match path {
             _ if is_printed => Box::new(io::stdout()),
             _ => Box::new(
-                File::create_new(path).map_err(|error| CliError::Usage(format!("--shiviz {}: {error}", path.display())))?,
+                destination::open(path).map_err(|error| CliError::Usage(format!("--shiviz {}: {error}", path.display())))?,
             ),
         };
         let mut out = BufWriter::new(file);
         let exported = shiviz::export(&mut reader, &mut out);
         let exported = exported.and_then(|count| out.flush().map(|()| count).map_err(RecordingError::Write));
-        if exported.is_err() && !is_printed {
+        if exported.is_err() && !is_printed && !destination::is_stream(path) {
             // The file is new, and a part of a log is of no use.
             let _ = std::fs::remove_file(path);
         }
@@ -157,7 +157,7 @@ impl<'a> Replay<'a> {
     }
 }
 
-/// Copies standard input and recordings that are compressed or converted to a temporary file, because a player has to jump back and
+/// Copies standard input, pipes and recordings that are compressed or converted to a temporary file, because a player has to jump back and
 /// forth.
 fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
     let failed = |error: io::Error| recording_error(path, &error.into());
@@ -172,7 +172,7 @@ fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return NamedTempFile::new().map(Some).map_err(failed),
         text => text.map_err(failed)?,
     };
-    if !is_compressed && !text.is_converted && path != Path::new("-") {
+    if !is_compressed && !text.is_converted && path != Path::new("-") && path.is_file() {
         return Ok(None);
     }
     let mut file = NamedTempFile::new().map_err(failed)?;

@@ -1,9 +1,11 @@
 //! The file with the results of a study: a header and a row for each run, to which every start of the study adds.
 
 use crate::error::CliError;
+use crate::output::file::unless_closed;
 use crate::output::report::write_error;
 use crate::output::{self, write_stderr};
 use rumormill_node::store::text_file::TextReader;
+use rumormill_scenario::recording::destination::is_stream;
 use rumormill_scenario::report::{csv_line, text_cell};
 use std::borrow::Cow;
 use std::fs::{File, TryLockError};
@@ -19,6 +21,8 @@ const SEPARATORS: [u8; 3] = *b",;\t";
 pub struct Results {
     path: PathBuf,
     file: File,
+    /// The pipe or device that gets a copy of each row, if the path names one.
+    stream: Option<File>,
     header: String,
     /// The position behind the last row.
     end: u64,
@@ -30,12 +34,14 @@ impl Results {
     /// Opens or creates the file. `compare` returns how the columns of an existing file differ from these.
     pub fn open(path: &Path, columns: &[String], compare: impl FnOnce(&[String]) -> String) -> Result<Self, CliError> {
         let failed = |error: io::Error| write_error("--out", path, &error);
-        let mut file = File::options().read(true).write(true).create(true).truncate(false).open(path).map_err(failed)?;
-        if !file.metadata().map_err(failed)?.is_file() {
-            return Err(CliError::Usage(format!("--out {}: this is not a file, and later runs are added to it", path.display())));
-        }
-        lock(&file, path)?;
         let header = csv_line(columns);
+        // A pipe or a device cannot be read again, so a temporary file has the rows too.
+        let stream =
+            is_stream(path).then(|| output::file::write_with(path, |out| unless_closed(out.write_all(header.as_bytes()))));
+        let stream = stream.transpose().map_err(failed)?;
+        let open = || File::options().read(true).write(true).create(true).truncate(false).open(path);
+        let mut file = if stream.is_some() { tempfile::tempfile() } else { open() }.map_err(failed)?;
+        lock(&file, path)?;
         let (mut reader, mut found) = (BufReader::new(&file), Vec::new());
         reader.by_ref().take(LONGEST_HEADER).read_until(b'\n', &mut found).map_err(failed)?;
         let has_decimal_commas = has_decimal_commas(reader);
@@ -64,7 +70,7 @@ impl Results {
                 _ => failed(error),
             })?;
         }
-        Ok(Self { path: path.to_owned(), file, header, end: 0, unwanted: Vec::new() })
+        Ok(Self { path: path.to_owned(), file, stream, header, end: 0, unwanted: Vec::new() })
     }
 
     pub fn path(&self) -> &Path {
@@ -152,13 +158,14 @@ impl Results {
             return Err(self.error(&error));
         }
         self.end += row.len() as u64;
-        Ok(())
+        let copied = self.stream.as_mut().map_or(Ok(()), |stream| unless_closed(stream.write_all(row.as_bytes())));
+        copied.map_err(|error| write_error("--out", &self.path, &error))
     }
 
     /// Waits until the rows are on the disk: some file systems report only then that it is full.
     pub fn sync(&self) -> Result<(), CliError> {
         match self.file.sync_data() {
-            // A device, such as /dev/null.
+            // Some file systems cannot do it.
             Err(error) if error.kind() != ErrorKind::InvalidInput => Err(self.error(&error)),
             _ => Ok(()),
         }
@@ -468,7 +475,10 @@ mod tests {
     /// Reading it would wait forever.
     #[cfg(unix)]
     #[test]
-    fn device_is_no_file_for_results() {
-        assert!(open(Path::new("/dev/null")).is_err_and(|error| error.to_string().contains("not a file")));
+    fn rows_for_a_device_are_read_from_a_copy() {
+        let mut results = open(Path::new("/dev/zero")).unwrap();
+        assert!(rows(&mut results).is_empty());
+        results.append(&["5", "6"]).unwrap();
+        assert_eq!(rows(&mut results), ["5"]);
     }
 }

@@ -35,11 +35,12 @@ pub fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdown: &Shu
         cluster.protocols.check().map(|()| (seed, run))
     };
     let (mut reports, mut has_failed, mut error) = (Vec::new(), false, None);
+    let mut arrivals = None;
     let mut show = |run: FinishedRun| {
         replace_line("");
         write_stdout(&if is_json { format!("{}\n", serde_json::json!(run.report)) } else { format!("{}\n", run.line) });
         has_failed |= run.has_failed;
-        let written = cluster.reports.write_arrivals(reports.is_empty(), |out| out.write_all(&run.arrivals));
+        let written = cluster.reports.write_arrivals(&mut arrivals, |out| out.write_all(&run.arrivals));
         reports.push(run.report);
         written
     };
@@ -63,6 +64,7 @@ pub fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdown: &Shu
     replace_line("");
     cluster.protocols.check()?;
     waiting.into_values().for_each(|run| show(run).unwrap_or_else(|failed| fail(&mut error, failed)));
+    drop(arrivals);
     let completed = reports.len() as u64;
     let is_missing = completed < count;
     if is_missing {

@@ -11,6 +11,7 @@ use crate::output::{self, write_stderr, write_stdout};
 use crate::program::Protocols;
 use rumormill_node::util::catch_panic;
 use rumormill_scenario::Preset;
+use rumormill_scenario::recording::destination::is_stream;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -192,7 +193,7 @@ fn describe_progress(done: u64, all: u64, rate: Option<f64>) -> String {
 
 /// Checks before the runs that the page has the name of one.
 fn check_page(path: &Path) -> Result<(), CliError> {
-    if !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html")) {
+    if !is_stream(path) && !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html")) {
         let path = path.display();
         return Err(CliError::Usage(format!(
             "--report {path}: the report is HTML, so end its name with .html. --out has the results as CSV"

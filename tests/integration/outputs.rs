@@ -133,3 +133,76 @@ fn control_characters_reach_no_terminal_and_no_file() {
     let raw = printed.into_iter().chain(written).filter(|(_, text)| text.contains(['\u{1b}', '\u{7}', '\u{9b}']));
     assert_eq!(raw.map(|(origin, _)| origin).collect::<Vec<_>>(), [""; 0]);
 }
+
+#[test]
+fn files_that_a_protocol_names_are_inputs() {
+    let directory = Directory::new();
+    for file in ["mine.py", "mine.html"] {
+        directory.write(file, "print('mine')\n");
+    }
+    for (subcommand, protocol, option, file) in [
+        ("cluster", "python3 mine.py", "--report", "mine.py"),
+        ("cluster", "./mine.py", "--junit", "mine.py"),
+        ("cluster", "sh -c 'python3 mine.py 2>&1'", "--arrivals", "mine.py"),
+        ("cluster", "python3 -m mine", "--report", "mine.py"),
+        ("sweep", "python3 mine.py --template=mine.html", "--report", "mine.html"),
+    ] {
+        let mut command = rumormill();
+        command.current_dir(directory.0.path()).args([subcommand, "p.toml", "--protocol", protocol, option, file]);
+        let (code, _, errors) = run(command);
+        assert!(code == Some(2) && errors.contains("is an input of the command"), "{protocol}: {errors}");
+    }
+}
+
+/// Commands that end with an output, and a text of which it has at least so many copies.
+#[cfg(unix)]
+const OUTPUTS: [(&str, &str, usize); 9] = [
+    ("cluster p.toml --report", "\"preset_hash\"", 1),
+    ("cluster p.toml --junit", "</testsuite>", 1),
+    ("cluster p.toml --record", "\"control\":\"end\"", 1),
+    ("cluster p.toml --seeds 1,77 --report", "\"preset_hash\"", 2),
+    ("cluster p.toml --seeds 1,77 --arrivals", "\n77,", 1),
+    ("sweep p.toml --seeds 1,77 --out", ",p,", 2),
+    ("sweep p.toml --report", "</html>", 1),
+    ("compare a.json --html", "</html>", 1),
+    ("replay run.jsonl --shiviz", "mined block", 1),
+];
+
+#[test]
+#[cfg(unix)]
+fn outputs_can_be_named_pipes_and_devices() {
+    let directory = Directory::new();
+    directory.succeeds("cluster p.toml --report a.json --record run.jsonl");
+    let pipe = directory.0.path().join("pipe");
+    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    for (line, text, count) in OUTPUTS {
+        // Like `cat`, it ends when the pipe is closed for the first time.
+        let reader = std::thread::spawn({
+            let pipe = pipe.clone();
+            move || fs::read_to_string(pipe).unwrap()
+        });
+        directory.succeeds(&format!("{line} pipe"));
+        let written = reader.join().unwrap();
+        assert!(written.matches(text).count() >= count, "{line}: {written}");
+        directory.succeeds(&format!("{line} /dev/null"));
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn output_to_a_redirected_descriptor_keeps_what_its_file_has() {
+    let directory = Directory::new();
+    directory.succeeds("cluster p.toml --report a.json --record run.jsonl");
+    for (line, text, count) in OUTPUTS {
+        directory.write("log", "earlier\n");
+        let log = fs::File::options().append(true).open(directory.0.path().join("log")).unwrap();
+        let mut command = rumormill();
+        let status =
+            command.current_dir(directory.0.path()).args(line.split(' ')).arg("/dev/stderr").stderr(log).output().unwrap().status;
+        let written = String::from_utf8(directory.read("log")).unwrap();
+        assert!(
+            status.success() && written.starts_with("earlier\n") && written.matches(text).count() >= count,
+            "{line}: {written}"
+        );
+    }
+}

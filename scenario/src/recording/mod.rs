@@ -3,6 +3,7 @@
 //! The [`Recorder`] writes on its own thread, so that no node waits for the disk. The [`Player`] folds the lines into the state of
 //! the run again, and seeks from checkpoints of that state. [`shiviz`] exports a recording with vector clocks.
 
+pub mod destination;
 mod format;
 mod index;
 pub mod limits;

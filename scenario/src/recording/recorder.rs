@@ -1,11 +1,11 @@
 //! Writes a run to a file while it takes place. A queue and a separate thread prevent nodes from waiting for the disk.
 
+use super::destination;
 use super::limits::{FINISH_TIMEOUT, FLUSH_INTERVAL, QUEUE_LINES, WRITE_BYTES};
 use crate::state::{EventQueue, Record, RunEvent, RunInfo};
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
 use std::collections::HashMap;
-use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::mem::{Discriminant, discriminant};
 use std::path::Path;
@@ -30,7 +30,7 @@ impl Recorder {
     /// # Errors
     /// If the file exists or cannot be created, or if the header cannot be written.
     pub fn create(path: &Path, run: &RunInfo, on_failure: impl FnOnce(&str) + Send + 'static) -> io::Result<Self> {
-        let file = open(path)?;
+        let file = destination::open(path)?;
         let path = path.display().to_string();
         let on_failure =
             move |reason: &str| on_failure(&format!("the recording {path} ends here: {reason}; the run continues without it"));
@@ -163,17 +163,6 @@ impl<W: Write> Writer<W> {
         on_failure(&reason);
         reason
     }
-}
-
-/// Opens a device or pipe, or creates a new file.
-fn open(path: &Path) -> io::Result<File> {
-    let is_special = fs::metadata(path).is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir());
-    OpenOptions::new().write(true).create_new(!is_special).open(path).map_err(|error| match error.kind() {
-        io::ErrorKind::AlreadyExists => {
-            io::Error::new(error.kind(), "a file with this name exists; remove it, or choose another name")
-        }
-        _ => error,
-    })
 }
 
 #[cfg(test)]
