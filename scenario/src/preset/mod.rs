@@ -24,6 +24,7 @@ mod read;
 pub mod renamed;
 pub(crate) mod schema;
 mod shared_keys;
+mod similar_names;
 pub(crate) mod strategy;
 mod timeline;
 mod timeline_checks;

@@ -4,13 +4,16 @@ use super::Preset;
 use super::document::SpannedValue;
 use super::link_table::LinkTable;
 use super::read::{Reader, key_span};
+use super::similar_names::similar_names;
 use crate::topology::formats::{self, Conditions, Link, Network};
 use crate::topology::{Layout, NetworkFile, Topology, components};
 use crate::values::format;
 use crate::values::toml_errors::Diagnostic;
 use crate::values::units::UNLIMITED;
 use rumormill_node::link::{LinkConditions, MILLION};
-use std::collections::HashMap;
+
+/// Pairs of similar names that get a warning each. More would hide the other warnings.
+const SIMILAR_PAIRS: usize = 5;
 
 impl Preset {
     /// The name of a node on the dashboard.
@@ -58,31 +61,6 @@ impl Preset {
         let links = self.edges().into_iter().map(|(a, b)| Link { ends: (a, b), there: conditions(a, b), back: conditions(b, a) });
         Network { nodes: (0..self.nodes.count).map(node).collect(), links: links.collect(), unused: Vec::new() }
     }
-}
-
-/// Two names that differ only in how an accent is stored: within its letter, or as a character of its own, as some systems do.
-fn look_alikes<'n>(names: impl Iterator<Item = &'n str> + Clone) -> Option<[&'n str; 2]> {
-    let is_accent = |c: char| ('\u{300}'..='\u{36f}').contains(&c);
-    if !names.clone().any(|name| name.contains(is_accent)) {
-        return None;
-    }
-    let mut seen = HashMap::new();
-    names.into_iter().find_map(|name| {
-        let mut shape = String::new();
-        for c in name.chars() {
-            if is_accent(c) {
-                shape.pop();
-            }
-            shape.push(if c.is_ascii() { c } else { char::REPLACEMENT_CHARACTER });
-        }
-        seen.insert(shape, name).filter(|other| *other != name).map(|other| [other, name])
-    })
-}
-
-/// Two names that differ only in case.
-fn case_twins<'n>(mut names: impl Iterator<Item = &'n str>) -> Option<[&'n str; 2]> {
-    let mut seen = HashMap::new();
-    names.find_map(|name| seen.insert(name.to_lowercase(), name).filter(|other| *other != name).map(|other| [other, name]))
 }
 
 /// Warnings about values that only some nodes or links have. The others fall back to a default, which is easy to miss.
@@ -144,19 +122,19 @@ impl Reader<'_, '_> {
             warn("no link of the file has a latency, so messages arrive at once".to_owned(), fix);
         }
         let regions = nodes.iter().filter_map(|node| node.region.as_deref());
-        for (twins, what) in [(case_twins(nodes.iter().map(|node| &*node.name)), "nodes"), (case_twins(regions), "regions")] {
-            if let Some([first, other]) = twins {
+        for (pairs, what) in [(similar_names(nodes.iter().map(|node| &*node.name)), "nodes"), (similar_names(regions), "regions")]
+        {
+            for (number, ([first, other], difference)) in (1..).zip(&pairs).take(SIMILAR_PAIRS) {
+                let more = if number == SIMILAR_PAIRS && pairs.len() > number {
+                    format!(" ({} pairs are similar)", pairs.len())
+                } else {
+                    String::new()
+                };
                 warn(
-                    format!("{first} and {other} are two {what}, whose names differ only in case"),
+                    format!("{first} and {other} are two {what}, whose names {difference}{more}"),
                     "if they are one, write it in one way",
                 );
             }
-        }
-        if let Some([first, other]) = look_alikes(file.network().nodes.iter().map(|node| &*node.name)) {
-            warn(
-                format!("{first} and {other} are two nodes, whose names look the same"),
-                "the accents have two Unicode forms: write them in the same way",
-            );
         }
         if let Some(node) = components(&file.edges(), file.count()).get(1).filter(|_| !seek_peers) {
             let [first, other] = [0, *node].map(|node| file.name(node).unwrap_or_default());
@@ -246,6 +224,7 @@ mod tests {
         let warnings = |network| read(network, "[nodes]").unwrap().warnings.join("\n");
         for (network, expected) in [
             ("source,target,latency_ms\na,b,11\na,c,n/a\nb,c,118", "1 of 3 links has no latency, such as a to c"),
+            ("source,target,latency_ms\nnew-york,b,5\nb,New York,5", "new-york and New York are two nodes"),
             ("source,target\na,b", "no link of the file has a latency"),
             ("name,lat,lon\na,1,1\nb,2,2\nsource,target\na,b", "set latency_per_km"),
             (
@@ -288,7 +267,7 @@ mod tests {
                 .join("\n")
         };
         assert!(warnings("cafe\u{301}").contains("two Unicode forms"), "{}", warnings("cafe\u{301}"));
-        assert_eq!(warnings("cafe") + &warnings("c\u{301}afe"), "");
+        assert!(["cafe", "c\u{301}afe"].into_iter().all(|other| warnings(other).contains("differ only in")));
     }
 
     #[test]

@@ -96,6 +96,8 @@ struct Direction {
 struct Highest {
     value: f64,
     first_at: usize,
+    /// The lowest [`Column::seconds_below`] of their columns.
+    seconds_below: f64,
 }
 
 #[derive(Debug, Default)]
@@ -110,12 +112,20 @@ pub struct Builder {
     directions: Vec<Direction>,
     /// The highest latency and jitter without a unit.
     without_unit: [Option<Highest>; 2],
+    /// Whether these are in seconds, as an earlier reading of the file has shown.
+    are_seconds: [bool; 2],
     unused: Vec<String>,
     /// The number of bandwidths above the limit.
     too_fast: u64,
 }
 
 impl Builder {
+    /// A builder with which to read the file again, if its numbers show that the last letter of a name such as `delays` is a unit.
+    pub fn with_seconds(&self) -> Option<Self> {
+        let are_seconds = self.without_unit.map(|highest| highest.is_some_and(|highest| highest.value < highest.seconds_below));
+        are_seconds.contains(&true).then(|| Self { are_seconds, ..Self::default() })
+    }
+
     /// Notes the name of a column, with its meaning or without any.
     pub fn name(&mut self, name: &str, column: Option<Column>) {
         if let Some(column) = column {
@@ -205,6 +215,7 @@ impl Builder {
         if number.is_empty() {
             return Err(wrong("not a number"));
         }
+        let (slot, second) = (usize::from(field == Field::Jitter), Decimal::new(1, 9));
         let (factor, unit) = match (column.factor, field.unit().and_then(|unit| values.slots[unit as usize].as_ref())) {
             _ if !own_unit.is_empty() => {
                 (Some(quantity.value_factor(own_unit).ok_or_else(|| wrong("no value with a known unit"))?), Unit::Value)
@@ -214,6 +225,7 @@ impl Builder {
                 let unknown = || Mistake::new(*at, format!("{unit:?} is no known unit: write {}", example(quantity)));
                 (Some(quantity.value_factor(unit).ok_or_else(unknown)?), Unit::OtherColumn)
             }
+            (None, None) if quantity == Quantity::Time && self.are_seconds[slot] => (Some(second), Unit::Name(second)),
             (None, None) => (None, Unit::Assumed),
         };
         let Signed { is_negative, magnitude: number } = self.numbers.parse(number, at).ok_or_else(|| wrong("not a number"))?;
@@ -221,8 +233,9 @@ impl Builder {
             return Err(wrong("negative"));
         }
         if factor.is_none() && quantity == Quantity::Time {
-            let highest =
-                self.without_unit[usize::from(field == Field::Jitter)].get_or_insert(Highest { value: 0.0, first_at: at });
+            let seconds_below = column.seconds_below.unwrap_or_default();
+            let highest = self.without_unit[slot].get_or_insert(Highest { value: 0.0, first_at: at, seconds_below });
+            highest.seconds_below = highest.seconds_below.min(seconds_below);
             highest.value = highest.value.max(number.to_f64());
         }
         if factor.is_none() && quantity == Quantity::Share && number.to_f64() >= 1.0 {
@@ -283,6 +296,10 @@ impl Builder {
                     "no {name} has a unit, and all are below 1: rename `{name}` to `{name}_s` if they are in seconds, or to `{name}_ms`"
                 );
                 return Err(Mistake::new(at, cause));
+            }
+            if highest.is_some_and(|highest| highest.seconds_below > 0.0 && highest.value <= MAX_LINK_LATENCY.as_secs_f64()) {
+                let what = format!("the {name} is read in ms, although its name ends with s");
+                self.remarks.warnings.push((what, "end the name with `_ms` or `_sec`"));
             }
         }
         if self.nodes.is_empty() {

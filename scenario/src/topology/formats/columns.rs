@@ -1,6 +1,7 @@
 //! The names of columns and attributes that programs and people use, and what they mean.
 
 use super::values::Quantity;
+use crate::limits::MAX_LINK_LATENCY;
 use crate::values::decimal::Decimal;
 
 /// A value of a node or a link.
@@ -61,6 +62,8 @@ pub struct Column {
     pub is_of_links: bool,
     /// The factor of the unit in its name.
     pub factor: Option<Decimal>,
+    /// Its name ends with an `s` that may be a plural. That is its unit if all numbers are below this.
+    pub seconds_below: Option<f64>,
     /// It has round trips, which are twice the latency.
     pub is_round_trip: bool,
     /// If a node or link has several columns for one field, the lowest counts.
@@ -147,21 +150,18 @@ impl Column {
             return Some(Self { factor: Some(Decimal::new(125, -3)), ..Self::plain(Field::Bandwidth, true) });
         }
         Self::find(name, OF_LINKS, true).or_else(|| {
-            let (rank, factor) = position(name, ROUND_TRIPS, Some(Quantity::Time))?;
-            Some(Self { factor, is_round_trip: true, rank: rank + 100, ..Self::plain(Field::Latency, true) })
+            let column = recognize(name, ROUND_TRIPS, Self::plain(Field::Latency, true))?;
+            Some(Self { is_round_trip: true, rank: column.rank + 100, ..column })
         })
     }
 
     /// A column without a unit, which counts more than all others.
     pub fn plain(field: Field, is_of_links: bool) -> Self {
-        Self { field, is_of_links, factor: None, is_round_trip: false, rank: 0 }
+        Self { field, is_of_links, factor: None, seconds_below: None, is_round_trip: false, rank: 0 }
     }
 
     fn find(name: &str, names: Names, is_of_links: bool) -> Option<Self> {
-        names.iter().find_map(|(field, known)| {
-            let (rank, factor) = position(name, known, field.quantity())?;
-            Some(Self { factor, rank, ..Self::plain(*field, is_of_links) })
-        })
+        names.iter().find_map(|(field, known)| recognize(name, known, Self::plain(*field, is_of_links)))
     }
 }
 
@@ -181,10 +181,14 @@ fn compact(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-/// The position of a name in a list, and the factor of the unit behind it: `latency_ms`, `Latency (ms)`, `bandwidthMbps`, `avg_rtt`.
-fn position(name: &str, known: &[&str], quantity: Option<Quantity>) -> Option<(usize, Option<Decimal>)> {
+/// What a name is, if it is in a list, with the unit behind it: `latency_ms`, `Latency (ms)`, `bandwidthMbps`, `avg_rtt`. Nothing depends
+/// on underscores, because igraph removes them when it writes GML.
+fn recognize(name: &str, known: &[&str], plain: Column) -> Option<Column> {
+    const SEPARATORS: [char; 6] = [' ', '_', '-', '.', '(', '['];
     let whole = compact(name);
-    let Some(quantity) = quantity else { return Some((known.iter().position(|known| *known == whole)?, None)) };
+    let Some(quantity) = plain.field.quantity() else {
+        return Some(Column { rank: known.iter().position(|known| *known == whole)?, ..plain });
+    };
     let average = ["average", "avg", "mean", "median"];
     known.iter().enumerate().find_map(|(rank, known)| {
         let start = average.into_iter().find_map(|word| whole.strip_prefix(word)).unwrap_or(&whole);
@@ -197,12 +201,15 @@ fn position(name: &str, known: &[&str], quantity: Option<Quantity>) -> Option<(u
         // A sign such as % is no letter.
         let behind = if behind == name.len() { name.find(['%']).unwrap_or(behind) } else { behind };
         let mut unit = name[behind..].trim_end_matches([' ', '_', '-', ')', ']', '.', ':']);
-        for word in average.into_iter().chain(["in"]) {
-            let rest = unit.strip_prefix(word).filter(|rest| rest.is_empty() || rest.starts_with([' ', '_', '-', '(', '[']));
-            unit = rest.map_or(unit, |rest| rest.trim_start_matches([' ', '_', '-', '(', '[']));
+        if unit == "s" && name[..behind].ends_with(char::is_alphanumeric) {
+            // `delays` can be several, or `delay_s`. `latencys` is no word, so it has seconds wherever that is possible.
+            let seconds_below = if known.ends_with("cy") { MAX_LINK_LATENCY.as_secs_f64() } else { 1.0 };
+            return Some(Column { rank, seconds_below: (quantity == Quantity::Time).then_some(seconds_below), ..plain });
         }
-        // `delays` are several, but `delay_s` is in seconds.
-        let is_plural = unit == "s" && name[..behind].ends_with(char::is_alphanumeric);
-        if unit.is_empty() || is_plural { Some((rank, None)) } else { Some((rank, Some(quantity.factor(unit)?))) }
+        for word in average.into_iter().chain(["in"]) {
+            let rest = unit.split_at_checked(word.len()).filter(|(start, _)| start.eq_ignore_ascii_case(word));
+            unit = rest.map_or(unit, |(_, rest)| rest.trim_start_matches(SEPARATORS));
+        }
+        Some(Column { rank, factor: if unit.is_empty() { None } else { Some(quantity.factor(unit)?) }, ..plain })
     })
 }

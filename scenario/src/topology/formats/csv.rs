@@ -46,7 +46,7 @@ impl Table {
     }
 }
 
-pub fn read(text: &str) -> Result<Builder, Mistake> {
+pub fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
     let (mut at, delimiter) = first_header(text)?;
     let mut reader = ReaderBuilder::new()
         .delimiter(delimiter)
@@ -55,7 +55,6 @@ pub fn read(text: &str) -> Result<Builder, Mistake> {
         .comment(Some(b'#'))
         .from_reader(&text.as_bytes()[at..]);
     let (start, mut record, mut has_links) = (at, StringRecord::new(), false);
-    let mut builder = Builder::default();
     builder.numbers.has_decimal_commas = delimiter != b',';
     let mut table: Option<Table> = None;
     while reader.read_record(&mut record).map_err(|error| Mistake::new(at, error.to_string()))? {

@@ -45,8 +45,8 @@ pub fn is_edge_list(text: &str) -> bool {
     header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
 }
 
-pub fn read(text: &str) -> Result<Builder, Mistake> {
-    let (mut builder, mut lines) = (Builder::default(), lines(text).peekable());
+pub fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
+    let mut lines = lines(text).peekable();
     let named = lines.next_if(|line| header(line).is_some());
     let mut columns = [Field::Source, Field::Target].map(|field| Some(Column::plain(field, true))).to_vec();
     if let Some(line) = &named {

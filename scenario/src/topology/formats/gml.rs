@@ -114,7 +114,7 @@ struct Keys<'t> {
     known: HashMap<&'t str, Option<Column>>,
 }
 
-pub fn read(text: &str) -> Result<Builder, Mistake> {
+pub fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
     let mut tokens = Tokens { text, at: 0 };
     let mut network = None;
     while let Some((key, at)) = tokens.key(0)? {
@@ -122,7 +122,7 @@ pub fn read(text: &str) -> Result<Builder, Mistake> {
             None if key.eq_ignore_ascii_case("graph") && network.is_some() => {
                 return Err(Mistake::new(at, "the file has a second graph: save each in its own file"));
             }
-            None if key.eq_ignore_ascii_case("graph") => network = Some(read_graph(&mut tokens)?),
+            None if key.eq_ignore_ascii_case("graph") => network = Some(read_graph(&mut tokens, std::mem::take(&mut builder))?),
             None => tokens.skip_list()?,
             Some(_) => {}
         }
@@ -130,8 +130,8 @@ pub fn read(text: &str) -> Result<Builder, Mistake> {
     network.ok_or_else(|| Mistake::new(0, "the file has no graph [ ... ]"))
 }
 
-fn read_graph(tokens: &mut Tokens<'_>) -> Result<Builder, Mistake> {
-    let (mut builder, mut is_directed) = (Builder::default(), false);
+fn read_graph(tokens: &mut Tokens<'_>, mut builder: Builder) -> Result<Builder, Mistake> {
+    let mut is_directed = false;
     let mut of_nodes = Keys { of: Column::of_nodes, known: HashMap::new() };
     let mut of_links = Keys { of: Column::of_links, known: HashMap::new() };
     while let Some((key, at)) = tokens.key(1)? {

@@ -39,9 +39,9 @@ struct GraphReader {
     text: Option<([Option<Column>; 2], String, usize)>,
 }
 
-pub fn read(text: &str) -> Result<Builder, Mistake> {
+pub fn read(text: &str, builder: Builder) -> Result<Builder, Mistake> {
     let mut reader = Reader::from_str(text);
-    let mut state = GraphReader::default();
+    let mut state = GraphReader { builder, ..GraphReader::default() };
     let mut depth = 0;
     loop {
         let at = reader.buffer_position() as usize;

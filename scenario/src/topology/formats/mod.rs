@@ -149,13 +149,14 @@ impl Network {
     }
 
     fn parse_with_remarks(name: &str, text: &str) -> Result<(Self, Remarks), NetworkFileError> {
-        let parts = match text.trim_start() {
+        let read = |builder| match text.trim_start() {
             "" => Err(Mistake::new(0, "the file is empty")),
-            start if start.starts_with('<') => graphml::read(text),
-            start if gml::is_gml(start) => gml::read(text),
-            _ if !csv::has_header(text) && edge_list::is_edge_list(text) => edge_list::read(text),
-            _ => csv::read(text),
+            start if start.starts_with('<') => graphml::read(text, builder),
+            start if gml::is_gml(start) => gml::read(text, builder),
+            _ if !csv::has_header(text) && edge_list::is_edge_list(text) => edge_list::read(text, builder),
+            _ => csv::read(text, builder),
         };
+        let parts = read(Builder::default()).and_then(|parts| parts.with_seconds().map_or(Ok(parts), read));
         parts.and_then(Builder::finish).map_err(|Mistake { at, cause }| {
             let before = &text[..text.floor_char_boundary(at)];
             let line_start = before.rfind('\n').map_or(0, |end| end + 1);

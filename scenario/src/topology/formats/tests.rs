@@ -142,6 +142,45 @@ fn remarks(text: &str) -> Vec<String> {
 }
 
 #[test]
+fn names_keep_their_units_without_underscores_in_all_formats() {
+    let files = |name: &str, value: &str| {
+        [
+            format!("source,target,{name}\na,b,{value}"),
+            format!("1 2 {{'{name}': {value}}}\n2 3"),
+            format!("graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 {name} {value} ] ]"),
+            format!(
+                "<graphml><key id='k' for='edge' attr.name='{name}'/><graph><node id='a'/><node id='b'/>\
+                 <edge source='a' target='b'><data key='k'>{value}</data></edge></graph></graphml>"
+            ),
+        ]
+    };
+    for (name, value) in [
+        ("latency_s", "1.5"),
+        ("delay_s", "0.0115"),
+        ("rtt_s", "0.2"),
+        ("jitter_s", "0.002"),
+        ("latency_in_s", "2"),
+        ("rtt_avg_s", "2"),
+        ("latency_mean_us", "900"),
+        ("loss_in_percent", "2"),
+        ("bandwidth_MB_s", "10"),
+        ("bandwidth_kb_s", "900"),
+        ("capacity_KiB_s", "900"),
+        ("bandwidth_bytes_per_second", "90000"),
+        ("bandwidth_mbit_per_sec", "10"),
+    ] {
+        let expected = parse(&files(name, value)[0]).links[0].there;
+        assert_ne!(expected, Conditions::default(), "{name}");
+        for text in files(&name.replace('_', ""), value) {
+            assert_eq!(parse(&text).links[0].there, expected, "{text}");
+        }
+    }
+    assert_eq!(remarks("source,target,delays\na,b,0.02"), ["`delays` is the latency of links, in s: 20 ms"]);
+    assert_eq!(remarks("source,target,delays\na,b,2")[1], "the latency is read in ms, although its name ends with s");
+    assert_eq!(latencies(&parse("source,target,latencys\na,b,20")), [20.0; 2]);
+}
+
+#[test]
 fn unit_can_be_in_another_column() {
     for attributes in [
         r#"LinkSpeed "10" LinkSpeedUnits "G" LinkSpeedRaw 10000000000.0"#,

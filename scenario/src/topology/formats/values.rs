@@ -68,12 +68,13 @@ impl Quantity {
     }
 }
 
-/// `Mbit/s`, `Mbps`, `MB/s`, `megabit`, `KiB/s`, `bytes_per_second`: a lower-case b is a bit.
+/// `Mbit/s`, `Mbps`, `MB/s`, `megabit`, `KiB/s`, `bytes_per_second`, `MBs`: a lower-case b is a bit.
 fn bandwidth_factor(unit: &str) -> Option<Decimal> {
-    let unit = unit.replace('_', " ");
+    let unit = unit.replace(['_', '-', '.', ' '], "");
     let lower = unit.to_ascii_lowercase();
-    let per_second = ["/second", "/sec", "/s", " per second", " per sec", " s", "ps"];
-    let size = unit[..per_second.into_iter().find_map(|end| lower.strip_suffix(end)).unwrap_or(&lower).len()].trim_end();
+    let rest = ["second", "sec", "s"].into_iter().find_map(|end| lower.strip_suffix(end));
+    let rest = rest.map(|rest| ["/", "per", "p"].into_iter().find_map(|end| rest.strip_suffix(end)).unwrap_or(rest));
+    let size = &unit[..rest.unwrap_or(&lower).len()];
     // In capital letters, as in a header, the case says nothing, and bits are usual.
     match size.strip_suffix('b').or_else(|| size.strip_suffix('B').filter(|_| unit.ends_with("PS"))) {
         Some(prefix) => size_unit(&format!("{prefix}bit")),

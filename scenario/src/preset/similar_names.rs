@@ -1,0 +1,167 @@
+//! Finds names that are nearly equal. In a list of links, a name that is written in two ways silently becomes two nodes.
+
+use std::collections::{HashMap, HashSet};
+
+/// Letters of a word from which one wrong letter is a typing error. Shorter words, such as the codes of airports, often differ in one.
+const MIN_WORD: usize = 5;
+/// Characters of a name that are compared for typing errors. The memory grows with their square.
+const MAX_COMPARED: usize = 32;
+
+/// Latin letters with accents, after the letter without.
+const ACCENTED: [&str; 15] = [
+    "aàáâãäåāăą",
+    "cçćč",
+    "dďđ",
+    "eèéêëēėęě",
+    "gğ",
+    "iìíîïīı",
+    "lľł",
+    "nñńň",
+    "oòóôõöøōő",
+    "rř",
+    "sśşšș",
+    "tţťț",
+    "uùúûüūůű",
+    "yýÿ",
+    "zźżž",
+];
+
+/// Two names, and what they have in common or differ in.
+pub(super) type Pair<'n> = ([&'n str; 2], &'static str);
+
+/// The pairs of similar names, in the order of their later one. The time is linear in the number of names.
+pub(super) fn similar_names<'n>(names: impl Iterator<Item = &'n str>) -> Vec<Pair<'n>> {
+    let mut names: Vec<_> = names.collect();
+    let mut seen = HashSet::new();
+    names.retain(|name| seen.insert(*name));
+    let (mut spellings, mut variants, mut pairs) = (HashMap::new(), HashMap::new(), Vec::new());
+    for name in names {
+        let words = words(name);
+        let key = words.concat();
+        if key.is_empty() {
+            continue;
+        }
+        let other = *spellings.entry(key.clone()).or_insert(name);
+        if other != name {
+            pairs.push(([other, name], difference(other, name)));
+            continue;
+        }
+        // Two names that differ in one letter are equal without it. This is the symmetric delete algorithm.
+        let mut similar = None;
+        for (variant, is_last) in deletions(&words).chain([(key.clone(), false)]) {
+            let (other, other_is_last) = *variants.entry(variant).or_insert((name, is_last));
+            // `relaya` and `relayb` belong to a series.
+            let is_series = is_last && other_is_last;
+            if other != name && !is_series && strsim::osa_distance(&self::words(other).concat(), &key) == 1 {
+                similar.get_or_insert(other);
+            }
+        }
+        pairs.extend(similar.map(|other| ([other, name], "differ in only one letter")));
+    }
+    pairs
+}
+
+fn difference(first: &str, other: &str) -> &'static str {
+    // An accent is stored within its letter, or as a character of its own, as some systems do.
+    let is_accent = |c: char| ('\u{300}'..='\u{36f}').contains(&c);
+    let shape = |name: &str| {
+        let mut shape = String::new();
+        for c in name.chars() {
+            if is_accent(c) {
+                shape.pop();
+            }
+            shape.push(if c.is_ascii() { c } else { char::REPLACEMENT_CHARACTER });
+        }
+        shape
+    };
+    if first.to_lowercase() == other.to_lowercase() {
+        "differ only in case"
+    } else if first.contains(is_accent) != other.contains(is_accent) && shape(first) == shape(other) {
+        "look the same, but have their accents in two Unicode forms"
+    } else {
+        "differ only in spaces, punctuation, accents, width or zeros"
+    }
+}
+
+/// The words and numbers of a name, in lower case and without accents and leading zeros. A number ends with a point, so that `1-11` and
+/// `11-1` stay different.
+fn words(name: &str) -> Vec<String> {
+    // pandas writes 7.0 in a column of numbers that has an empty cell.
+    let name = name.strip_suffix(".0").filter(|number| number.parse::<u64>().is_ok()).unwrap_or(name);
+    let characters: Vec<_> = name.chars().map(narrow).collect();
+    let is_one_word = |a: &char, b: &char| {
+        a.is_ascii_digit() && b.is_ascii_digit()
+            || a.is_alphabetic() && b.is_alphabetic() && !(a.is_lowercase() && b.is_uppercase())
+    };
+    let plain = |c: char| {
+        ACCENTED
+            .iter()
+            .find(|letters| !c.is_ascii() && letters.contains(c))
+            .and_then(|letters| letters.chars().next())
+            .unwrap_or(c)
+    };
+    let word = |word: &[char]| {
+        let text: String = word.iter().flat_map(|c| c.to_lowercase()).map(plain).collect();
+        if word[0].is_ascii_digit() { format!("{}.", text.trim_start_matches('0')) } else { text }
+    };
+    characters.chunk_by(is_one_word).filter(|word| word[0].is_alphanumeric()).map(word).collect()
+}
+
+/// The ASCII character for its fullwidth form, which East Asian keyboards type.
+fn narrow(c: char) -> char {
+    if ('\u{ff01}'..='\u{ff5e}').contains(&c) { char::from_u32(u32::from(c) - 0xfee0).unwrap_or(c) } else { c }
+}
+
+/// The name without each letter of its long words, and whether that letter is the last of its word.
+fn deletions(words: &[String]) -> impl Iterator<Item = (String, bool)> {
+    let (key, mut start, mut positions) = (words.concat(), 0, Vec::new());
+    for word in words {
+        if word.chars().count() >= MIN_WORD && !word.ends_with('.') {
+            positions.extend(word.char_indices().map(|(at, letter)| (start + at, at + letter.len_utf8() == word.len())));
+        }
+        start += word.len();
+    }
+    positions.into_iter().take(MAX_COMPARED).map(move |(at, is_last)| {
+        let mut variant = key.clone();
+        variant.remove(at);
+        (variant, is_last)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn other_spellings_and_typing_errors_are_similar() {
+        for (first, other, difference) in [
+            ("Berlin", "berlin", "case"),
+            ("Zürich", "Zu\u{308}rich", "Unicode"),
+            ("new-york", "New York", "punctuation"),
+            ("new_york", "newyork", "punctuation"),
+            ("São Paulo", "Sao\u{a0}Paulo", "accents"),
+            ("rome", "ｒｏｍｅ", "width"),
+            ("node-01", "node1", "zeros"),
+            ("7", "7.0", "zeros"),
+            ("frankfurt", "frankfrut", "one letter"),
+            ("berlin", "berln", "one letter"),
+            ("tokyo", "tokio", "one letter"),
+            ("london-2", "londonn-2", "one letter"),
+        ] {
+            for names in [[first, other], [other, first]] {
+                let found = similar_names(names.into_iter().chain(names));
+                assert!(
+                    matches!(found[..], [(pair, text)] if pair == names && text.contains(difference)),
+                    "{names:?}: {found:?}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn names_of_a_series_are_not_similar() {
+        let names = "a b n1 n10 n11 server-1 server-2 server-12 relaya relayb minerA1 minerB1 rack-a-1 rack-b-1 fra fro us-east us-west \
+                     10.0.1.11 10.0.11.1 100001 100002 + *";
+        assert_eq!(similar_names(names.split(' ')), []);
+    }
+}
