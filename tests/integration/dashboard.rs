@@ -78,6 +78,29 @@ fn session_with_every_view_and_faults() {
 }
 
 #[test]
+#[cfg(feature = "rpc")]
+fn save_keeps_the_payments_from_the_dashboard_and_by_rpc() {
+    let home = tempfile::tempdir().unwrap();
+    let mut command = CommandBuilder::new(PROGRAM);
+    command.args(["cluster", "hello", "--engine", "simulation", "--seed", "1", "--speed", "10x", "--rpc"]);
+    command.cwd(home.path());
+    command.env("XDG_CONFIG_HOME", home.path());
+    command.env("XDG_DATA_HOME", home.path());
+    let mut terminal = Terminal::start(command);
+    // The dashboard pays only once it knows the balances. In a paused run, its messages stay.
+    terminal.wait(TIMEOUT, "some blocks", |screen| screen.matches("BLOCK").count() >= 5);
+    terminal.expect(":pause\r", "paused");
+    terminal.expect(":pay n0 n1 12.50\r", "pays 12.50");
+    let payment =
+        serde_json::json!({ "to": rumormill_scenario::node_keys(1, 0).account_id().to_string(), "amount": 300, "node": "n2" });
+    crate::common::background::with_client(home.path(), async |client| client.call::<String>("node_pay", payment).await.unwrap());
+    terminal.expect(":save\r", "saved as");
+    let saved = rumormill_scenario::Preset::find(home.path().join("hello-manual.toml").to_str().unwrap()).unwrap();
+    let faults: Vec<_> = saved.timeline.iter().map(|entry| entry.fault.kind.to_string()).collect();
+    assert_eq!(faults, ["n0 pays n1 12.50, fee 0.01", "n2 pays n0 3.00, fee 0.01"]);
+}
+
+#[test]
 fn user_configuration_applies() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("rumormill").join("config.toml");

@@ -171,12 +171,12 @@ impl Run {
     }
 
     pub fn has_manual_faults(&self) -> bool {
-        !self.runner.manual_faults().is_empty()
+        !self.runner.manual_changes().is_empty()
     }
 
     /// The preset that repeats this run, with its changes, its seed and the manual faults.
     pub fn whole_preset(&self) -> String {
-        match self.runner.manual_faults() {
+        match &self.runner.manual_changes()[..] {
             [] => self.preset.to_toml(),
             faults => preset_with_faults(&self.preset, faults).0,
         }

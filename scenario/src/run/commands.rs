@@ -16,21 +16,28 @@ use tokio::sync::oneshot;
 use web_time::Instant;
 
 /// A command, and who waits for its result: what was done, or why it was not.
-pub struct CommandRequest {
-    command: UserCommand,
-    reply: Option<oneshot::Sender<Result<String, String>>>,
+pub struct CommandRequest(Request);
+
+enum Request {
+    Run(UserCommand, Option<oneshot::Sender<Result<String, String>>>),
+    Note(u32, Command),
 }
 
 impl CommandRequest {
     pub fn with_reply(command: UserCommand) -> (Self, oneshot::Receiver<Result<String, String>>) {
         let (reply, result) = oneshot::channel();
-        (Self { command, reply: Some(reply) }, result)
+        (Self(Request::Run(command, Some(reply))), result)
+    }
+
+    /// Tells the run of a command that a node has got from its client, so that a saved preset has it too.
+    pub fn sent_to(node: u32, command: Command) -> Self {
+        Self(Request::Note(node, command))
     }
 }
 
 impl From<UserCommand> for CommandRequest {
     fn from(command: UserCommand) -> Self {
-        Self { command, reply: None }
+        Self(Request::Run(command, None))
     }
 }
 
@@ -51,10 +58,14 @@ pub fn supported_controls(engine: EngineKind, readonly: bool) -> Abilities {
 impl ScenarioRunner<'_> {
     /// Carries out a command, and shows what was done or why it was not.
     pub fn handle_command(&mut self, request: CommandRequest) {
-        let Some(result) = self.run_command(&request.command) else { return };
+        let (command, reply) = match request.0 {
+            Request::Run(command, reply) => (command, reply),
+            Request::Note(node, command) => return self.note_command(node, &command),
+        };
+        let Some(result) = self.run_command(&command) else { return };
         let (Ok(text) | Err(text)) = &result;
         self.listener.control(self.now(), RunEvent::Notice { text: text.clone() });
-        if let Some(reply) = request.reply {
+        if let Some(reply) = reply {
             // The caller may have given up.
             let _ = reply.send(result);
         }
@@ -86,6 +97,7 @@ impl ScenarioRunner<'_> {
             store.replace(Box::new(restored));
         }
         self.inject(Fault::Restart(Selection::All), None)?;
+        self.journal.omitted.insert("the return to a snapshot");
         Ok(format!("restarted all nodes with snapshot {number}"))
     }
 
@@ -147,18 +159,9 @@ impl ScenarioRunner<'_> {
     fn send_node_command(&mut self, command: NodeCommand) -> Result<String, String> {
         let NodeCommand { node, command, description } = command;
         self.faults.check_running(node)?;
-        self.has_node_commands = true;
+        self.note_command(node, &command);
         self.backend.control(node, NodeAction::Command(command))?;
         Ok(format!("{} {description}", self.faults.names.of(node)))
-    }
-
-    fn save_preset(&self) -> Result<String, String> {
-        match (self.faults.manual_faults(), self.has_node_commands) {
-            ([], true) => Err("nothing to save: a preset cannot contain commands to single peers".to_owned()),
-            ([], false) => Err("nothing to save: there are no manual faults".to_owned()),
-            (faults, true) => Ok(format!("{}; without the commands to single peers", (self.save)(faults))),
-            (faults, false) => Ok((self.save)(faults)),
-        }
     }
 }
 

@@ -8,6 +8,7 @@ mod adversary;
 mod backend;
 mod commands;
 mod faults;
+mod journal;
 mod listener;
 mod node_factory;
 mod pace;

@@ -6,6 +6,7 @@
 use super::backend::{Action, Backend, NodeAction};
 use super::commands::CommandRequest;
 use super::faults::FaultScheduler;
+use super::journal::Journal;
 use super::listener::RunListener;
 use super::pace::Pace;
 use super::settings::{Readers, RunSettings};
@@ -15,6 +16,7 @@ use crate::measure::{ExpectationChecker, Outcome, resident_memory};
 use crate::preset::{EngineKind, Plan, Scene, TimelineEntry};
 use crate::state::{RunEvent, tee};
 use crate::values::Speed;
+use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
 use rumormill_node::store::Batch;
 use std::sync::Arc;
@@ -64,13 +66,13 @@ impl Repeated {
     }
 }
 
-/// Saves the manual faults as a preset. Returns a message for the user.
+/// Saves the manual changes as a preset. Returns a message for the user.
 pub type SavePreset = Box<dyn Fn(&[TimelineEntry]) -> String>;
 
 pub struct ScenarioRunner<'a> {
     pub(super) backend: &'a mut dyn Backend,
     pub(super) faults: FaultScheduler,
-    story: Story,
+    pub(super) story: Story,
     pub(super) checker: ExpectationChecker,
     min_height: u64,
     /// Mines a block at the start, so that users see one soon. In simulation, which measures, all blocks take their time.
@@ -80,8 +82,7 @@ pub struct ScenarioRunner<'a> {
     events: Receiver<NodeEvent>,
     pub(super) listener: Arc<dyn RunListener>,
     pub(super) save: SavePreset,
-    /// Whether the user sent commands about peers, which a preset cannot contain.
-    pub(super) has_node_commands: bool,
+    pub(super) journal: Journal,
     /// The chains of all nodes at the moments that the user saved.
     pub(super) snapshots: Vec<Vec<Option<Batch>>>,
     /// When the expectations are evaluated. Moves while the nodes do not agree.
@@ -92,7 +93,7 @@ pub struct ScenarioRunner<'a> {
     traffic: Option<Repeated>,
     statistics: Option<Repeated>,
     /// Number of nodes, running or not.
-    count: u32,
+    pub(super) count: u32,
     /// Whether an expectation depends on traffic.
     counts_traffic: bool,
     last_progress: Instant,
@@ -146,7 +147,7 @@ impl<'a> ScenarioRunner<'a> {
             events,
             listener,
             save,
-            has_node_commands: false,
+            journal: Journal::new(plan),
             snapshots: Vec::new(),
             outcome: None,
             next_report: REPORT_INTERVAL,
@@ -248,9 +249,9 @@ impl<'a> ScenarioRunner<'a> {
         if is_simulation {
             until = self.pace.target(now, start).map_or(next, |target| target.clamp(start, next));
         }
-        let Self { backend, events, checker, faults, story, has_new_links, .. } = self;
+        let Self { backend, events, checker, faults, story, journal, has_new_links, .. } = self;
         let is_reached = backend.run_until(until, &mut || {
-            *has_new_links |= process_events(events, checker, faults, story);
+            *has_new_links |= process_events(events, checker, faults, story, journal);
             now.elapsed() < SIMULATION_SLICE
         });
         self.process_events();
@@ -491,7 +492,8 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     fn process_events(&mut self) {
-        self.has_new_links |= process_events(&self.events, &mut self.checker, &mut self.faults, &mut self.story);
+        self.has_new_links |=
+            process_events(&self.events, &mut self.checker, &mut self.faults, &mut self.story, &mut self.journal);
     }
 
     fn update_observers(&mut self) {
@@ -537,11 +539,13 @@ fn process_events(
     checker: &mut ExpectationChecker,
     faults: &mut FaultScheduler,
     story: &mut Story,
+    journal: &mut Journal,
 ) -> bool {
     let mut has_new_links = false;
     while let Ok(event) = events.try_recv() {
         checker.on_event(&event);
         story.on_event(&event, stage(checker, faults));
+        journal.on_event(&event, |account| checker.facts().index(&NodeId(account.0)) == Some(event.node));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)
         {

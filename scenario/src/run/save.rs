@@ -1,7 +1,8 @@
 //! Saves the manual faults of a run as a preset that repeats them.
 
-use crate::limits::MAX_DURATION;
+use crate::limits::{MAX_COINS, MAX_DURATION};
 use crate::preset::{Fault, Objection, Preset, TimedFault, TimelineEntry};
+use rumormill_node::chain::limits::COIN;
 use std::fs::File;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
@@ -10,10 +11,14 @@ use std::time::Duration;
 /// File names tried for a saved preset.
 const MAX_SAVED_PRESETS: u32 = 100;
 
+const TITLE_END: &str = ", with manual faults";
+
 /// How long a saved preset runs after its last fault: a node that was down redials within half a minute.
 const TIME_AFTER_LAST_FAULT: Duration = Duration::from_secs(30);
 
 /// A preset with the manual faults on its timeline, as TOML, and a remark for the user about those that it cannot contain.
+///
+/// An entry with the time and the fault of one that the preset has already only changes how long that lasts.
 pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String, String) {
     let added =
         manual.iter().filter_map(|entry| if let Fault::Add { node, .. } = entry.fault.kind { Some(node + 1) } else { None });
@@ -21,13 +26,25 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
     let mut edges = preset.edges();
     edges.extend(manual.iter().flat_map(|entry| entry.fault.kind.new_links(count)));
     let mut saved = preset.clone();
-    saved.title.push_str(", with manual faults");
+    // A saved preset can be run and saved again.
+    saved.title = format!("{}{TITLE_END}", preset.title.trim_end_matches(TITLE_END));
     let (mut without_link, mut not_allowed) = (0, Vec::new());
     for entry in manual {
+        let is_same =
+            |own: &TimelineEntry| own.at == entry.at && own.fault.kind == entry.fault.kind && own.fault.kind.can_be_undone();
+        let own = preset.timeline.iter().position(is_same);
         let (mut entry, end) = as_in_preset(entry);
+        if let Some(own) = own {
+            saved.timeline[own].fault.duration = entry.fault.duration;
+            continue;
+        }
+        let is_coins = |hundredths| (1..=MAX_COINS * COIN).contains(&hundredths);
+        let is_beyond_limits = matches!(entry.fault.kind, Fault::Pay { amount, fee, .. } if !is_coins(amount) || !is_coins(fee));
         let selects_none = entry.fault.kind.selections_mut().iter().any(|nodes| nodes.size(count) == 0);
         match entry.fault.objections(&preset.nodes, Some(&edges))[..] {
-            [] if entry.at <= MAX_DURATION && !selects_none => saved.timeline.extend([entry].into_iter().chain(end)),
+            [] if entry.at <= MAX_DURATION && !selects_none && !is_beyond_limits => {
+                saved.timeline.extend([entry].into_iter().chain(end))
+            }
             // A fault on a manually connected link has no effect in a new run.
             [Objection::NoLink { .. }] => without_link += 1,
             _ => not_allowed.push(entry.fault.kind.to_string()),

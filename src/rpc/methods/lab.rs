@@ -2,6 +2,7 @@
 
 use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError, find_node};
+use rumormill_node::proto::Command;
 use rumormill_scenario::CommandRequest;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{FaultLine, UserCommand};
@@ -41,6 +42,22 @@ impl<P> Call<P> {
         let (request, reply) = CommandRequest::with_reply(command);
         run(request);
         reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))?.map_err(RpcError::Rejected)
+    }
+
+    /// Has the node carry out a command.
+    pub(super) async fn execute(&self, command: Command) -> Result<(), RpcError> {
+        self.client()?.execute(command.clone()).await?;
+        self.note(command);
+        Ok(())
+    }
+
+    /// Tells a cluster what its node has done, so that `:save` knows of it.
+    pub(super) fn note(&self, command: Command) {
+        if let Some(run) = &self.server.commands
+            && let Ok(node) = self.node.as_ref().map_or(Ok(0), |name| self.index(name))
+        {
+            run(CommandRequest::sent_to(node, command));
+        }
     }
 
     fn index(&self, name: &str) -> Result<u32, RpcError> {
@@ -182,7 +199,7 @@ struct Depth {
 
 async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
     let (client, depth) = (call.client()?, call.parameters.depth);
-    rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected)
+    rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected).inspect(|_| call.note(Command::MineBlock))
 }
 
 async fn snapshot(call: Call<NoParameters>) -> Result<String, RpcError> {

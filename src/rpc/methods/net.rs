@@ -149,13 +149,13 @@ async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
             return Err(invalid("there is no such address"));
         }
         let PeerAddress { host, port, id: node } = peer;
-        client.execute(Command::ConnectHost(HostPeer { host, port, node })).await?;
+        call.execute(Command::ConnectHost(HostPeer { host, port, node })).await?;
         return Ok(true);
     };
     if let Some(id) = peer.id {
         client.execute(Command::Pin(address, id)).await?;
     }
-    client.connect(address).await?;
+    call.execute(Command::Connect(address)).await?;
     Ok(true)
 }
 
@@ -168,7 +168,7 @@ struct PeerId {
 }
 
 async fn disconnect(call: Call<PeerId>) -> Result<bool, RpcError> {
-    call.client()?.execute(Command::Disconnect(call.parameters.peer)).await?;
+    call.execute(Command::Disconnect(call.parameters.peer)).await?;
     Ok(true)
 }
 
@@ -219,22 +219,20 @@ impl JsonSchema for PeerOrIp {
 
 async fn ban(call: Call<NewBan>) -> Result<bool, RpcError> {
     let time = call.parameters.seconds.map(Duration::from_secs);
-    call.client()?
-        .execute(match call.parameters.peer {
-            PeerOrIp::Peer(peer) => Command::Ban { peer, time },
-            PeerOrIp::Ip(address) => Command::BanAddress { address, time },
-        })
-        .await?;
+    call.execute(match call.parameters.peer {
+        PeerOrIp::Peer(peer) => Command::Ban { peer, time },
+        PeerOrIp::Ip(address) => Command::BanAddress { address, time },
+    })
+    .await?;
     Ok(true)
 }
 
 async fn unban(call: Call<EndedBan>) -> Result<bool, RpcError> {
-    call.client()?
-        .execute(match call.parameters.peer {
-            PeerOrIp::Peer(peer) => Command::Unban(peer),
-            PeerOrIp::Ip(address) => Command::UnbanAddress(address),
-        })
-        .await?;
+    call.execute(match call.parameters.peer {
+        PeerOrIp::Peer(peer) => Command::Unban(peer),
+        PeerOrIp::Ip(address) => Command::UnbanAddress(address),
+    })
+    .await?;
     Ok(true)
 }
 
@@ -264,14 +262,14 @@ struct DirectMessage {
 }
 
 /// The bytes that a text stands for.
-fn decode(text: String) -> Result<Vec<u8>, RpcError> {
+fn decode(text: &str) -> Result<Vec<u8>, RpcError> {
     let data = match text.strip_prefix("0x") {
         Some(digits) => {
             let mut data = vec![0; digits.len() / 2];
             let decoded = decode_hex(digits, &mut data).map(|()| data);
             decoded.ok_or_else(|| RpcError::Parameters("data: expected pairs of hexadecimal digits after 0x".to_owned()))?
         }
-        None => text.into_bytes(),
+        None => text.into(),
     };
     if data.len() > MAX_DATA {
         return Err(RpcError::Parameters(format!("data has {} bytes, the limit is {MAX_DATA}", data.len())));
@@ -280,18 +278,17 @@ fn decode(text: String) -> Result<Vec<u8>, RpcError> {
 }
 
 async fn publish(call: Call<Publication>) -> Result<bool, RpcError> {
-    let client = call.client()?;
-    let Publication { protocol, kind, data } = call.parameters;
-    client.execute(Command::Publish { topic: protocol, kind, data: decode(data)? }).await?;
+    let Publication { protocol, kind, data } = &call.parameters;
+    call.execute(Command::Publish { topic: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
     Ok(true)
 }
 
 async fn send(call: Call<DirectMessage>) -> Result<bool, RpcError> {
     let client = call.client()?;
-    let DirectMessage { peer, protocol, kind, data } = call.parameters;
-    if !client.peers().await?.contains(&peer) {
+    let DirectMessage { peer, protocol, kind, data } = &call.parameters;
+    if !client.peers().await?.contains(peer) {
         return Err(RpcError::Rejected(format!("{} is not connected", peer.short())));
     }
-    client.execute(Command::Send { to: peer, protocol, kind, data: decode(data)? }).await?;
+    call.execute(Command::Send { to: *peer, protocol: protocol.clone(), kind: kind.clone(), data: decode(data)? }).await?;
     Ok(true)
 }

@@ -218,14 +218,17 @@ struct Payment {
 }
 
 async fn pay(call: Call<Payment>) -> Result<String, RpcError> {
-    let (client, Payment { to, amount, fee, replaces }) = (call.any_client()?, call.parameters);
+    let (client, &Payment { to, amount, fee, replaces }) = (call.any_client()?, &call.parameters);
     if let Some(nonce) = replaces {
         return Ok(client.replace_transfer(to, amount, fee.unwrap_or(DEFAULT_FEE), nonce).await?.to_string());
     }
     if amount == 0 {
         return Err(RpcError::Parameters("amount is 0: the smallest one is 1, a hundredth of a coin".to_owned()));
     }
-    Ok(client.transfer(to, amount, fee.unwrap_or(DEFAULT_FEE)).await?.to_string())
+    let fee = fee.unwrap_or(DEFAULT_FEE);
+    let id = client.transfer(to, amount, fee).await?;
+    call.note(Command::Transfer { to, amount, fee });
+    Ok(id.to_string())
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -256,12 +259,12 @@ struct MiningStatus {
 }
 
 async fn pause_sync(call: Call<NoParameters>) -> Result<bool, RpcError> {
-    call.client()?.execute(Command::PauseSync(true)).await?;
+    call.execute(Command::PauseSync(true)).await?;
     Ok(true)
 }
 
 async fn resume_sync(call: Call<NoParameters>) -> Result<bool, RpcError> {
-    call.client()?.execute(Command::PauseSync(false)).await?;
+    call.execute(Command::PauseSync(false)).await?;
     Ok(true)
 }
 
@@ -289,12 +292,12 @@ async fn start_mining(call: Call<Speed>) -> Result<bool, RpcError> {
     if tries_per_second > MAX_TRIES {
         return Err(RpcError::Parameters(format!("hashes_per_second is {tries_per_second}, the limit is {MAX_TRIES}")));
     }
-    call.client()?.execute(Command::Mine(Some(Mining { tries_per_second }))).await?;
+    call.execute(Command::Mine(Some(Mining { tries_per_second }))).await?;
     Ok(true)
 }
 
 async fn stop_mining(call: Call<NoParameters>) -> Result<bool, RpcError> {
-    call.client()?.execute(Command::Mine(None)).await?;
+    call.execute(Command::Mine(None)).await?;
     Ok(true)
 }
 
@@ -323,6 +326,7 @@ async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
             )));
         }
     }
+    call.note(Command::MineBlock);
     let mut events = client.events();
     let mined = async {
         let mut ids = Vec::new();

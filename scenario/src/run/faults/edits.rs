@@ -88,6 +88,14 @@ impl FaultScheduler {
         })
     }
 
+    pub(in crate::run) fn hash_rate(&self, node: u32) -> u64 {
+        self.edits.hash_rate(node)
+    }
+
+    pub(in crate::run) fn is_removed_link(&self, from: u32, to: u32) -> bool {
+        self.edits.removed_links.contains(&(from, to))
+    }
+
     /// The hashes per second of all other running nodes.
     fn other_hash_rate(&self, node: u32) -> u64 {
         (0..self.count).filter(|other| *other != node && self.is_running(*other)).map(|other| self.edits.hash_rate(other)).sum()

@@ -72,6 +72,10 @@ pub struct FaultScheduler {
     traffic: Traffic,
     edits: Edits,
     manual: Vec<TimelineEntry>,
+    /// The faults of the timeline that the user has undone, with the duration that they had.
+    undone: Vec<TimelineEntry>,
+    /// Whether the user has undone a random fault, or that of an entry with `when`.
+    pub(super) has_undone_unscheduled: bool,
     /// The faults of entries with `when` that have begun.
     triggered: Vec<TimelineEntry>,
     history: Vec<PastFault>,
@@ -107,6 +111,8 @@ impl FaultScheduler {
             traffic: Traffic::new(plan),
             edits: Edits::new(plan),
             manual: Vec::new(),
+            undone: Vec::new(),
+            has_undone_unscheduled: false,
             triggered: Vec::new(),
             history: Vec::new(),
             names: (0..).zip(plan.names.iter().cloned()).collect(),
@@ -269,7 +275,7 @@ impl FaultScheduler {
     pub fn undo(&mut self, elapsed: Duration, number: Option<u32>) -> Result<String, String> {
         let latest = self.active.last().map(|active| active.number);
         let number = number.or(latest).ok_or("no fault is active: there is nothing to undo")?;
-        match self.end_faults(elapsed, |active| active.number == number).pop() {
+        match self.undo_faults(elapsed, |active| active.number == number).pop() {
             Some(ended) => Ok(format!("undid fault #{number}: {}", ended.entry.fault.kind.named(&self.names))),
             None => Err(format!("fault #{number} is not active: choose one from the list of faults")),
         }
@@ -277,7 +283,30 @@ impl FaultScheduler {
 
     /// Ends all faults. Returns how many there were.
     pub fn undo_all(&mut self, elapsed: Duration) -> usize {
-        self.end_faults(elapsed, |_| true).len()
+        self.undo_faults(elapsed, |_| true).len()
+    }
+
+    /// Ends these faults at the user's command, and returns them.
+    fn undo_faults(&mut self, at: Duration, is_over: impl Fn(&ActiveFault) -> bool) -> Vec<ActiveFault> {
+        let ended = self.end_faults(at, is_over);
+        for ActiveFault { entry, .. } in ended.iter().filter(|active| active.manual_index.is_none()) {
+            if self.timeline.contains(entry) {
+                let fault = TimedFault { kind: entry.fault.kind.clone(), duration: Some(at.saturating_sub(entry.at)) };
+                self.undone.push(TimelineEntry { at: entry.at, fault });
+            } else {
+                self.has_undone_unscheduled = true;
+            }
+        }
+        ended
+    }
+
+    pub(super) fn undone_faults(&self) -> &[TimelineEntry] {
+        &self.undone
+    }
+
+    /// The last time at which the fault of an entry with `when` begins or ends.
+    pub(super) fn last_triggered(&self) -> Option<Duration> {
+        self.triggered.iter().map(|entry| entry.end().unwrap_or(entry.at)).max()
     }
 
     /// The manual faults as entries of a timeline. One that was undone has the duration that it had.

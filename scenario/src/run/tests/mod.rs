@@ -19,6 +19,7 @@ use std::time::Duration;
 mod edits;
 mod network;
 mod payments;
+mod save;
 mod story;
 mod variation;
 
@@ -485,11 +486,11 @@ fn manual_faults_are_saved_as_a_preset() {
 
 #[test]
 fn peer_commands_need_a_running_node_and_are_not_saved() {
-    let connect = |node| UserCommand::Connect { node, address: "n2".into() };
+    let connect = |node| UserCommand::Connect { node, address: "127.0.0.1:9".into() };
     let kill = UserCommand::inject(Fault::Kill(1.into()), None);
     let commands = vec![connect(0), UserCommand::SavePreset, kill, connect(1), UserCommand::SavePreset];
     let notices = simulate(SMALL, 7, Speed::FULL, commands).observer.notices();
-    assert_eq!(notices[1], "nothing to save: a preset cannot contain commands to single peers");
+    assert_eq!(notices[1], "nothing to save: a preset cannot contain the commands to single peers");
     assert_eq!(notices[3], "n1 is down already: restart it first");
     assert_eq!(notices[4], "saved; without the commands to single peers");
 }
