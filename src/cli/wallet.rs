@@ -177,17 +177,18 @@ pub fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
         note_twin(&client, &from, &to, amount).await?;
         if name.is_some() || !yes && is_interactive() {
             let AccountInfo { balance, next_nonce, .. } = account(&client, &to).await?;
-            // One wrong digit leads to an account whose key nobody has.
-            let is_new = balance == 0 && next_nonce == 0;
-            if let Some(name) = name {
-                write_stderr(format_args!(
-                    "any peer can call itself {name}: compare the account with the id in its `rumormill status`"
-                ));
-            } else if is_new {
-                write_stderr(format_args!("the receiver is new to this chain: it has no coins, and never paid"));
-            }
-            if name.is_some() || is_new || is_behind || is_expensive {
-                confirm(&format!("Pay {} coins and a fee of {} to\n{to}?", format::coins(amount), format::coins(fee)))?;
+            let remark = match name {
+                Some(name) => {
+                    Some(format!("calls itself {name}, as any peer can: compare it with the id in its `rumormill status`"))
+                }
+                // One wrong digit leads to an account whose key nobody has.
+                None if balance == 0 && next_nonce == 0 => {
+                    Some("is new to this chain: it has no coins, and never paid".to_owned())
+                }
+                None => (is_behind || is_expensive).then(|| "is the receiver".to_owned()),
+            };
+            if let Some(remark) = remark {
+                confirm(&format!("{to}\n{remark}. Pay {} coins to it?", format::coins(amount)))?;
             }
         }
         let paid = wallet::pay(&client, &keys, to, amount, fee).await?;

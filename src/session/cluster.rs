@@ -103,9 +103,11 @@ impl Cluster<'_> {
         let on_command = move |command: UserCommand| drop(sender.send(command.into()));
         session.show(self.display, controls, on_command, shutdown.clone())?;
 
-        let saved_preset = preset.clone();
-        let directory = std::env::current_dir().unwrap_or_default();
-        let save = Box::new(move |faults: &[TimelineEntry]| rumormill_scenario::save_preset(&saved_preset, faults, &directory));
+        let (saved_preset, run) = (preset.clone(), session.outputs.state.clone().filter(|_| virtual_time));
+        let save = Box::new(move |changes: &[TimelineEntry]| {
+            let speed = run.as_ref().map(|run| Speed::new(run.snapshot().clock.speed_percent));
+            save(saved_preset.clone(), speed, changes)
+        });
         let mut sinks = session.outputs.sinks();
         sinks.extend(invitation.as_ref().map(Invitation::sink));
         let runner = ScenarioRunner::new(backend.as_mut(), &plan, settings, sinks, listener, save);
@@ -264,4 +266,12 @@ impl RunListener for ClusterListener {
             std::process::id()
         ));
     }
+}
+
+/// Saves a preset with the user's changes in the current directory, and with the `speed` of a simulation unless that has no limit.
+fn save(mut preset: Preset, speed: Option<Speed>, changes: &[TimelineEntry]) -> String {
+    if let Some(speed) = speed.filter(|speed| ![Speed::FULL, preset.dashboard_speed()].contains(speed)) {
+        preset.speed = Some(f64::from(speed.percent()) / 100.0);
+    }
+    rumormill_scenario::save_preset(&preset, changes, &std::env::current_dir().unwrap_or_default())
 }

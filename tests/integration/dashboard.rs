@@ -316,3 +316,18 @@ fn missed_expectation_is_not_shown_as_healthy() {
     terminal.press("q");
     assert_eq!(terminal.end().exit_code(), 1);
 }
+
+#[test]
+fn saved_preset_has_the_payment_and_the_speed() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut command = CommandBuilder::new(PROGRAM);
+    command.args(["cluster", "hello", "--engine", "simulation", "--speed", "5x"]);
+    command.cwd(directory.path());
+    command.env("XDG_CONFIG_HOME", "/nonexistent");
+    let mut terminal = Terminal::start(command);
+    terminal.wait(TIMEOUT, "a block", shows_a_block);
+    terminal.expect(":pay n0 n1 2.50\r", "n0 pays 2.50 coins to n1");
+    terminal.expect(":save\r", "saved as");
+    let saved = std::fs::read_to_string(directory.path().join("hello-manual.toml")).unwrap();
+    assert!(saved.contains("speed = 5") && saved.matches("pay = ").count() == 1, "{saved}");
+}

@@ -65,7 +65,7 @@ impl Payments {
     }
 
     fn shrink(&mut self, now: Duration) {
-        let rank = |(number, payment): &(u64, Arc<Payment>)| (payment.needs_attention(now), *number);
+        let rank = |(number, payment): &(u64, Arc<Payment>)| (payment.needs_attention(now), payment.is_kept, *number);
         let mut ranks: Vec<_> = self.payments.values().map(rank).collect();
         let lowest = *ranks.select_nth_unstable(PAYMENTS).1;
         self.payments.retain(|_, entry| rank(entry) >= lowest);
@@ -150,13 +150,23 @@ mod tests {
         assert_eq!(payment.warns_until, Some(Duration::from_secs(3_606)));
         report(&mut payments, 7, RECEIVER, 0, CONFIRMED);
         assert_eq!(payments.list()[0].warns_until, None);
+        report(&mut payments, 8, RECEIVER, 0, REVERSED);
+        report(
+            &mut payments,
+            9,
+            RECEIVER,
+            0,
+            PaymentStatus::Replaced { by: Rival { id: TxId([9; 32]), to: AccountId([2; 32]) } },
+        );
+        assert_eq!(payments.list()[0].warns_until, None, "a bump pays the receiver after all");
     }
 
     #[test]
-    fn traffic_displaces_no_payment_that_needs_attention() {
+    fn traffic_displaces_neither_a_payment_of_a_user_nor_a_reversed_one() {
         let mut payments = Payments::default();
         report(&mut payments, 1, SENDER, 0, PaymentStatus::Pending);
         report(&mut payments, 1, RECEIVER, 1, REVERSED);
+        report(&mut payments, 2, SENDER, 0, CONFIRMED);
         (2..5_000).for_each(|number| report(&mut payments, 2, SENDER, number, PaymentStatus::Pending));
         let list = payments.list();
         assert!(list.len() < 2 * PAYMENTS && list[list.len() - 1].is_kept && list[list.len() - 2].status == REVERSED);

@@ -62,11 +62,11 @@ fn user_at_a_terminal_confirms_a_name_and_a_high_fee() {
         command.args([&["pay"], arguments].concat());
         command.env("XDG_DATA_HOME", home);
         let mut terminal = Terminal::start(command);
-        terminal.wait(TIMEOUT, shown, |screen| screen.contains(shown) && screen.contains(&format!("{bob}? [y/N]")));
+        terminal.wait(TIMEOUT, shown, |screen| screen.contains(shown) && screen.contains(&bob) && screen.contains("[y/N]"));
         terminal.press(answer);
         terminal.end().exit_code()
     };
-    assert_eq!(pay(&["Bob", "2", "--yes"], "any peer can call itself Bob", "y\n"), 0);
+    assert_eq!(pay(&["Bob", "2", "--yes"], "calls itself Bob", "y\n"), 0);
     assert_eq!(pay(&[short(&bob), "3"], "is new to this chain", "y\n"), 0);
     mine(home, 1);
     assert_eq!(pay(&[&bob, "0.01", "--fee", "90"], "warning: the fee of 90.00", "\n"), 1);

@@ -96,7 +96,7 @@ pub(crate) fn form(ui: &UiState) -> PopUp {
 /// The form for a higher fee.
 pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
     let (node, transfer) = replacement(snapshot, payment, "bump")?;
-    let title = format!("Bump {}, which offers {}", payment.id.short(), format::coins(payment.transfer.fee));
+    let title = format!("Bump {}", describe(snapshot, payment));
     let (command, fields) = (UserCommand::Replace { node, transfer }, [("fee", format::coins(transfer.fee))]);
     Ok(Outcome::Prompt(PopUp::form(title, "Miners take the payments with the highest fees first", Some(command), fields)))
 }
@@ -104,9 +104,23 @@ pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, St
 /// Asks whether to cancel a payment.
 pub(crate) fn cancel(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, String> {
     let (node, transfer) = replacement(snapshot, payment, "cancel")?;
-    let title = format!("Cancel {}, for a fee of {}?", payment.id.short(), format::coins(transfer.fee));
+    let title =
+        format!("Cancel {}, for a fee of {}?", describe(snapshot, original(snapshot, payment)), format::coins(transfer.fee));
     let command = UserCommand::Replace { node, transfer: transfer.cancellation() };
     Ok(ask(title, command, warnings(snapshot, node, 0, None)))
+}
+
+/// `4ab6c1d0 of 12.50 to bob`
+fn describe(snapshot: &Snapshot, Payment { id, transfer, .. }: &Payment) -> String {
+    match transfer.is_cancellation() {
+        true => format!("the cancellation {}", id.short()),
+        false => format!("{} of {} to {}", id.short(), format::coins(transfer.amount), snapshot.account_name(&transfer.to)),
+    }
+}
+
+/// The payment that a cancellation cancels, if it is known. Any other payment stands for itself.
+pub(crate) fn original<'a>(snapshot: &'a Snapshot, payment: &'a Payment) -> &'a Payment {
+    snapshot.versions(payment).first().copied().filter(|_| payment.transfer.is_cancellation()).unwrap_or(payment)
 }
 
 /// The node that can replace a payment, and the payment with the lowest fee that replaces all its versions. `verb` is the command that

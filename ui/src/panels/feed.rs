@@ -126,6 +126,7 @@ fn describe_payment(snapshot: &Snapshot, payment: &Payment) -> String {
         PaymentStatus::Confirmed { .. } if payment.is_received && snapshot.is_single() => {
             format!("received {amount} from {from}")
         }
+        _ if transfer.is_cancellation() => format!("{from} cancels a payment"),
         _ => format!("{from} pays {} {amount}", snapshot.account_name(&transfer.to)),
     }
 }

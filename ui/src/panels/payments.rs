@@ -3,6 +3,7 @@
 use super::relays::contains;
 use crate::app::state::{Hit, RenderContext, UiState};
 use crate::input::keys::Requires;
+use crate::input::payment::original;
 use crate::widgets::frame::filter_note;
 use crate::widgets::layout;
 use crate::widgets::line_writer::wrap;
@@ -107,7 +108,7 @@ impl Payments {
                 (true, false) => ctx.glyphs.set.choose("└─", "`-").into(),
             };
             let (to, amount) = match transfer.is_cancellation() {
-                true => ("cancel".into(), String::new()),
+                true => ("(cancel)".into(), String::new()),
                 false => (snapshot.account_name(&transfer.to), format::coins(transfer.amount)),
             };
             let (time, id, fee) = (format::moment(payment.at), payment.id.short(), format::coins(transfer.fee));
@@ -162,8 +163,7 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
     };
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
     let versions = snapshot.versions(payment);
-    let transfer =
-        versions.iter().find(|_| payment.transfer.is_cancellation()).map_or(&payment.transfer, |first| &first.transfer);
+    let transfer = &original(snapshot, payment).transfer;
     let note = format!("{} from {} to {}", format::coins(transfer.amount), name(&transfer.from), name(&transfer.to));
     let inside = ctx.frame(area, &format!("Life of {}", payment.id.short()), &note);
     let mut steps = Vec::new();

@@ -29,7 +29,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
     vec![
         (
             Event::Started { id: peer, height: 7, tip: block(1), balance: 100, max_peers: 40, mining: Some(2_000) },
-            Some("started as 3abababa at height 7, mining at 2000 hashes per second"),
+            Some("started as 00000003 at height 7, mining at 2000 hashes per second"),
             true,
         ),
         (Event::Listening { address }, Some("listening on 127.0.0.1:8080"), true),
@@ -49,7 +49,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
         (Event::Connected { connection, address, direction: Direction::Inbound, peer: external_peer }, None, true),
         (
             Event::NewPeer { connection, peer: external_peer, address, agent: "x/1\u{1b}[31m".into(), version: 1, height: 12 },
-            Some("new peer 9abababa at 127.0.0.1:8080: x/1\u{fffd}[31m, protocol 1, height 12"),
+            Some("new peer 00000009 at 127.0.0.1:8080: x/1\u{fffd}[31m, protocol 1, height 12"),
             true,
         ),
         (

@@ -411,6 +411,13 @@ fn check_run_key(app: &mut App, action: Action) {
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("Pay from n0"));
         }
+        Action::Bump | Action::CancelPayment => {
+            app.set_snapshot(Arc::new(payments::node_with_versions()));
+            act(app, Action::Show(ViewId::Payments));
+            assert_eq!(act(app, action), None);
+            let title = if action == Action::Bump { "Bump the cancellation 33333333" } else { "Cancel 11111111 of 12.50" };
+            assert!(page(app).contains(title), "{}", page(app));
+        }
         Action::Pause => assert_eq!(act(app, action), Some(UserCommand::TogglePause)),
         Action::Step => assert_eq!(act(app, action), Some(UserCommand::Step)),
         Action::Faster => assert_eq!(act(app, action), Some(UserCommand::Speed(200))),

@@ -165,7 +165,7 @@ fn reorg_names_a_reversed_payment_and_its_rival() {
 }
 
 /// A payment of the node that was bumped and then cancelled, between two payments of others.
-fn node_with_versions() -> Snapshot {
+pub(super) fn node_with_versions() -> Snapshot {
     let mut snapshot = node_with_alice();
     let from = snapshot.nodes[0].id.parse().unwrap();
     let replaced = PaymentStatus::Replaced { by: Rival { id: TxId([0x33; 32]), to: from } };
