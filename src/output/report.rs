@@ -40,6 +40,11 @@ impl ReportArguments {
         Self { report, junit: None, arrivals: None, force }
     }
 
+    /// Whether a file is written for a program that grades the run.
+    pub fn has_junit(&self) -> bool {
+        self.junit.is_some()
+    }
+
     /// Checks before the run that the files can be written beside the `others` of the command, and warns if the report will not have
     /// the format that its name suggests.
     pub fn check<'a>(&'a self, others: Files<'a>) -> Result<(), CliError> {
@@ -180,13 +185,15 @@ fn summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) -> Str
             (count > 0).then(|| format!("{count} {word}"))
         });
     let counts: Vec<_> = counts.into_iter().flatten().collect();
-    if !counts.is_empty() {
+    let is_play = last.expectations.iter().any(|line| line.verdict == Verdict::Ungraded);
+    if !counts.is_empty() && !is_play {
         parts.push(format!("expectations: {}", counts.join(", ")));
     }
     parts.extend(log.map(|path| format!("log in {}", path.display())));
     parts.extend(recording.map(|path| format!("recording {}", path.display())));
-    let missed = last.expectations.iter().filter(|line| line.verdict == Verdict::Missed);
-    missed.map(|line| format!("missed: {}\n", sanitize(&line.text))).chain([parts.join("; ")]).collect()
+    let (verdict, word) = if is_play { (Verdict::Ungraded, "not met, after your changes") } else { (Verdict::Missed, "missed") };
+    let missed = last.expectations.iter().filter(|line| line.verdict == verdict);
+    missed.map(|line| format!("{word}: {}\n", sanitize(&line.text))).chain([parts.join("; ")]).collect()
 }
 
 /// A run that met its expectations may end just after a new block, before all nodes have it.

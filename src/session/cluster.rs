@@ -166,6 +166,7 @@ impl Cluster<'_> {
             readonly: self.readonly,
             readers,
             pauses: !headless,
+            allows_play: !headless && self.duration.is_none() && !self.reports.has_junit(),
         }
     }
 }

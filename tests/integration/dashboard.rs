@@ -318,6 +318,24 @@ fn missed_expectation_is_not_shown_as_healthy() {
 }
 
 #[test]
+fn play_is_not_graded_unless_a_verdict_is_requested() {
+    let directory = tempfile::tempdir().unwrap();
+    let junit = directory.path().join("junit.xml");
+    let cluster = ["cluster", "hello", "--engine", "simulation", "--set", "expect.0.at_least=3000", "--set", "expect.0.by=1s"];
+    for (options, code, line) in [
+        (&[][..], 0, "not met, after your changes: the height"),
+        (&["--readonly"], 1, "missed: the height"),
+        (&["--junit", junit.to_str().unwrap()], 1, "missed: the height"),
+    ] {
+        let mut terminal = Terminal::run(&[&cluster, options].concat());
+        terminal.wait(TIMEOUT, "the missed expectation", |screen| screen.contains("1 expectation missed"));
+        terminal.expect(":kill n2\r7", if code == 0 { "no verdict after your changes" } else { "[7 Faults]" });
+        terminal.expect("q", line);
+        assert_eq!(terminal.end().exit_code(), code, "{options:?}");
+    }
+}
+
+#[test]
 fn saved_preset_has_the_payment_and_the_speed() {
     let directory = tempfile::tempdir().unwrap();
     let mut command = CommandBuilder::new(PROGRAM);

@@ -97,6 +97,7 @@ impl Run {
             speed: if at.is_some() { Speed::FULL } else { speed },
             readers: Readers { observers: true, ..Readers::default() },
             pauses: true,
+            allows_play: true,
             ..RunSettings::default()
         };
         let saved: Arc<Mutex<Option<String>>> = Arc::default();

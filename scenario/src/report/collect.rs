@@ -38,6 +38,7 @@ impl RunReport {
     /// The results that do not depend on a preset.
     pub(crate) fn measured(plan: &Plan, outcome: &Outcome, facts: &RunFacts) -> Self {
         let [met, missed, pending] = [Verdict::Met, Verdict::Missed, Verdict::Pending].map(|verdict| outcome.count(verdict));
+        let pending = pending + outcome.count(Verdict::Ungraded);
         let expectation = |ExpectationLine { text, verdict, measured }| ExpectationResult { text, verdict, measured };
         Self {
             version: Some(env!("CARGO_PKG_VERSION").to_owned()),

@@ -76,6 +76,7 @@ enum VerdictName {
     Pending,
     Met,
     Missed,
+    Ungraded,
 }
 
 /// The number of expectations with each verdict.

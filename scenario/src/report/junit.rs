@@ -33,7 +33,7 @@ impl Report<'_> {
             let result = match line.verdict {
                 Verdict::Met => format!("<system-out>{measured}</system-out>"),
                 Verdict::Missed => format!("<failure message=\"{measured}\"/>"),
-                Verdict::Pending => format!("<skipped message=\"not decided: {measured}\"/>"),
+                Verdict::Pending | Verdict::Ungraded => format!("<skipped message=\"not decided: {measured}\"/>"),
             };
             format!("  <testcase classname=\"rumormill.{name}\" name=\"{text}\" time=\"{time:.3}\">{result}</testcase>\n")
         };

@@ -21,6 +21,7 @@ pub fn format_expectation(line: &ExpectationLine) -> String {
         Verdict::Met => "met",
         Verdict::Missed => "MISSED",
         Verdict::Pending => "not decided",
+        Verdict::Ungraded => "not met, after your changes",
     };
     format!("{verdict}: {} ({})", line.text, line.measured)
 }

@@ -63,6 +63,11 @@ impl ScenarioRunner<'_> {
             Request::Note(node, command) => return self.note_command(node, &command),
         };
         let Some(result) = self.run_command(&command) else { return };
+        // Only programs wait for a reply.
+        if self.settings.allows_play && result.is_ok() && reply.is_none() && command.changes_network() {
+            self.is_play = true;
+            self.publish_all();
+        }
         let (Ok(text) | Err(text)) = &result;
         self.listener.control(self.now(), RunEvent::Notice { text: text.clone() });
         if let Some(reply) = reply {

@@ -81,7 +81,7 @@ impl ScenarioRunner<'_> {
 
     pub(super) fn publish_expectations(&self) {
         if self.listener.follows_expectations() {
-            self.listener.control(self.now(), RunEvent::Expectations { lines: self.checker.lines() });
+            self.listener.control(self.now(), RunEvent::Expectations { lines: self.expectations() });
         }
     }
 

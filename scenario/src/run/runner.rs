@@ -14,6 +14,7 @@ use super::story::{Stage, Story};
 use crate::limits::AGREEMENT_GRACE;
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
 use crate::preset::{EngineKind, Plan, Scene, TimelineEntry};
+use crate::state::model::{ExpectationLine, Verdict};
 use crate::state::{RunEvent, tee};
 use crate::values::Speed;
 use rumormill_node::chain::NodeId;
@@ -88,6 +89,8 @@ pub struct ScenarioRunner<'a> {
     /// When the expectations are evaluated. Moves while the nodes do not agree.
     end: Option<Duration>,
     outcome: Option<Outcome>,
+    /// Whether the user has changed the run, which therefore gets no verdict.
+    pub(super) is_play: bool,
     next_report: Duration,
     /// When [`Counters::Traffic`] and [`Counters::Statistics`] are read.
     traffic: Option<Repeated>,
@@ -150,6 +153,7 @@ impl<'a> ScenarioRunner<'a> {
             journal: Journal::new(plan),
             snapshots: Vec::new(),
             outcome: None,
+            is_play: false,
             next_report: REPORT_INTERVAL,
             traffic: traffic.map(Repeated::new),
             statistics: statistics.map(Repeated::new),
@@ -230,7 +234,7 @@ impl<'a> ScenarioRunner<'a> {
     /// The result of the run, with what the expectations and faults know. The nodes still run afterwards.
     pub fn finish(mut self) -> (Outcome, ExpectationChecker, FaultScheduler) {
         self.process_events();
-        let outcome = self.outcome.take().unwrap_or_else(|| {
+        let outcome = self.outcome.take().filter(|_| !self.is_play).unwrap_or_else(|| {
             self.read_last(self.backend.elapsed());
             self.create_outcome(false)
         });
@@ -416,12 +420,21 @@ impl<'a> ScenarioRunner<'a> {
         Outcome {
             elapsed: self.backend.elapsed(),
             has_verdict,
-            lines: self.checker.lines(),
+            lines: self.expectations(),
             decided: self.checker.decided().collect(),
             tips: self.checker.facts().tips(),
             min_height: self.min_height,
             trace_hash: self.backend.trace_hash(),
         }
+    }
+
+    pub(super) fn expectations(&self) -> Vec<ExpectationLine> {
+        let mut lines = self.checker.lines();
+        lines
+            .iter_mut()
+            .filter(|line| self.is_play && line.verdict == Verdict::Missed)
+            .for_each(|line| line.verdict = Verdict::Ungraded);
+        lines
     }
 
     /// Whether the run ends after its verdict.

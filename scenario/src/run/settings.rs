@@ -19,6 +19,8 @@ pub struct RunSettings {
     pub readers: Readers,
     /// Pause a simulation where its story asks for it: somebody can continue it.
     pub pauses: bool,
+    /// Give no verdict once the user has changed the run on the dashboard.
+    pub allows_play: bool,
 }
 
 /// Runs as fast as it can, until the verdict.
@@ -32,6 +34,7 @@ impl Default for RunSettings {
             readonly: false,
             readers: Readers::default(),
             pauses: false,
+            allows_play: false,
         }
     }
 }

@@ -13,7 +13,11 @@ const VERDICT: usize = 11;
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {
     let lines = &ctx.snapshot.expectations;
     let met = lines.iter().filter(|line| line.verdict == Verdict::Met).count();
-    let note = if lines.is_empty() { String::new() } else { format!("{met} of {} met", lines.len()) };
+    let note = match lines.len() {
+        0 => String::new(),
+        _ if lines.iter().any(|line| line.verdict == Verdict::Ungraded) => "no verdict after your changes".to_owned(),
+        all => format!("{met} of {all} met"),
+    };
     let inside = ctx.frame(area, "Expectations", &note);
     if lines.is_empty() {
         return ctx.placeholder(inside, "this run has no expectations");
@@ -28,6 +32,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
             Verdict::Pending => (ctx.glyphs.starting, "pending", theme.busy),
             Verdict::Met => (ctx.glyphs.ok, "met", theme.ok),
             Verdict::Missed => (ctx.glyphs.down, "missed", theme.bad),
+            Verdict::Ungraded => (ctx.glyphs.notice, "not met", theme.label),
         };
         let mut writer = ctx.line(layout::row(inside, position * rows));
         writer.skip(1).left(VERDICT - 1, &format!("{symbol} {word}"), style);

@@ -107,6 +107,12 @@ impl UserCommand {
         Self::Inject(TimedFault { kind, duration })
     }
 
+    /// Whether it changes what the nodes do, and not only how the run is shown or saved.
+    pub(crate) fn changes_network(&self) -> bool {
+        use UserCommand::{Quit, SaveChains, SavePreset, Seek, Speed, Step, TogglePause};
+        !matches!(self, Quit | TogglePause | Step | Speed(_) | Seek(_) | SavePreset | SaveChains)
+    }
+
     /// How long a fault or a ban lasts; `None` for other commands.
     pub fn duration_mut(&mut self) -> Option<&mut Option<Duration>> {
         match self {

@@ -395,6 +395,8 @@ pub enum Verdict {
     Pending,
     Met,
     Missed,
+    /// It was not met, in a run that the user has changed. The preset promises nothing about such a run.
+    Ungraded,
 }
 
 /// Messages of one kind, of all nodes.
