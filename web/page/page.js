@@ -378,7 +378,9 @@ element("command").onclick = () => send({ command: prompt("Command, such as: kil
 
 const canvas = element("screen");
 canvas.onkeydown = (event) => {
-  if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing) return;
+  // Windows reports AltGr as Ctrl and Alt, and macOS as Alt. A shortcut has a plain letter or digit.
+  const isAltGr = event.altKey && /^[^a-z0-9 ]$/iu.test(event.key);
+  if (((event.ctrlKey || event.altKey) && !isAltGr) || event.metaKey || event.isComposing) return;
   if (/^F\d/.test(event.key) && event.key !== "F6") return;
   event.preventDefault();
   if (event.key === "F6") return element("presets").focus();

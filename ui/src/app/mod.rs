@@ -11,6 +11,7 @@ pub(crate) mod state;
 use crate::input::command_line::{self, CommandLine};
 use crate::input::fault_keys::Outcome;
 use crate::input::keys::{Action, Input, InputMode, Key, KeyCode, KeyMap};
+use crate::input::line::InputLine;
 use crate::input::payment;
 use crate::input::popup::PopUp;
 use crate::panels::{bars, popup, story};
@@ -39,8 +40,6 @@ const MAX_HISTORY: usize = 16;
 const NOTICE_SNAPSHOTS: u8 = 24;
 /// Snapshots for which the description of the run is shown, or until a key is pressed: 12 seconds, enough to read three lines.
 const ABOUT_SNAPSHOTS: u8 = 48;
-/// Longest text that can be typed; anything longer is an accidental paste.
-const MAX_INPUT: usize = 128;
 
 /// The dashboard.
 #[derive(Default)]
@@ -69,6 +68,8 @@ pub struct App {
     /// [`InputMode::Filter`] or [`InputMode::Command`] while the user types a text.
     input: Option<InputMode>,
     command_line: CommandLine,
+    /// The filter while the user types it.
+    filter: InputLine,
     popup: Option<PopUp>,
     playback: PlaybackControl,
     /// What the last key did, or why it had no effect.
@@ -166,8 +167,13 @@ impl App {
 
     /// Whether a key requests to suspend the process (Ctrl-Z).
     pub fn is_suspend(&self, input: &Input) -> bool {
+        self.is_for_terminal(input, Action::Suspend)
+    }
+
+    /// Whether a key has an action that the terminal carries out, whatever the user is typing.
+    pub(crate) fn is_for_terminal(&self, input: &Input, action: Action) -> bool {
         let Input::Key(key) = input else { return false };
-        self.keys.lookup(*key, InputMode::Help, &self.ui.snapshot) == Some(Action::Suspend)
+        self.keys.lookup(*key, InputMode::Help, &self.ui.snapshot) == Some(action)
     }
 
     /// Handles an input. Returns the command that the run has to carry out, if any.
@@ -180,9 +186,7 @@ impl App {
                 return None;
             }
             Input::Paste(ref text) => {
-                if self.takes_text() {
-                    text.chars().for_each(|character| self.type_char(character));
-                }
+                text.trim_end_matches(['\r', '\n']).chars().for_each(|character| self.type_char(character));
                 return None;
             }
         };
@@ -212,7 +216,13 @@ impl App {
 
     fn input_mode(&self) -> InputMode {
         match self.input {
-            _ if self.popup.is_some() => InputMode::PopUp,
+            _ if let Some(popup) = &self.popup => {
+                if popup.takes_text() {
+                    InputMode::Form
+                } else {
+                    InputMode::PopUp
+                }
+            }
             Some(input) => input,
             None if self.help.is_some() => InputMode::Help,
             None => InputMode::View(self.current),
@@ -224,23 +234,33 @@ impl App {
         self.popup.as_ref().map_or(self.input.is_some(), PopUp::takes_text)
     }
 
-    /// The text that the user types.
-    fn input_text(&mut self) -> Option<&mut String> {
-        match (self.input?, &mut self.help) {
-            (InputMode::Command, _) => Some(&mut self.command_line.text),
-            (_, Some(help)) => Some(&mut help.search),
-            (_, None) => self.views[self.current as usize].filter(&self.ui),
+    /// The filter of the panel with the focus, or the search of the help page.
+    fn applied_filter(&mut self) -> Option<&mut String> {
+        match &mut self.help {
+            Some(help) => Some(&mut help.search),
+            None => self.views[self.current as usize].filter(&self.ui),
+        }
+    }
+
+    /// Changes the command or the filter, if the user types one.
+    fn edit(&mut self, change: impl FnOnce(&mut InputLine)) {
+        match self.input {
+            Some(InputMode::Command) => self.command_line.edit(change),
+            Some(_) => {
+                change(&mut self.filter);
+                let text = self.filter.text().to_owned();
+                if let Some(filter) = self.applied_filter() {
+                    *filter = text;
+                }
+            }
+            None => {}
         }
     }
 
     fn type_char(&mut self, character: char) {
-        if let Some(popup) = &mut self.popup {
-            popup.type_char(character);
-        } else if let Some(text) = self.input_text().filter(|text| text.chars().count() < MAX_INPUT)
-            && !character.is_control()
-        {
-            text.push(character);
-            self.command_line.candidate = None;
+        match &mut self.popup {
+            Some(popup) => popup.type_char(character),
+            None => self.edit(|line| line.insert(character)),
         }
     }
 
@@ -303,8 +323,8 @@ impl App {
             Action::Cancel => self.popup = None,
             _ if let Some(popup) = &mut self.popup => popup.perform(action),
             Action::Help => self.help = if self.help.is_some() { None } else { Some(Help::default()) },
-            // Handled by the terminal; see `is_suspend`.
-            Action::Suspend => {}
+            // See `is_for_terminal`.
+            Action::Suspend | Action::Redraw => {}
             Action::Freeze => {
                 self.frozen = !self.frozen;
                 if let Some(snapshot) = self.pending.take() {
@@ -317,31 +337,26 @@ impl App {
             Action::NextView => self.open(self.current.step(1, &self.ui.snapshot), false),
             Action::PreviousView => self.open(self.current.step(ViewId::ALL.len() - 1, &self.ui.snapshot), false),
             Action::Show(view) => self.open(view, true),
-            Action::Filter if self.help.is_none() && self.views[self.current as usize].filter(&self.ui).is_none() => {
-                self.message = Some("this view has no filter".to_owned());
-            }
-            Action::Filter => self.input = Some(InputMode::Filter),
+            Action::Filter => match self.applied_filter().map(|filter| InputLine::new(filter.clone())) {
+                Some(filter) => (self.filter, self.input) = (filter, Some(InputMode::Filter)),
+                None => self.message = Some("this view has no filter".to_owned()),
+            },
             Action::CommandLine => {
-                self.command_line = CommandLine::default();
+                self.command_line.clear();
                 self.input = Some(InputMode::Command);
             }
             Action::Accept if self.input.take() == Some(InputMode::Command) => {
-                let outcome = command_line::run(&self.command_line.text, &mut self.ui);
+                let outcome = command_line::run(self.command_line.accept(), &mut self.ui);
                 return self.apply(outcome.unwrap_or_else(Outcome::Rejected));
             }
             Action::Accept => self.views[self.current as usize].focused(&mut self.ui),
-            Action::CancelInput | Action::EmptyInput | Action::DeleteInputCharacter => {
-                match self.input_text() {
-                    Some(text) if action == Action::DeleteInputCharacter => drop(text.pop()),
-                    Some(text) => text.clear(),
-                    None => {}
-                }
-                self.command_line.candidate = None;
-                if action == Action::CancelInput {
-                    self.input = None;
-                }
+            Action::CancelInput => {
+                self.edit(|line| *line = InputLine::default());
+                self.input = None;
             }
+            Action::PreviousCommand | Action::NextCommand => self.command_line.recall(action == Action::PreviousCommand),
             Action::Complete | Action::PreviousCandidate => self.command_line.complete(&self.ui, action == Action::Complete),
+            _ if self.input.is_some() => self.edit(|line| line.edit(action)),
             Action::NextPanel | Action::PreviousPanel if self.help.is_none() => {
                 let count = self.current.panels();
                 self.ui.focus = (self.ui.focus + if action == Action::NextPanel { 1 } else { count - 1 }) % count;
@@ -479,7 +494,6 @@ impl App {
         }
         let snapshot = Arc::clone(&self.ui.snapshot);
         let mode = self.input_mode();
-        let text = self.input_text().cloned();
         let mut ctx = RenderContext {
             ui: &self.ui,
             snapshot: &snapshot,
@@ -533,8 +547,9 @@ impl App {
         let explained = self.views[self.current as usize].explained(ctx).filter(|_| self.help.is_none());
         let explanation = explained.and_then(|(name, word)| glossary::explain(&name, word));
         bars::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), self.selected > 0);
-        match text {
-            Some(text) => bars::input(ctx, footer, if mode == InputMode::Command { ":" } else { "/" }, &text, mode),
+        match self.input {
+            Some(InputMode::Command) => bars::input(ctx, footer, ":", self.command_line.line(), mode),
+            Some(_) => bars::input(ctx, footer, "/", &self.filter, mode),
             None if has_footer => bars::keys(ctx, footer, mode, self.popup.as_ref()),
             None => {}
         }

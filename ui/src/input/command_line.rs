@@ -1,8 +1,10 @@
 //! The command line: goes to a node, peer, block or view, and runs commands.
 
+use super::arguments::{Arguments, Kind, find_node, find_peer, is_numeric, parse_duration, parse_percent, parse_rate, starts_id};
 use super::edit_keys;
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT, Outcome};
 use super::keys::{Action, Requires};
+use super::line::InputLine;
 use super::payment::{self, find_by_port, find_receiver, parse_coins};
 use crate::app::state::{RenderContext, UiState};
 use crate::views::ViewId;
@@ -12,12 +14,13 @@ use ratatui::layout::Rect;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
-use rumormill_scenario::state::model::{ChainBlock, ClassTopology, Peer, UserCommand};
+use rumormill_scenario::state::model::{ChainBlock, ClassTopology, UserCommand};
 use rumormill_scenario::values::{self, LinkChange};
-use std::time::Duration;
 
 /// Candidates listed above the command line.
 const MAX_CANDIDATES: usize = 8;
+/// Commands that can be recalled.
+const MAX_HISTORY: usize = 100;
 
 type Parse = fn(&mut Arguments<'_>) -> Result<Outcome, String>;
 
@@ -72,15 +75,19 @@ const COMMANDS: &[Command] = &[
     }),
     command("latency", "[NODE] [NODE] DELAY [TIME]", Requires::Faults, "delays links, as in latency n0 200ms", |arguments| {
         arguments.link(|rest| {
-            rest.take(parse_duration).map(LinkChange::latency).ok_or("latency needs a delay, as in latency n0 200ms")
+            rest.take(Kind::Duration, parse_duration)
+                .map(LinkChange::latency)
+                .ok_or("latency needs a delay, as in latency n0 200ms")
         })
     }),
     command("loss", "[NODE] [NODE] PERCENT [TIME]", Requires::Faults, "drops packets, as in loss n0 n1 20%", |arguments| {
-        arguments.link(|rest| rest.take(parse_percent).map(LinkChange::loss).ok_or("loss needs a share, as in loss n0 20%"))
+        arguments.link(|rest| {
+            rest.take(Kind::Share, parse_percent).map(LinkChange::loss).ok_or("loss needs a share, as in loss n0 20%")
+        })
     }),
     command("bandwidth", "[NODE] [NODE] RATE [TIME]", Requires::Faults, "limits links, as in bandwidth n0 50KB", |arguments| {
         arguments.link(|rest| {
-            rest.take(parse_rate).map(LinkChange::bandwidth).ok_or("bandwidth needs a rate, as in bandwidth n0 50KB")
+            rest.take(Kind::Rate, parse_rate).map(LinkChange::bandwidth).ok_or("bandwidth needs a rate, as in bandwidth n0 50KB")
         })
     }),
     command(
@@ -110,7 +117,7 @@ const COMMANDS: &[Command] = &[
     }),
     command("power", "[NODE] PERCENT", Requires::Cluster, "gives a node a share of the hash power", |arguments| {
         let node = arguments.node();
-        let share = arguments.take(|text, _| values::parse_share(text).filter(|_| text.ends_with('%')));
+        let share = arguments.take(Kind::Share, |text, _| values::parse_share(text).filter(|_| text.ends_with('%')));
         send(UserCommand::inject(Fault::HashPower { share: share.ok_or("power needs a share, as in power n3 40%")?, node }, None))
     }),
     command(
@@ -121,21 +128,25 @@ const COMMANDS: &[Command] = &[
         |arguments| {
             let (attacker, victim) = arguments.pair().ok_or("double-spend needs a victim, as in double-spend n3 n0 2")?;
             let mut attempt = DoubleSpend::against(victim);
-            attempt.confirmations = arguments.take(|text, _| text.parse().ok()).unwrap_or(attempt.confirmations);
+            attempt.confirmations = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(attempt.confirmations);
             send(UserCommand::inject(Fault::DoubleSpend { attacker, attempt }, None))
         },
     ),
     command("undo", "[FAULT]", Requires::Faults, "undoes the last fault, or the one with a number", |arguments| {
-        send(UserCommand::Undo(arguments.take(|text, _| text.trim_start_matches('#').parse().ok())))
+        send(UserCommand::Undo(arguments.take(Kind::Number, |text, _| text.trim_start_matches('#').parse().ok())))
     }),
     command("clear", "", Requires::Faults, "undoes all faults", |_| send(UserCommand::ClearFaults)),
-    command("save", "", Requires::Cluster, "saves the manual faults as a preset", |_| send(UserCommand::SavePreset)),
+    command("save", "", Requires::Cluster, "saves your changes as a preset", |_| send(UserCommand::SavePreset)),
     command("connect", "[NODE] ADDRESS", Requires::Peers, "connects a node to an address", |arguments| {
-        let is_address = |text: &&str| text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok();
+        let is_address = |text: &str| text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok();
         // The last argument is the address, which can be the name of a node.
-        let address = arguments.words.pop().filter(is_address).map(str::to_owned);
-        let address = address.ok_or("connect needs an address, as in connect n0 127.0.0.1:8081")?;
-        send(UserCommand::Connect { node: arguments.node(), address })
+        match arguments.words.pop() {
+            Some(address) if is_address(address) => {
+                send(UserCommand::Connect { node: arguments.node(), address: address.to_owned() })
+            }
+            Some(address) => Err(format!("{address} has no port: write an address such as 127.0.0.1:8081")),
+            None => Err("connect needs an address, as in connect n0 127.0.0.1:8081".to_owned()),
+        }
     }),
     command(
         "topology",
@@ -143,7 +154,7 @@ const COMMANDS: &[Command] = &[
         Requires::Members,
         "links the members of a class: free, line, ring, star, mesh or random",
         |arguments| {
-            let topology = arguments.take(|text, _| text.parse().ok());
+            let topology = arguments.take(Kind::Topology, |text, _| text.parse().ok());
             let topology = topology.ok_or_else(|| format!("topology needs one of {}", ClassTopology::NAMES.join(", ")))?;
             send(UserCommand::Topology(topology))
         },
@@ -162,10 +173,13 @@ const COMMANDS: &[Command] = &[
                 |text: &str, ui: &UiState| parse_coins(text).filter(|_| text.len() < 8 || find_receiver(text, ui).is_none());
             let has_name = arguments.words.iter().any(|word| number(word, arguments.ui).is_none());
             let coins = |text: &str, ui: &UiState| number(text, ui).filter(|_| has_name || find_by_port(text, ui).is_none());
-            let amount = arguments.take(coins).ok_or("pay needs an amount, as in pay n3 12.50")?;
-            let fee = arguments.take(coins).unwrap_or(DEFAULT_FEE);
+            let amount = arguments.take(Kind::Coins, coins).ok_or("pay needs an amount, as in pay n3 12.50")?;
+            let fee = arguments.take(Kind::Coins, coins).unwrap_or(DEFAULT_FEE);
             // The last argument is the receiver.
             let receiver = arguments.words.pop().unwrap_or_default();
+            if !arguments.words.is_empty() && is_numeric(receiver) && find_receiver(receiver, arguments.ui).is_none() {
+                return Err(Kind::Coins.explain(receiver, arguments.ui));
+            }
             payment::pay(arguments.ui, arguments.node(), receiver, amount, fee)
         },
     ),
@@ -177,106 +191,15 @@ const COMMANDS: &[Command] = &[
         let (id, name) = arguments.peer()?;
         send(UserCommand::Ban { node: arguments.ui.node, id, name, duration: arguments.duration(None) })
     }),
+    command("unban", "BANNED", Requires::Peers, "lifts a ban of the selected node", |arguments| {
+        let (id, name) = arguments.ban()?;
+        send(UserCommand::Unban { node: arguments.ui.node, id, name })
+    }),
     command("pause", "", Requires::Pause, "pauses or resumes the run", |_| Ok(Outcome::Perform(Action::Pause))),
     command("freeze", "", Requires::Nothing, "freezes or unfreezes the screen", |_| Ok(Outcome::Perform(Action::Freeze))),
     command("help", "", Requires::Nothing, "shows all keys", |_| Ok(Outcome::Perform(Action::Help))),
     command("quit", "", Requires::Nothing, "ends the run", |_| Ok(Outcome::Perform(Action::Quit))),
 ];
-
-/// The words after a command. Their order matters only between words of the same kind.
-struct Arguments<'a> {
-    words: Vec<&'a str>,
-    ui: &'a UiState,
-}
-
-impl Arguments<'_> {
-    /// Removes the first word that `parse` accepts.
-    fn take<T>(&mut self, parse: impl Fn(&str, &UiState) -> Option<T>) -> Option<T> {
-        let (position, value) =
-            self.words.iter().enumerate().find_map(|(position, word)| Some((position, parse(word, self.ui)?)))?;
-        self.words.remove(position);
-        Some(value)
-    }
-
-    fn node(&mut self) -> u32 {
-        self.take(find_node).unwrap_or(self.ui.node)
-    }
-
-    /// Two nodes, or the selected one and another.
-    fn pair(&mut self) -> Option<(u32, u32)> {
-        let first = self.take(find_node)?;
-        Some(self.take(find_node).map_or((self.ui.node, first), |second| (first, second)))
-    }
-
-    fn nodes(&mut self) -> Vec<u32> {
-        std::iter::from_fn(|| self.take(find_nodes)).flatten().collect()
-    }
-
-    /// The id of a peer of the selected node.
-    fn peer(&mut self) -> Result<(String, String), String> {
-        let peer = self.take(|text, ui| find_peer(text, ui).map(|peer| (peer.id.clone(), peer.name.clone())));
-        peer.ok_or_else(|| "name a peer of the selected node: its name, address, or the start of its id".to_owned())
-    }
-
-    fn duration(&mut self, default: Option<Duration>) -> Option<Duration> {
-        self.take(parse_duration).or(default)
-    }
-
-    /// Takes the nodes before the change, because the start of an id can look like a value: `1234d`.
-    fn link(&mut self, change: fn(&mut Self) -> Result<LinkChange, &'static str>) -> Result<Outcome, String> {
-        let (from, to) = (self.node(), self.take(find_node));
-        let change = change(self)?;
-        send(UserCommand::inject(Fault::link(from, to, change), self.duration(LINK_FAULT)))
-    }
-}
-
-/// Units can be typed in any case, so `M` is a minute.
-fn parse_duration(text: &str, _: &UiState) -> Option<Duration> {
-    values::parse_duration(&text.to_lowercase()).filter(|duration| !duration.is_zero())
-}
-
-/// Parts per million. The sign is required, so that `1` does not lose every packet.
-fn parse_percent(text: &str, _: &UiState) -> Option<u32> {
-    values::parse_share(text).filter(|parts| text.ends_with('%') && *parts > 0)
-}
-
-/// Bytes per second. `/s` is optional, and `50k` and `50kb` are short for `50kB`.
-fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
-    let size = Some(text.strip_suffix("/s").unwrap_or(text)).filter(|size| size.ends_with(char::is_alphabetic))?;
-    let in_bytes = || values::parse_size(&format!("{}B", size.strip_suffix('b').unwrap_or(size)));
-    values::parse_size(size).or_else(in_bytes).filter(|rate| *rate > 0)
-}
-
-/// Whether a text is the start of an id, with or without its leading zeros.
-pub(super) fn starts_id(text: &str, id: &str) -> bool {
-    let text = text.trim_start_matches('0');
-    text.len() >= 4 && id.trim_start_matches('0').starts_with(text)
-}
-
-/// Whether a text is a name. The name of a node on this machine can be its port, for which the colon is optional.
-fn is_name(text: &str, name: &str) -> bool {
-    name.eq_ignore_ascii_case(text) || name.strip_prefix(':') == Some(text)
-}
-
-pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
-    let nodes = &ui.snapshot.nodes;
-    let named = nodes.iter().find(|node| is_name(text, &node.name));
-    named.or_else(|| nodes.iter().find(|node| starts_id(text, &node.id) || node.address == text)).map(|node| node.index)
-}
-
-/// A node, or a range of nodes as in a preset: `n3..n6`
-fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
-    let (first, last) = text.split_once("..").unwrap_or((text, text));
-    let range = find_node(first, ui)?..=find_node(last, ui)?;
-    Some(ui.snapshot.nodes.iter().map(|node| node.index).filter(|index| range.contains(index)).collect())
-}
-
-/// A peer of the selected node. A port comes first, because it is easy to find a key whose id begins with its digits.
-pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
-    let peers = &ui.selected_node()?.peers;
-    let matches = |peer: &&Peer| is_name(text, &peer.name) || peer.address == text || starts_id(text, &peer.id);
-    peers.iter().find(|peer| peer.name.strip_prefix(':') == Some(text)).or_else(|| peers.iter().find(matches))
-}
 
 /// A block by its height or the start of its id, the newest one first.
 fn find_block<'a>(text: &str, ui: &'a UiState) -> Option<&'a ChainBlock> {
@@ -299,13 +222,16 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
         if !command.requires.is_met(&ui.snapshot) {
             return Err(format!("{first} is not available in this run: {}", command.requires.reason(&ui.snapshot)));
         }
-        let mut arguments = Arguments { words, ui };
-        let effect = (command.parse)(&mut arguments)?;
-        return match arguments.words.first() {
-            None => Ok(effect),
-            Some(word) if first == "pause" => Err(format!("pause pauses the run; for a node, use pause-node {word}")),
-            Some(word) => Err(format!("unexpected argument '{word}'; usage: {} {}", command.name, command.arguments)),
-        };
+        let mut arguments = Arguments::new(words, ui);
+        let effect = (command.parse)(&mut arguments);
+        return Err(match (effect, arguments.mistake(), arguments.words.first()) {
+            // The word may have been meant as what else is missing.
+            (Err(error), Some((kind @ (Kind::Node | Kind::Topology), word)), _) => format!("{}; {error}", kind.explain(word, ui)),
+            (_, Some((kind, word)), _) => kind.explain(word, ui),
+            (Ok(_), _, Some(word)) if first == "pause" => format!("pause pauses the run; for a node, use pause-node {word}"),
+            (Ok(_), _, Some(word)) => format!("unexpected argument '{word}'; usage: {} {}", command.name, command.arguments),
+            (effect, ..) => return effect,
+        });
     }
     let open = |view| Ok(Outcome::Open(view));
     if !words.is_empty() {
@@ -349,7 +275,10 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
         let usage = command.map(|command| (text.to_owned(), format!("{} {}", command.name, command.arguments)));
         let takes_node = command.is_some_and(|command| command.arguments.contains("NODE"));
         let takes_peer = command.is_some_and(|command| command.arguments.contains("PEER") || command.name == "pay");
-        let names = nodes.filter(|_| takes_node).chain(peers.filter(|_| takes_peer)).filter(|_| !word.is_empty());
+        let takes_ban = command.is_some_and(|command| command.name == "unban");
+        let bans = ui.selected_node().into_iter().flat_map(|node| &node.bans).filter(|ban| takes_ban && starts(&ban.name));
+        let bans = bans.map(|ban| (format!("{before}{}", ban.name), format!("banned: {}", ban.reason)));
+        let names = nodes.filter(|_| takes_node).chain(peers.filter(|_| takes_peer)).filter(|_| !word.is_empty()).chain(bans);
         return names.take(MAX_CANDIDATES - 1).chain(usage).collect();
     }
     let commands = COMMANDS.iter().filter(|command| command.requires.is_met(&ui.snapshot) && starts(command.name));
@@ -370,14 +299,51 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
 
 #[derive(Default)]
 pub(crate) struct CommandLine {
-    pub text: String,
+    line: InputLine,
     /// What was typed before it was completed, and the position of the candidate.
-    pub candidate: Option<(String, usize)>,
+    candidate: Option<(String, usize)>,
+    /// Earlier commands, the latest last.
+    history: Vec<String>,
+    /// What was typed before a command was recalled, and the position of that command.
+    recalled: Option<(String, usize)>,
 }
 
 impl CommandLine {
+    pub fn line(&self) -> &InputLine {
+        &self.line
+    }
+
+    /// Begins a new command.
+    pub fn clear(&mut self) {
+        *self = Self { history: std::mem::take(&mut self.history), ..Self::default() };
+    }
+
+    pub fn edit(&mut self, change: impl FnOnce(&mut InputLine)) {
+        change(&mut self.line);
+        self.candidate = None;
+    }
+
+    /// Adds the command to the history, also if it is wrong, so that it can be corrected. Returns it.
+    pub fn accept(&mut self) -> &str {
+        let text = self.line.text().trim();
+        if !text.is_empty() {
+            self.history.retain(|earlier| earlier != text);
+            self.history.push(text.to_owned());
+            self.history.drain(..self.history.len().saturating_sub(MAX_HISTORY));
+        }
+        text
+    }
+
+    /// Replaces the text by the previous or next command of the history.
+    pub fn recall(&mut self, previous: bool) {
+        let (typed, position) = self.recalled.take().unwrap_or_else(|| (self.line.text().to_owned(), self.history.len()));
+        let position = if previous { position.saturating_sub(1) } else { position + 1 };
+        (self.line, self.candidate) = (InputLine::new(self.history.get(position).unwrap_or(&typed)), None);
+        self.recalled = (position < self.history.len()).then_some((typed, position));
+    }
+
     fn typed(&self) -> &str {
-        self.candidate.as_ref().map_or(&self.text, |(typed, _)| typed)
+        self.candidate.as_ref().map_or(self.line.text(), |(typed, _)| typed)
     }
 
     /// Replaces the text by the next or previous candidate.
@@ -391,7 +357,7 @@ impl CommandLine {
             Some((_, position)) => (position + if forward { 1 } else { count - 1 }) % count,
         };
         if let Some((text, _)) = candidates.get(position) {
-            self.text.clone_from(text);
+            self.line = InputLine::new(text);
             self.candidate = Some((typed, position));
         }
     }
@@ -423,6 +389,7 @@ mod tests {
     use super::*;
     use rumormill_scenario::testing::snapshots;
     use std::sync::Arc;
+    use std::time::Duration;
 
     fn ui() -> UiState {
         let mut ui = UiState::default();
@@ -472,7 +439,7 @@ mod tests {
             assert_eq!(sent(&format!("latency n2 {delay}")), link(LinkChange::latency(Duration::from_secs(30))), "{delay}");
         }
         for wrong in ["loss n2 1", "loss n2 0%", "bandwidth n2 50", "bandwidth n2 0k", "latency n2 0s"] {
-            assert!(error(wrong).contains("needs a"), "{wrong}");
+            assert!(error(wrong).starts_with(wrong.rsplit(' ').next().unwrap()), "{wrong}");
         }
     }
 
@@ -515,34 +482,70 @@ mod tests {
 
     #[test]
     fn errors_name_the_mistake() {
-        assert!(error("kill n99").contains("unexpected argument 'n99'; usage: kill [NODE] [TIME]"));
         assert!(error("latency n1").contains("latency n0 200ms"));
-        assert!(error("loss n1 200%").contains("loss n0 20%"));
         assert!(error("partition").contains("partition n0 n1"));
         assert!(error("n99").contains("there is no command, view, node, peer or block 'n99'"));
         assert!(error("fly n1").contains("unknown command 'fly'"));
         assert!(error("pause n1").contains("use pause-node n1"));
-        assert!(error("disconnect nobody").contains("name a peer"));
+        assert!(error("disconnect").contains("name a peer"));
         let mut ui = ui();
         Arc::make_mut(&mut ui.snapshot).controls.faults = false;
         assert!(run("kill n1", &mut ui).is_err_and(|error| error.contains("not available in this run")));
     }
 
     #[test]
+    fn wrong_value_is_named_with_its_fault() {
+        for (text, expected) in [
+            ("kill n99", "there is no node n99"),
+            ("kill n3 5", "5 has no unit: write 5ms, 5s or 5m"),
+            ("kill n3 5x", "5x is no duration"),
+            ("kill n3 -5s", "-5s is negative"),
+            ("kill n3 n4 5s", "unexpected argument 'n4'; usage: kill [NODE] [TIME]"),
+            ("loss n1 200%", "200% is more than 100%"),
+            ("loss n1 20", "20 has no percent sign: write 20%"),
+            ("loss n1 0%", "0% would change nothing"),
+            ("loss n99", "there is no node n99; loss needs a share"),
+            ("bandwidth n1 50", "50 has no unit: write 50KB"),
+            ("pay n1 1.234", "1.234 is no amount: write an amount with up to two decimals"),
+            ("pay n1 5 0.001", "0.001 is no amount"),
+            ("pay n1 n2 50000", "n1 has 1260.50 coins"),
+            ("pay n1 bob 5", "bob is unknown"),
+            ("undo last", "last is no whole number"),
+            ("connect 10.0.0.1", "10.0.0.1 has no port"),
+            ("ban nobody 5m", "nobody is no peer of n0"),
+            ("unban n1", "n0 has not banned n1"),
+        ] {
+            assert!(error(text).starts_with(expected), "{text}: {}", error(text));
+        }
+    }
+
+    #[test]
+    fn ban_is_lifted_by_its_name_or_its_id() {
+        let mut ui = ui();
+        ui.select_node(3);
+        let ban = ui.snapshot.nodes[3].bans[0].clone();
+        let unban = Ok(Outcome::Send(UserCommand::Unban { node: 3, id: ban.id.clone(), name: ban.name.clone() }));
+        for text in [&ban.name, &ban.id[..8]] {
+            assert_eq!(run(&format!("unban {text}"), &mut ui), unban, "{text}");
+        }
+        assert_eq!(candidates("unban ", &ui)[0].0, format!("unban {}", ban.name));
+    }
+
+    #[test]
     fn completion_steps_through_the_candidates() {
         let ui = ui();
-        let mut line = CommandLine { text: "pa".into(), candidate: None };
+        let mut line = CommandLine { line: InputLine::new("pa"), ..CommandLine::default() };
         let mut complete = |forward| {
             line.complete(&ui, forward);
-            line.text.clone()
+            line.line.text().to_owned()
         };
         assert_eq!([true, true, true, false].map(&mut complete), ["pause-node ", "partition ", "pay ", "partition "]);
-        let mut line = CommandLine { text: "kill n".into(), candidate: None };
+        let mut line = CommandLine { line: InputLine::new("kill n"), ..CommandLine::default() };
         line.complete(&ui, true);
-        assert_eq!(line.text, "kill n0");
-        let mut line = CommandLine { text: "漢字".into(), candidate: None };
+        assert_eq!(line.line.text(), "kill n0");
+        let mut line = CommandLine { line: InputLine::new("漢字"), ..CommandLine::default() };
         line.complete(&ui, true);
-        assert_eq!(line.text, "漢字");
+        assert_eq!(line.line.text(), "漢字");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Turns what the user types into a payment, or into the replacement of one.
 
-use super::command_line::{find_node, find_peer, starts_id};
+use super::arguments::{find_node, find_peer, starts_id};
 use super::fault_keys::Outcome;
 use super::popup::PopUp;
 use crate::app::state::UiState;

@@ -1,6 +1,7 @@
 //! Pop-ups that ask for details of a command: an amount, a duration or an address.
 
 use super::keys::Action;
+use super::line::InputLine;
 use crate::widgets::table::Table;
 use rumormill_scenario::limits::{MAX_LATENCY, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{Fault, TimedFault};
@@ -49,18 +50,15 @@ pub(crate) struct Field {
     value: Option<u64>,
     /// The value was typed. The first digit replaces a default, the next ones are appended.
     typed: bool,
-    text: String,
+    pub line: InputLine,
 }
 
 /// Packet loss is counted in parts per million.
 const PARTS_PER_PERCENT: u32 = 10_000;
 
-/// Longest text in a field; anything longer is an accidental paste.
-const MAX_TEXT: usize = 64;
-
 impl Field {
-    const fn new(name: &'static str, unit: Unit, value: Option<u64>) -> Self {
-        Self { name, unit, value, typed: false, text: String::new() }
+    fn new(name: &'static str, unit: Unit, value: Option<u64>) -> Self {
+        Self { name, unit, value, typed: false, line: InputLine::default() }
     }
 
     pub fn is_text(&self) -> bool {
@@ -70,7 +68,7 @@ impl Field {
     pub fn text(&self) -> String {
         match (self.unit, self.value) {
             (Unit::Seconds(unlimited), None) => unlimited.to_owned(),
-            (_, None) => self.text.clone(),
+            (_, None) => self.line.text().to_owned(),
             (Unit::Column, Some(value)) => if value == 0 { "hidden" } else { "shown" }.to_owned(),
             (_, Some(0)) => format!("{}: {} applies", self.format(0), self.format(1)),
             (_, Some(value)) => self.format(value),
@@ -107,8 +105,9 @@ impl Field {
 
     fn type_char(&mut self, character: char) {
         if self.is_text() {
-            if character.is_ascii_graphic() && self.text.len() < MAX_TEXT {
-                self.text.push(character);
+            // No field has several words, and a pasted account often ends with a line break.
+            if !character.is_whitespace() {
+                self.line.insert(character);
             }
         } else if let Some(digit) = character.to_digit(10) {
             let before = self.value.filter(|_| self.typed).unwrap_or(0);
@@ -117,13 +116,9 @@ impl Field {
         }
     }
 
-    fn delete_char(&mut self) {
-        if self.is_text() {
-            self.text.pop();
-        } else {
-            self.value = Some(self.value.unwrap_or(0) / 10);
-            self.typed = true;
-        }
+    fn delete_digit(&mut self) {
+        self.value = Some(self.value.unwrap_or(0) / 10);
+        self.typed = true;
     }
 }
 
@@ -213,13 +208,16 @@ impl PopUp {
         command: Option<UserCommand>,
         texts: impl IntoIterator<Item = (&'static str, String)>,
     ) -> Self {
-        let fields = texts.into_iter().map(|(name, text)| Field { text, ..Field::new(name, Unit::Text, None) }).collect();
+        let fields = texts
+            .into_iter()
+            .map(|(name, text)| Field { line: InputLine::new(text), ..Field::new(name, Unit::Text, None) })
+            .collect();
         Self { title, help, command, is_form: true, fields, ..Self::default() }
     }
 
     /// The text in a field of a form.
     pub fn text(&self, name: &str) -> &str {
-        self.fields.iter().find(|field| field.name == name).map_or("", |field| &field.text)
+        self.fields.iter().find(|field| field.name == name).map_or("", |field| field.line.text())
     }
 
     /// The titles of the hidden columns, if it chooses columns.
@@ -237,7 +235,8 @@ impl PopUp {
             Action::NextField => self.selected = (self.selected + 1) % count,
             Action::Decrease => field.step(false),
             Action::Increase => field.step(true),
-            _ => field.delete_char(),
+            Action::DeleteCharacter => field.delete_digit(),
+            _ => field.line.edit(action),
         }
     }
 

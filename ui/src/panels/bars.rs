@@ -3,6 +3,7 @@
 use super::faults;
 use crate::app::state::{Hit, RenderContext};
 use crate::input::keys::{Action, InputMode, KeyBinding, Requires};
+use crate::input::line::InputLine;
 use crate::input::popup::PopUp;
 use crate::views::ViewId;
 use crate::widgets::layout;
@@ -226,7 +227,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         |binding: &&KeyBinding| binding.in_footer && !binding.keys.is_empty() && binding.is_enabled(mode, ctx.snapshot);
     let has_use = |binding: &&KeyBinding| match binding.action {
         Action::Left | Action::Right | Action::AllNodes => !ctx.snapshot.is_single(),
-        Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty() && !popup.takes_text()),
+        Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
         _ => true,
     };
@@ -265,13 +266,10 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
 }
 
 /// What the user types, after a prompt, and the keys of the input.
-pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, text: &str, mode: InputMode) {
+pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, line: &InputLine, mode: InputMode) {
     let theme = ctx.theme;
-    let max = usize::from(area.width).saturating_sub(26).max(8);
-    let mut ends = text.char_indices().map(|(start, _)| &text[start..]);
-    let end = ends.find(|end| width(end) <= max).unwrap_or_default();
     let mut writer = ctx.line(area);
-    writer.skip(1).put(prompt, theme.accent).put(end, theme.title).put(" ", theme.selection);
+    line.draw(writer.skip(1).put(prompt, theme.accent), usize::from(area.width).saturating_sub(25).max(9), theme);
     let used = area.width.saturating_sub(writer.room() as u16);
     keys(ctx, layout::left(area, used + 2).1, mode, None);
 }

@@ -43,8 +43,11 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
         let mut writer = ctx.line(row);
         writer.put(if selected { " > " } else { "   " }, theme.title).left(names, field.name, theme.label);
         if field.is_text() {
-            let cursor = if selected { theme.selection } else { theme.text };
-            writer.put(&text, theme.title).put(" ", cursor);
+            if selected {
+                field.line.draw(&mut writer, usize::MAX, theme);
+            } else {
+                writer.put(&text, theme.title);
+            }
             continue;
         }
         let arrows = if selected { theme.accent } else { theme.border };

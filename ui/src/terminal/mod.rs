@@ -4,7 +4,7 @@ mod sequences;
 
 use crate::app::App;
 use crate::app::options::Options;
-use crate::input::keys::{Input, Key, KeyCode};
+use crate::input::keys::{Action, Input, Key, KeyCode};
 use crate::style::theme::ThemeName;
 use ratatui::Terminal;
 use ratatui::backend::CrosstermBackend;
@@ -224,6 +224,9 @@ fn run_until_quit(
                 size = CLEAR;
                 continue;
             }
+            if app.is_for_terminal(&input, Action::Redraw) {
+                size = CLEAR;
+            }
             if let Some(command) = app.handle(&input) {
                 let quit = command == UserCommand::Quit;
                 on_command(command);
@@ -255,8 +258,18 @@ fn read_inputs() -> io::Result<Vec<Input>> {
 /// Translates an event of the terminal, if the dashboard uses it.
 fn input_of(event: Event) -> Option<Input> {
     match event {
-        // Some terminals report releases too. They use Alt for their own shortcuts.
-        Event::Key(key) if key.kind != KeyEventKind::Release && !key.modifiers.contains(KeyModifiers::ALT) => {
+        // Some terminals report releases too.
+        Event::Key(key) if key.kind == KeyEventKind::Release => None,
+        // Windows reports AltGr as Ctrl and Alt, with the character that it has produced. A shortcut has a plain letter or digit.
+        Event::Key(event::KeyEvent { code: event::KeyCode::Char(character), modifiers, .. })
+            if modifiers.contains(KeyModifiers::CONTROL | KeyModifiers::ALT)
+                && !character.is_ascii_alphanumeric()
+                && character != ' ' =>
+        {
+            Some(Input::Key(Key { code: KeyCode::Char(character), control: false }))
+        }
+        // Terminals use Alt for their own shortcuts.
+        Event::Key(key) if !key.modifiers.contains(KeyModifiers::ALT) => {
             Some(Input::Key(Key { code: key_code(key.code)?, control: key.modifiers.contains(KeyModifiers::CONTROL) }))
         }
         Event::Mouse(event::MouseEvent { kind, column, row, .. }) => match kind {
@@ -367,6 +380,17 @@ mod tests {
         assert_eq!(key(KeyModifiers::CONTROL, KeyEventKind::Repeat), quit(true));
         assert_eq!(key(KeyModifiers::NONE, KeyEventKind::Release), None);
         assert_eq!(key(KeyModifiers::ALT, KeyEventKind::Press), None);
+    }
+
+    #[test]
+    fn character_typed_with_altgr_is_no_shortcut() {
+        let key = |character| {
+            input_of(Event::Key(KeyEvent::new(event::KeyCode::Char(character), KeyModifiers::CONTROL | KeyModifiers::ALT)))
+        };
+        for character in "[]{}|$@€ą".chars() {
+            assert_eq!(key(character), Some(Input::Key(Key { code: KeyCode::Char(character), control: false })));
+        }
+        assert_eq!(key('q'), None);
     }
 
     #[test]

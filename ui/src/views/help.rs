@@ -97,8 +97,9 @@ fn word_lines(ctx: &RenderContext<'_>, columns: usize, search: &str) -> Vec<Help
 fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str) -> Vec<HelpLine> {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_met = |requires: Requires| requires.is_met(ctx.snapshot);
-    let is_enabled =
-        |binding: &&KeyBinding| is_met(binding.requires) && (binding.scope != Scope::PopUp || is_met(Requires::Faults));
+    let is_enabled = |binding: &&KeyBinding| {
+        is_met(binding.requires) && (!matches!(binding.scope, Scope::PopUp | Scope::Number) || is_met(Requires::Faults))
+    };
     let is_found = |binding: &&KeyBinding| {
         [binding.name, binding.help, &binding.key_labels(set)].into_iter().any(|text| contains(text, search))
     };
@@ -110,9 +111,9 @@ fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str
         let heading = match binding.scope {
             scope if is_here(scope) => groups[0].0.clone(),
             Scope::Everywhere => groups[1].0.clone(),
-            Scope::Input => "While typing".to_owned(),
+            Scope::Input | Scope::Text => "While typing".to_owned(),
             Scope::CommandLine => "In the command line".to_owned(),
-            Scope::PopUp => "In a pop-up".to_owned(),
+            Scope::PopUp | Scope::Number => "In a pop-up".to_owned(),
             Scope::Views(_) => format!("In {}", binding.scope_label()),
         };
         match groups.iter_mut().find(|(known, _)| *known == heading) {

@@ -201,19 +201,33 @@ fn check_key(action: Action) {
             assert_eq!(app.input_mode(), InputMode::View(ViewId::Cluster));
             assert!(page(&mut app).contains("/block"));
         }
-        Action::CancelInput | Action::EmptyInput => {
+        Action::CancelInput => {
             act(&mut app, Action::Filter);
             press(&mut app, "block");
             act(&mut app, action);
             assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.clone()), Some(String::new()));
-            assert_eq!(app.input.is_some(), action == Action::EmptyInput);
+            assert_eq!(app.input, None);
         }
-        Action::DeleteInputCharacter => {
-            act(&mut app, Action::Filter);
-            press(&mut app, "ab");
-            act(&mut app, action);
-            assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.clone()), Some("a".to_owned()));
+        Action::CursorLeft => check_edit(action, "ab cX d"),
+        Action::CursorRight => check_edit(action, "ab c dX"),
+        Action::CursorToStart => check_edit(action, "Xab c d"),
+        Action::CursorToEnd => check_edit(action, "ab c dX"),
+        Action::DeleteInputCharacter => check_edit(action, "ab cXd"),
+        Action::DeleteNextCharacter => check_edit(action, "ab c X"),
+        Action::DeleteWord => check_edit(action, "ab Xd"),
+        Action::EmptyInput => check_edit(action, "Xd"),
+        Action::PreviousCommand | Action::NextCommand => {
+            press(&mut app, ":");
+            act(&mut app, Action::PreviousCommand);
+            assert_eq!(press(&mut app, "\n"), None, "without a history, nothing is recalled");
+            press(&mut app, ":n1\n:n2\n:n2\n:typed");
+            let [up, down] = [Action::PreviousCommand, Action::NextCommand];
+            for (action, text) in [(up, "n2"), (up, "n1"), (up, "n1"), (down, "n2"), (down, "typed"), (down, "typed")] {
+                act(&mut app, action);
+                assert_eq!(app.command_line.line().text(), text);
+            }
         }
+        Action::Redraw => assert!(app.is_for_terminal(&Input::Key(Key { code: KeyCode::Char('l'), control: true }), action)),
         Action::Follow => {
             act(&mut app, Action::Show(ViewId::Logs));
             assert!(page(&mut app).contains("following"));
@@ -371,7 +385,7 @@ fn check_run_key(app: &mut App, action: Action) {
                 app.handle(&Input::Key(Key { code: KeyCode::Char(character), control: false }));
             }
             for _ in 0..4 {
-                act(app, Action::DeleteCharacter);
+                act(app, Action::DeleteInputCharacter);
             }
             assert!(page(app).contains("10.0.0.1:80"));
             assert_eq!(act(app, Action::Confirm), Some(UserCommand::Connect { node: 3, address: "10.0.0.1:80".into() }));
@@ -447,6 +461,38 @@ fn check_run_key(app: &mut App, action: Action) {
         | Action::DeleteCharacter => check_popup_key(app, action),
         other => panic!("{other:?} is not tested"),
     }
+}
+
+/// Performs an action with the cursor before the `d` of `ab c d`, and types `X`. Each key of the action has to work in a filter and in
+/// a command.
+fn check_edit(action: Action, expected: &str) {
+    let keys = KeyMap::default().bindings().iter().find(|binding| binding.action == action).unwrap().keys;
+    for (key, prompt) in keys.iter().flat_map(|key| [(key, "/"), (key, ":")]) {
+        let mut app = app();
+        press(&mut app, prompt);
+        app.handle(&Input::Paste("ab\tc\nd\n".to_owned()));
+        act(&mut app, Action::CursorLeft);
+        app.handle(&Input::Key(*key));
+        press(&mut app, "X");
+        assert!(
+            page(&mut app).lines().last().unwrap().starts_with(&format!(" {prompt}{expected} ")),
+            "{key:?}:\n{}",
+            page(&mut app)
+        );
+        assert_eq!(app.views[0].filter(&app.ui).unwrap(), if prompt == "/" { expected } else { "" });
+    }
+}
+
+#[test]
+fn field_of_a_form_is_edited_like_a_command_and_scrolls_with_its_cursor() {
+    let mut app = app();
+    press(&mut app, "$");
+    app.handle(&Input::Paste(format!("Zoë{}end\n", "-".repeat(100))));
+    assert!(page(&mut app).contains("---end") && !page(&mut app).contains("Zoë"));
+    for action in [Action::CursorToStart, Action::CursorRight, Action::DeleteNextCharacter] {
+        act(&mut app, action);
+    }
+    assert!(page(&mut app).contains("Zë---") && !page(&mut app).contains("---end"));
 }
 
 /// Hides a column and shows it again.

@@ -1,7 +1,7 @@
 //! The key bindings, in the order of the help page and the footer.
 
 use super::Requires::{self, Class, Cluster, Faults, Live, Pause, Peers, Replay, Speed, Step};
-use super::Scope::{self, Everywhere, PopUp, Views};
+use super::Scope::{self, Everywhere, Number, PopUp, Views};
 use super::{Action, Key, KeyBinding, KeyCode};
 use crate::views::ViewId;
 use std::sync::LazyLock;
@@ -55,6 +55,11 @@ const fn payment(action: Action, name: &'static str, keys: &'static [Key]) -> Ke
     hint(action, name, keys).views(&[ViewId::Payments]).requires(Peers).gives_way()
 }
 
+/// A key that edits a text.
+const fn text(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
+    bind(action, name, keys).scope(Scope::Text)
+}
+
 /// A key of the Peers view that the first page of a single node has too.
 const fn single(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     hint(action, name, keys).views(&[ViewId::Node]).requires(Requires::SingleNode).gives_way()
@@ -86,6 +91,9 @@ impl KeyBinding {
         Self { help, ..self }
     }
 }
+
+/// Some terminals send the code of Ctrl-H for Backspace.
+const BACKSPACE: &[Key] = &[key(KeyCode::Backspace), ctrl('h')];
 
 /// Views with a selected node whose links can be changed.
 const FAULT_VIEWS: &[ViewId] = &[ViewId::Cluster, ViewId::Node, ViewId::Peers];
@@ -240,30 +248,39 @@ static TABLE: &[KeyBinding] = &[
     // Stands for all views.
     bind(Action::Show(ViewId::Cluster), "", &[]),
     hint(Action::Help, "help", &[ch('?')]).help("Explains the words on the dashboard, and all keys"),
+    bind(Action::Redraw, "redraw", &[ctrl('l')]).gives_way().help("Draws the screen again, as after another program has written to the terminal"),
     bind(Action::Suspend, "suspend", &[ctrl('z')]).help("Suspends the program; `fg` in the shell resumes it"),
     hint(Action::Quit, "quit", &[ch('q'), ctrl('c')]).help("Ends the run"),
-    hint(Action::Complete, "complete", &[key(KeyCode::Tab), key(KeyCode::Down)])
+    hint(Action::Complete, "complete", &[key(KeyCode::Tab)])
         .scope(Scope::CommandLine)
         .help("Completes the command line; again, with the next candidate"),
-    bind(Action::PreviousCandidate, "complete", &[key(KeyCode::BackTab), key(KeyCode::Up)])
+    bind(Action::PreviousCandidate, "complete", &[key(KeyCode::BackTab)])
         .scope(Scope::CommandLine)
         .help("Completes it with the previous candidate"),
     hint(Action::Accept, "accept", &[key(KeyCode::Enter)]).scope(Scope::Input).help("Keeps the filter, or runs the command"),
     hint(Action::CancelInput, "cancel", &[key(KeyCode::Esc)]).scope(Scope::Input).help("Clears the text and leaves the input"),
-    bind(Action::DeleteInputCharacter, "erase", &[key(KeyCode::Backspace)])
-        .scope(Scope::Input)
-        .help("Deletes the last character"),
-    bind(Action::EmptyInput, "empty", &[ctrl('u')]).scope(Scope::Input).help("Deletes all characters"),
+    hint(Action::PreviousCommand, "history", &[key(KeyCode::Up)]).scope(Scope::CommandLine).help("Recalls the previous command"),
+    hint(Action::NextCommand, "history", &[key(KeyCode::Down)])
+        .scope(Scope::CommandLine)
+        .help("Recalls the next command, and after the last one what you had typed"),
+    text(Action::CursorLeft, "cursor", &[key(KeyCode::Left)]).help("Moves the cursor to the left"),
+    text(Action::CursorRight, "cursor", &[key(KeyCode::Right)]).help("Moves the cursor to the right"),
+    text(Action::CursorToStart, "start", &[key(KeyCode::Home), ctrl('a')]).help("Moves the cursor to the start"),
+    text(Action::CursorToEnd, "end", &[key(KeyCode::End), ctrl('e')]).help("Moves the cursor to the end"),
+    text(Action::DeleteInputCharacter, "erase", BACKSPACE).help("Deletes the character before the cursor"),
+    text(Action::DeleteNextCharacter, "erase", &[key(KeyCode::Delete)]).help("Deletes the character at the cursor"),
+    text(Action::DeleteWord, "erase word", &[ctrl('w')]).help("Deletes the word before the cursor"),
+    text(Action::EmptyInput, "empty", &[ctrl('u')]).help("Deletes all characters before the cursor"),
     bind(Action::Quit, "quit", &[ctrl('c')]).scope(Scope::Input).help("Ends the run"),
     hint(Action::PreviousField, "field", &[key(KeyCode::Up), key(KeyCode::BackTab)])
         .scope(PopUp)
         .help("Goes to the previous field"),
     hint(Action::NextField, "field", &[key(KeyCode::Down), key(KeyCode::Tab)]).scope(PopUp).help("Goes to the next field"),
-    hint(Action::Decrease, "change", &[key(KeyCode::Left), ch('-')]).scope(PopUp).help("Decreases the value; digits enter one"),
+    hint(Action::Decrease, "change", &[key(KeyCode::Left), ch('-')]).scope(Number).help("Decreases the value; digits enter one"),
     hint(Action::Increase, "change", &[key(KeyCode::Right), ch('+')])
-        .scope(PopUp)
+        .scope(Number)
         .help("Increases the value; after the longest duration: until undone"),
-    bind(Action::DeleteCharacter, "erase", &[key(KeyCode::Backspace)]).scope(PopUp).help("Deletes the last digit"),
+    bind(Action::DeleteCharacter, "erase", BACKSPACE).scope(Number).help("Deletes the last digit"),
     hint(Action::Confirm, "apply", &[key(KeyCode::Enter)]).scope(PopUp).help("Applies the pop-up"),
     hint(Action::Cancel, "cancel", &[key(KeyCode::Esc)]).scope(PopUp).help("Closes the pop-up without a change"),
     bind(Action::Quit, "quit", &[ctrl('c')]).scope(PopUp).help("Ends the run"),

@@ -18,6 +18,8 @@ pub(crate) enum Action {
     Quit,
     Help,
     Suspend,
+    /// Clears the terminal and draws everything again.
+    Redraw,
     /// Freezes or unfreezes the screen while the run continues.
     Freeze,
     NextView,
@@ -109,10 +111,18 @@ pub(crate) enum Action {
     DeleteCharacter,
     Accept,
     CancelInput,
+    CursorLeft,
+    CursorRight,
+    CursorToStart,
+    CursorToEnd,
     DeleteInputCharacter,
+    DeleteNextCharacter,
+    DeleteWord,
     EmptyInput,
     Complete,
     PreviousCandidate,
+    PreviousCommand,
+    NextCommand,
 }
 
 impl Action {
@@ -132,8 +142,12 @@ pub(crate) enum Scope {
     Input,
     /// While the user types a command.
     CommandLine,
+    /// While the user types any text: a filter, a command, or a field of a pop-up.
+    Text,
     /// While a pop-up is open.
     PopUp,
+    /// While a pop-up is open, and no text is selected in it.
+    Number,
 }
 
 /// What the run must support for a key binding to work.
@@ -223,6 +237,8 @@ pub(crate) enum InputMode {
     Filter,
     Command,
     PopUp,
+    /// A pop-up in which a text is selected.
+    Form,
 }
 
 impl KeyBinding {
@@ -235,7 +251,9 @@ impl KeyBinding {
             (Scope::Everywhere, InputMode::View(_) | InputMode::Help)
             | (Scope::Input, InputMode::Filter | InputMode::Command)
             | (Scope::CommandLine, InputMode::Command)
-            | (Scope::PopUp, InputMode::PopUp) => true,
+            | (Scope::Text, InputMode::Filter | InputMode::Command | InputMode::Form)
+            | (Scope::PopUp, InputMode::PopUp | InputMode::Form)
+            | (Scope::Number, InputMode::PopUp) => true,
             (Scope::Views(views), InputMode::View(view)) => views.contains(&view),
             _ => false,
         }
@@ -251,9 +269,10 @@ impl KeyBinding {
     pub fn scope_label(&self) -> String {
         match self.scope {
             Scope::Everywhere => "everywhere".to_owned(),
-            Scope::Input => "text input".to_owned(),
+            Scope::Input => "filter, command line".to_owned(),
+            Scope::Text => "text input".to_owned(),
             Scope::CommandLine => "command line".to_owned(),
-            Scope::PopUp => "pop-up".to_owned(),
+            Scope::PopUp | Scope::Number => "pop-up".to_owned(),
             Scope::Views(views) => views.iter().map(|view| view.name()).collect::<Vec<_>>().join(", "),
         }
     }
@@ -418,6 +437,7 @@ impl KeyMap {
             InputMode::Filter,
             InputMode::Command,
             InputMode::PopUp,
+            InputMode::Form,
         ]);
         for (mode, snapshot) in modes.flat_map(|mode| [(mode, &run), (mode, &single), (mode, &class), (mode, &replay)]) {
             let mut seen: Vec<(Key, usize)> = Vec::new();

@@ -1,0 +1,176 @@
+//! Reads the arguments of a command, finds the nodes and peers that they name, and says what is wrong with the others.
+
+use super::fault_keys::{LINK_FAULT, Outcome};
+use crate::app::state::UiState;
+use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::model::{Peer, UserCommand};
+use rumormill_scenario::values::{self, LinkChange};
+use std::time::Duration;
+
+/// What a command expects of a word.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Node,
+    Peer,
+    Ban,
+    Duration,
+    Share,
+    Rate,
+    Coins,
+    Number,
+    Topology,
+}
+
+impl Kind {
+    fn is_name(self) -> bool {
+        matches!(self, Self::Node | Self::Peer | Self::Ban)
+    }
+
+    /// Why a word is not of this kind.
+    pub fn explain(self, word: &str, ui: &UiState) -> String {
+        let (node, digits) = (ui.snapshot.node_name(ui.node), word.trim_end_matches(|unit: char| !unit.is_ascii_digit()));
+        let (number, has_unit) = (digits.parse::<f64>().ok(), digits.len() < word.len());
+        match (self, number) {
+            (Self::Node, _) => format!("there is no node {word}"),
+            (Self::Peer, _) => format!("{word} is no peer of {node}: write a peer's name, its address, or the start of its id"),
+            (Self::Ban, _) => format!("{node} has not banned {word}; the Peers view lists its bans"),
+            (Self::Topology, _) => format!("there is no topology {word}"),
+            (Self::Number, _) => format!("{word} is no whole number"),
+            (_, Some(..0.0)) => format!("{word} is negative"),
+            (_, Some(0.0)) => format!("{word} would change nothing: write a value above 0"),
+            (Self::Duration, Some(_)) if !has_unit => format!("{word} has no unit: write {word}ms, {word}s or {word}m"),
+            (Self::Duration, _) => format!("{word} is no duration: write one such as 200ms, 30s or 5m"),
+            (Self::Share, Some(_)) if !has_unit => format!("{word} has no percent sign: write {word}%"),
+            (Self::Share, Some(percent)) if percent > 100.0 && word.ends_with('%') => format!("{word} is more than 100%"),
+            (Self::Share, _) => format!("{word} is no share: write one such as 20%"),
+            (Self::Rate, Some(_)) if !has_unit => format!("{word} has no unit: write {word}KB or {word}MB"),
+            (Self::Rate, _) => format!("{word} is no rate: write one such as 50KB or 1Mbit/s"),
+            (Self::Coins, _) => format!("{word} is no amount: {}", values::parse_coins(word).err().unwrap_or("write digits")),
+        }
+    }
+}
+
+pub(super) fn is_numeric(word: &str) -> bool {
+    word.trim_start_matches(['-', '.', '#']).starts_with(|digit: char| digit.is_ascii_digit())
+}
+
+/// The words after a command. Their order matters only between words of the same kind.
+pub(super) struct Arguments<'a> {
+    pub words: Vec<&'a str>,
+    pub ui: &'a UiState,
+    /// What the command has looked for in vain.
+    missing: Vec<Kind>,
+}
+
+impl<'a> Arguments<'a> {
+    pub fn new(words: Vec<&'a str>, ui: &'a UiState) -> Self {
+        Self { words, ui, missing: Vec::new() }
+    }
+
+    /// Removes the first word that `parse` accepts.
+    pub fn take<T>(&mut self, kind: Kind, parse: impl Fn(&str, &UiState) -> Option<T>) -> Option<T> {
+        let found = self.words.iter().enumerate().find_map(|(position, word)| Some((position, parse(word, self.ui)?)));
+        self.missing.extend(found.is_none().then_some(kind));
+        let (position, value) = found?;
+        self.words.remove(position);
+        Some(value)
+    }
+
+    /// The word that is left over because it is not what the command has looked for, and what that was. A word that begins with a
+    /// digit was probably meant as a value, and any other as a name.
+    pub fn mistake(&self) -> Option<(Kind, &'a str)> {
+        let [name, value] = [true, false].map(|is_name| self.missing.iter().copied().find(|kind| kind.is_name() == is_name));
+        let numeric = value.zip(self.words.iter().copied().find(|word| is_numeric(word)));
+        numeric.or(name.zip(self.words.first().copied())).or(value.zip(self.words.last().copied()))
+    }
+
+    pub fn node(&mut self) -> u32 {
+        self.take(Kind::Node, find_node).unwrap_or(self.ui.node)
+    }
+
+    /// Two nodes, or the selected one and another.
+    pub fn pair(&mut self) -> Option<(u32, u32)> {
+        let first = self.take(Kind::Node, find_node)?;
+        Some(self.take(Kind::Node, find_node).map_or((self.ui.node, first), |second| (first, second)))
+    }
+
+    pub fn nodes(&mut self) -> Vec<u32> {
+        std::iter::from_fn(|| self.take(Kind::Node, find_nodes)).flatten().collect()
+    }
+
+    /// The id and the name of a peer of the selected node.
+    pub fn peer(&mut self) -> Result<(String, String), String> {
+        let peer = self.take(Kind::Peer, |text, ui| find_peer(text, ui).map(|peer| (peer.id.clone(), peer.name.clone())));
+        peer.ok_or_else(|| "name a peer of the selected node: its name, address, or the start of its id".to_owned())
+    }
+
+    /// The id and the name of a peer or an IP address that the selected node has banned.
+    pub fn ban(&mut self) -> Result<(String, String), String> {
+        let find = |text: &str, ui: &UiState| {
+            let bans = &ui.selected_node()?.bans;
+            let named = bans.iter().find(|ban| is_name(text, &ban.name) || ban.id == text);
+            named.or_else(|| bans.iter().find(|ban| starts_id(text, &ban.id))).map(|ban| (ban.id.clone(), ban.name.clone()))
+        };
+        self.take(Kind::Ban, find)
+            .ok_or_else(|| "unban needs a banned peer or IP address, as the Peers view lists them".to_owned())
+    }
+
+    pub fn duration(&mut self, default: Option<Duration>) -> Option<Duration> {
+        self.take(Kind::Duration, parse_duration).or(default)
+    }
+
+    /// Takes the nodes before the change, because the start of an id can look like a value: `1234d`.
+    pub fn link(&mut self, change: fn(&mut Self) -> Result<LinkChange, &'static str>) -> Result<Outcome, String> {
+        let (from, to) = (self.node(), self.take(Kind::Node, find_node));
+        let change = change(self)?;
+        Ok(Outcome::Send(UserCommand::inject(Fault::link(from, to, change), self.duration(LINK_FAULT))))
+    }
+}
+
+/// Units can be typed in any case, so `M` is a minute.
+pub(super) fn parse_duration(text: &str, _: &UiState) -> Option<Duration> {
+    values::parse_duration(&text.to_lowercase()).filter(|duration| !duration.is_zero())
+}
+
+/// Parts per million. The sign is required, so that `1` does not lose every packet.
+pub(super) fn parse_percent(text: &str, _: &UiState) -> Option<u32> {
+    values::parse_share(text).filter(|parts| text.ends_with('%') && *parts > 0)
+}
+
+/// Bytes per second. `/s` is optional, and `50k` and `50kb` are short for `50kB`.
+pub(super) fn parse_rate(text: &str, _: &UiState) -> Option<u64> {
+    let size = Some(text.strip_suffix("/s").unwrap_or(text)).filter(|size| size.ends_with(char::is_alphabetic))?;
+    let in_bytes = || values::parse_size(&format!("{}B", size.strip_suffix('b').unwrap_or(size)));
+    values::parse_size(size).or_else(in_bytes).filter(|rate| *rate > 0)
+}
+
+/// Whether a text is the start of an id, with or without its leading zeros.
+pub(super) fn starts_id(text: &str, id: &str) -> bool {
+    let text = text.trim_start_matches('0');
+    text.len() >= 4 && id.trim_start_matches('0').starts_with(text)
+}
+
+/// Whether a text is a name. The name of a node on this machine can be its port, for which the colon is optional.
+fn is_name(text: &str, name: &str) -> bool {
+    name.eq_ignore_ascii_case(text) || name.strip_prefix(':') == Some(text)
+}
+
+pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
+    let nodes = &ui.snapshot.nodes;
+    let named = nodes.iter().find(|node| is_name(text, &node.name));
+    named.or_else(|| nodes.iter().find(|node| starts_id(text, &node.id) || node.address == text)).map(|node| node.index)
+}
+
+/// A node, or a range of nodes as in a preset: `n3..n6`
+fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
+    let (first, last) = text.split_once("..").unwrap_or((text, text));
+    let range = find_node(first, ui)?..=find_node(last, ui)?;
+    Some(ui.snapshot.nodes.iter().map(|node| node.index).filter(|index| range.contains(index)).collect())
+}
+
+/// A peer of the selected node. A port comes first, because it is easy to find a key whose id begins with its digits.
+pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
+    let peers = &ui.selected_node()?.peers;
+    let matches = |peer: &&Peer| is_name(text, &peer.name) || peer.address == text || starts_id(text, &peer.id);
+    peers.iter().find(|peer| peer.name.strip_prefix(':') == Some(text)).or_else(|| peers.iter().find(matches))
+}

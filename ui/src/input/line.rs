@@ -1,0 +1,71 @@
+//! A line of text with a cursor, for commands, filters and the fields of forms.
+
+use super::keys::Action;
+use crate::style::theme::Theme;
+use crate::widgets::line_writer::{LineWriter, width};
+use tui_input::{Input, InputRequest};
+
+/// Longest text in characters; anything longer is an accidental paste.
+pub(crate) const MAX_TEXT: usize = 128;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct InputLine(Input);
+
+impl PartialEq for InputLine {
+    fn eq(&self, other: &Self) -> bool {
+        (self.text(), self.0.cursor()) == (other.text(), other.0.cursor())
+    }
+}
+
+impl Eq for InputLine {}
+
+impl InputLine {
+    /// A text with the cursor at its end.
+    pub fn new(text: impl Into<String>) -> Self {
+        Self(Input::new(text.into()))
+    }
+
+    pub fn text(&self) -> &str {
+        self.0.value()
+    }
+
+    /// Inserts a character at the cursor. Tabs and line breaks of a paste become spaces.
+    pub fn insert(&mut self, character: char) {
+        let character = if character.is_whitespace() { ' ' } else { character };
+        if !character.is_control() && self.text().chars().count() < MAX_TEXT {
+            self.0.handle(InputRequest::InsertChar(character));
+        }
+    }
+
+    /// Moves the cursor or deletes. Does nothing for other actions.
+    pub fn edit(&mut self, action: Action) {
+        self.0.handle(match action {
+            Action::CursorLeft => InputRequest::GoToPrevChar,
+            Action::CursorRight => InputRequest::GoToNextChar,
+            Action::CursorToStart => InputRequest::GoToStart,
+            Action::CursorToEnd => InputRequest::GoToEnd,
+            Action::DeleteInputCharacter => InputRequest::DeletePrevChar,
+            Action::DeleteNextCharacter => InputRequest::DeleteNextChar,
+            Action::DeleteWord => InputRequest::DeletePrevWord,
+            Action::EmptyInput => InputRequest::DeleteFromStart,
+            _ => return,
+        });
+    }
+
+    /// Draws the text and the cursor in up to `columns`. A longer text is scrolled so that the cursor is visible.
+    pub fn draw(&self, writer: &mut LineWriter<'_>, columns: usize, theme: &Theme) {
+        let text = self.text();
+        let (before, rest) = text.split_at(text.char_indices().nth(self.0.cursor()).map_or(text.len(), |(byte, _)| byte));
+        // The cursor covers a letter together with its accents.
+        let next = rest.char_indices().skip(1).find(|(_, character)| width(character.encode_utf8(&mut [0; 4])) > 0);
+        let (cursor, after) = rest.split_at(next.map_or(rest.len(), |(byte, _)| byte));
+        let cursor = if width(cursor) == 0 { " " } else { cursor };
+        let room = columns.min(writer.room()).saturating_sub(width(cursor));
+        let before = before.char_indices().map(|(byte, _)| &before[byte..]).find(|end| width(end) <= room).unwrap_or_default();
+        writer.put(before, theme.title).put(cursor, theme.selection).left(
+            width(after).min(room - width(before)),
+            after,
+            theme.title,
+        );
+    }
+}
