@@ -6,7 +6,7 @@ use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::rpc::{History, HistoryEntry, PaymentInfo};
-use crate::wallet::{TypedId, WalletFile, account, unconfirmed, warn_of_lag};
+use crate::wallet::{TypedId, WalletFile, account, are_different, unconfirmed, warn_of_lag};
 use rumormill_node::chain::AccountId;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::system_time;
@@ -62,7 +62,16 @@ pub fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
         }
         let recently = system_time().as_millis().saturating_sub(RECENT.as_millis() as u64);
         let mut failed = unconfirmed(&client, &id).await?;
-        // A replaced payment was bumped, or the user has cancelled it.
+        for payment in failed.iter().filter(|payment| payment.kept && payment.state == "replaced") {
+            let rival = failed.iter().find(|rival| rival.waiting && payment.rival.as_ref() == Some(&rival.transfer.id));
+            if rival.is_some_and(|rival| are_different(&payment.transfer, &rival.transfer)) {
+                let description = sanitize(&payment.description);
+                write_stderr(format_args!(
+                    "warning: {description}. That is a different payment, and only one of them can be mined"
+                ));
+            }
+        }
+        // The other replaced payments were bumped, or the user has cancelled them.
         failed.retain(|payment| !payment.waiting && payment.state != "replaced");
         failed.retain(|payment| payment.replacement_fee.is_some() || payment.since.is_some_and(|since| since > recently));
         print_notes(failed);
@@ -85,7 +94,7 @@ pub fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) 
         loop {
             let part: History = client.call("chain_history", json!({ "account": id, "before": before })).await?;
             for entry in &part.entries {
-                write_stdout(&if arguments.json { format!("{}\n", json!(entry)) } else { confirmed_line(entry, shows_ids) });
+                write_stdout(&if arguments.json { format!("{}\n", json!(entry)) } else { confirmed_line(entry, &id, shows_ids) });
             }
             (before, first_block) = (part.next, first_block.max(part.first_block));
             if before.is_none() {
@@ -122,10 +131,11 @@ fn print_notes(mut payments: Vec<PaymentInfo>) {
     }
 }
 
-fn confirmed_line(entry: &HistoryEntry, shows_id: bool) -> String {
+fn confirmed_line(entry: &HistoryEntry, own: &AccountId, shows_id: bool) -> String {
     let account = if entry.other_account.is_empty() { "reward of a block" } else { &entry.other_account };
     let id = if shows_id && entry.kind != "mined" && !entry.id.is_empty() {
-        format!(", payment {}", id_prefix(&entry.id))
+        let is_cancellation = entry.amount == 0 && entry.other_account == own.to_string();
+        format!(", payment {}{}", id_prefix(&entry.id), if is_cancellation { ", a cancellation" } else { "" })
     } else {
         String::new()
     };

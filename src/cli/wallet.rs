@@ -7,8 +7,8 @@ use crate::output::{write_stderr, write_stdout};
 use crate::rpc::client::Client;
 use crate::rpc::{AccountInfo, NodeStatus, PaymentInfo};
 use crate::wallet::{
-    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, account, confirm, is_interactive, note_twin, parse_id,
-    parse_transfer, wait_for_block, warn_of_fee, warn_of_lag,
+    self, MAX_CONFIRMATIONS, Receiver, SMALLEST, TypedId, WalletFile, account, are_different, confirm, is_interactive, note_twin,
+    parse_id, parse_transfer, wait_for_block, warn_of_fee, warn_of_lag,
 };
 use rumormill_node::chain::{ChainId, ChainSpec, Transfer, TxId};
 use rumormill_scenario::values::format::{self, id_prefix};
@@ -95,7 +95,7 @@ pub struct ReplaceArguments {
     fee: Option<u64>,
     #[command(flatten)]
     wait: WaitArgument,
-    /// Do not ask about a high fee or a node that is behind
+    /// Do not ask about a high fee, a node that is behind, or the bump of a cancelled payment
     #[arg(long, short)]
     yes: bool,
     #[command(flatten)]
@@ -123,7 +123,8 @@ impl WaitArgument {
     async fn finish(&self, client: Client, remote: &RemoteArguments, id: TxId, goal: &Transfer) -> Result<ExitCode, CliError> {
         write_stdout(&format!("{id}\n"));
         if self.confirmations.is_some() {
-            write_stderr(format_args!("waiting for a block with the payment"));
+            let what = if goal.is_cancellation() { "cancellation" } else { "payment" };
+            write_stderr(format_args!("waiting for a block with the {what}"));
             self.wait(client, remote, id, goal).await?;
         }
         Ok(ExitCode::SUCCESS)
@@ -179,7 +180,7 @@ pub fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
             let AccountInfo { balance, next_nonce, .. } = account(&client, &to).await?;
             let remark = match name {
                 Some(name) => {
-                    Some(format!("calls itself {name}, as any peer can: compare it with the id in its `rumormill status`"))
+                    Some(format!("claims to be {name}, as any peer can: compare it with the id in its `rumormill status`"))
                 }
                 // One wrong digit leads to an account whose key nobody has.
                 None if balance == 0 && next_nonce == 0 => {
@@ -227,17 +228,30 @@ pub fn replace(arguments: &ReplaceArguments, replacement: Replacement) -> Result
         let id = arguments.id.payment(&client).await?;
         let (named, holder) = versions(&client, &id).await?;
         let chain = ChainId(account(&client, &parse_id(&named.transfer.from)?).await?.chain);
-        let named = parse_transfer(chain, &named.transfer)?;
+        let has_lost = are_different(&named.transfer, &holder.transfer);
+        let (named, current) = (parse_transfer(chain, &named.transfer)?, parse_transfer(chain, &holder.transfer)?);
         let goal = match replacement {
             Replacement::Bump => named,
             Replacement::Cancel => named.cancellation(),
         };
         let submitted = match holder.replacement_fee {
             None => Err(CliError::Runtime(format!("it is too late: {}", holder.description))),
+            Some(_) if has_lost => Err(CliError::Runtime(format!(
+                "a different payment has taken the place of {}, and would be lost: {}. To replace that one, name it",
+                id.short(),
+                holder.description
+            ))),
             Some(lowest) => {
                 let transfer = Transfer { fee: arguments.fee.unwrap_or(lowest), ..goal };
                 let is_expensive = transfer.fee > lowest && warn_of_fee(&client, &goal.from, named.amount, transfer.fee).await?;
-                if (is_behind || is_expensive) && !arguments.yes && is_interactive() {
+                let pays_again = current.is_cancellation() && !goal.is_cancellation();
+                if pays_again {
+                    let (id, amount) = (id.short(), format::coins(goal.amount));
+                    write_stderr(format_args!(
+                        "warning: {id} was cancelled. A bump withdraws the cancellation, and pays the {amount} coins"
+                    ));
+                }
+                if (is_behind || is_expensive || pays_again) && !arguments.yes && is_interactive() {
                     confirm(&format!("Replace {}, with a fee of {} coins?", id.short(), format::coins(transfer.fee)))?;
                 }
                 submit_replacement(&client, &arguments.file, &holder, transfer).await

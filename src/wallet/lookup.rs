@@ -40,14 +40,23 @@ impl TypedId {
     }
 
     pub async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
-        self.resolve(client, "account", |matches| matches.accounts).await
+        self.resolve(client, "account", "", |matches| matches.accounts).await
     }
 
     pub async fn payment(&self, client: &Client) -> Result<TxId, CliError> {
-        self.resolve(client, "recent payment", |matches| matches.payments).await
+        self.resolve(client, "recent payment", ", or use --node with the node that it was sent through", |matches| {
+            matches.payments
+        })
+        .await
     }
 
-    async fn resolve<T: FromStr>(&self, client: &Client, what: &str, select: fn(Matches) -> Vec<String>) -> Result<T, CliError> {
+    async fn resolve<T: FromStr>(
+        &self,
+        client: &Client,
+        what: &str,
+        advice: &str,
+        select: fn(Matches) -> Vec<String>,
+    ) -> Result<T, CliError> {
         let Self(typed) = self;
         let ids = match self.is_short() {
             true => call_if_known(client, "chain_find", json!({ "id": typed })).await?.map(select).unwrap_or_default(),
@@ -55,9 +64,9 @@ impl TypedId {
         };
         match &ids[..] {
             [id] => parse_id(id),
-            [] => {
-                Err(CliError::Usage(format!("the node knows no {what} that begins with {typed}: write all {ID_DIGITS} digits")))
-            }
+            [] => Err(CliError::Usage(format!(
+                "the node knows no {what} that begins with {typed}: write all {ID_DIGITS} digits{advice}"
+            ))),
             ids => Err(CliError::Usage(format!("{typed} is ambiguous. Write one of these: {}", ids.join(", ")))),
         }
     }
@@ -82,6 +91,12 @@ pub async fn holder(client: &Client, known: &PaymentInfo) -> Result<Option<Payme
         Some(rival) => payment(client, rival).await,
         None => Ok(Some(known.clone())),
     }
+}
+
+/// Whether two rivals are payments of their own: neither is a bump or a cancellation of the other.
+pub fn are_different(one: &TransferInfo, other: &TransferInfo) -> bool {
+    let is_cancellation = |transfer: &TransferInfo| transfer.to == transfer.from && transfer.amount == 0;
+    !is_cancellation(one) && !is_cancellation(other) && (&one.to, one.amount) != (&other.to, other.amount)
 }
 
 pub fn parse_transfer(chain: ChainId, info: &TransferInfo) -> Result<Transfer, CliError> {

@@ -14,7 +14,7 @@ mod warnings;
 
 pub use encryption::ENCRYPTED;
 pub use file::WalletFile;
-pub use lookup::{TypedId, account, holder, parse_id, parse_transfer, payment, unconfirmed};
+pub use lookup::{TypedId, account, are_different, holder, parse_id, parse_transfer, payment, unconfirmed};
 pub use payment::{SMALLEST, pay, replace};
 pub use receiver::Receiver;
 pub use wait::{MAX_CONFIRMATIONS, wait_for_block};

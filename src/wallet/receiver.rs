@@ -8,7 +8,7 @@ use rumormill_node::chain::AccountId;
 use rumormill_node::util::sanitize;
 use serde::Deserialize;
 use serde_json::json;
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::str::FromStr;
 
 /// Names that an error suggests.
@@ -56,19 +56,27 @@ struct Named {
     id: String,
     name: String,
     label: Option<String>,
+    #[serde(default)]
+    address: String,
 }
 
 async fn find(client: &Client, wanted: &str) -> Result<AccountId, CliError> {
     let mut known: Vec<Named> = client.call("net_peers", json!({})).await?;
     known.extend(client.call::<Vec<Named>>("node_list", json!({})).await?);
-    let names: BTreeMap<_, _> = known.into_iter().map(|node| (node.id, sanitize(&node.label.unwrap_or(node.name)))).collect();
-    // The second peer that claims a name is called `bob#1a2b`, and may be the real one.
-    let is_wanted =
-        |name: &str| [Some(name), name.split('#').next()].into_iter().flatten().any(|name| name.eq_ignore_ascii_case(wanted));
-    match &names.iter().filter(|(_, name)| is_wanted(name)).map(|(id, _)| id.as_str()).collect::<Vec<_>>()[..] {
+    let name = |node: &Named| sanitize(node.label.as_ref().unwrap_or(&node.name));
+    let is_wanted = |node: &&Named| {
+        let name = name(node);
+        // The second peer that claims a name is called `bob#1a2b`, and may be the real one.
+        let claimed = name.split('#').next().unwrap_or_default();
+        name.eq_ignore_ascii_case(wanted)
+            || claimed.eq_ignore_ascii_case(wanted)
+            || wanted.starts_with(':') && node.address.ends_with(wanted)
+    };
+    let ids: BTreeSet<_> = known.iter().filter(is_wanted).map(|node| node.id.as_str()).collect();
+    match &Vec::from_iter(ids)[..] {
         [id] => parse_id(id),
         [] => {
-            let names: Vec<_> = names.values().take(LISTED).map(String::as_str).collect();
+            let names: Vec<_> = known.iter().map(name).collect::<BTreeSet<_>>().into_iter().take(LISTED).collect();
             Err(CliError::Usage(format!("no peer is called {wanted}: write an account, or a name such as {}", names.join(", "))))
         }
         ids => {

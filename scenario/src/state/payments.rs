@@ -32,8 +32,10 @@ impl Payments {
         let payment = Arc::make_mut(payment);
         payment.is_kept |= is_kept;
         payment.is_received |= is_received;
-        // A payment reaches the receiver's mempool later than the sender's, perhaps when it is in a block elsewhere.
-        let takes_over = is_received && status != PaymentStatus::Pending || !is_running(payment.node);
+        // A payment reaches the receiver's mempool later than the sender's, perhaps when it is in a block elsewhere. And only the
+        // sender knows whether it has replaced the payment on purpose.
+        let knows_best = is_received && !matches!(status, PaymentStatus::Pending | PaymentStatus::Replaced { .. });
+        let takes_over = knows_best || !is_running(payment.node);
         if (payment.node == node || takes_over) && payment.steps.last().is_none_or(|last| last.status != status) {
             (payment.node, payment.status) = (node, status);
             push_bounded(&mut payment.steps, PaymentStep { at, status }, PAYMENT_STEPS);
@@ -103,6 +105,9 @@ pub fn describe_status(transfer: &Transfer, status: &PaymentStatus, name: &dyn F
         PaymentStatus::Unaffordable => "is not affordable: it waits until the payer has the coins, or cancels it".to_owned(),
         PaymentStatus::Replaced { by } if by.to == transfer.to => format!("was replaced by {}", by.id.short()),
         PaymentStatus::Replaced { by } => format!("was replaced by {}, which {}", by.id.short(), effect(by)),
+        PaymentStatus::Conflict { by } if by.to == transfer.from => {
+            format!("was cancelled elsewhere: {} is in a block, and {}", by.id.short(), effect(by))
+        }
         PaymentStatus::Conflict { by } => format!("conflicts with {}, which is in a block and {}", by.id.short(), effect(by)),
         PaymentStatus::Reversed { by: Some(by) } => {
             format!("was reversed: a reorg dropped its block, and {} {}", by.id.short(), effect(by))

@@ -47,6 +47,7 @@ fn wait_names_the_version_that_was_mined() {
     let first = pay.id.clone();
     let cancel = Waiting::start(home, &["cancel", short(&first)]);
     let (code, bumped, message) = command(home, &["bump", short(&first), "--fee", "0.50"]);
+    assert!(message.contains("was cancelled. A bump withdraws the cancellation, and pays the 10.00 coins"), "{message}");
     assert!(code == Some(0) && message.contains(&format!("replaces the cancellation {}", short(&cancel.id))), "{message}");
     let repeated = command(home, &["bump", short(&first), "--fee", "0.50"]);
     assert_eq!(repeated, (Some(0), bumped.clone(), "the node already has this very payment\n".to_owned()));
@@ -57,6 +58,25 @@ fn wait_names_the_version_that_was_mined() {
     assert_eq!(Waiting::start(home, &["bump", &first]).end(), paid, "it is too late, and the receiver has the coins");
     let (code, message) = cancel.end();
     assert!(code == Some(1) && message.contains("was not cancelled") && message.contains(short(&bumped)), "{message}");
+}
+
+#[test]
+fn different_payment_with_the_same_nonce_is_named_and_not_replaced_by_accident() {
+    let directories = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let [home, other] = directories.each_ref().map(|directory| directory.path());
+    let _nodes = [home, other].map(|home| quiet_node(home, &[]));
+    let faucet = rumormill_node::chain::ChainSpec::lab_faucet().account_id().to_string();
+    let lost = wait_for(home, &["faucet", "5", "--to", &"ab".repeat(32)], "\n");
+    let first = wait_for(other, &["faucet", "6", "--to", &"cd".repeat(32)], "\n");
+    call(home, "net_connect", json!({ "address": status(other, "address") }));
+    wait_for(other, &["status"], "peers      1 of");
+    let winner = wait_for(other, &["bump", first.trim(), "--fee", "0.10"], "\n");
+    wait_for(home, &["history", &faucet, "--all"], &format!("its rival is {}", short(&winner)));
+
+    let (_, _, warning) = command(home, &["balance", &faucet]);
+    assert!(warning.contains(&format!("warning: payment {} of 5.00", short(&lost))), "{warning}");
+    let (code, _, error) = command(home, &["cancel", short(&lost)]);
+    assert!(code == Some(1) && error.contains(&format!("would be lost: payment {} of 6.00", short(&winner))), "{error}");
 }
 
 /// Two nodes that can be separated.

@@ -66,7 +66,9 @@ fn user_at_a_terminal_confirms_a_name_and_a_high_fee() {
         terminal.press(answer);
         terminal.end().exit_code()
     };
-    assert_eq!(pay(&["Bob", "2", "--yes"], "calls itself Bob", "y\n"), 0);
+    assert_eq!(pay(&["Bob", "2", "--yes"], "claims to be Bob", "y\n"), 0);
+    let port = format!(":{}", status(of_bob, "address").rsplit(':').next().unwrap());
+    assert_eq!(pay(&[&port, "2"], &port, "n\n"), 1);
     assert_eq!(pay(&[short(&bob), "3"], "is new to this chain", "y\n"), 0);
     mine(home, 1);
     assert_eq!(pay(&[&bob, "0.01", "--fee", "90"], "warning: the fee of 90.00", "\n"), 1);

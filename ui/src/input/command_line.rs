@@ -173,14 +173,20 @@ const COMMANDS: &[Command] = &[
                 |text: &str, ui: &UiState| parse_coins(text).filter(|_| text.len() < 8 || find_receiver(text, ui).is_none());
             let has_name = arguments.words.iter().any(|word| number(word, arguments.ui).is_none());
             let coins = |text: &str, ui: &UiState| number(text, ui).filter(|_| has_name || find_by_port(text, ui).is_none());
-            let amount = arguments.take(Kind::Coins, coins).ok_or("pay needs an amount, as in pay n3 12.50")?;
-            let fee = arguments.take(Kind::Coins, coins).unwrap_or(DEFAULT_FEE);
+            let (amount, fee) = (arguments.take(Kind::Coins, coins), arguments.take(Kind::Coins, coins));
+            let ui = arguments.ui;
+            let is_unknown = |word: &&str| find_receiver(word, ui).is_none();
+            // A single word that is left can be an unknown port or id.
+            let has_wrong_fee =
+                arguments.words.len() > 1 && arguments.words.last().is_some_and(|word| is_numeric(word) && is_unknown(word));
+            let Some(amount) = amount.filter(|_| !has_wrong_fee) else {
+                // The names are not the mistake.
+                arguments.words.retain(is_unknown);
+                return Err("pay needs an amount, as in pay n3 12.50".to_owned());
+            };
             // The last argument is the receiver.
             let receiver = arguments.words.pop().unwrap_or_default();
-            if !arguments.words.is_empty() && is_numeric(receiver) && find_receiver(receiver, arguments.ui).is_none() {
-                return Err(Kind::Coins.explain(receiver, arguments.ui));
-            }
-            payment::pay(arguments.ui, arguments.node(), receiver, amount, fee)
+            payment::pay(arguments.ui, arguments.node(), receiver, amount, fee.unwrap_or(DEFAULT_FEE))
         },
     ),
     command("disconnect", "PEER", Requires::Peers, "closes the connection with a peer of the selected node", |arguments| {
@@ -509,6 +515,7 @@ mod tests {
             ("pay n1 1.234", "1.234 is no amount: write an amount with up to two decimals"),
             ("pay n1 5 0.001", "0.001 is no amount"),
             ("pay n1 n2 50000", "n1 has 1260.50 coins"),
+            ("pay n1", "pay needs an amount"),
             ("pay n1 bob 5", "bob is unknown"),
             ("undo last", "last is no whole number"),
             ("connect 10.0.0.1", "10.0.0.1 has no port"),

@@ -98,7 +98,11 @@ pub(crate) fn bump(snapshot: &Snapshot, payment: &Payment) -> Result<Outcome, St
     let (node, transfer) = replacement(snapshot, payment, "bump")?;
     let title = format!("Bump {}", describe(snapshot, payment));
     let (command, fields) = (UserCommand::Replace { node, transfer }, [("fee", format::coins(transfer.fee))]);
-    Ok(Outcome::Prompt(PopUp::form(title, "Miners take the payments with the highest fees first", Some(command), fields)))
+    let mut form = PopUp::form(title, "Miners take the payments with the highest fees first", Some(command), fields);
+    if !transfer.is_cancellation() && open_version(snapshot, payment).is_some_and(|version| version.transfer.is_cancellation()) {
+        form.warnings.push("It was cancelled. A bump withdraws the cancellation, and pays".to_owned());
+    }
+    Ok(Outcome::Prompt(form))
 }
 
 /// Asks whether to cancel a payment.
@@ -123,6 +127,10 @@ pub(crate) fn original<'a>(snapshot: &'a Snapshot, payment: &'a Payment) -> &'a 
     snapshot.versions(payment).first().copied().filter(|_| payment.transfer.is_cancellation()).unwrap_or(payment)
 }
 
+fn open_version<'a>(snapshot: &'a Snapshot, payment: &Payment) -> Option<&'a Payment> {
+    snapshot.versions(payment).into_iter().rfind(|version| version.status.is_open())
+}
+
 /// The node that can replace a payment, and the payment with the lowest fee that replaces all its versions. `verb` is the command that
 /// does the same for other payers.
 fn replacement(snapshot: &Snapshot, payment: &Payment, verb: &str) -> Result<(u32, Transfer), String> {
@@ -130,8 +138,11 @@ fn replacement(snapshot: &Snapshot, payment: &Payment, verb: &str) -> Result<(u3
     if let Some(mined) = versions.iter().find(|version| snapshot.confirmations(version) > 0) {
         return Err(format!("it is too late: {} is in a block", mined.id.short()));
     }
-    if !versions.iter().any(|version| version.status.is_open()) {
-        return Err(format!("it is too late: no version of {id} waits for a block"));
+    let current =
+        open_version(snapshot, payment).ok_or_else(|| format!("it is too late: no version of {id} waits for a block"))?;
+    let (old, new) = (&payment.transfer, &current.transfer);
+    if !(old.pays_the_same(new) || old.is_cancellation() || new.is_cancellation()) {
+        return Err(format!("a different payment has taken its place: {}", describe(snapshot, current)));
     }
     let payer = payment.transfer.from.to_string();
     let node = snapshot.nodes.iter().find(|node| node.id == payer);

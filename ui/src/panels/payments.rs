@@ -98,7 +98,10 @@ impl Payments {
         let (header, list) = layout::top(inside, u16::from(inside.height > 1));
         draw_row(ctx, header, ["time", "id", "from", "to", "amount", "fee", "state"], [theme.label; 7]);
         let (selected, visible) = self.cursor.visible(list.height.into(), &payments, |payment| payment.id);
-        for (at, position) in layout::rows(list, visible) {
+        // The first version of the selected payment is the one that counts, so it stays in sight.
+        let first = payments.iter().position(|payment| nonce(payment) == nonce(payments[selected])).unwrap_or(selected);
+        let hidden = visible.start.saturating_sub(first).min(visible.end.saturating_sub(selected + 1));
+        for (at, position) in layout::rows(list, visible.start - hidden..visible.end - hidden) {
             let (payment, transfer) = (payments[position], &payments[position].transfer);
             let has_nonce = |other: Option<&&Payment>| other.is_some_and(|other| nonce(other) == nonce(payment));
             let is_version = has_nonce(payments[..position].last());

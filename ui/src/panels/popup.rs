@@ -6,6 +6,7 @@ use crate::input::popup::PopUp;
 use crate::widgets::layout;
 use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
+use rumormill_scenario::state::model::UserCommand;
 
 const MIN_WIDTH: u16 = 46;
 /// Rows around the fields: frame, help, keys and gaps.
@@ -66,7 +67,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     let mut writer = ctx.line(layout::bottom(inside, 1).1);
     let verb = if fields == 0 { " confirms" } else { " applies" };
     let confirm = writer.skip(2).area_of(|writer| writer.put("Enter", theme.title).put(verb, theme.label));
-    let cancel = writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(" cancels", theme.label));
+    // To cancel is what such a pop-up may confirm.
+    let verb = if matches!(popup.command(), Some(UserCommand::Replace { .. })) { " goes back" } else { " cancels" };
+    let cancel = writer.skip(3).area_of(|writer| writer.put("Esc", theme.title).put(verb, theme.label));
     ctx.hit(confirm, Hit::Action(Action::Confirm));
     ctx.hit(cancel, Hit::Action(Action::Cancel));
 }

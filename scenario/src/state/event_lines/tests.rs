@@ -144,10 +144,10 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
             true,
         ),
         (Event::TransactionAccepted { id: transaction(1), from: Some(connection) }, None, true),
-        (Event::TransactionAccepted { id: transaction(1), from: None }, Some("submitted transaction 10000000"), true),
+        (Event::TransactionAccepted { id: transaction(1), from: None }, Some("submitted transaction 01000000"), true),
         (
             Event::TransactionRejected { id: transaction(1), reason: SubmitError::Mempool(PoolError::Known) },
-            Some("transaction 10000000 rejected: already in the mempool"),
+            Some("transaction 01000000 rejected: already in the mempool"),
             true,
         ),
         (Event::RequestSent { connection, request: Requested::Headers }, None, false),

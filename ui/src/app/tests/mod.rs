@@ -423,7 +423,7 @@ fn paste_is_ignored_outside_text_fields() {
     app.handle(&Input::Paste("q".into()));
     act(&mut app, Action::Filter);
     app.handle(&Input::Paste("bl\nock\u{1b}".into()));
-    assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.clone()), Some("block".to_owned()));
+    assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.clone()), Some("bl ock".to_owned()));
     app.handle(&Input::Paste("x".repeat(9000)));
     assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.len()), Some(crate::input::line::MAX_TEXT));
 }

@@ -197,7 +197,9 @@ fn any_version_is_bumped_and_cancelled_with_a_fee_above_all() {
     let first = snapshot.payments[4].transfer;
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     let replace = |transfer| Some(UserCommand::Replace { node: 0, transfer });
-    assert_eq!(press(&mut app, "9jjb\n"), replace(Transfer { fee: 25, ..first }));
+    press(&mut app, "9jjb");
+    assert!(text(&drawn(&mut app, 80, 24)).contains("A bump withdraws the cancellation"));
+    assert_eq!(press(&mut app, "\n"), replace(Transfer { fee: 25, ..first }));
     assert_eq!(press(&mut app, "c\n"), replace(Transfer { fee: 25, ..first.cancellation() }));
     press(&mut app, "b");
     press_code(&mut app, KeyCode::Backspace);
@@ -226,4 +228,24 @@ fn high_fee_and_old_balance_are_confirmed() {
     let page = text(&drawn(&mut app, 80, 24));
     assert!(page.contains("The fee of 90.00 is above the amount") && page.contains("its balances and nonces are old"), "{page}");
     assert!(matches!(press(&mut app, "\n"), Some(UserCommand::Pay { amount: 1, fee: 9_000, .. })));
+}
+
+#[test]
+fn different_payment_with_the_same_nonce_is_not_replaced_by_accident() {
+    let mut snapshot = node_with_versions();
+    Arc::make_mut(&mut snapshot.payments[1]).transfer.amount = 700;
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "9jc");
+    assert!(text(&drawn(&mut app, 80, 24)).contains("a different payment has taken its place: 33333333 of 7.00"));
+}
+
+#[test]
+fn current_version_stays_in_sight_with_the_selected_one() {
+    let mut snapshot = node_with_versions();
+    snapshot.payments.extend((0x50..0x70).map(|number| Arc::new(payment(number, 1, PaymentStatus::Pending))));
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    press(&mut app, "9G");
+    drawn(&mut app, 80, 24);
+    press(&mut app, "gjj");
+    assert!(text(&drawn(&mut app, 80, 24)).contains("33333333 n0"));
 }
