@@ -5,7 +5,7 @@ use super::fault_keys::Outcome;
 use super::popup::PopUp;
 use crate::app::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::state::model::{Payment, Snapshot, Transfer, UserCommand};
+use rumormill_scenario::state::model::{Payment, Snapshot, SyncPhase, Transfer, UserCommand};
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 
@@ -69,7 +69,9 @@ fn warnings(snapshot: &Snapshot, node: u32, amount: u64, fee: Option<u64>) -> Ve
         snapshot.payments.iter().filter(|payment| payment.status.is_waiting() && payment.transfer.from.to_string() != node.id);
     let of_fee = fee.and_then(|fee| fee_warning(amount, fee, others.map(|payment| payment.transfer.fee).collect()));
     let capitalize = |text: String| text[..1].to_uppercase() + &text[1..];
-    lag_warning(node.height, node.sync.target).into_iter().chain(of_fee).map(capitalize).collect()
+    // Of a node that is in sync, the target is only what a peer claims.
+    let of_lag = lag_warning(node.height, node.sync.target).filter(|_| node.sync.phase != SyncPhase::Synced);
+    of_lag.into_iter().chain(of_fee).map(capitalize).collect()
 }
 
 fn ask(title: String, command: UserCommand, warnings: Vec<String>) -> Outcome {

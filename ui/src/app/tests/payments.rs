@@ -223,7 +223,10 @@ fn payment_with_a_version_in_a_block_cannot_be_replaced() {
 fn high_fee_and_old_balance_are_confirmed() {
     let mut snapshot = node_with_alice();
     snapshot.nodes[0].sync.target = snapshot.nodes[0].height + 500;
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
+    assert!(press(&mut app, ":pay abababab 1\n").is_some(), "a peer only claims that height");
+    snapshot.nodes[0].sync.phase = rumormill_scenario::state::model::SyncPhase::Blocks;
+    app.set_snapshot(Arc::new(snapshot));
     assert_eq!(press(&mut app, ":pay abababab 0.01 90\n"), None);
     let page = text(&drawn(&mut app, 80, 24));
     assert!(page.contains("The fee of 90.00 is above the amount") && page.contains("its balances and nonces are old"), "{page}");
