@@ -109,6 +109,8 @@ impl RunState {
             Event::Banned { peer, reason, time } => {
                 let connection = view.connections.list.iter().find(|connection| connection.id == *peer);
                 let change = connection.and_then(|connection| connection.peer.reputation_history.first());
+                // The last change is the cause only if it is the penalty for this misbehavior.
+                let change = change.filter(|change| change.delta < 0.0 && matches!(reason, BanReason::Misbehavior(_)));
                 let note = change.map_or_else(String::new, |change| {
                     let text = |value: f64| hundredths((value * 100.0).round() as i32);
                     format!(", reputation {} -> {}", text(change.value - change.delta), text(change.value))
@@ -154,6 +156,11 @@ impl RunState {
                 if let Some(connection) = view.connections.get_mut(*connection) {
                     connection.peer.last_received = Some(format!("block {height}"));
                     connection.count_block(at, is_downloading(view.node.sync.phase));
+                }
+                // A miner has its own block, whoever has relayed it first.
+                for connection in view.connections.list.iter_mut().filter(|connection| connection.id == miner_id) {
+                    connection.mined = connection.mined.max(*height);
+                    connection.peer.height = connection.peer.height.max(*height);
                 }
                 let is_history = is_history(*height, view.node.sync.target);
                 self.relays.add_arrival(Item::Block(*id, *height), arrival(source(peer), is_history));
@@ -311,7 +318,7 @@ impl RunState {
             }
             Event::PeerHeight { connection, height } => {
                 let Some(connection) = view.connections.get_mut(*connection) else { return };
-                connection.peer.height = *height;
+                connection.peer.height = connection.mined.max(*height);
                 // A target until the node's own synchronization reports one.
                 view.node.sync.target = view.node.sync.target.max(*height);
             }

@@ -20,6 +20,8 @@ pub(super) struct PeerConnection {
     pub losses: Losses,
     /// The rate of blocks received in the current download.
     pub blocks: Option<Progress>,
+    /// The height of the highest block that the peer has mined. The node does not count it if another peer sent it first.
+    pub mined: u64,
 }
 
 /// Connections by number. A late event of an old connection cannot affect a newer one to the same peer.

@@ -59,7 +59,7 @@ pub(crate) struct UiState {
 pub(crate) struct Summary {
     /// For each node, the mean reputation that it has with its peers.
     pub reputation: Vec<Option<f64>>,
-    /// Best height of any node, or that an external peer has proved to one.
+    /// Best height of any observed node.
     pub best_height: u64,
     pub max_lag: u64,
     /// Highest rate in bytes per second that any node receives or sends.
@@ -84,12 +84,6 @@ impl Summary {
             }
         }
         let nodes = || snapshot.nodes.iter();
-        // The height in a Hello is only a claim.
-        let proven = nodes().filter(|node| !node.hides_blocks()).map(|node| node.sync.target).max().unwrap_or(0);
-        let heights = nodes()
-            .filter(|node| !node.hides_blocks())
-            .map(|node| node.height)
-            .chain(snapshot.external_peers.iter().map(|peer| peer.height.min(proven)));
         let (health, mut health_text) = diagnosis::health(snapshot);
         if snapshot.is_single() && matches!(health, None | Some(Severity::Notice)) {
             // The rest counts nodes.
@@ -97,7 +91,7 @@ impl Summary {
         }
         Self {
             reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
-            best_height: heights.max().unwrap_or(0),
+            best_height: nodes().filter(|node| !node.hides_blocks()).map(|node| node.height).max().unwrap_or(0),
             max_lag: nodes()
                 .filter(|node| node.state != NodeState::Starting && !node.hides_blocks())
                 .map(|node| node.lag)

@@ -122,10 +122,9 @@ pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
     let mut details: Vec<String> = details.into_iter().flatten().collect();
     if details.is_empty() {
         let missed = missed_expectations(snapshot).count();
-        let warnings = problems.iter().filter(|problem| problem.severity >= Severity::Warning).count();
-        details.push(match (missed, warnings) {
+        details.push(match (missed, problems.len()) {
             (0, 1) => "1 problem".to_owned(),
-            (0, warnings) => format!("{warnings} problems"),
+            (0, all) => format!("{all} problems"),
             (1, _) => "1 expectation missed".to_owned(),
             (missed, _) => format!("{missed} expectations missed"),
         });

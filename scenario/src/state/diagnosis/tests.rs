@@ -111,6 +111,16 @@ fn missed_expectations_are_reported() {
 }
 
 #[test]
+fn health_counts_the_problems_that_are_listed() {
+    let mut snapshot = healthy();
+    snapshot.nodes[0].unstored_blocks = 3;
+    snapshot.nodes[1].state = NodeState::Syncing;
+    snapshot.nodes[1].sync.blocks_per_second = 10.0;
+    let severities: Vec<_> = diagnose(&snapshot).iter().map(|problem| problem.severity).collect();
+    assert_eq!((severities, health(&snapshot).1), (vec![Severity::Warning, Severity::Notice], "DEGRADED 2 problems".to_owned()));
+}
+
+#[test]
 fn starting_and_syncing_nodes_are_healthy() {
     let mut snapshot = healthy();
     snapshot.nodes[1].state = NodeState::Starting;

@@ -278,6 +278,33 @@ fn bans_are_listed_until_they_end() {
 }
 
 #[test]
+fn ban_by_the_user_names_no_change_of_the_reputation() {
+    let mut run = Run::new(2);
+    run.connect(0, 0, 1, 4);
+    let reason = ReputationReason::Contribution(Contribution::Block);
+    run.event(900, 0, Event::Reputation { connection: ConnectionId(4), peer: id(1), delta: 100, value: 100, reason });
+    run.event(1_000, 0, Event::Banned { peer: id(1), reason: BanReason::UserRequest, time: SECOND * 10 });
+    let snapshot = run.snapshot(2_000);
+    let ban = snapshot.relays.iter().find(|relay| relay.kind == RelayKind::Ban).unwrap();
+    assert!(ban.note.ends_with("10 s"), "{}", ban.note);
+}
+
+#[test]
+fn peer_is_at_least_as_high_as_its_own_block() {
+    let mut run = Run::new(3);
+    run.connect(0, 0, 1, 4);
+    run.connect(0, 0, 2, 5);
+    let (connection, peer, miner) = (ConnectionId(4), id(1), id(2).account());
+    let (transactions, size, difficulty, stream, age) = Default::default();
+    let (id, parent) = (block(7), block(6));
+    let received =
+        Event::BlockReceived { id, parent, height: 7, transactions, size, difficulty, stream, age, miner, connection, peer };
+    run.event(100, 0, received);
+    run.event(200, 0, Event::PeerHeight { connection: ConnectionId(5), height: 6 });
+    assert_eq!(run.snapshot(1_000).nodes[0].peer(5).unwrap().height, 7);
+}
+
+#[test]
 fn external_peers_are_sorted_and_linked() {
     let mut run = Run::new(2);
     for (connection, peer) in [(1, 90), (2, 80), (3, 85)] {

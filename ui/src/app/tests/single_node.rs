@@ -45,3 +45,11 @@ fn peer_that_left_says_why() {
     let page = text(&drawn(&mut single_node(snapshot), 80, 24));
     assert!(page.contains("left 12 s ago, next attempt in 3 s: no answer"), "{page}");
 }
+
+#[test]
+fn header_has_the_own_tip_during_a_download() {
+    let mut snapshot = snapshots::single_node(snapshots::TICK);
+    (snapshot.nodes[0].height, snapshot.nodes[0].sync.target) = (753, 12_000);
+    let page = text(&drawn(&mut single_node(snapshot), 100, 30));
+    assert!(page.lines().nth(1).unwrap().trim_end().ends_with("tip 753"), "{page}");
+}
