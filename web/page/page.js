@@ -165,9 +165,9 @@ const handlers = {
     if (!document.activeElement.matches("#panel *, #time:focus-visible")) element("screen").focus();
   },
   problem: (problem) => show("problem", problem),
-  result: ({ trace_hash, elapsed, failed }) => {
+  result: ({ trace_hash, elapsed, failed, graded }) => {
     const verdict = failed ? "An expectation is missed" : "All expectations are met";
-    show("result", `${verdict} after ${elapsed}. Trace hash ${trace_hash}`);
+    show("result", `${graded ? verdict : "You have changed the run, so it has no verdict"} after ${elapsed}. Trace hash ${trace_hash}`);
   },
   copied: async (text) => (await copyText(text)) || offer(text),
   preset: (text) => save(text, `${running.name}-manual.toml`, "application/toml"),

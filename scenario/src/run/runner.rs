@@ -378,7 +378,7 @@ impl<'a> ScenarioRunner<'a> {
         self.measure_memory();
         self.read_last(elapsed);
         self.checker.finish(elapsed);
-        let outcome = self.outcome.insert(self.create_outcome(true)).clone();
+        let outcome = self.outcome.insert(self.create_outcome(!self.is_play)).clone();
         if !self.is_over() {
             self.faults.end_grace_period(elapsed);
             if self.settings.end_after_verdict {
