@@ -57,7 +57,7 @@ pub fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
-/// Asks a question.
+/// Asks a question that the user answers with yes or no.
 ///
 /// # Errors
 /// If the answer is not yes.

@@ -1,4 +1,5 @@
-//! The log file: one for each day (UTC), with a limited size. Nothing is logged to the screen.
+//! The log file: one for each day (UTC), with a limited size. `tracing-appender` writes it on a background thread. Nothing is
+//! logged to the screen.
 //!
 //! Each record has a priority. The queue of the `writer` thread and the daily `limit` keep room for the higher ones, so routine
 //! records never displace warnings or the payments of users. `events` has the lines of a node's events, and `files` the rotation.

@@ -1,30 +1,58 @@
-//! The thread that writes the log, and the queue that spares nodes the wait for the disk.
+//! The queue of `tracing-appender`, which spares nodes the wait for the disk, with room for the records of higher priorities.
 
 use super::Priority;
-use rumormill_node::util::lock;
-use rumormill_scenario::state::Queue;
+use rumormill_node::util::catch_panic;
 use std::io::{self, Write};
-use std::sync::mpsc::{Receiver, channel};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
 use tracing::Metadata;
+use tracing_appender::non_blocking::{NonBlocking, NonBlockingBuilder, WorkerGuard};
 use tracing_subscriber::fmt::MakeWriter;
 
 /// Records that wait for the disk. Later ones are dropped and counted, routine ones first.
 const WAITING_RECORDS: usize = 16_384;
-/// How long the end of the program waits for a disk that hangs.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the end of the program waits for a disk that hangs, and how often it looks.
+const CLOSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(5));
+
+impl Priority {
+    /// In the order of their numbers.
+    const ALL: [Self; 3] = [Self::Routine, Self::Warning, Self::Payment];
+
+    /// The length of the queue up to which it takes these records.
+    fn room(self) -> usize {
+        match self {
+            Self::Routine => WAITING_RECORDS / 2,
+            Self::Warning => WAITING_RECORDS / 4 * 3,
+            Self::Payment => WAITING_RECORDS,
+        }
+    }
+}
+
+#[derive(Default)]
+struct Counts {
+    waiting: AtomicUsize,
+    /// Since the last line that said so.
+    dropped: AtomicUsize,
+}
 
 /// Takes records without waiting for the disk.
 #[derive(Clone)]
 pub struct Records {
-    queue: Arc<Queue<(Priority, Vec<u8>)>>,
+    queue: NonBlocking,
+    counts: Arc<Counts>,
     priority: Priority,
 }
 
 impl Write for Records {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
-        self.queue.try_push((self.priority, record.to_vec()), self.priority == Priority::Routine);
+        let admit = |waiting| (waiting < self.priority.room()).then_some(waiting + 1);
+        if self.counts.waiting.fetch_update(Ordering::Relaxed, Ordering::Relaxed, admit).is_ok() {
+            // The queue carries only bytes, so the first one is the priority.
+            self.queue.write_all(&[&[self.priority as u8], record].concat())?;
+        } else {
+            self.counts.dropped.fetch_add(1, Ordering::Relaxed);
+        }
         Ok(record.len())
     }
 
@@ -45,43 +73,57 @@ impl MakeWriter<'_> for Records {
     }
 }
 
+/// The other end of the queue. Says in the log how many records were dropped.
+struct Output<F> {
+    write: F,
+    counts: Arc<Counts>,
+}
+
+impl<F: FnMut(Priority, &[u8])> Write for Output<F> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if let [priority, record @ ..] = bytes {
+            (self.write)(Priority::ALL[usize::from(*priority)], record);
+        }
+        if let dropped @ 1.. = self.counts.dropped.swap(0, Ordering::Relaxed) {
+            let note = format!("{dropped} records are missing: they came faster than they could be written\n");
+            (self.write)(Priority::Warning, note.as_bytes());
+        }
+        self.counts.waiting.fetch_sub(1, Ordering::Relaxed);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 /// The thread that writes the records. Dropping this writes the remaining ones.
 pub struct WriterThread {
     pub records: Records,
-    /// Disconnected when the thread ends.
-    ended: Mutex<Receiver<()>>,
+    guard: Option<WorkerGuard>,
 }
 
 impl WriterThread {
-    pub fn start(mut write: impl FnMut(Priority, &[u8]) + Send + 'static) -> io::Result<Self> {
-        let records = Records { queue: Queue::with_capacity(WAITING_RECORDS), priority: Priority::Routine };
-        let (queue, (guard, ended)) = (Arc::clone(&records.queue), channel());
-        std::thread::Builder::new().name("log".into()).spawn(move || {
-            let (_guard, mut batch) = (guard, Vec::new());
-            loop {
-                queue.wait(Duration::MAX);
-                // Read before the queue is drained, so that the records from before the end are written.
-                let is_last = queue.is_closed();
-                let dropped = queue.drain(&mut batch);
-                batch.iter().for_each(|(priority, record)| write(*priority, record));
-                if dropped > 0 {
-                    let note = format!("{dropped} records are missing: they came faster than they could be written\n");
-                    write(Priority::Warning, note.as_bytes());
-                }
-                if is_last {
-                    return;
-                }
-            }
-        })?;
-        Ok(Self { records, ended: ended.into() })
+    pub fn start(write: impl FnMut(Priority, &[u8]) + Send + 'static) -> io::Result<Self> {
+        let counts = Arc::new(Counts::default());
+        let output = Output { write, counts: Arc::clone(&counts) };
+        let builder = NonBlockingBuilder::default().buffered_lines_limit(WAITING_RECORDS).thread_name("log");
+        // The builder panics if the system refuses a thread.
+        let (queue, guard) = catch_panic(|| builder.finish(output)).ok_or(io::ErrorKind::QuotaExceeded)?;
+        Ok(Self { records: Records { queue, counts, priority: Priority::Routine }, guard: Some(guard) })
     }
 }
 
 impl Drop for WriterThread {
     fn drop(&mut self) {
-        self.records.queue.close();
-        // Nothing is sent, so this returns when the thread ends.
-        let _ = lock(&self.ended).recv_timeout(CLOSE_TIMEOUT);
+        let deadline = Instant::now() + CLOSE.0;
+        while self.records.counts.waiting.load(Ordering::Relaxed) > 0 {
+            if Instant::now() >= deadline {
+                // The guard would give up too, and say so on standard output, which may carry JSON.
+                return std::mem::forget(self.guard.take());
+            }
+            std::thread::sleep(CLOSE.1);
+        }
     }
 }
 
@@ -104,11 +146,13 @@ mod tests {
             tracing::warn!("a warning");
             tracing::info!(name: super::super::USERS_PAYMENT, "a payment");
         });
-        drop(thread);
-        let (notes, whole): (Vec<_>, Vec<_>) = written.iter().partition(|record| record.contains("records are missing"));
+        let (notes, whole): (Vec<_>, Vec<_>) =
+            std::iter::from_fn(|| Some(written.recv_timeout(Duration::from_secs(60)).unwrap()))
+                .take_while(|record| !record.contains("a payment"))
+                .partition(|record| record.contains("records are missing"));
         let missing: usize = notes.iter().map(|note| note.split(' ').next().unwrap().parse::<usize>().unwrap()).sum();
         assert!(missing >= WAITING_RECORDS, "{missing}");
-        assert_eq!(whole.len() + missing, count + 2);
-        assert!(matches!(&whole[..], [.., warning, payment] if warning.contains("a warning") && payment.contains("a payment")));
+        assert_eq!(whole.len() + missing, count + 1);
+        assert!(whole.last().unwrap().contains("a warning"));
     }
 }
