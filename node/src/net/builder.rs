@@ -5,6 +5,7 @@ use super::clock::Clock;
 use super::dns::DnsResolver;
 use super::driver::{Driver, Shared, Sources};
 use super::inbox;
+use super::limits::BODIES_AT_START;
 use super::links::LinkTable;
 use super::miner::MinerOptions;
 use super::node::EventPublisher;
@@ -356,10 +357,12 @@ fn load(
         (None, None) => Box::new(MemoryStore::new()),
     };
     let address_file = address_file.or_else(|| directory.as_ref().map(|directory| AddressFile::in_directory(directory.path())));
-    let (payments, ledger) = match store.load()? {
+    let (payments, mut ledger) = match store.load()? {
         Some(mut stored) => (std::mem::take(&mut stored.payments), Ledger::restore(spec, stored)?),
         None => (StoredPayments::default(), Ledger::new(spec)),
     };
+    // A block that cannot be read is reported when the node needs it.
+    ledger.read_last_bodies(BODIES_AT_START, |id| store.block(id).ok().flatten());
     let (addresses, warning) = address_file.as_ref().map(AddressFile::load).unwrap_or_default();
     let warnings = notice.into_iter().chain(warning).collect();
     Ok(Loaded { keys, ledger, storage: Storage { store, addresses: address_file, directory }, addresses, payments, warnings })

@@ -174,3 +174,6 @@ pub const QUIC_CLOSE: Duration = Duration::from_millis(100);
 
 /// Ports that a node with QUIC tries, if it may take any: the one that the system chooses for TCP can be taken for UDP.
 pub const QUIC_PORT_TRIES: usize = 8;
+
+/// The last blocks that a node reads from its store when it starts, to report their contents: more than a wide dashboard has cards.
+pub(crate) const BODIES_AT_START: u64 = 24;

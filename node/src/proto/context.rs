@@ -68,7 +68,7 @@ impl Context {
         self.event(Event::Dropped { id, connection, reason });
     }
 
-    /// Reports to whom a block or a transaction went on, if anybody follows them.
+    /// Reports to whom a block, a transaction or a published message went on, if anybody follows them.
     pub(crate) fn report_relayed(&mut self, id: Hash256, to: &[ConnectionId]) {
         if self.config.reports_transfers && !to.is_empty() {
             self.event(Event::Relayed { id, to: to.to_vec() });

@@ -243,10 +243,10 @@ pub enum Event {
         /// Its transfers, in the order of the block.
         transfers: Vec<Transfer>,
     },
-    /// The node passed on a block or a transaction, in full or as an announcement. Emitted only with
+    /// The node passed on a block, a transaction or a published message, in full or as an announcement. Emitted only with
     /// [`Config::reports_transfers`](super::Config).
     Relayed {
-        /// The block or the transaction.
+        /// The block, the transaction or the message.
         id: Hash256,
         /// The connections with the peers that did not have it.
         to: Vec<ConnectionId>,
@@ -610,6 +610,12 @@ pub struct StoredBlock {
     /// How old it is by its header, in whole seconds; zero in old recordings.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub age: Duration,
+    /// The number of its transactions, if its size is known.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub transactions: usize,
+    /// Its size in bytes; zero if only its header is in memory.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub size: usize,
 }
 
 /// Blocks requested from a peer.

@@ -45,6 +45,7 @@ impl Report {
         });
         let stored = |height| {
             let id = ledger.at_height(height)?;
+            let (transactions, size) = ledger.body(&id).map_or((0, 0), |block| (block.transactions.len(), block.size()));
             ledger.header(&id).map(|header| StoredBlock {
                 id,
                 parent: header.parent,
@@ -52,11 +53,17 @@ impl Report {
                 miner: header.miner,
                 difficulty: header.difficulty,
                 age: cx.age(header),
+                transactions,
+                size,
             })
         };
         let blocks: Vec<_> = (tip.height.saturating_sub(REPORTED_BLOCKS) + 1..=tip.height).filter_map(stored).collect();
         if !blocks.is_empty() {
+            let bodies: Vec<_> = blocks.iter().filter_map(|block| ledger.body(&block.id)).collect();
             cx.event(Event::StoredBlocks { blocks });
+            if cx.config.reports_transfers {
+                bodies.iter().for_each(|block| report_transfers(cx, block));
+            }
         }
         [Counters::Traffic, Counters::Statistics].into_iter().for_each(|counters| set_report_timer(cx, counters));
         cx.set_timer(stall_time(ledger).1, Timer::Stall);

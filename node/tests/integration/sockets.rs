@@ -80,6 +80,12 @@ async fn restarted_node_continues_from_its_store() {
     let node = builder.store(store).spawn().await.unwrap();
     let stored = node.tip().await.unwrap();
     assert_eq!((stored.id, stored.height), (tip, height));
+    let reported = events.find("the stored blocks", |event| match event {
+        Event::StoredBlocks { blocks } => blocks.last().copied(),
+        _ => None,
+    });
+    let size = node.block(tip).await.unwrap().expect("the tip is stored").size();
+    assert_eq!(reported.await.size, size, "the content of the last blocks is known");
     stop(node, &events).await;
 }
 

@@ -8,7 +8,7 @@ use super::reader::{Position, Reader};
 use crate::preset::Scene;
 use crate::state::model::FaultLine;
 use crate::state::{Names, Record, RunEvent};
-use rumormill_node::proto::{Event, NodeEvent};
+use rumormill_node::proto::{DisconnectReason, Event, NodeEvent};
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::time::Duration;
@@ -28,7 +28,8 @@ impl Index {
     /// Reads all lines after the header.
     pub fn build(reader: &mut Reader) -> Result<Self, RecordingError> {
         let start = reader.run.start;
-        let mut marks = Marks { names: Names::new(&reader.run.nodes), gap: MARK_GAP, ..Marks::default() };
+        let is_single = reader.run.nodes.len() == 1;
+        let mut marks = Marks { names: Names::new(&reader.run.nodes), is_single, gap: MARK_GAP, ..Marks::default() };
         let (mut end, mut length) = (reader.position, Duration::ZERO);
         let mut has_invalid_line = false;
         while let Some(raw) = reader.next_raw()? {
@@ -76,6 +77,8 @@ struct Mark {
 struct Marks {
     list: Vec<Mark>,
     names: Names,
+    /// It is the recording of one node, whose peers tell their names in their handshakes.
+    is_single: bool,
     /// Numbers of the active faults.
     faults: BTreeSet<u32>,
     has_block: bool,
@@ -91,6 +94,7 @@ impl Marks {
         match name {
             b"started" | b"reorg" | b"banned" | b"stopped" | b"faults" | b"down" | b"paused" | b"lost" | b"scene" => true,
             b"block-mined" | b"block-received" => !self.has_block,
+            b"new-peer" => self.is_single,
             b"disconnected" => !self.omits_disconnects,
             _ => false,
         }
@@ -111,10 +115,13 @@ impl Marks {
         if let Record::Event(NodeEvent { node, event: Event::Started { id, .. }, .. }) = line {
             self.names.set_id(*node, *id);
         }
+        if let Record::Event(NodeEvent { event: Event::NewPeer { peer, agent, address, .. }, .. }) = line {
+            self.names.learn(*peer, agent, *address);
+        }
         let names = &self.names;
         let (kind, text) = match line {
             Record::Event(NodeEvent { node, event, .. }) => {
-                let name = names.node(*node);
+                let name = if self.is_single { "the node".into() } else { names.node(*node) };
                 match event {
                     Event::BlockMined { height, .. } if !self.has_block => {
                         (Kind::FirstBlock, format!("first block: {height}, mined by {name}"))
@@ -125,6 +132,10 @@ impl Marks {
                     Event::Reorg { depth, .. } => (Kind::Reorg { depth: *depth }, format!("{name} reorg")),
                     Event::Banned { peer, reason, .. } => (Kind::Ban, format!("{name} banned {}: {reason}", names.peer(peer))),
                     Event::Stopped => (Kind::Down, format!("{name} stopped")),
+                    // The ban has a mark, and the peer may dial again and again.
+                    Event::Disconnected { reason: DisconnectReason::Banned(_) | DisconnectReason::AddressBanned(_), .. } => {
+                        return;
+                    }
                     Event::Disconnected { peer, reason, .. } if !reason.is_orderly() => {
                         (Kind::Disconnect, format!("{name} lost {}: {reason}", names.peer(peer)))
                     }

@@ -4,7 +4,7 @@ use super::runner::ScenarioRunner;
 use crate::measure::Outcome;
 use crate::preset::EngineKind;
 use crate::state::RunEvent;
-use crate::state::model::{ClockMode, LogLevel};
+use crate::state::model::ClockMode;
 use crate::values::Speed;
 use rumormill_node::proto::Time;
 use std::time::Duration;
@@ -86,7 +86,6 @@ impl ScenarioRunner<'_> {
     }
 
     pub(super) fn log_fault(&self, message: &str) {
-        let (target, text) = ("faults".to_owned(), message.to_owned());
-        self.listener.control(self.now(), RunEvent::Log { level: LogLevel::Warn, node: None, target, text });
+        self.listener.control(self.now(), RunEvent::fault(message.to_owned()));
     }
 }

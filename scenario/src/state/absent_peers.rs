@@ -4,7 +4,8 @@ use super::limits::ABSENT_PEERS;
 use super::model::{Absence, AbsentPeer, Direction};
 use super::names::address_name;
 use super::node_view::NodeView;
-use rumormill_node::proto::Event;
+use rumormill_node::proto::{DisconnectReason, Event};
+use rumormill_node::wire::GoodbyeReason;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,7 +51,7 @@ pub(super) fn update(view: &mut NodeView, at: Duration, event: &Event) {
             if is_connected {
                 absent.retain(|known| known.address != peer.address);
             } else if peer.is_ready {
-                let (name, id, absence) = (peer.name.clone(), Some(peer.id.clone()), Absence::Left(reason.to_string()));
+                let (name, id, absence) = (peer.name.clone(), Some(peer.id.clone()), Absence::Left(why_left(reason)));
                 insert(absent, AbsentPeer { name, id, address: peer.address.clone(), absence, since: at, next_attempt: None });
             } else if peer.direction == Direction::Outbound {
                 note_attempt(absent, dialed(address, Absence::Refused(reason.to_string())));
@@ -58,6 +59,11 @@ pub(super) fn update(view: &mut NodeView, at: Duration, event: &Event) {
         }
         _ => {}
     }
+}
+
+/// Why a connection ended, with few words for the most common reason.
+pub(super) fn why_left(reason: &DisconnectReason) -> String {
+    if *reason == DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown) { "it shut down".to_owned() } else { reason.to_string() }
 }
 
 /// Why a peer left, or why the last attempt failed, says more than that the node dials again.

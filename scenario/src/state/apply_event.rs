@@ -39,13 +39,12 @@ impl RunState {
                 for block in blocks {
                     let miner_id = NodeId(block.miner.0);
                     let (miner, from) = (self.names.peer(&miner_id), Some("stored".to_owned()));
-                    // Only their headers are in memory, so the size is unknown.
                     let line = BlockLine {
                         miner,
                         miner_id,
                         from,
                         age: block.age,
-                        ..block_line(at, block.id.short(), block.height, 0, 0, block.difficulty)
+                        ..block_line(at, block.id.short(), block.height, block.transactions, block.size, block.difficulty)
                     };
                     self.relays.add_stored(&block.id);
                     self.tree.add(block.id, block.parent, &line);
@@ -85,6 +84,7 @@ impl RunState {
                 view.set_condition(condition);
                 view.node.peer_bandwidth = *peer_bandwidth;
                 view.node.mempool = (*mempool as u64, *mempool_bytes as u64);
+                view.node.left_mempool = 0;
                 let sample = view.update_traffic(at, peers);
                 view.update_messages(messages, &mut self.messages);
                 let totals = &mut self.base.totals;
@@ -169,7 +169,8 @@ impl RunState {
                 view.set_tip(at, *height, *id);
                 self.tree.set_tip(index, *height, *id);
                 view.node.balance = *balance;
-                view.node.transactions = *transactions;
+                let mined = transactions.saturating_sub(std::mem::replace(&mut view.node.transactions, *transactions));
+                view.node.left_mempool = view.node.left_mempool.saturating_add(mined);
             }
             Event::Balances { peers } => {
                 for connection in &mut view.connections.list {
@@ -222,6 +223,13 @@ impl RunState {
             Event::BlockInvalid { id, .. } => self.relays.add_drop(&Hash256(id.0), &DropReason::Invalid),
             _ => self.apply_connection_event(at, index, event),
         }
+    }
+
+    /// Both ends report the end of a connection. It is listed when the first one does.
+    pub(super) fn is_first_to_disconnect(&self, index: u32, peer: &Peer) -> bool {
+        peer.node.and_then(|other| self.nodes.get(&other)).is_none_or(|other| {
+            !other.node.is_running() || other.connections.list.iter().any(|connection| connection.peer.node == Some(index))
+        })
     }
 
     fn add_ban(&mut self, at: Duration, index: u32, ban: Ban, note: &str) {
@@ -278,13 +286,8 @@ impl RunState {
                 if peer.is_ready && view.connections.list.iter().all(|other| !other.peer.is_ready) {
                     view.node.alone_since = at;
                 }
-                let path = vec![name.clone(), peer.name];
-                // Both ends report the end of a connection. It is listed when the first one does.
-                let is_first = peer.node.and_then(|other| self.nodes.get(&other)).is_none_or(|other| {
-                    !other.node.is_running()
-                        || other.connections.list.iter().any(|connection| connection.peer.node == Some(index))
-                });
-                if is_first && peer.is_ready {
+                let path = vec![name.clone(), peer.name.clone()];
+                if peer.is_ready && self.is_first_to_disconnect(index, &peer) {
                     self.relays.add_note(at, RelayKind::Disconnect, path, reason.to_string());
                 }
             }

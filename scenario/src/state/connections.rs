@@ -1,6 +1,6 @@
 //! The connections of one node, with reputations and packet loss.
 
-use super::limits::{LOSS_SAMPLES, LOSS_WINDOW, RATE_SECONDS, REMEMBERED_PEERS, REPUTATION_CHANGES};
+use super::limits::{LOSS_SAMPLES, LOSS_WINDOW, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, REMEMBERED_PEERS, REPUTATION_CHANGES};
 use super::model::{Peer, ReputationChange, TrafficSample};
 use super::sync_progress::Progress;
 use rumormill_node::chain::NodeId;
@@ -30,6 +30,8 @@ pub(super) struct Connections {
     pub list: Vec<PeerConnection>,
     /// Reputations of disconnected peers, the latest last. The node remembers them too.
     pub remembered: Vec<(NodeId, Vec<ReputationChange>)>,
+    /// Seconds since the last sample of [`Peer::rate_history`] began.
+    sampled_seconds: usize,
 }
 
 impl Connections {
@@ -99,7 +101,13 @@ impl Connections {
                 connection.recent.map(|recent| recent.rate(seconds).round() as u64);
             connection.rate = TrafficSample { bytes_in, bytes_out, messages_in, messages_out };
             connection.peer.rate = (bytes_in, bytes_out);
+            let history = &mut connection.peer.rate_history;
+            if self.sampled_seconds > 0 {
+                history.pop();
+            }
+            push_bounded(history, bytes_in.saturating_add(bytes_out), PEER_TRAFFIC_SAMPLES);
         }
+        self.sampled_seconds = (self.sampled_seconds + 1) % RATE_SECONDS;
     }
 
     /// Bytes and messages a second of all connections together.

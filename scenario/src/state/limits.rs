@@ -32,6 +32,14 @@ pub const DEBUG_LOG_LINES: usize = 400;
 pub const RATE_SECONDS: usize = 5;
 /// Samples of traffic, one a second.
 pub const TRAFFIC_SAMPLES: usize = 120;
+/// Samples of the traffic of each peer, one for every [`RATE_SECONDS`]: a minute.
+pub(super) const PEER_TRAFFIC_SAMPLES: usize = 12;
+/// Recent events: those about connections, and the others. The limits are separate, so that restless peers do not displace a ban.
+pub(super) const RECENT_EVENTS: [usize; 2] = [48, 96];
+/// Time within which the links that a cluster opens or closes are one event, and so are the bans of one peer.
+pub(super) const SAME_MOMENT: Duration = Duration::from_secs(3);
+/// Time within which the penalties of one peer are one event.
+pub(super) const SAME_MISBEHAVIOR: Duration = Duration::from_secs(60);
 /// Round-trip times of each peer.
 pub const RTT_SAMPLES: usize = 32;
 /// Time over which packet loss is measured: long enough for dozens of packets of a quiet link.

@@ -21,6 +21,7 @@ mod names;
 mod node_view;
 mod payment_warnings;
 mod payments;
+mod recent_events;
 mod records;
 mod relays;
 mod run_state;

@@ -123,7 +123,9 @@ impl Names {
 
     fn is_taken(&self, name: &str) -> bool {
         let learned = self.learned.iter().map(|(_, name)| name);
-        self.nodes.iter().chain(self.peers.values()).chain(learned).any(|known| known.eq_ignore_ascii_case(name))
+        let known = self.nodes.iter().chain(self.peers.values()).chain(learned).map(String::as_str);
+        // The dashboard of a node calls it `you`.
+        known.chain(["you"]).any(|known| known.eq_ignore_ascii_case(name))
     }
 
     /// The name of an observed node, or `n` and its index.
@@ -193,5 +195,6 @@ mod tests {
         assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob");
         assert_eq!(learn(&mut names, 3, "x (bob)", "127.0.0.1:3"), "bob#0303");
         assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob", "it keeps its name when it returns");
+        assert_eq!(learn(&mut names, 4, "x (You)", "127.0.0.1:4"), "You#0404");
     }
 }

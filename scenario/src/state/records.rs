@@ -9,6 +9,9 @@ use rumormill_node::proto::{NodeEvent, Time};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
+/// The target of [`RunEvent::fault`].
+pub(super) const FAULTS: &str = "faults";
+
 /// What is known of a run before its first event. The first line of a recording contains it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunInfo {
@@ -120,6 +123,11 @@ pub enum RunEvent {
 }
 
 impl RunEvent {
+    /// The log line about a fault that begins or ends, or about a lasting change of a cluster.
+    pub(crate) fn fault(text: String) -> Self {
+        Self::Log { level: LogLevel::Warn, node: None, target: FAULTS.to_owned(), text }
+    }
+
     /// Whether it describes a state rather than an event.
     pub fn is_state(&self) -> bool {
         match self {

@@ -36,6 +36,20 @@ impl Ledger {
         self.tree.get(index).in_memory
     }
 
+    /// Takes the last `count` blocks of the main chain into memory, as far as `read` finds them intact in the store.
+    pub(crate) fn read_last_bodies(&mut self, count: u64, read: impl Fn(&BlockId) -> Option<Arc<Block>>) {
+        let tip = self.tip().height;
+        for height in tip.saturating_sub(count) + 1..=tip {
+            let Some(index) = self.main.at(height) else { continue };
+            let entry = self.tree.get(index);
+            let block = (entry.stored && !entry.in_memory).then(|| read(&entry.id)).flatten();
+            if let Some(block) = block.filter(|block| block.header == entry.header && block.body_matches()) {
+                self.keep_body(index, block);
+            }
+        }
+        self.shrink_bodies();
+    }
+
     /// Drops a body that does not match its header or is missing in the store. It is requested from peers again.
     pub fn forget_body(&mut self, id: &BlockId) {
         let Some(index) = self.tree.find(id).filter(|index| *index != GENESIS) else {

@@ -194,6 +194,7 @@ impl PublishRelay {
             if neighbor.announce_only {
                 if neighbor.announcements.len() < PUBLICATIONS && !announcers.contains(connection) {
                     neighbor.announcements.push(id);
+                    cx.report_relayed(id, &[*connection]);
                 }
             } else {
                 receivers.push(*connection);
@@ -203,6 +204,7 @@ impl PublishRelay {
             self.announcing = true;
             cx.set_timer(cx.config.timing.announce.max(PUBLISH_ANNOUNCE), Timer::AnnouncePublished);
         }
+        cx.report_relayed(id, &receivers);
         peers.broadcast(cx, receivers, message);
     }
 

@@ -95,6 +95,25 @@ fn publish(simulation: &mut Simulation, events: &Mutex<Vec<NodeEvent>>, from: us
 }
 
 #[test]
+fn receivers_of_a_published_message_are_reported() {
+    let (mut simulation, events) = simulation(3);
+    let config = Config {
+        bootstrap: vec![Simulation::address(0), Simulation::address(1)],
+        discovery: Discovery::FIXED,
+        reports_transfers: true,
+        ..Config::default()
+    };
+    simulation.add(config, keys(3), Box::new(MemoryStore::new())).unwrap();
+    simulation.run_for(2 * SECOND);
+    // In the second round, a neighbor that got a copy too many only gets an announcement.
+    for _ in 0..2 {
+        publish(&mut simulation, &events, 3);
+        let receivers = |event: &NodeEvent| if let Event::Relayed { to, .. } = &event.event { to.len() } else { 0 };
+        assert_eq!(events.lock().unwrap().iter().map(receivers).sum::<usize>(), 2);
+    }
+}
+
+#[test]
 fn protocols_exchange_messages() {
     let mut simulation = Simulation::new(Arc::new(ChainSpec::lab()), 1);
     let logs = [(); 2].map(|()| Arc::new(Mutex::new(Vec::new())));

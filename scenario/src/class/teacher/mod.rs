@@ -15,7 +15,7 @@ use super::ranking::Ranking;
 use crate::preset::{Fault, Plan, TimedFault};
 use crate::run::{Action, FaultScheduler, NodeAction};
 use crate::state::RunEvent;
-use crate::state::model::{ClassTopology, LinkEnd, LogLevel, Snapshot, Standing, UserCommand};
+use crate::state::model::{ClassTopology, LinkEnd, Snapshot, Standing, UserCommand};
 use crate::values::{NameTable, Selection, format_duration};
 use links::{edges, relays};
 use rumormill_node::chain::NodeId;
@@ -181,7 +181,7 @@ impl Class {
             self.add_links(snapshot);
         }
         self.faults.advance(elapsed);
-        let log = |text: String| RunEvent::Log { level: LogLevel::Warn, node: None, target: "faults".to_owned(), text };
+        let log = RunEvent::fault;
         let mut controls: Vec<_> = std::mem::take(&mut self.faults.messages).into_iter().map(log).collect();
         for action in std::mem::take(&mut self.faults.actions) {
             match action {

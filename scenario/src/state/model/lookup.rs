@@ -55,6 +55,11 @@ impl Snapshot {
         sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
     }
 
+    /// The number of parts of the network that cannot reach each other, whether a fault separates them or not.
+    pub fn parts(&self) -> usize {
+        partitions(self).len()
+    }
+
     /// The nodes of each side while faults split the network; empty otherwise.
     pub fn sides(&self) -> Vec<Vec<u32>> {
         let sides = if self.links.iter().any(|link| link.cut) { partitions(self) } else { Vec::new() };

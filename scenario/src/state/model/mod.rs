@@ -18,6 +18,7 @@ mod link;
 mod lookup;
 mod payment;
 mod problem;
+mod recent_event;
 
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer};
@@ -28,6 +29,7 @@ pub use link::{Link, LinkEnd};
 pub use lookup::{Fork, total_work};
 pub use payment::{Payment, PaymentStep};
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
+pub use recent_event::RecentEvent;
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{Direction, ProtocolValue, Reachability, SyncPhase};
@@ -86,6 +88,8 @@ pub struct Snapshot {
     /// Oldest first.
     pub logs: Vec<Arc<LogLine>>,
     pub load: Load,
+    /// Newest first.
+    pub events: Vec<Arc<RecentEvent>>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -190,6 +194,10 @@ pub struct Node {
     pub reachability: Reachability,
     /// What its custom protocols have set, by name. The ids of nodes are replaced by their names.
     pub values: BTreeMap<String, ProtocolValue>,
+    /// When it last started.
+    pub started_at: Duration,
+    /// Transactions that blocks have taken since the node reported its [`mempool`](Self::mempool), which it does once a second.
+    pub left_mempool: u64,
 }
 
 /// Ordered from good to bad.
@@ -320,6 +328,8 @@ pub struct Peer {
     pub rate_used: u8,
     /// Whether hole punching made the connection.
     pub is_punched: bool,
+    /// Bytes per second in both directions together: a sample for each five seconds of the last minute, oldest first.
+    pub rate_history: Vec<u64>,
 }
 
 /// Messages that wait for a peer.

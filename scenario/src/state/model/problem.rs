@@ -8,7 +8,7 @@ pub struct Problem {
     pub severity: Severity,
     /// `n2 down 12 s: killed manually`
     pub text: String,
-    /// The keys of the dashboard that help: `Press r to restart it`. May be empty.
+    /// The keys of the dashboard that help while the subject is selected: `Press r to restart it`. May be empty.
     pub keys: String,
     /// What Enter opens.
     pub subject: Subject,

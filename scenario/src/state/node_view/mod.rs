@@ -51,7 +51,7 @@ impl NodeView {
         let Node { index, name, group, adversary, is_paused, address, traffic, .. } = std::mem::take(&mut self.node);
         let sync = Sync { since: at, ..Sync::default() };
         let kept = Node { index, name, group, adversary, is_paused, address, traffic, ..Node::default() };
-        let node = Node { state: NodeState::Ok, state_since: at, tip_since: at, sync, ..kept };
+        let node = Node { state: NodeState::Ok, state_since: at, started_at: at, tip_since: at, sync, ..kept };
         *self = Self { node, measured_until: Some(at), ..Self::default() };
     }
 
@@ -61,6 +61,7 @@ impl NodeView {
         self.node.sync = Sync::default();
         self.node.mempool = (0, 0);
         self.node.values.clear();
+        self.node.absent_peers.clear();
         self.received.clear();
         self.connections = Connections::default();
         self.behind_since = None;
@@ -104,6 +105,11 @@ impl NodeView {
             }
             (false, false) => {}
         }
+    }
+
+    /// The blocks that the current synchronization has added when the tip is at a height; `None` without one.
+    pub fn synchronized_blocks(&self, height: u64) -> Option<u64> {
+        height.checked_sub(self.sync_start?)
     }
 
     /// Takes what the node reports while it downloads blocks. Peers that are not in the list have no requests.

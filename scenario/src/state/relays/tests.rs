@@ -76,8 +76,16 @@ fn node_that_restarts_later_does_not_prolong_the_spread() {
 #[test]
 fn stored_blocks_are_no_news() {
     let mut run = row();
-    let stored =
-        StoredBlock { id: block(7), parent: block(6), height: 1, difficulty: 1, miner: AccountId([0; 32]), age: Duration::ZERO };
+    let stored = StoredBlock {
+        id: block(7),
+        parent: block(6),
+        height: 1,
+        difficulty: 1,
+        miner: AccountId([0; 32]),
+        age: Duration::ZERO,
+        transactions: 0,
+        size: 0,
+    };
     run.event(10, 0, Event::StoredBlocks { blocks: vec![stored] });
     run.received(1_000, 1, 7, 1, (0, 0));
     assert!(blocks(&mut run, 2_000).is_empty());

@@ -12,6 +12,7 @@ use super::model::{
 use super::names::shown_name;
 use super::node_view::NodeView;
 use super::payments::Payments;
+use super::recent_events::RecentEvents;
 use super::relays::Relays;
 use super::{LinkLine, Names, Record, RunEvent, RunInfo, labels};
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
@@ -35,6 +36,7 @@ pub struct RunState {
     pub(super) names: Names,
     pub(super) nodes: BTreeMap<u32, NodeView>,
     pub(super) relays: Relays,
+    pub(super) events: RecentEvents,
     pub(super) payments: Payments,
     pub(super) tree: BlockTree,
     /// See [`BlockTree::branch_ends`]; empty for a single node.
@@ -124,6 +126,7 @@ impl RunState {
         }
         // The tasks of a killed node can still emit events.
         if !is_down || matches!(event, Event::Started { .. } | Event::Listening { .. }) {
+            self.list_event(at, *index, event);
             self.apply_event(at, *index, event);
         }
     }
@@ -172,6 +175,7 @@ impl RunState {
     /// Handles a change that no event reports.
     pub fn apply(&mut self, now: Time, control: &RunEvent) {
         let at = now.since(self.start);
+        self.list_run_event(at, control);
         match control {
             RunEvent::Faults { faults } => self.base.faults.clone_from(faults),
             RunEvent::Cuts { pairs } => self.cuts = pairs.iter().map(|(a, b)| (*a.min(b), *a.max(b))).collect(),
@@ -305,6 +309,7 @@ impl RunState {
         (snapshot.links, snapshot.external_peers) = self.links();
         push_bounded(&mut snapshot.traffic, self.rate(), TRAFFIC_SAMPLES);
         snapshot.relays = self.relays.list(&self.names, &self.base.reorgs);
+        snapshot.events = self.recent_events();
         snapshot.payments = self.payments.list();
         snapshot.messages = self.message_counts();
         snapshot.logs = self.log.lines();

@@ -467,6 +467,8 @@ fn stored_blocks_are_shown() {
         miner: AccountId(id(1).0),
         difficulty: 100,
         age: Duration::ZERO,
+        transactions: 7,
+        size: 900,
     };
     run.started(1_000, 0, 3);
     run.event(1_000, 0, Event::StoredBlocks { blocks: (1..=3).map(stored).collect() });
@@ -476,6 +478,7 @@ fn stored_blocks_are_shown() {
     let heights = |blocks: &[model::BlockLine]| blocks.iter().map(|block| block.height).collect::<Vec<_>>();
     assert_eq!(heights(&snapshot.nodes[0].blocks), [3, 2, 1]);
     assert_eq!(snapshot.chain.iter().map(|block| &*block.miner).collect::<Vec<_>>(), ["n1"; 3]);
+    assert_eq!((snapshot.chain[2].transactions, snapshot.chain[2].size), (7, 900));
 }
 
 #[test]
@@ -485,7 +488,9 @@ fn single_node_is_called_by_its_port_and_its_stored_blocks_keep_their_age() {
     let (id, tip) = (NodeId([7; 32]), BlockId([1; 32]));
     let mut state = RunState::new(&RunInfo { nodes: vec![default_name(&id)], ..RunInfo::default() });
     let age = Duration::from_secs(600);
-    let stored = rumormill_node::proto::StoredBlock {
+    let stored = StoredBlock {
+        transactions: 0,
+        size: 0,
         id: tip,
         parent: BlockId::default(),
         height: 1,
