@@ -18,7 +18,7 @@ pub struct LessonArguments {
     /// Only compute the numbers, without a prediction and the dashboard
     #[arg(long)]
     headless: bool,
-    /// Colors of the dashboard: default, light, high-contrast, color-blind or mono
+    /// Colors of the dashboard: default (asks the terminal), dark, light, high-contrast, color-blind or mono
     #[arg(long, value_name = "NAME")]
     theme: Option<ThemeName>,
 }

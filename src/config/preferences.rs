@@ -5,7 +5,7 @@ use crate::error::CliError;
 use etcetera::BaseStrategy;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::values::toml_errors::{Diagnostic, Report, Span, describe, whole};
-use rumormill_ui::{GlyphSet, Key, KeyMap, Options, ThemeName, tables};
+use rumormill_ui::{GlyphSet, Key, KeyMap, Options, ThemeName, has_column, tables};
 use std::path::Path;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -117,7 +117,7 @@ fn read_columns(table: &Spanned<String>, columns: &Value<'_>, options: &mut Opti
         return report.add(Diagnostic::unknown(table.span(), format!("there is no table `{name}`"), name, names));
     };
     let columns = texts(columns, report);
-    for (span, column) in columns.iter().filter(|(_, column)| !titles.contains(&column.as_str())) {
+    for (span, column) in columns.iter().filter(|(_, column)| !has_column(name, column)) {
         let what = format!("the table `{name}` has no column `{column}`");
         report.add(Diagnostic::unknown(span.clone(), what, column, titles.iter().copied()));
     }
@@ -193,8 +193,8 @@ mod tests {
         for part in wanted {
             assert!(error.contains(part), "{part} is missing:\n{error}");
         }
-        let error = read("[columns]\nnodes = ['tipp']\nnode = []\n").unwrap_err();
-        assert!(error.contains("did you mean `tip`?") && error.contains("did you mean `nodes`?"), "{error}");
+        let error = read("[columns]\nnodes = ['heigth']\nnode = []\n").unwrap_err();
+        assert!(error.contains("did you mean `height`?") && error.contains("did you mean `nodes`?"), "{error}");
         let error = read("[keys]\nhelp = 'F1'\nkill = 'r'\n").unwrap_err();
         assert!(error.contains("r is both kill and restart") && error.contains("config.toml:3:1"), "{error}");
         assert!(read("theme = ").unwrap_err().contains("invalid TOML"));

@@ -32,7 +32,7 @@ pub struct DisplayArguments {
     /// Draw with ASCII characters only
     #[arg(long)]
     ascii: bool,
-    /// Colors: default, light, high-contrast, color-blind or mono [default: that in config.toml, else mono if NO_COLOR is set]
+    /// Colors: default (asks the terminal), dark, light, high-contrast, color-blind or mono [default: that in config.toml, else mono if NO_COLOR is set]
     #[arg(long, value_name = "NAME")]
     theme: Option<ThemeName>,
     /// Do not capture the mouse

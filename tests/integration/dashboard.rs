@@ -14,8 +14,11 @@ use std::time::Duration;
 /// Time from the start to the first block on the screen: the promised 5 s, doubled for a busy test machine.
 const FIRST_BLOCK: Duration = Duration::from_secs(10);
 
+/// The start of a block among the relayed messages.
+const BLOCK: &str = " ■ block ";
+
 fn shows_a_block(screen: &str) -> bool {
-    screen.lines().any(|line| line.contains("BLOCK"))
+    screen.contains(BLOCK)
 }
 
 #[test]
@@ -58,19 +61,19 @@ fn session_with_every_view_and_faults() {
     let is_found = |screen: &str| screen.contains("`fg` in the shell") && !screen.contains("Here, in Cluster");
     terminal.wait(TIMEOUT, "only the key that was found", is_found);
     terminal.expect("\u{1b}", "Here, in Cluster");
-    terminal.expect("\u{1b}", "Topology");
-    let lists = |screen: &str, node: &str| screen.lines().any(|line| line.contains(&format!(" {node} ● ok")));
+    terminal.expect("\u{1b}", "Network");
+    let lists = |screen: &str, node: &str| screen.contains(&format!("● {node}   in sync"));
     terminal.press("/n7\r");
     terminal.wait(TIMEOUT, "only n7", |screen| lists(screen, "n7") && !lists(screen, "n6"));
     terminal.press("\u{1b}");
     terminal.wait(TIMEOUT, "all nodes", |screen| lists(screen, "n7") && lists(screen, "n6"));
 
-    terminal.expect(":kill n2 1m\r", "n2 ✗ down");
-    terminal.expect(":restart n2\r", "n2 ● ok");
+    terminal.expect(":kill n2 1m\r", "✗ n2   down");
+    terminal.expect(":restart n2\r", "● n2   in sync");
     terminal.expect(":partition n0 n1 1m\r", "partition {n0, n1}");
     terminal.resize(24, 80);
-    terminal.wait(TIMEOUT, "a smaller page", |screen| screen.contains("out/s") && !screen.contains("Topology"));
-    terminal.expect("u", "no faults");
+    terminal.wait(TIMEOUT, "a smaller page", |screen| screen.contains("\n── Network "));
+    terminal.expect("u", "undid fault #2");
     // No shell resumes the process, so it continues.
     terminal.expect("\u{1a}2", "[2 Node]");
     terminal.press("q");
@@ -88,7 +91,7 @@ fn save_keeps_the_payments_from_the_dashboard_and_by_rpc() {
     command.env("XDG_DATA_HOME", home.path());
     let mut terminal = Terminal::start(command);
     // The dashboard pays only once it knows the balances. In a paused run, its messages stay.
-    terminal.wait(TIMEOUT, "some blocks", |screen| screen.matches("BLOCK").count() >= 5);
+    terminal.wait(TIMEOUT, "some blocks", |screen| screen.matches(BLOCK).count() >= 4);
     terminal.expect(":pause\r", "paused");
     terminal.expect(":pay n0 n1 12.50\r", "pays 12.50");
     let payment =
@@ -108,7 +111,7 @@ fn user_configuration_applies() {
     std::fs::write(&path, "ascii = true\n[columns]\nnodes = ['state', 'tip']\n[keys]\nlogs = 'L'\n").unwrap();
     let run = || Terminal::run_with(&["cluster", "hello"], directory.path().to_str().unwrap());
     let mut terminal = run();
-    terminal.wait(TIMEOUT, "two columns in ASCII", |screen| screen.contains("n2 o ok") && !screen.contains("peers "));
+    terminal.wait(TIMEOUT, "two columns in ASCII", |screen| screen.contains("o n2   in sync") && !screen.contains("peers "));
     terminal.press("L");
     terminal.wait(TIMEOUT, "the Logs view", |screen| screen.contains("[8 Logs]"));
     terminal.press("q");
@@ -221,11 +224,11 @@ fn key_starts_payments_to_a_named_peer() {
     nodes.start(&["0", "--name", "bob", "--ephemeral", "--no-mine"]);
     let mut terminal =
         Terminal::run(&["node", "0", &nodes.known[0].address, "--name", "alice", "--ephemeral", "--tries", "50000"]);
-    terminal.wait(TIMEOUT, "the peer and a block", |screen| screen.contains("bob") && screen.contains("mined by alice"));
+    terminal.wait(TIMEOUT, "the peer and a block", |screen| screen.contains("bob") && screen.contains(" by you"));
     terminal.expect("9", "T starts small payments");
-    terminal.expect("T", "from alice to bob");
+    terminal.expect("T", "from you to bob");
     terminal.press("4/TX\r");
-    terminal.wait(TIMEOUT, "the receiver of a relayed payment", |screen| screen.contains("here     bob"));
+    terminal.wait(TIMEOUT, "the receiver of a relayed payment", |screen| screen.contains("you → bob"));
     nodes.wait("a payment", |known| known[0].count("transaction-accepted") > 0);
 }
 
@@ -239,13 +242,13 @@ fn commands_reach_a_watched_node() {
     nodes.wait("some coins", |known| known[0].height() >= 2);
     let id = nodes.known[1].id.parse::<NodeId>().unwrap().short();
     let mut terminal = Terminal::run(&["watch", directory]);
-    terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.contains("rumormill alice") && screen.contains("> bob"));
+    terminal.wait(TIMEOUT, "the node and its peer", |screen| screen.starts_with(" alice ") && screen.contains("▎● bob"));
     terminal.expect(":publish\r", "alice publishes a message");
     terminal.expect(":pay bob 1.5 0.02\r", &format!("Pay 1.50 to bob, id {}", &nodes.known[1].id[..16]));
     terminal.expect("\r", "alice pays 1.50 coins to bob");
     terminal.expect(&format!(":ban {id} 5m\r"), "alice bans bob");
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);
-    terminal.wait(TIMEOUT, "the ban as a notice", |screen| screen.contains("◦ bob banned by alice"));
+    terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("bob was banned: requested by the user"));
     terminal.expect(":kill\r", "not available in this run");
     terminal.press("q");
     terminal.assert_ends_with_terminal_restored();
@@ -307,12 +310,10 @@ fn missed_expectation_is_not_shown_as_healthy() {
     let fails = "\n[[expect]]\nwhat = \"height\"\nat_least = 3000\nby = \"1s\"\n";
     std::fs::write(&preset, [&hello, fails.as_bytes()].concat()).unwrap();
     let mut terminal = Terminal::run(&["cluster", preset.to_str().unwrap(), "--duration", "1s", "--keep"]);
-    terminal.wait(TIMEOUT, "the missed expectation and the notice", |screen| {
-        screen.contains("1 expectation missed")
-            && screen.contains("missed: the height")
-            && screen.contains("--keep leaves the nodes")
+    terminal.wait(TIMEOUT, "the status and the notice", |screen| {
+        screen.contains("▲ 1 expectation missed") && screen.contains("--keep leaves the nodes")
     });
-    assert!(!terminal.screen.screen().contents().contains("HEALTHY"));
+    terminal.expect("E", "missed: the height");
     terminal.press("q");
     assert_eq!(terminal.end().exit_code(), 1);
 }

@@ -62,7 +62,7 @@ picture("moment")
 press("x")
 wait(lambda: "Kill n0" in text("news"), "a screen reader does not announce a question")
 press("Enter")
-wait(lambda: "#2 kill n0" in text("text"), "keys do not kill a node")
+wait(lambda: "#2: kill n0" in text("text"), "keys do not kill a node")
 picture("fault")
 
 # What looks like a button on the dashboard is one, and the buttons of the page are those of the view.
@@ -86,7 +86,7 @@ link = browser.copy_link()
 wait(lambda: run("return window.said") == "Copied", "the page does not say that it has copied")
 browser.open(link)
 wait(lambda: text("play") == "Play" and text("moment") == "0:45", "a copied link does not have the moment")
-wait(lambda: "n0 down" in text("text"), "a copied link does not have the manual fault")
+wait(lambda: "n0 is down" in text("text"), "a copied link does not have the manual fault")
 run("Object.defineProperty(navigator, 'clipboard', {value: undefined, configurable: true}); document.execCommand = () => false")
 point("link")
 wait(lambda: is_shown("uncopied"), "a link that cannot be copied is not shown")
@@ -157,7 +157,7 @@ wait(lambda: run("return location.hash") == "#lesson-6&set=timeline.fault.for=10
 wait(lambda: is_shown("continue"), "the lesson does not start again")
 point("time")
 wait(lambda: text("play") == "Play" and "1:25" < text("moment") < "1:35", "the slider does not lead to its moment")
-wait(lambda: "SPLIT" in text("text"), "the setting to try has no effect")
+wait(lambda: "split into 2 parts" in text("text"), "the setting to try has no effect")
 
 # The lesson replaces the timeline of its preset.
 point("change")

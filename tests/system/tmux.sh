@@ -11,7 +11,7 @@ end_tmux() {
 trap end_tmux EXIT
 tmux new-session -d -x 120 -y 36 "$rumormill" cluster hello
 shown() { tmux capture-pane -p | grep "$1"; }
-until_ok shown "n2 .* ok"
+until_ok shown "n2 .* in sync"
 tmux send-keys y
 is_copied() { tmux show-buffer | grep '^127\.0\.0\.1:[0-9]*$'; }
 until_ok is_copied

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Transfer;
 use rumormill_scenario::testing::run::Run;
 use rumormill_scenario::testing::snapshots;
-use rumormill_ui::{App, Input, Key, KeyCode, Options};
+use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName};
 use std::hint::black_box;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -55,6 +55,23 @@ fn frame(transactions: u32) -> Duration {
     mean_time(|_| press(KeyCode::PageDown))
 }
 
+/// The time from a key to its frame in the slowest view, on a large screen.
+fn key_press(nodes: u32) -> Duration {
+    let mut app = App::new(Options { theme: ThemeName::Dark, colors: ColorDepth::Rgb, ..Options::default() });
+    app.set_snapshot(Arc::new(snapshots::cluster(nodes, snapshots::TICK)));
+    let mut screen = Buffer::empty(Rect::new(0, 0, 200, 55));
+    let mut press = |code| {
+        app.handle(&Input::Key(Key { code, control: false }));
+        screen.reset();
+        app.draw(screen.area, &mut screen);
+    };
+    let in_view = |digit| {
+        press(KeyCode::Char(digit));
+        mean_time(|_| press(KeyCode::Down))
+    };
+    ('1'..='9').map(in_view).max().unwrap_or_default()
+}
+
 fn main() {
     let print = |what: &str, time: Duration, reference: Duration| {
         println!("{what}: {time:.1?} and {reference:.1?}, a ratio of {:.1}", time.div_duration_f64(reference));
@@ -63,4 +80,5 @@ fn main() {
     print("a snapshot of 1,000 nodes and of 8", thousand, snapshot(8, false));
     print("a snapshot of 1,000 branches and of one", snapshot(1_000, true), thousand);
     print("a frame with 5,000 transactions and with 50", frame(5_000), frame(50));
+    print("a key press with 1,000 nodes and with 8", key_press(1_000), key_press(8));
 }

@@ -23,11 +23,12 @@ pub mod terminal;
 mod views;
 mod widgets;
 
-pub use app::options::{Options, tables};
+pub use app::options::{Options, has_column, tables};
 pub use app::{App, plain_text};
 pub use compat::*;
 pub use input::keys::{Input, Key, KeyCode, KeyMap, key_table_markdown};
 pub use style::glyphs::GlyphSet;
+pub use style::palette::ColorDepth;
 pub use style::theme::ThemeName;
 #[cfg(feature = "terminal")]
 pub use terminal::{restore_terminal, resume, run, terminal_columns};

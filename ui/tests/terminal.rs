@@ -6,7 +6,7 @@ use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{self, UserCommand};
 use rumormill_scenario::testing::snapshots;
 use rumormill_scenario::values::LinkChange;
-use rumormill_ui::{GlyphSet, Options, ThemeName};
+use rumormill_ui::{ColorDepth, GlyphSet, Options, ThemeName};
 use std::io::{Read as _, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, mpsc};
@@ -34,6 +34,7 @@ fn dashboard_process() {
     let options = Options {
         theme: if has_flag("mono") { ThemeName::Mono } else { ThemeName::Default },
         glyphs: if has_flag("ascii") { GlyphSet::Ascii } else { GlyphSet::Unicode },
+        colors: if has_flag("rgb") { ColorDepth::Rgb } else { ColorDepth::Sixteen },
         ..Options::default()
     };
     let print_panic = std::panic::take_hook();
@@ -162,23 +163,23 @@ impl Session {
 #[test]
 fn session_draws_reacts_and_restores_the_terminal() {
     let mut session = Session::start(120, 36, "");
-    session.wait_for_text("Problems");
+    session.wait_for_text("Events");
     session.wait_for("the dashboard's own screen", |screen| {
         screen.alternate_screen() && screen.bracketed_paste() && screen.hide_cursor()
     });
     session.press("jjj");
-    session.wait_for_text("> n3");
+    session.wait_for_text("▎◐ n3");
     session.press("\r");
-    session.wait_for_text("Mining and mempool");
+    session.wait_for_text("Peers of n3");
     session.press("8");
     session.wait_for_text("following");
     let size = PtySize { rows: 24, cols: 80, ..PtySize::default() };
     session.screen.parser.lock().expect("the screen").screen_mut().set_size(24, 80);
     session.master.resize(size).expect("a smaller terminal");
-    // The title is shortened for the new size.
-    session.wait_for("a page of 80 columns", |screen| screen.contents().starts_with(" ring-8 "));
-    session.press("1");
-    session.wait_for_text("faults  #1");
+    // Small pages have no frames.
+    session.wait_for_text("\n── Logs ");
+    session.press("7");
+    session.wait_for_text("Active faults");
     session.press("q");
     assert!(session.child.wait().expect("it ends").success());
     session.wait_until_restored();
@@ -187,7 +188,7 @@ fn session_draws_reacts_and_restores_the_terminal() {
 #[test]
 fn panic_restores_the_terminal_before_its_message() {
     let mut session = Session::start(120, 36, "panic");
-    session.wait_for_text("Problems");
+    session.wait_for_text("Events");
     session.press("P");
     assert!(!session.child.wait().expect("it ends").success());
     session.wait_until_restored();
@@ -197,10 +198,52 @@ fn panic_restores_the_terminal_before_its_message() {
 #[test]
 fn dashboard_works_without_colors_and_unicode() {
     let mut session = Session::start(80, 24, "mono ascii");
-    session.wait_for_text("> n0 o ok");
+    session.wait_for_text(">o n0   in sync");
     session.press("\u{3}");
     assert!(session.child.wait().expect("it ends").success());
     session.wait_until_restored();
+}
+
+/// What a terminal answers about its colors, and then about itself.
+fn answer(foreground: &str, background: &str) -> String {
+    format!("\x1b]10;rgb:{foreground}\x07\x1b]11;rgb:{background}\x1b\\\x1b[?62c")
+}
+
+/// The color of the status, which says that a node is down.
+fn status_color(session: &Session) -> vt100::Color {
+    session.wait_for_text("n2 is down");
+    let parser = session.screen.parser.lock().expect("the screen");
+    (0..80).filter_map(|column| parser.screen().cell(0, column)).find(|cell| cell.contents() == "✗").expect("a status").fgcolor()
+}
+
+#[test]
+fn palette_suits_the_background() {
+    let (black, white) = ("0000/0000/0000", "ffff/ffff/ffff");
+    let brightness = |answer: &str| {
+        // On a busy machine, the answer can come too late.
+        (0..50).find_map(|_| {
+            let mut session = Session::start(80, 24, "rgb");
+            session.wait_for("the dashboard's own screen", vt100::Screen::alternate_screen);
+            thread::sleep(Duration::from_millis(30));
+            session.press(answer);
+            let color = status_color(&session);
+            session.child.kill().expect("it can be killed");
+            session.child.wait().expect("it ends");
+            let vt100::Color::Rgb(red, green, blue) = color else { return None };
+            Some(u32::from(red) + u32::from(green) + u32::from(blue))
+        })
+    };
+    let [on_dark, on_light] = [answer(white, black), answer(black, white)].map(|answer| brightness(&answer).expect("a palette"));
+    assert!(on_dark > on_light, "{on_dark} and {on_light}");
+}
+
+#[test]
+fn late_answer_leaves_sixteen_colors_and_triggers_no_key() {
+    let mut session = Session::start(80, 24, "rgb");
+    assert!(matches!(status_color(&session), vt100::Color::Idx(..16)));
+    session.press(&(answer("ffff/ffff/ffff", "1111/1111/1b1b") + "q"));
+    assert!(session.child.wait().expect("it ends").success());
+    session.wait_for_text("ended [Quit]");
 }
 
 #[test]
@@ -219,7 +262,7 @@ fn missing_terminal_is_an_error() {
 #[test]
 fn ctrl_z_restores_the_terminal() {
     let mut session = Session::start(80, 24, "");
-    session.wait_for_text("Problems");
+    session.wait_for_text("Events");
     // Instead of suspending, the child process stops the dashboard after Ctrl-Z.
     session.press("\u{1a}");
     assert!(session.child.wait().expect("it ends").success());
@@ -230,9 +273,9 @@ fn ctrl_z_restores_the_terminal() {
 #[test]
 fn faults_are_injected_with_keys() {
     let mut session = Session::start(80, 24, "");
-    session.wait_for_text("Problems");
+    session.wait_for_text("Events");
     session.press("jjjjj");
-    session.wait_for_text("> n5");
+    session.wait_for_text("▎● n5");
     session.press("oo");
     session.wait_for_text("link n5-n6");
     session.press("l");
@@ -262,13 +305,13 @@ fn faults_are_injected_with_keys() {
 #[test]
 fn resume_sets_up_the_terminal_again() {
     let mut session = Session::start(80, 24, "");
-    session.wait_for_text("Problems");
+    session.wait_for_text("Events");
     // A shell has used the terminal in the meantime.
     session.screen.draw(b"\x1b[?1049l\x1b[?25h\x1b[2J");
     session.wait_for("the shell's screen", |screen| !screen.alternate_screen());
     session.press("P");
     session.wait_for("the dashboard's own screen", |screen| screen.alternate_screen() && screen.hide_cursor());
-    session.wait_for_text("Problems");
+    session.wait_for_text("Events");
     session.press("q");
     assert!(session.child.wait().expect("it ends").success());
     session.wait_until_restored();
@@ -278,7 +321,7 @@ fn resume_sets_up_the_terminal_again() {
 #[cfg(target_os = "linux")]
 fn closed_terminal_ends_the_dashboard() {
     let mut session = Session::start(80, 24, "hang-up");
-    session.wait_for_text("Problems");
+    session.wait_for_text("Events");
     session.stop_reader.store(true, Ordering::SeqCst);
     // Causes output, after which the reader ends.
     session.press("j");

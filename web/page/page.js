@@ -51,7 +51,7 @@ function start(message, transfer = []) {
     for (const [name, value] of Object.entries(data)) handlers[name]?.(value, data);
   };
   next.onerror = (event) => show("problem", `the program cannot run here: ${event.message ?? "its files are missing"}`);
-  next.postMessage({ module: program, theme: screen.theme === "light" ? "light" : "default", size: screen.size ?? fit(), ...message }, transfer);
+  next.postMessage({ module: program, theme: screen.theme, size: screen.size ?? fit(), ...message }, transfer);
 }
 
 // The present run is shown until the next one has begun, also if that has a mistake.

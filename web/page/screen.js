@@ -104,8 +104,24 @@ export class Screen {
     if (code >= 0x2581 && code <= 0x2588) fill(0, 1 - (code - 0x2580) / 8, 1, 1);
     else if (code >= 0x2589 && code <= 0x258f) fill(0, 0, 1 - (code - 0x2588) / 8, 1);
     else if (code === 0x2580) fill(0, 0, 1, 0.5);
+    else if (CORNERS[text]) this.drawCorner(CORNERS[text], x, y);
     else return this.drawLines(LINES[text], x, y);
     return true;
+  }
+
+  // A line from the middle of the left or right side, around the center, to the middle of the top or the bottom.
+  drawCorner([across, down], x, y) {
+    const [width, height] = this.cell;
+    const { context } = this;
+    const line = Math.max(1, Math.round(height / 18));
+    const [middle, center] = [x + Math.floor((width - line) / 2) + line / 2, y + Math.floor((height - line) / 2) + line / 2];
+    context.strokeStyle = context.fillStyle;
+    context.lineWidth = line;
+    context.beginPath();
+    context.moveTo(x + across * width, center);
+    context.arcTo(middle, center, middle, y + down * height, (width - line) / 2 - 1);
+    context.lineTo(middle, y + down * height);
+    context.stroke();
   }
 
   // Lines from the center to the left, the top, the right and the bottom.
@@ -139,8 +155,8 @@ export class Screen {
 
 const LINES = {
   "─": "lr", "│": "tb", "┌": "rb", "┐": "lb", "└": "tr", "┘": "tl", "├": "trb", "┤": "ltb", "┬": "lrb", "┴": "ltr", "┼": "ltrb",
-  "╭": "rb", "╮": "lb", "╰": "tr", "╯": "tl",
 };
+const CORNERS = { "╭": [1, 1], "╮": [0, 1], "╰": [1, 0], "╯": [0, 0] };
 
 // A color of the palette with 256 entries: sixteen named ones, a cube, and grays.
 function indexed(number, theme) {

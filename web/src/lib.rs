@@ -18,7 +18,7 @@ use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader};
 use rumormill_scenario::state::model::{Load, LogLevel, Snapshot, UserCommand};
-use rumormill_ui::{App, Input, Key, KeyCode, Options, ThemeName, plain_text};
+use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName, plain_text};
 use run::{Run, Settings};
 use std::io::Read;
 use std::sync::Arc;
@@ -129,7 +129,7 @@ impl Playground {
     fn new(source: Source, theme: &str) -> Self {
         let theme: ThemeName = theme.parse().unwrap_or_default();
         let now = Instant::now();
-        let app = App::new(Options { theme, notes: false, ..Options::default() });
+        let app = App::new(Options { theme, colors: ColorDepth::Rgb, notes: false, ..Options::default() });
         let mut playground = Self {
             source,
             app,

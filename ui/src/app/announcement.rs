@@ -4,6 +4,7 @@ use super::App;
 use crate::views::ViewId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use rumormill_scenario::state::model::{ProblemKind, Severity};
 
 /// What was drawn and announced last.
 #[derive(Default)]
@@ -15,12 +16,13 @@ pub(super) struct Announced {
     /// Where messages and explanations are.
     pub messages: Rect,
     view: Option<ViewId>,
-    health: String,
+    /// What the status and the worst problem were about.
+    topic: Option<(String, Option<ProblemKind>)>,
     is_asking: bool,
 }
 
 impl App {
-    /// What a screen reader announces after the dashboard was drawn into `buf`: a change in the health of the network and, after a key,
+    /// What a screen reader announces after the dashboard was drawn into `buf`: a new status or problem and, after a key,
     /// what it has opened or selected. Empty if there is nothing new.
     pub fn announcement(&mut self, buf: &Buffer, after_key: bool) -> String {
         let last = &mut self.announced;
@@ -44,12 +46,12 @@ impl App {
             }
             last.is_asking = self.popup.is_some();
         }
-        let health = &self.ui.summary.health_text;
-        if last.health != *health {
-            if !last.health.is_empty() {
-                parts.push(health.clone());
-            }
-            last.health.clone_from(health);
+        let (status, problem) = (&self.ui.summary.status, self.ui.snapshot.problems.first());
+        let problem = problem.filter(|problem| problem.severity > Severity::Notice);
+        let topic = (status.topic(), problem.map(|problem| problem.kind.clone()));
+        if last.topic.replace(topic.clone()).is_some_and(|before| before != topic) {
+            parts.push(status.text.clone());
+            parts.extend(problem.map(|problem| problem.text.clone()));
         }
         parts.retain(|part| !part.is_empty());
         parts.join(". ")

@@ -15,14 +15,14 @@ impl App {
     /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does nothing for another name.
     pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
         let action = self.applicable().find(|action| action.name() == name)?;
-        (self.popup, self.input) = (None, None);
+        (self.popup, self.input, self.problems) = (None, None, None);
         let command = self.act(action);
         self.finish(command)
     }
 
     /// Cancels a pop-up or a text input, and runs a text as the command line does.
     pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
-        (self.popup, self.input, self.message) = (None, None, None);
+        (self.popup, self.input, self.problems, self.message) = (None, None, None, None);
         let outcome = command_line::run(text, &mut self.ui);
         let command = self.apply(outcome.unwrap_or_else(Outcome::Rejected));
         self.finish(command)

@@ -2,11 +2,15 @@
 
 mod announcement;
 mod controls;
+mod draw;
 mod mouse;
 pub(crate) mod options;
 pub(crate) mod playback;
+mod problems;
 pub(crate) mod spread;
 pub(crate) mod state;
+pub(crate) mod status;
+mod tints;
 
 use crate::input::command_line::{self, CommandLine};
 use crate::input::fault_keys::Outcome;
@@ -14,23 +18,20 @@ use crate::input::keys::{Action, Input, InputMode, Key, KeyCode, KeyMap};
 use crate::input::line::InputLine;
 use crate::input::payment;
 use crate::input::popup::PopUp;
-use crate::panels::{bars, popup, story};
-use crate::style::glossary;
+use crate::panels::problems::Problems;
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
 use crate::views::help::Help;
 use crate::views::{Panel, View, ViewId};
-use crate::widgets::layout::{self, Size};
 use crate::widgets::list::row_step;
 use announcement::Announced;
 pub use announcement::plain_text;
 use options::Options;
 use playback::{History, PlaybackControl};
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rumormill_scenario::Moment;
 use rumormill_scenario::state::model::{Snapshot, UserCommand};
-use state::{Hit, RenderContext, UiState};
+use state::{Hit, UiState};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -65,6 +66,8 @@ pub struct App {
     frozen: bool,
     /// The help page while it is open.
     help: Option<Help>,
+    /// The list of problems while it is open.
+    problems: Option<Problems>,
     /// [`InputMode::Filter`] or [`InputMode::Command`] while the user types a text.
     input: Option<InputMode>,
     command_line: CommandLine,
@@ -82,7 +85,7 @@ pub struct App {
     notice: u8,
     /// For how many more snapshots the description is shown.
     about: u8,
-    /// For how many more snapshots the new selection is explained, even if the faults have to make room.
+    /// For how many more snapshots the new selection is explained.
     selected: u8,
     hits: Vec<(Rect, Hit)>,
     announced: Announced,
@@ -98,7 +101,7 @@ impl App {
             }
         }
         Self {
-            theme: Theme::new(options.theme),
+            theme: Theme::new(options.theme, options.colors),
             glyphs: Glyphs::new(options.glyphs),
             keys: options.keys,
             draws_notes: options.notes,
@@ -225,6 +228,7 @@ impl App {
             }
             Some(input) => input,
             None if self.help.is_some() => InputMode::Help,
+            None if self.problems.is_some() => InputMode::View(self.first_view()),
             None => InputMode::View(self.current),
         }
     }
@@ -295,6 +299,9 @@ impl App {
     }
 
     fn perform(&mut self, action: Action) -> Option<UserCommand> {
+        if self.problems.is_some() {
+            return self.perform_on_problem(action);
+        }
         match action {
             Action::Show(_) | Action::NextView | Action::PreviousView | Action::Enter => self.has_own_view = true,
             Action::Pause => self.has_own_view = false,
@@ -323,6 +330,7 @@ impl App {
             Action::Cancel => self.popup = None,
             _ if let Some(popup) = &mut self.popup => popup.perform(action),
             Action::Help => self.help = if self.help.is_some() { None } else { Some(Help::default()) },
+            Action::Problems => (self.help, self.problems) = (None, Some(Problems::default())),
             // See `is_for_terminal`.
             Action::Suspend | Action::Redraw => {}
             Action::Freeze => {
@@ -373,14 +381,7 @@ impl App {
                 self.ui.reset_counters();
                 self.message = Some("the counters of messages, duplicates, drops and reorgs start from zero".to_owned());
             }
-            Action::Copy => match self.views[self.current as usize].selection_text(&self.ui).filter(|text| !text.is_empty()) {
-                Some(text) => {
-                    let lines = text.lines().count();
-                    self.message = Some(if lines > 1 { format!("copied {lines} lines") } else { format!("copied {text}") });
-                    self.copied = Some(text);
-                }
-                None => self.message = Some("nothing is selected".to_owned()),
-            },
+            Action::Copy => self.copy(self.views[self.current as usize].selection_text(&self.ui)),
             Action::Columns | Action::Sort | Action::Reverse => match self.views[self.current as usize].table(&self.ui) {
                 Some(table) if action == Action::Sort => {
                     table.sort_by_next();
@@ -440,6 +441,15 @@ impl App {
         None
     }
 
+    fn copy(&mut self, text: Option<String>) {
+        self.copied = text.filter(|text| !text.is_empty());
+        self.message = Some(match &self.copied {
+            Some(text) if text.lines().count() > 1 => format!("copied {} lines", text.lines().count()),
+            Some(text) => format!("copied {text}"),
+            None => "nothing is selected".to_owned(),
+        });
+    }
+
     fn apply(&mut self, outcome: Outcome) -> Option<UserCommand> {
         match outcome {
             Outcome::Nothing => {}
@@ -485,83 +495,6 @@ impl App {
         // The other views show all nodes until the user asks for one.
         self.ui.one_node = matches!(view, ViewId::Node | ViewId::Peers);
         self.views[view as usize].opened(&mut self.ui);
-    }
-
-    pub fn draw(&mut self, area: Rect, buf: &mut Buffer) {
-        self.hits.clear();
-        if area.is_empty() {
-            return;
-        }
-        let snapshot = Arc::clone(&self.ui.snapshot);
-        let mode = self.input_mode();
-        let mut ctx = RenderContext {
-            ui: &self.ui,
-            snapshot: &snapshot,
-            theme: &self.theme,
-            keys: &self.keys,
-            glyphs: &self.glyphs,
-            hits: &mut self.hits,
-            active: true,
-            page_rows: self.page_rows,
-            selection: None,
-            buf,
-        };
-        let ctx = &mut ctx;
-        if snapshot.nodes.is_empty() {
-            bars::starting(ctx, area);
-            if let Some(help) = &mut self.help {
-                help.draw(ctx, layout::top(area, 1).1, self.current);
-            }
-            return;
-        }
-        let size = Size::of(area);
-        let (status, mut rest) = layout::top(area, 1);
-        bars::status(ctx, status, self.frozen, self.moments.age());
-        if size != Size::Tiny {
-            let (tabs, below) = layout::top(rest, 1);
-            bars::tabs(ctx, tabs, self.current);
-            rest = story::headline(ctx, below);
-            if let Some(recording) = &snapshot.recording {
-                let (position, below) = layout::top(rest, 1);
-                bars::recording(ctx, position, recording);
-                rest = below;
-            }
-        }
-        let has_footer = size != Size::Tiny || self.input.is_some() || self.popup.is_some();
-        let (rest, footer) = layout::bottom(rest, u16::from(has_footer));
-        let (page, messages) = layout::bottom(rest, u16::from(size != Size::Tiny));
-        let has_note = self.draws_notes && size != Size::Tiny;
-        let page = if has_note { story::note(ctx, page, self.current, self.moments.age().is_some()) } else { page };
-        match &mut self.help {
-            Some(help) => help.draw(ctx, page, self.current),
-            None => {
-                self.views[self.current as usize].draw(ctx, page);
-                // A story introduces its run itself, and its notes do not cover a panel.
-                let is_asked = self.about > ABOUT_SNAPSHOTS;
-                if (is_asked || self.about > 0 && snapshot.story.is_empty()) && size != Size::Tiny {
-                    story::description(ctx, page, is_asked);
-                }
-            }
-        }
-        let notice = snapshot.notice.as_ref().filter(|_| self.notice > 0).map(|(_, text)| text.as_str());
-        let explained = self.views[self.current as usize].explained(ctx).filter(|_| self.help.is_none());
-        let explanation = explained.and_then(|(name, word)| glossary::explain(&name, word));
-        bars::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), self.selected > 0);
-        match self.input {
-            Some(InputMode::Command) => bars::input(ctx, footer, ":", self.command_line.line(), mode),
-            Some(_) => bars::input(ctx, footer, "/", &self.filter, mode),
-            None if has_footer => bars::keys(ctx, footer, mode, self.popup.as_ref()),
-            None => {}
-        }
-        if self.input == Some(InputMode::Command) {
-            self.command_line.draw(ctx, page);
-        }
-        if let Some(popup) = &self.popup {
-            popup::draw(ctx, if size == Size::Tiny { footer } else { page }, popup);
-        }
-        self.page_rows = ctx.page_rows;
-        self.announced.selection = ctx.selection;
-        (self.announced.page, self.announced.messages) = (page, messages);
     }
 }
 

@@ -18,6 +18,7 @@ impl App {
             }
             _ if self.popup.is_some() => {}
             Hit::Tab(view) => return self.act(Action::Show(view)),
+            Hit::Node(_) | Hit::Peer(_) | Hit::Column(_) | Hit::Row(_) if self.problems.is_some() => self.problems = None,
             Hit::Node(index) => self.ui.select_node(index),
             Hit::Peer(connection) => self.ui.connection = Some(connection),
             Hit::Column(column) => {
@@ -27,6 +28,7 @@ impl App {
                 }
             }
             Hit::Row(row) => self.views[self.current as usize].select(&mut self.ui, row),
+            Hit::Problem(position) => self.problems.iter_mut().for_each(|problems| problems.select(position, &self.ui)),
             Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) => {}
         }
         None
@@ -41,7 +43,7 @@ impl App {
     fn focus_at(&mut self, position: (u16, u16)) {
         match (self.hit_at(position, |hit| matches!(hit, Hit::Field(_) | Hit::Panel(_))), &mut self.popup) {
             (Some(Hit::Field(field)), Some(popup)) if field < popup.fields.len() => popup.selected = field,
-            (Some(Hit::Panel(panel)), None) if self.help.is_none() => {
+            (Some(Hit::Panel(panel)), None) if self.help.is_none() && self.problems.is_none() => {
                 self.ui.focus = panel;
                 self.views[self.current as usize].focused(&mut self.ui);
             }

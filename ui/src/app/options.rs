@@ -3,12 +3,17 @@
 use super::state::UiState;
 use crate::input::keys::KeyMap;
 use crate::style::glyphs::GlyphSet;
+use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
 use crate::views::ViewId;
+use crate::widgets::table::current_title;
 use std::collections::BTreeMap;
 
 /// The starts of the names of terminals whose fonts have no Braille: the consoles of Linux and the BSDs, and serial ones.
 const CONSOLES: [&str; 6] = ["linux", "cons25", "wsvt", "vt1", "vt2", "dumb"];
+
+/// Parts of the names of terminals with all colors. SSH passes on the name, but not `COLORTERM`.
+const RGB_TERMINALS: [&str; 6] = ["-direct", "alacritty", "foot", "ghostty", "kitty", "wezterm"];
 
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -23,12 +28,19 @@ pub struct Options {
     pub frame_rate: u32,
     /// Draw the note of the story. A browser page shows it by itself.
     pub notes: bool,
+    /// The themes `dark` and `light` need more than sixteen colors for their palettes.
+    pub colors: ColorDepth,
 }
 
 /// The names of the tables whose columns can be chosen, with the titles of these columns.
 pub fn tables() -> BTreeMap<&'static str, &'static [&'static str]> {
     let table = |view: &ViewId| view.create().table(&UiState::default()).map(|table| (table.name, table.titles));
     ViewId::ALL.iter().filter_map(table).collect()
+}
+
+/// Whether one of the [`tables`] has a column with a title, or had one in an earlier release.
+pub fn has_column(table: &str, title: &str) -> bool {
+    tables().get(table).is_some_and(|titles| current_title(titles, title).is_some())
 }
 
 impl Default for Options {
@@ -41,12 +53,14 @@ impl Default for Options {
             keys: KeyMap::default(),
             columns: BTreeMap::new(),
             frame_rate: 15,
+            colors: ColorDepth::Sixteen,
         }
     }
 }
 
 impl Options {
-    /// `NO_COLOR` disables colors, and a locale without UTF-8 or a console without Braille selects ASCII symbols.
+    /// `NO_COLOR` disables colors, and a locale without UTF-8 or a console without Braille selects ASCII symbols. `COLORTERM`
+    /// and `TERM` tell the number of colors.
     pub fn from_environment() -> Self {
         Self::from_variables(|name| std::env::var(name).ok())
     }
@@ -60,7 +74,19 @@ impl Options {
         let term = variable("TERM").unwrap_or_default();
         // Under GNU screen, the name of the terminal follows `screen.`.
         let is_console = CONSOLES.iter().any(|name| term.trim_start_matches("screen.").starts_with(name));
+        // Windows Terminal sets neither of the usual variables.
+        let has_rgb = matches!(variable("COLORTERM").as_deref(), Some("truecolor" | "24bit"))
+            || term.is_empty() && variable("WT_SESSION").is_some()
+            || RGB_TERMINALS.iter().any(|name| term.contains(name));
+        let colors = match term.contains("256color") {
+            _ if is_console => ColorDepth::Sixteen,
+            // GNU screen inherits `COLORTERM`, but cannot pass such colors on.
+            _ if has_rgb && !term.starts_with("screen") => ColorDepth::Rgb,
+            true => ColorDepth::Indexed,
+            false => ColorDepth::Sixteen,
+        };
         Self {
+            colors,
             theme: if non_empty("NO_COLOR").is_some() { ThemeName::Mono } else { ThemeName::Default },
             glyphs: if unicode && !is_console { GlyphSet::Unicode } else { GlyphSet::Ascii },
             ..Self::default()
@@ -98,6 +124,26 @@ mod tests {
         let glyphs = |term| with(&[("LANG", "C.UTF-8"), ("TERM", term)]).glyphs;
         assert_eq!(["linux", "screen.linux", "vt220"].map(glyphs), [GlyphSet::Ascii; 3]);
         assert_eq!(["xterm-256color", "vte-256color", "tmux"].map(glyphs), [GlyphSet::Unicode; 3]);
+    }
+
+    #[test]
+    fn number_of_colors_follows_the_terminal() {
+        let colors = |term, colorterm| with(&[("TERM", term), ("COLORTERM", colorterm)]).colors;
+        assert_eq!([colors("xterm", ""), colors("linux", "truecolor")], [ColorDepth::Sixteen; 2]);
+        assert_eq!([colors("xterm-256color", ""), colors("screen-256color", "truecolor")], [ColorDepth::Indexed; 2]);
+        assert_eq!([colors("xterm-256color", "truecolor"), colors("xterm-kitty", "")], [ColorDepth::Rgb; 2]);
+    }
+
+    #[test]
+    fn columns_of_earlier_releases_can_be_chosen() {
+        let former = [
+            ("nodes", "state,tip,block,lag,peers,adv,rep,in/s,out/s,sync,group,power,balance"),
+            ("peers", "id,dir,state,height,RTT,in/s,out/s,rep,last change,up,address,version"),
+        ];
+        for (table, titles) in former {
+            titles.split(',').for_each(|title| assert!(has_column(table, title), "{table}: {title}"));
+        }
+        assert!(!has_column("nodes", "RTT") && !has_column("no table", "state"));
     }
 
     #[test]

@@ -1,7 +1,6 @@
 //! The spread of a block over the network, in slow motion. Everything in it follows from the arrivals that the nodes reported.
 
 use rumormill_scenario::state::model::{Clock, Hop, Relay, RelayKind, Snapshot};
-use rumormill_scenario::values::format;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -91,15 +90,13 @@ impl Spread {
         block.hops.iter().filter_map(copy).collect()
     }
 
-    /// `block 41, slowed down 50x`
+    /// `block 41 in slow motion`
     pub fn title(&self, clock: &Clock) -> Option<String> {
         let block = self.block.as_ref()?;
         let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
         let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;
         let slower = LENGTH.as_secs_f64() / block.took.as_secs_f64() * speed;
-        let slower =
-            if slower >= 2.0 { format!(", slowed down {}x", format::exact(slower.round() as u64)) } else { String::new() };
-        Some(format!("block{height}{slower}"))
+        Some(format!("block{height}{}", if slower >= 2.0 { " in slow motion" } else { "" }))
     }
 }
 
@@ -176,11 +173,11 @@ mod tests {
     }
 
     #[test]
-    fn title_tells_how_slow_the_motion_is() {
+    fn title_tells_whether_the_motion_is_slow() {
         let mut spread = Spread::default();
         spread.advance(&snapshot("a"), Duration::ZERO);
         let clock = Clock { speed_percent: 100, ..Clock::default() };
-        assert_eq!(spread.title(&clock).unwrap(), "block 7, slowed down 50x");
+        assert_eq!(spread.title(&clock).unwrap(), "block 7 in slow motion");
         assert_eq!(spread.title(&Clock { speed_percent: 2, ..clock }).unwrap(), "block 7");
     }
 

@@ -1,23 +1,26 @@
 //! State shared by all views (the snapshot and the selection), and what panels need to draw.
 
 use super::spread::Spread;
+use super::status::Status;
+use super::tints::Tints;
 use crate::input::fault_keys::Outcome;
 use crate::input::keys::{Action, KeyMap};
 use crate::panels::relays;
 use crate::style::glyphs::Glyphs;
-use crate::style::theme::Theme;
+use crate::style::theme::{Theme, Tint};
 use crate::views::{Panel, ViewId};
 use crate::widgets::layout;
-use crate::widgets::line_writer::LineWriter;
+use crate::widgets::line_writer::{LineWriter, width};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{
-    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Relay, RelayKind, Reorg, Severity, Snapshot, Totals,
+    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, Severity, Snapshot,
+    Totals,
 };
 use rumormill_scenario::values::format;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -50,6 +53,9 @@ pub(crate) struct UiState {
     /// The view shows only the selected node.
     pub one_node: bool,
     pub spread: Spread,
+    pub tints: Tints,
+    /// The number of nodes that the run began with. Panels and colors depend on it, so that a node that is added moves nothing.
+    pub planned: usize,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
 }
@@ -59,13 +65,9 @@ pub(crate) struct UiState {
 pub(crate) struct Summary {
     /// For each node, the mean reputation that it has with its peers.
     pub reputation: Vec<Option<f64>>,
-    /// Best height of any observed node.
-    pub best_height: u64,
-    pub max_lag: u64,
-    /// Highest rate in bytes per second that any node receives or sends.
-    pub peak_rate: u64,
-    pub health: Option<Severity>,
-    pub health_text: String,
+    pub status: Status,
+    /// By their short ids.
+    pub payments: BTreeMap<String, Arc<Payment>>,
     /// Branches that the next block does not end.
     pub has_fork: bool,
     /// Nodes whose links are all cut.
@@ -83,23 +85,10 @@ impl Summary {
                 sums[position].1 += 1;
             }
         }
-        let nodes = || snapshot.nodes.iter();
-        let (health, mut health_text) = diagnosis::health(snapshot);
-        if snapshot.is_single() && matches!(health, None | Some(Severity::Notice)) {
-            // The rest counts nodes.
-            health_text.truncate(health_text.find(' ').unwrap_or(health_text.len()));
-        }
         Self {
             reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
-            best_height: nodes().filter(|node| !node.hides_blocks()).map(|node| node.height).max().unwrap_or(0),
-            max_lag: nodes()
-                .filter(|node| node.state != NodeState::Starting && !node.hides_blocks())
-                .map(|node| node.lag)
-                .max()
-                .unwrap_or(0),
-            peak_rate: nodes().map(Node::rate).map(|(inbound, outbound)| inbound.max(outbound)).max().unwrap_or(0),
-            health,
-            health_text,
+            status: Status::new(snapshot),
+            payments: snapshot.payments.iter().map(|payment| (payment.id.short(), Arc::clone(payment))).collect(),
             has_fork: snapshot.fork().is_some(),
             cut_off: snapshot.cut_off_nodes(),
             sides: snapshot.sides(),
@@ -134,6 +123,10 @@ impl UiState {
             }
         }
         self.summary = Summary::new(&snapshot);
+        if self.planned == 0 {
+            self.planned = snapshot.nodes.len();
+        }
+        self.tints.update(&snapshot, self.planned);
         if let Some(traced) = &mut self.traced {
             let key = relays::key(traced);
             if let Some(relay) = snapshot.relays.iter().find(|relay| relays::key(relay) == key) {
@@ -224,6 +217,8 @@ pub(crate) enum Hit {
     Panel(Panel),
     /// Position of a field in the pop-up.
     Field(usize),
+    /// Position of a problem in their list.
+    Problem(usize),
     /// The hint of a key, which does what the key does.
     Action(Action),
 }
@@ -261,6 +256,15 @@ pub(crate) struct RenderContext<'a> {
     pub buf: &'a mut Buffer,
 }
 
+pub(crate) const fn state_word(state: NodeState) -> &'static str {
+    match state {
+        NodeState::Ok => "in sync",
+        NodeState::Lagging => "behind",
+        NodeState::Starting => "to start",
+        _ => state.into_str(),
+    }
+}
+
 /// `branch A`
 fn branch_name(branch: u8) -> &'static str {
     const NAMES: [&str; 6] = ["branch A", "branch B", "branch C", "branch D", "branch E", "branch F"];
@@ -279,21 +283,74 @@ impl RenderContext<'_> {
         }
     }
 
-    /// Applies the style of the selected row.
+    /// Applies the style of something small that is selected.
     pub fn highlight(&mut self, area: Rect) {
-        let area = area.intersection(self.buf.area);
-        self.buf.set_style(area, self.theme.selection);
+        self.buf.set_style(area.intersection(self.buf.area), self.theme.cursor);
+    }
+
+    /// Applies the style of the selected row.
+    pub fn highlight_row(&mut self, row: Rect) {
+        self.buf.set_style(row.intersection(self.buf.area), self.theme.selection);
     }
 
     /// Marks the row of a list if it is selected, and makes it react to clicks.
     pub fn finish_row(&mut self, row: Rect, selected: bool, hit: Hit) {
         if selected {
-            let style = self.theme.title;
-            self.line(row).put(">", style);
-            self.highlight(row);
+            let (pointer, style) = (self.glyphs.pointer, self.theme.accent);
+            self.line(row).put(pointer, style);
+            self.highlight_row(row);
             self.selection.get_or_insert(layout::left(row, 1).1);
         }
         self.hit(row, hit);
+    }
+
+    /// The first key of an action that the run supports.
+    pub fn key_label(&self, action: Action) -> Option<String> {
+        let mut bindings = self.keys.bindings().iter().filter(|binding| binding.requires.is_met(self.snapshot));
+        Some(bindings.find(|binding| binding.action == action)?.keys.first()?.label(self.glyphs.set))
+    }
+
+    /// The number of nodes that tables leave room for: some more than the run began with.
+    pub fn expected_nodes(&self) -> usize {
+        if self.snapshot.controls.joining || self.snapshot.ranking.is_some() {
+            self.ui.planned.max(7) + 1
+        } else {
+            self.ui.planned + 1
+        }
+    }
+
+    /// Columns of the times of this run in whole seconds.
+    pub fn time_columns(&self) -> usize {
+        format::minutes(self.snapshot.clock.elapsed).len().max("12:05".len())
+    }
+
+    /// Whether a name is that of the single node whose dashboard this is.
+    pub fn is_own(&self, name: &str) -> bool {
+        self.ui.tints.get(name) == Tint::Own
+    }
+
+    /// The color of a node or a peer.
+    pub fn name_style(&self, name: &str) -> Style {
+        self.theme.tint(self.ui.tints.get(name))
+    }
+
+    /// What a node or a peer is called here, and its color.
+    pub fn name<'a>(&self, name: &'a str) -> (&'a str, Style) {
+        (if self.is_own(name) { "you" } else { name }, self.name_style(name))
+    }
+
+    /// Writes a sentence in which the names of nodes have their colors.
+    pub fn put_with_names(&mut self, area: Rect, text: &str, style: Style) {
+        self.line(area).put(text, style);
+        let mut rest = layout::row(area, 0);
+        for piece in text.split_inclusive(' ') {
+            let word = piece.trim_end_matches([' ', ',', ':']);
+            if self.ui.tints.get(word) != Tint::Plain {
+                let cells = layout::left(rest, width(word) as u16).0;
+                self.buf.set_style(cells.intersection(self.buf.area), self.name_style(word));
+            }
+            rest = layout::left(rest, u16::try_from(width(piece)).unwrap_or(u16::MAX)).1;
+        }
     }
 
     /// Symbol, word and style of a state.
@@ -305,7 +362,7 @@ impl RenderContext<'_> {
             NodeState::Lagging => (self.glyphs.lagging, self.theme.warn),
             NodeState::Down => (self.glyphs.down, self.theme.bad),
         };
-        (symbol, state.into_str(), style)
+        (symbol, state_word(state), style)
     }
 
     /// What matters most about a node.
@@ -338,10 +395,13 @@ impl RenderContext<'_> {
         }
     }
 
-    /// The symbol of a node in the topology, which also shows who is behind a router.
-    pub fn topology_symbol(&self, node: &Node) -> (&'static str, Style) {
-        let (symbol, _, style) = self.node_state(node);
-        (if symbol == self.glyphs.ok && node.reachability.is_behind_router() { self.glyphs.router } else { symbol }, style)
+    /// The symbol of a node, which has its color while all is well, and also shows who is behind a router.
+    pub fn node_symbol(&self, node: &Node) -> (&'static str, Style) {
+        let condition = self.condition(node);
+        let (symbol, _, style) = self.describe(condition);
+        let has_color = condition == Condition::State(NodeState::Ok) && self.name_style(&node.name) != self.theme.text;
+        let is_behind_router = symbol == self.glyphs.ok && node.reachability.is_behind_router();
+        (if is_behind_router { self.glyphs.router } else { symbol }, if has_color { self.name_style(&node.name) } else { style })
     }
 
     pub fn node_state<'a>(&self, node: &'a Node) -> (&'static str, &'a str, Style) {

@@ -377,14 +377,14 @@ impl CommandLine {
         }
         let theme = ctx.theme;
         let names = candidates.iter().map(|(text, _)| width(text)).max().unwrap_or(0) + 2;
-        let inside = ctx.floating_frame(layout::bottom(area, rows).1, "Go to, or run", true);
+        let inside = ctx.floating_frame(layout::bottom(area, rows).1, "Go to, or run", "", true);
         let selected = self.candidate.as_ref().map(|(_, position)| *position);
         let first = selected.map_or(0, |selected| (selected + 1).saturating_sub(inside.height.into()));
         for (row, (position, (text, help))) in candidates.iter().enumerate().skip(first).take(inside.height.into()).enumerate() {
             let at = layout::row(inside, row);
             ctx.line(at).skip(1).left(names, text, theme.accent).put(help, theme.label);
             if selected == Some(position) {
-                ctx.highlight(at);
+                ctx.highlight_row(at);
             }
         }
     }

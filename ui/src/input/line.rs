@@ -62,7 +62,7 @@ impl InputLine {
         let cursor = if width(cursor) == 0 { " " } else { cursor };
         let room = columns.min(writer.room()).saturating_sub(width(cursor));
         let before = before.char_indices().map(|(byte, _)| &before[byte..]).find(|end| width(end) <= room).unwrap_or_default();
-        writer.put(before, theme.title).put(cursor, theme.selection).left(
+        writer.put(before, theme.title).put(cursor, theme.cursor).left(
             width(after).min(room - width(before)),
             after,
             theme.title,

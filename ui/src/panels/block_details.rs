@@ -45,7 +45,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
     };
     let rows: [(&str, String, Style); 7] = [
         ("place", place, marker(theme, ctx.glyphs.set, block.place).1),
-        ("miner", block.miner.clone(), theme.text),
+        ("miner", ctx.name(&block.miner).0.to_owned(), ctx.name_style(&block.miner)),
         ("parent", format!("{parent}, next {}", or_none(children.join(", "))), theme.text),
         ("tip of", or_none(names(snapshot, &block.tip_of, columns)), theme.text),
         ("work", format!("{}{branch_work}", known(block.difficulty, || work(Some(block.difficulty)))), theme.text),
@@ -100,10 +100,10 @@ fn draw_transactions(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock
     for (at, position) in layout::rows(list, visible) {
         let Transfer { from, to, amount, fee, .. } = &transfers[position];
         let (from, to) = (ctx.snapshot.account_name(from), ctx.snapshot.account_name(to));
-        let arrow = ctx.glyphs.arrow;
+        let (arrow, from, to) = (ctx.glyphs.arrow, ctx.name(&from), ctx.name(&to));
         let mut writer = ctx.line(at);
         writer.skip(1).right(numbers, &(position + 1).to_string(), theme.label).skip(2);
-        writer.left(longest, &from, theme.text).skip(1).left(3, arrow, theme.label).left(longest, &to, theme.text);
+        writer.left(longest, from.0, from.1).skip(1).left(3, arrow, theme.label).left(longest, to.0, to.1);
         writer.right(AMOUNT, &format::coins(*amount), theme.title).right(AMOUNT / 2 + 2, &format::coins(*fee), theme.label);
     }
 }

@@ -11,7 +11,7 @@ use rumormill_scenario::values::format;
 
 /// A text about the content of a block, if its size is known.
 pub(crate) fn known(size: u64, text: impl FnOnce() -> String) -> String {
-    if size == 0 { "--".to_owned() } else { text() }
+    if size == 0 { "?".to_owned() } else { text() }
 }
 
 /// The blocks of the selected node.
@@ -27,11 +27,6 @@ fn id(block: &BlockLine) -> String {
 pub(crate) struct Blocks(Cursor<String>);
 
 impl Blocks {
-    /// The selected block.
-    pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a BlockLine> {
-        blocks(ui).get(self.0.position(blocks(ui), id))
-    }
-
     pub fn select(&mut self, position: usize, ui: &UiState) {
         self.0.select(position, blocks(ui), id);
     }
@@ -42,7 +37,7 @@ impl Blocks {
 
     /// Draws the blocks, newest first.
     pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-        let inside = ctx.frame(area, &ctx.title_of("Chain", node), &format!("tip {}", node.height));
+        let inside = ctx.frame(area, &ctx.title_of("Last blocks", node), "");
         if node.blocks.is_empty() {
             return ctx.placeholder(inside, "only the genesis block");
         }
@@ -51,9 +46,9 @@ impl Blocks {
         let miners = node.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(5, 9) + 1;
         let write_row = |writer: &mut LineWriter<'_>, cells: [&str; 7], styles: [Style; 7]| {
             writer.skip(1).right(heights, cells[0], styles[0]).skip(2).left(9, cells[1], styles[1]);
-            writer.left(miners, cells[2], styles[2]).right(5, cells[3], styles[3]);
+            writer.left(miners, cells[2], styles[2]).right(9, cells[3], styles[3]);
             if writer.room() >= 27 {
-                writer.right(format::BYTES_WIDTH + 1, cells[4], styles[4]);
+                writer.right(format::BYTES_WIDTH + 2, cells[4], styles[4]);
             }
             writer.right(format::DURATION_WIDTH + 1, cells[5], styles[5]).skip(2);
             // The name of a node.
@@ -62,7 +57,7 @@ impl Blocks {
             }
         };
         let (header, list) = layout::top(inside, u16::from(Size::of(ctx.buf.area) != Size::Tiny));
-        write_row(&mut ctx.line(header), ["height", "id", "miner", "txs", "size", "age", "from"], [theme.label; 7]);
+        write_row(&mut ctx.line(header), ["height", "id", "miner", "payments", "size", "age", "from"], [theme.label; 7]);
         let (selected, visible) = self.0.visible(list.height.into(), &node.blocks, id);
         for (at, position) in layout::rows(list, visible) {
             let block = &node.blocks[position];
@@ -71,17 +66,18 @@ impl Blocks {
                 (None, 0) => "itself".to_owned(),
                 (None, accepted) => format!("itself, accepted by {accepted}"),
             };
+            let (miner, color) = ctx.name(&block.miner);
             let cells = [
                 &*block.height.to_string(),
                 &block.id,
-                &block.miner,
+                miner,
                 &known(block.size, || block.transactions.to_string()),
                 &known(block.size, || format::bytes(block.size)),
                 &format::duration(block.age_at(elapsed)),
                 &from,
             ];
-            let source = if block.from.is_none() { theme.ok } else { theme.text };
-            let styles = [theme.title, theme.accent, theme.text, theme.text, theme.label, theme.label, source];
+            let source = block.from.as_ref().map_or(theme.label, |from| ctx.name_style(from));
+            let styles = [theme.title, theme.label, color, theme.text, theme.label, theme.label, source];
             write_row(&mut ctx.line(at), cells, styles);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }

@@ -10,15 +10,24 @@ use ratatui::style::{Modifier, Style};
 use rumormill_scenario::state::model::{Node, NodeState};
 use rumormill_scenario::values::format;
 use std::collections::{BTreeMap, BTreeSet};
-use strum::{IntoStaticStr, VariantArray};
+use strum::VariantArray;
 
 /// What the cells show.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantArray)]
-#[strum(serialize_all = "kebab-case", const_into_str)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
 pub(crate) enum CellContent {
     State,
     Lag,
     Branch,
+}
+
+impl CellContent {
+    const fn title(self) -> &'static str {
+        match self {
+            Self::State => "",
+            Self::Lag => "blocks behind",
+            Self::Branch => "branches",
+        }
+    }
 }
 
 /// While the network is split, the cells are grouped by these.
@@ -75,8 +84,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let shows_spread = content == CellContent::State && colors.is_none();
     let spread = ctx.ui.spread.title(&snapshot.clock).filter(|_| shows_spread);
-    let note = colors.map(|colors| format!("m colors: {}", colors.name)).or(spread);
-    let inside = ctx.frame(area, "Topology", &note.unwrap_or_else(|| format!("m cells: {}", content.into_str())));
+    let note = colors.map(|colors| format!("colors: {}", colors.name)).or(spread);
+    let inside = ctx.frame(area, "Network", &note.unwrap_or_else(|| content.title().to_owned()));
     let (area, legend) = layout::bottom(inside, if inside.height >= 8 { 2 } else { u16::from(inside.height >= 4) });
     if area.is_empty() {
         return;
@@ -100,10 +109,10 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent
             row += 1;
         }
     }
-    draw_states(ctx, legend);
+    let legend = if draw_states(ctx, legend) { layout::row(legend, 1) } else { legend };
     match colors {
-        Some(colors) => colors.draw_legend(ctx, layout::row(legend, 1)),
-        None => draw_legend(ctx, layout::row(legend, 1), content, grid.nodes_per_cell),
+        Some(colors) => colors.draw_legend(ctx, legend),
+        None => draw_legend(ctx, legend, content, grid.nodes_per_cell),
     }
 }
 
@@ -123,7 +132,7 @@ fn draw_cell(
     let (symbol, style) = color.unwrap_or_else(|| cell(ctx, node, content));
     let is_linked = nodes.iter().any(|node| linked.contains(&node.index));
     let underlined = |style: Style| if is_linked { style.add_modifier(Modifier::UNDERLINED) } else { style };
-    let name_style = underlined(ctx.theme.text);
+    let name_style = underlined(ctx.name_style(&node.name));
     let mut writer = ctx.line(area);
     writer.put(symbol, underlined(style));
     if area.width > 1 {
@@ -144,7 +153,7 @@ fn cell(ctx: &RenderContext<'_>, node: &Node, content: CellContent) -> (&'static
                 (Some(false), ..) => (ctx.glyphs.separator, theme.label),
                 (_, _, Condition::Branch(branch)) => theme.branch(branch),
                 (_, Some(hops), Condition::State(NodeState::Ok)) => wave(ctx, hops),
-                _ => ctx.topology_symbol(node),
+                _ => ctx.node_symbol(node),
             }
         }
         CellContent::Lag if node.lag == 0 => (ctx.glyphs.ok, theme.ok),
@@ -164,7 +173,7 @@ fn wave(ctx: &RenderContext<'_>, hops: u8) -> (&'static str, Style) {
     let theme = ctx.theme;
     (
         DIGITS.get(usize::from(hops)).unwrap_or(&"+"),
-        [theme.title, theme.warn, theme.busy, theme.ok, theme.inbound][usize::from(hops) % 5],
+        [theme.title, theme.accent, theme.outbound, theme.text, theme.inbound][usize::from(hops) % 5],
     )
 }
 
@@ -176,6 +185,9 @@ fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent, no
     let waves: Vec<_> = waves.into_iter().skip(1).map(|(hops, count)| (wave(ctx, hops), count)).collect();
     let mut writer = ctx.line(area);
     writer.skip(1);
+    if nodes_per_cell > 1 {
+        writer.put(&format!("{nodes_per_cell} nodes per cell"), theme.label).skip(2);
+    }
     match content {
         CellContent::State if !waves.is_empty() => {
             writer.put("nodes by hops", theme.label);
@@ -201,8 +213,5 @@ fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent, no
                 writer.put(letter, style).put(&format!(" {}  ", format::exact(count)), theme.label);
             }
         }
-    }
-    if nodes_per_cell > 1 {
-        writer.put(&format!("{nodes_per_cell} nodes per cell"), theme.label);
     }
 }

@@ -117,7 +117,7 @@ impl Chain {
         let note = ctx.join([
             (visible.start > 0).then(|| format!("{} newer above", visible.start)),
             ctx.ui.shown_node().map(|node| format!("chain of {}", snapshot.node_name(node))),
-            filter_note(&self.filter).or(Some("/ filter".to_owned())),
+            filter_note(&self.filter),
         ]);
         let inside = ctx.frame(area, "Blocks", &note);
         if matching.is_empty() {
@@ -155,6 +155,7 @@ impl Chain {
         for (at, index) in layout::rows(list, visible) {
             let (position, block) = matching[index];
             let (symbol, style) = marker(position);
+            let style = if block.place == BlockPlace::Shared { ctx.name_style(&block.miner) } else { style };
             let lines = &graph[blocks.len() - 1 - position];
             let cells = cells(ctx, block, columns[TIPS].width);
             let mut writer = ctx.line(at);
@@ -187,15 +188,17 @@ fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainB
             BlockPlace::Stale => (theme.label, theme.label, "stale".to_owned()),
             _ => (theme.text, theme.title, names(ctx.snapshot, &block.tip_of, columns.saturating_sub(3))),
         };
+        let (miner, color) = ctx.name(&block.miner);
+        let id_style = if let BlockPlace::Branch(number) = block.place { theme.branch(number).1 } else { theme.label };
         let transactions = known(block.size, || format::count(block.transactions.into()));
         let size = known(block.size, || format::bytes(block.size));
         let age = format::duration(block.age_at(ctx.snapshot.clock.elapsed));
         [
             Column::number(0, "height", heights).cell(block.height.to_string(), title),
-            Column::text(0, " id", 10).cell(format!(" {}", block.id), marker(theme, ctx.glyphs.set, block.place).1),
-            Column::text(2, "miner", miners).cell(&*block.miner, text),
+            Column::text(0, " id", 10).cell(format!(" {}", block.id), id_style),
+            Column::text(2, "miner", miners).cell(miner, if block.place == BlockPlace::Stale { text } else { color }),
             Column::number(3, "work", works).cell(known(block.difficulty, || work(Some(block.difficulty))), text),
-            Column::number(5, "txs", format::COUNT_WIDTH + 1).cell(transactions, text),
+            Column::number(5, "payments", 9).cell(transactions, text),
             Column::number(6, "size", format::BYTES_WIDTH + 1).cell(size, theme.label),
             Column::number(4, "age", format::DURATION_WIDTH + 1).cell(age, theme.label),
             Column::text(1, "  tip of", if ctx.snapshot.is_single() { 0 } else { 15 }).cell(format!("  {tips}"), text),
@@ -265,8 +268,9 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
         let mut writer = ctx.line(at);
         writer.skip(1).put(symbol, style).skip(1).right(heights, &tip.height.to_string(), theme.title).skip(1);
         writer.left(9, &tip.id, style).right(columns, &works[position], theme.title).skip(gap);
-        let room = writer.room().saturating_sub(1);
-        writer.put(&names(snapshot, &tip.tip_of, room), theme.text);
+        let room = writer.room();
+        let names = names(snapshot, &tip.tip_of, room.saturating_sub(1));
+        ctx.put_with_names(layout::left(at, at.width - room as u16).1, &names, theme.text);
     }
 }
 

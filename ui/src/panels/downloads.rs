@@ -1,6 +1,6 @@
 //! The blocks that a node downloads: a map of their states, and the columns for the peers that send them.
 
-use super::peer_table::SortValue;
+use super::peer_table::{SortValue, name_columns};
 use crate::app::state::RenderContext;
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
@@ -12,6 +12,9 @@ use ratatui::style::Style;
 use rumormill_scenario::state::model::{DownloadState, Node, Peer};
 use rumormill_scenario::values::format;
 
+/// With more blocks for each symbol, the map of a whole download would not show those that are requested.
+const MAX_SCALE: u64 = 10;
+
 /// The state of a symbol on the map.
 #[derive(Clone, Copy)]
 enum BlockState {
@@ -21,18 +24,17 @@ enum BlockState {
     Missing,
 }
 
-/// Height of the tip when the node reported its downloads. By now it may be hundreds of blocks higher.
-fn reported_height(node: &Node) -> u64 {
-    node.sync.start.saturating_add(node.sync.validated)
-}
-
 impl BlockState {
     const ALL: [Self; 4] = [Self::Validated, Self::Downloaded, Self::Requested, Self::Missing];
 
     /// The state of the blocks from `first` to `last` together. Blocks that are being downloaded matter most, because there are
     /// few of them.
     fn of(node: &Node, first: u64, last: u64) -> Self {
-        let ranges = &node.sync.ranges;
+        // The ranges may be older than the tip.
+        let (ranges, first) = (&node.sync.ranges, first.max(node.height.saturating_add(1)));
+        if first > last {
+            return Self::Validated;
+        }
         let (mut requested, mut downloaded) = (0_u64, 0_u64);
         let start = ranges.partition_point(|range| range.last < first);
         for range in ranges[start..].iter().take_while(|range| range.first <= last) {
@@ -40,7 +42,6 @@ impl BlockState {
             *sum = sum.saturating_add(range.last.min(last).saturating_sub(range.first.max(first))).saturating_add(1);
         }
         match (requested, downloaded) {
-            (0, 0) if last <= reported_height(node) => Self::Validated,
             (0, 0) => Self::Missing,
             _ if downloaded > requested => Self::Downloaded,
             _ => Self::Requested,
@@ -50,9 +51,9 @@ impl BlockState {
     fn label(self, glyphs: &Glyphs, theme: &Theme) -> (&'static str, &'static str, Style) {
         let choose = |unicode, ascii| glyphs.set.choose(unicode, ascii);
         match self {
-            Self::Validated => (choose("█", "#"), "validated", theme.ok),
-            Self::Downloaded => (choose("▓", "+"), "downloaded", theme.busy),
-            Self::Requested => (choose("░", "-"), "requested", theme.link),
+            Self::Validated => (choose("■", "#"), "validated", theme.ok),
+            Self::Downloaded => (choose("▣", "+"), "downloaded", theme.busy),
+            Self::Requested => (choose("□", "-"), "requested", theme.text),
             Self::Missing => (choose("·", "."), "missing", theme.label),
         }
     }
@@ -67,17 +68,19 @@ fn put_blocks(writer: &mut LineWriter<'_>, theme: &Theme, node: &Node, first: u6
 /// Draws all blocks of the synchronization in one row, and those above the tip enlarged below it.
 pub(crate) fn map(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let (theme, sync) = (ctx.theme, &node.sync);
-    let inside = ctx.frame(area, &format!("Blocks of {}", node.name), "");
+    let rate = (sync.blocks_per_second > 0.0).then(|| format!("{} blocks/s", format::decimal(sync.blocks_per_second)));
+    let note = ctx.join([rate, sync.eta.map(|eta| format!("{} left", format::duration(eta)))]);
+    let inside = ctx.frame(area, &ctx.title_of("Download", node), &note);
     let (inside, legend) = layout::bottom(inside, u16::from(inside.height > 1));
     let (counts, rest) = layout::top(inside, u16::from(inside.height > 2));
     let (all, window) = layout::top(rest, 1);
     let mut writer = ctx.line(counts);
     for (label, count) in [("headers", sync.headers), ("downloaded", sync.downloaded), ("validated", sync.validated)] {
-        writer.skip(1).put(label, theme.label).skip(1).put(&count.to_string(), theme.text).skip(1);
+        writer.skip(1).put(label, theme.label).skip(1).put(&format::exact(count), theme.title).skip(2);
     }
 
     let target = sync.target.max(node.height);
-    let (from, to) = (format!("from {} ", sync.start), format!(" to {target}"));
+    let (from, to) = (format!("{} ", format::exact(sync.start)), format!(" {}", format::exact(target)));
     let mut writer = ctx.line(all);
     writer.skip(1).put(&from, theme.label);
     let columns = writer.room().saturating_sub(width(&to) + 1) as u64;
@@ -104,16 +107,14 @@ pub(crate) fn map(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     }
 }
 
-/// Draws the blocks above the tip up to the last requested one. A row begins with a round height and stays in place until all of its
-/// blocks are validated.
+/// Draws all blocks if there is room, or else those above the tip up to the last requested one. A row begins with a round height and
+/// stays in place until all of its blocks are validated.
 fn draw_window(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let (theme, sync) = (ctx.theme, &node.sync);
     // A new block can arrive long before those below it.
     let requested = sync.ranges.iter().rfind(|range| range.state == DownloadState::Requested);
-    let (Some(first), Some(last)) = (sync.ranges.first(), requested.or(sync.ranges.last())) else {
-        return ctx.placeholder(area, "no block is requested yet");
-    };
-    let (first, last) = (first.first.min(reported_height(node).saturating_add(1)), last.last);
+    let first = node.height.saturating_add(1);
+    let last = requested.or(sync.ranges.last()).map_or(first, |range| range.last);
     let label = sync.target.to_string().len();
     let columns = u64::from(area.width).saturating_sub(label as u64 + 3);
     let columns = match columns {
@@ -121,12 +122,16 @@ fn draw_window(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         10..100 => columns - columns % 10,
         _ => columns - columns % 100,
     };
-    let start = |scale: u64| first - first % columns.saturating_mul(scale);
-    let fits = |scale: &u64| (last.saturating_sub(start(*scale))) / columns.saturating_mul(*scale) < u64::from(area.height);
-    // Blocks for each symbol.
-    let mut scales = (0..19).flat_map(|exponent| [1, 2, 5].map(|factor| factor * 10_u64.pow(exponent)));
-    let scale = scales.find(fits).unwrap_or(u64::MAX);
-    let mut block = start(scale);
+    // The first block, and the blocks for each symbol with which all up to the last one fit.
+    let arrange = |first: u64, last: u64| {
+        let start = |scale: u64| first - first % columns.saturating_mul(scale);
+        let fits = |scale: &u64| last.saturating_sub(start(*scale)) / columns.saturating_mul(*scale) < u64::from(area.height);
+        let mut scales = (0..19).flat_map(|exponent| [1, 2, 5].map(|factor| factor * 10_u64.pow(exponent)));
+        let scale = scales.find(fits).unwrap_or(u64::MAX);
+        (start(scale), scale)
+    };
+    let all = Some(arrange(sync.start, sync.target)).filter(|(_, scale)| *scale <= MAX_SCALE);
+    let (mut block, scale) = all.unwrap_or_else(|| arrange(first, last));
     for row in 0..usize::from(area.height) {
         let mut writer = ctx.line(layout::row(area, row));
         if block > sync.target {
@@ -149,38 +154,38 @@ pub(crate) const SORT_KEYS: [SortKey<SortValue>; 6] = [
     (2, "window", |peer| f64::from(peer.requested_blocks.0)),
     (4, "blocks", |peer| peer.received_blocks as f64),
     (5, "blocks/s", |peer| peer.blocks_per_second),
-    (6, "RTT", |peer| peer.rtt.map_or(-1.0, |rtt| rtt.as_secs_f64())),
+    (6, "ping", |peer| peer.rtt.map_or(-1.0, |rtt| rtt.as_secs_f64())),
 ];
 
 /// The titles of the columns that can be hidden.
-pub(crate) const TITLES: &[&str] = &["height", "window", "blocks", "blocks/s", "RTT", "last request", "last received"];
+pub(crate) const TITLES: &[&str] = &["height", "window", "blocks", "blocks/s", "ping", "last request", "last received"];
 
 /// Width of the bar for the window of a peer.
 const MAX_BAR: usize = 17;
 
 /// Returns a function for the cells of a peer. Their columns have room for those of all peers.
-pub(crate) fn peer_cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> [Cell<'a>; 9] {
+pub(crate) fn peer_cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 9] {
     let longest = |text: fn(&Peer) -> usize| node.peers.iter().map(text).max().unwrap_or(0);
-    let names = longest(|peer| width(&peer.name)).clamp(4, 10) + 1;
-    let heights = longest(|peer| peer.height.to_string().len()).max(6) + 1;
+    let names = name_columns(node);
+    let heights = longest(|peer| format::exact(peer.height).len()).max(6) + 1;
     // Without a download there are no windows and rates.
     let is_downloading = node.peers.iter().any(|peer| peer.requested_blocks.1 > 0);
     move |ctx, peer, _| {
-        let theme = ctx.theme;
+        let (theme, color) = (ctx.theme, ctx.name_style(&peer.name));
         let (requested, window) = peer.requested_blocks;
         let when_downloading = |columns| if is_downloading { columns } else { 0 };
-        let item = |item: &Option<String>| format!(" {}", item.as_deref().unwrap_or("--"));
+        let item = |item: &Option<String>| format!("  {}", item.as_deref().unwrap_or_default());
         [
-            Column::text(0, "name", names).cell(&peer.name, theme.title),
-            Column::number(1, "height", heights).cell(peer.height.to_string(), theme.text),
-            Column::number(1, "window", when_downloading(7)).cell(format!("{requested}/{window}"), theme.text),
-            Column::number(4, "", when_downloading(9)).bar(requested.into(), window.into(), theme.link),
-            Column::number(2, "blocks", 7).cell(format::count(peer.received_blocks), theme.text),
-            Column::number(2, "blocks/s", when_downloading(9)).cell(format::decimal(peer.blocks_per_second), theme.text),
-            Column::number(3, "RTT", format::MILLIS_WIDTH + 1)
-                .cell(peer.rtt.map_or_else(|| "--".to_owned(), format::millis), theme.text),
-            Column::text(5, " last request", 22).cell(item(&peer.last_request), theme.text),
-            Column::text(6, " last received", 24).cell(item(&peer.last_received), theme.text),
+            Column::text(0, "  peer", names).marked((ctx.glyphs.ok, color), &peer.name, color.bold()),
+            Column::number(1, "height", heights).cell(format::exact(peer.height), theme.text),
+            Column::number(1, "window", when_downloading(8)).cell(format!("{requested}/{window}"), theme.text),
+            Column::number(4, "", when_downloading(9)).bar(requested.into(), window.into(), color),
+            Column::number(2, "blocks", 8).cell(format::count(peer.received_blocks), theme.text),
+            Column::number(2, "blocks/s", when_downloading(10)).cell(format::decimal(peer.blocks_per_second), theme.text),
+            Column::number(3, "ping", format::MILLIS_WIDTH + 2)
+                .cell(peer.rtt.map_or_else(|| "?".to_owned(), format::millis), theme.text),
+            Column::text(5, "  last request", 23).cell(item(&peer.last_request), theme.text),
+            Column::text(6, "  last received", 25).cell(item(&peer.last_received), theme.text),
         ]
     }
 }

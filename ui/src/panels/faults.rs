@@ -19,26 +19,11 @@ fn time_left(fault: &FaultLine, now: Duration) -> String {
     fault.time_left(now).map_or_else(|| "until undone".to_owned(), |left| format!("{} left", format::duration(left)))
 }
 
-/// The columns that all faults need, or the first one and the number of the others if there is no room for more. They do not change
-/// while the time of a fault runs out.
-pub(crate) fn columns(faults: &[FaultLine], room: usize) -> usize {
-    let one = |fault: &FaultLine| "  #9 ".len() + width(&fault.text) + " until undone".len();
-    let title = " faults  ".len();
-    match faults {
-        [] => " no faults ".len(),
-        [first, rest @ ..] => {
-            let all = title + faults.iter().map(one).sum::<usize>();
-            if all <= room || rest.is_empty() { all } else { title + one(first) + "  and 9 more".len() }
-        }
-    }
-}
-
 /// Draws as many faults side by side as fit into a line.
 pub(crate) fn short(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, faults, now) = (ctx.theme, &ctx.snapshot.faults, ctx.snapshot.clock.elapsed);
     let mut writer = ctx.line(area);
-    let (text, style) = if faults.is_empty() { ("no faults", theme.label) } else { ("faults", theme.warn) };
-    writer.skip(1).put(text, style);
+    writer.skip(1).put("faults", theme.warn);
     for (position, fault) in faults.iter().enumerate() {
         let (number, left) = (format!("#{} ", fault.number), time_left(fault, now));
         let more = format!("and {} more", faults.len() - position);

@@ -1,159 +1,234 @@
-//! Relayed messages in words. A single node does not know their paths, so its rows say what a message is, who sent it, and who
-//! got it next.
+//! A relayed message as a row: what it is in words, the path that it took, and how far it has spread.
 
 use super::payments;
 use super::peer_details::drops;
-use crate::app::state::RenderContext;
+use crate::app::state::{RenderContext, UiState};
 use crate::widgets::layout;
 use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Node, Payment, PaymentStatus, Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{BlockPlace, Payment, PaymentStatus, Relay, RelayKind};
 use rumormill_scenario::values::format;
 
-/// Columns of the time and the kind.
-const START: usize = 17;
-/// Columns of the sender and of the number of duplicates.
-const FROM: usize = 9;
-const DUPLICATES: usize = 5;
 /// Columns of a label in the details.
 const LABEL: usize = 13;
+/// Columns of the longest path that is shown in full.
+const MAX_PATH: usize = 44;
+/// Columns of a sentence, beyond which the path would be too far from it.
+const MAX_SENTENCE: usize = 46;
+/// Columns of a usual block with its miner and its payments.
+const BLOCK_SENTENCE: usize = 32;
+/// Columns from which a row says how many nodes have the message, or how many copies arrived.
+const ROOM_FOR_SPREAD: usize = 72;
+/// Columns of a sentence from which a block of a cluster has its miner.
+const ROOM_FOR_MINER: u16 = 20;
 
-/// Columns of the receivers. Wide panels have room for several names.
-fn to_columns(row: Rect) -> usize {
-    if row.width >= 110 { 24 } else { 8 }
+/// Pieces of a text, each with its style.
+type Words = Vec<(String, Style)>;
+
+/// What a message is, and a remark for which a row may have no room.
+struct Sentence {
+    symbol: &'static str,
+    words: Words,
+    remark: Option<(String, Style)>,
 }
 
-fn text_columns(row: Rect) -> usize {
-    usize::from(row.width).saturating_sub(START + FROM + to_columns(row) + DUPLICATES + 1)
+fn columns(words: &Words) -> usize {
+    words.iter().map(|(text, _)| width(text)).sum()
 }
 
-pub(super) fn draw_header(ctx: &mut RenderContext<'_>, row: Rect) {
-    let style = ctx.theme.label;
-    let mut writer = ctx.line(row);
-    writer.skip(1).right(8, "time", style).skip(1).left(7, "kind", style).left(text_columns(row), "what", style);
-    writer.left(FROM, "from", style).left(to_columns(row), "to", style).right(DUPLICATES, "dups", style);
-}
-
-pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, kind_style: Style) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
-    let payment = (relay.kind == RelayKind::Transaction).then(|| find_payment(snapshot, relay)).flatten();
-    let state = payment.map(|payment| (short_state(snapshot, payment), payments::status_style(ctx, &payment.status)));
-    let text = payment.map_or_else(|| describe(snapshot, relay), |payment| describe_payment(snapshot, payment));
-    let mut writer = ctx.line(row);
-    writer.skip(1).right(8, &format::moment(relay.at), theme.label).skip(1).left(7, relay.kind.into_str(), kind_style);
-    if !matches!(relay.kind, RelayKind::Block | RelayKind::Transaction | RelayKind::Message) {
-        writer.put(&text, theme.text);
-        return;
+fn put(ctx: &mut RenderContext<'_>, area: Rect, words: &Words) {
+    let mut writer = ctx.line(area);
+    for (text, style) in words {
+        writer.put(text, *style);
     }
-    // The state matters most, so the text gives way to it.
-    let (state, style) = state.unwrap_or_default();
-    let columns = text_columns(row).saturating_sub(width(&state) + 3);
-    writer.left(columns, &text, theme.text).skip(1).put(&state, style).column(START + text_columns(row));
-    let from = sender(relay).unwrap_or("here");
-    let to = match relay.sent_to.join(", ") {
-        names if names.is_empty() => "--".to_owned(),
-        names if width(&names) < to_columns(row) => names,
-        _ => format::plural(relay.sent_to.len() as u64, "peer", "peers"),
+}
+
+fn named(ctx: &RenderContext<'_>, name: &str) -> (String, Style) {
+    let (name, style) = ctx.name(name);
+    (name.to_owned(), style)
+}
+
+/// Whether nodes pass it on, so that it has a path.
+pub(super) fn is_traced(kind: RelayKind) -> bool {
+    matches!(kind, RelayKind::Block | RelayKind::Transaction | RelayKind::Message)
+}
+
+pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payment> {
+    ui.summary.payments.get(&relay.id).filter(|_| relay.kind == RelayKind::Transaction).map(|payment| &**payment)
+}
+
+/// `is_short`: the list is a summary, whose times need no tenths of a second.
+pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, is_short: bool) {
+    let (theme, is_single) = (ctx.theme, ctx.snapshot.is_single());
+    let (time, time_columns) =
+        if is_short { (format::minutes(relay.at), ctx.time_columns()) } else { (format::moment(relay.at), 8) };
+    let Sentence { symbol, mut words, remark } = sentence(ctx, relay);
+    ctx.line(row).skip(1).right(time_columns, &time, theme.label).skip(1).put(symbol, theme.label);
+    let rest = layout::left(layout::inset(row), time_columns as u16 + 3).1;
+    if !is_traced(relay.kind) {
+        return put(ctx, rest, &words);
+    }
+    // The widths do not depend on the messages, so that the columns keep still.
+    let room = usize::from(rest.width);
+    let spread = match (is_single, room >= ROOM_FOR_SPREAD) {
+        (true, true) if !is_short => 14,
+        (true, _) => 0,
+        (false, true) => 22,
+        (false, false) => format::MILLIS_WIDTH + 1,
     };
-    writer.left(FROM - 1, from, theme.label).skip(1).left(to_columns(row), &to, theme.label);
-    writer.right(DUPLICATES, &format::count(relay.duplicates()), theme.label);
-}
-
-/// Draws a payment or a stage of an attack as a sentence, among the rows of a cluster.
-pub(super) fn draw_sentence(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, kind_style: Style) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
-    let payment = find_payment(snapshot, relay);
-    let state = payment.map(|payment| (payments::state(snapshot, payment), payments::status_style(ctx, &payment.status)));
-    let (state, style) = state.unwrap_or_default();
-    let text = payment.map_or_else(|| describe(snapshot, relay), |payment| describe_payment(snapshot, payment));
-    let mut writer = ctx.line(row);
-    writer.skip(1).right(8, &format::moment(relay.at), theme.label).skip(1).left(7, relay.kind.into_str(), kind_style);
-    writer.put(&text, theme.text).skip(2).put(&state, style);
-}
-
-/// The short ids of the payments that are no generated traffic: those of users, of a timeline, and of attackers.
-pub(super) fn notable_payments(snapshot: &Snapshot) -> Vec<String> {
-    let is_attacker = |payment: &Payment| payment.sent_by.and_then(|node| snapshot.node(node)).is_some_and(Node::hides_blocks);
-    snapshot.payments.iter().filter(|payment| payment.is_kept || is_attacker(payment)).map(|payment| payment.id.short()).collect()
-}
-
-/// The peer that a message came from; `None` if the node made it.
-fn sender(relay: &Relay) -> Option<&str> {
-    relay.path.iter().rev().nth(1).map(String::as_str)
-}
-
-/// Draws one message with all that its row has no room for.
-pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
-    let payment = find_payment(snapshot, relay);
-    let text = payment.map_or_else(|| describe(snapshot, relay), |payment| describe_payment(snapshot, payment));
-    let mut rows = vec![("what", text), ("time", format::moment(relay.at))];
-    rows.extend(payment.map(|payment| ("state", payments::state(snapshot, payment))));
-    if !relay.hops.is_empty() {
-        rows.push(("came from", sender(relay).unwrap_or("this node").to_owned()));
-        rows.push(("went on to", if relay.sent_to.is_empty() { "no peer".to_owned() } else { relay.sent_to.join(", ") }));
-        rows.push(("not relayed", drops(&relay.drops)));
+    let room = room.saturating_sub(spread);
+    let path = (room * if is_single { 45 } else { 55 } / 100).min(MAX_PATH);
+    let path = if room >= 2 * BLOCK_SENTENCE - 8 { path.min(room - BLOCK_SENTENCE) } else { path };
+    let (text, rest) = layout::left(rest, (room - path).min(MAX_SENTENCE) as u16);
+    let (path, rest) = layout::left(rest, path as u16);
+    // In a cluster, the path begins with the miner.
+    if relay.kind == RelayKind::Block && !is_single && text.width < ROOM_FOR_MINER {
+        words.truncate(1);
     }
-    for (row, (label, value)) in rows.iter().enumerate() {
-        ctx.line(layout::row(area, row)).skip(1).left(LABEL, label, theme.label).put(value, theme.text);
+    words.extend(remark.filter(|(remark, _)| words.len() > 1 && columns(&words) + width(remark) < text.width.into()));
+    // A payment's sentence matters more than its path.
+    if relay.kind == RelayKind::Transaction && columns(&words) >= text.width.into() {
+        put(ctx, text.union(path), &words);
+    } else {
+        put(ctx, Rect { width: text.width.saturating_sub(1), ..text }, &words);
+        let words = path_of(ctx, relay, path.width.into());
+        put(ctx, path, &words);
     }
+    let (seen, running) = relay.seen;
+    let (text, style) = match relay.duplicates() {
+        0 if is_single => return,
+        count if is_single => (format::plural(count, "duplicate", "duplicates"), theme.label),
+        // Nobody knows its way before the first observed node.
+        _ if seen <= 1 => return,
+        _ if spread <= format::MILLIS_WIDTH + 1 => (format::millis(relay.took), theme.label),
+        _ if seen >= running => (format!("to all in {}", format::millis(relay.took)), theme.label),
+        _ => (format!("to {seen} of {running} in {}", format::millis(relay.took)), theme.text),
+    };
+    ctx.line(rest).right(spread, &text, style);
 }
 
-/// Moves the payments that a user waits for, or was warned of, to the top.
-pub(super) fn pin_payments(snapshot: &Snapshot, relays: &mut [&Relay]) {
-    let pinned = snapshot.payments.iter().filter(|payment| payment.needs_attention(snapshot.clock.elapsed));
-    let pinned: Vec<String> = pinned.map(|payment| payment.id.short()).collect();
-    relays.sort_by_key(|relay| !pinned.contains(&relay.id));
-}
-
-fn find_payment<'a>(snapshot: &'a Snapshot, relay: &Relay) -> Option<&'a Payment> {
-    snapshot.payments.iter().map(|payment| &**payment).find(|payment| payment.id.short() == relay.id)
-}
-
-/// The state of a payment, without the confirmations, for which a row has no room.
-fn short_state(snapshot: &Snapshot, payment: &Payment) -> String {
-    match payment.status {
-        PaymentStatus::Confirmed { height, .. } => format!("block {height}"),
-        _ => payments::state(snapshot, payment),
+/// Names with arrows between them. A path that is too long loses its middle: the origin and the last nodes matter most.
+fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
+    let label = ctx.theme.label;
+    let mut stops: Words = relay.path.iter().map(|name| named(ctx, name)).collect();
+    match &relay.sent_to[..] {
+        _ if !ctx.snapshot.is_single() => {}
+        [] => {}
+        [name] => stops.push(named(ctx, name)),
+        names => stops.push((format!("{} peers", names.len()), label)),
     }
-}
-
-fn describe_payment(snapshot: &Snapshot, payment: &Payment) -> String {
-    let transfer = &payment.transfer;
-    let (amount, from) = (format::coins(transfer.amount), snapshot.account_name(&transfer.from));
-    match payment.status {
-        PaymentStatus::Confirmed { .. } if payment.is_received && snapshot.is_single() => {
-            format!("received {amount} from {from}")
+    if stops.len() < 2 {
+        let is_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && block.id == relay.id);
+        stops.extend(is_secret.then(|| (" keeps it secret".to_owned(), label)));
+        return if ctx.snapshot.is_single() { Words::new() } else { stops };
+    }
+    let arrow = (format!(" {} ", ctx.glyphs.arrow), label);
+    let fits = |stops: &Words| columns(stops) + stops.len().saturating_sub(1) * width(&arrow.0) <= room;
+    if stops.len() > 2 && !fits(&stops) && !ctx.snapshot.is_single() {
+        stops[1] = (ctx.glyphs.ellipsis.to_owned(), label);
+        while stops.len() > 3 && !fits(&stops) {
+            stops.remove(2);
         }
-        _ if transfer.is_cancellation() => format!("{from} cancels a payment"),
-        _ => format!("{from} pays {} {amount}", snapshot.account_name(&transfer.to)),
     }
+    let arrow = if fits(&stops) { arrow } else { (ctx.glyphs.arrow.to_owned(), label) };
+    stops.into_iter().flat_map(|stop| [arrow.clone(), stop]).skip(1).collect()
 }
 
-fn describe(snapshot: &Snapshot, relay: &Relay) -> String {
-    let own = snapshot.nodes.first().map(|node| &node.name);
-    let peer = relay.path.iter().find(|name| Some(*name) != own).map_or("", String::as_str);
+fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
+    let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
+    let plain = |text: &str| (text.to_owned(), theme.text);
+    let [first, last] = [relay.path.first(), relay.path.last()].map(|name| named(ctx, name.map_or("", String::as_str)));
     let note = &relay.note;
-    match relay.kind {
-        RelayKind::Block => {
-            let height = relay.height.unwrap_or_default();
-            let block = snapshot.chain.iter().rev().find(|block| block.id == relay.id);
-            block.map_or_else(|| format!("block {height}"), |block| format!("block {height} mined by {}", block.miner))
+    let words = match relay.kind {
+        RelayKind::Block => return block_sentence(ctx, relay),
+        RelayKind::Transaction if let Some(payment) = payment_of(ctx.ui, relay) => return payment_sentence(ctx, payment),
+        RelayKind::Transaction => vec![plain("payment "), (relay.id.clone(), theme.label)],
+        RelayKind::Message => vec![plain(note)],
+        RelayKind::Reorg if let Some(reorg) = snapshot.reorg_of(relay).filter(|_| snapshot.is_single()) => {
+            let blocks = format::plural(reorg.deepest, "block", "blocks");
+            vec![first, (format!(" dropped {blocks} after block {} for a branch with more work", reorg.fork), theme.warn)]
         }
-        RelayKind::Transaction => format!("payment {}", relay.id),
-        RelayKind::Reorg if let Some(reorg) = snapshot.reorg_of(relay) => {
-            format!(
-                "dropped {} after block {} for a branch with more work",
-                format::plural(reorg.deepest, "block", "blocks"),
-                reorg.fork
-            )
+        RelayKind::Reorg => vec![first, (format!(" {note}"), theme.warn)],
+        RelayKind::Attack => vec![first, (format!(" {note}"), theme.bad)],
+        RelayKind::Peers => vec![first, plain(" sent "), last, plain(&format!(" {note}"))],
+        RelayKind::Connect => vec![first, plain(" connected to "), last],
+        RelayKind::Disconnect => vec![first, plain(" and "), last, plain(&format!(" disconnected: {note}"))],
+        RelayKind::Ban => vec![first, (" banned ".to_owned(), theme.bad), last, plain(&format!(": {note}"))],
+    };
+    let symbol = match relay.kind {
+        RelayKind::Transaction => ctx.glyphs.payment,
+        RelayKind::Message => set.choose("»", ">"),
+        _ => ctx.glyphs.separator,
+    };
+    Sentence { symbol, words, remark: None }
+}
+
+/// `block 214 by carol, 6 payments`
+fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
+    let theme = ctx.theme;
+    let block = ctx.snapshot.chain.iter().rev().find(|block| block.id == relay.id);
+    let is_stale = block.is_some_and(|block| block.place == BlockPlace::Stale);
+    let mut words =
+        vec![(format!("block {}", relay.height.unwrap_or_default()), if is_stale { theme.label } else { theme.title })];
+    // The chain no longer has old blocks. One that came from no peer is the node's own.
+    let miner = block.map(|block| &block.miner).or(relay.path.first().filter(|origin| ctx.is_own(origin)));
+    words.extend(miner.into_iter().flat_map(|miner| [(" by ".to_owned(), theme.label), named(ctx, miner)]));
+    let remark = block.filter(|block| block.size > 0).map(|block| match block.transactions {
+        _ if is_stale => ", stale".to_owned(),
+        0 => ", empty".to_owned(),
+        count => format!(", {}", format::plural(count.into(), "payment", "payments")),
+    });
+    Sentence { symbol: ctx.glyphs.message, words, remark: remark.map(|remark| (remark, theme.label)) }
+}
+
+/// `you pay carol 12.50  waiting`
+fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
+    let (theme, snapshot, transfer) = (ctx.theme, ctx.snapshot, &payment.transfer);
+    let [from, to] = [&transfer.from, &transfer.to].map(|account| snapshot.account_name(account));
+    let is_confirmed = matches!(payment.status, PaymentStatus::Confirmed { .. });
+    let verb = match (transfer.is_cancellation(), ctx.is_own(&from)) {
+        (true, _) if is_confirmed => " cancelled a payment",
+        (true, true) => " cancel a payment",
+        (true, false) => " cancels a payment",
+        (false, _) if is_confirmed => " paid ",
+        (false, true) => " pay ",
+        (false, false) => " pays ",
+    };
+    let mut words = vec![named(ctx, &from), (verb.to_owned(), theme.text)];
+    if !transfer.is_cancellation() {
+        let style = if is_confirmed && ctx.is_own(&to) { theme.ok } else { theme.text };
+        words.extend([named(ctx, &to), (format!(" {}", format::coins(transfer.amount)), style)]);
+    }
+    let state = (format!("  {}", payments::state(snapshot, payment)), payments::status_style(ctx, &payment.status));
+    let remark = match payment.status {
+        PaymentStatus::Confirmed { height, .. } => Some((format!("  in block {height}"), theme.label)),
+        // Generated traffic always waits for a moment.
+        PaymentStatus::Pending if !payment.is_kept => None,
+        _ => {
+            words.push(state);
+            None
         }
-        RelayKind::Message | RelayKind::Reorg => note.clone(),
-        RelayKind::Attack => format!("{} {note}", relay.path.concat()),
-        RelayKind::Peers => format!("{peer} sent {note}"),
-        RelayKind::Connect => format!("{peer} joined"),
-        RelayKind::Disconnect => format!("{peer} left: {note}"),
-        RelayKind::Ban => format!("banned {peer}: {note}"),
+    };
+    Sentence { symbol: ctx.glyphs.payment, words, remark }
+}
+
+/// Draws one message of a single node with all that its row has no room for.
+pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
+    let theme = ctx.theme;
+    let plain = |text: String| vec![(text, theme.text)];
+    let mut rows = vec![("what", sentence(ctx, relay).words), ("time", plain(format::moment(relay.at)))];
+    rows.extend(payment_of(ctx.ui, relay).map(|payment| ("state", plain(payments::state(ctx.snapshot, payment)))));
+    if !relay.hops.is_empty() {
+        let sender = relay.path.iter().rev().nth(1).or(relay.path.last());
+        let receivers = relay.sent_to.iter().flat_map(|name| [(", ".to_owned(), theme.label), named(ctx, name)]).skip(1);
+        rows.push(("came from", sender.map(|name| named(ctx, name)).into_iter().collect()));
+        rows.push(("went on to", if relay.sent_to.is_empty() { plain("no peer".to_owned()) } else { receivers.collect() }));
+        rows.push(("not relayed", plain(drops(&relay.drops))));
+    }
+    for (row, (label, words)) in rows.iter().enumerate() {
+        let (name, value) = layout::left(layout::row(area, row), LABEL as u16 + 1);
+        ctx.line(name).skip(1).put(label, theme.label);
+        put(ctx, value, words);
     }
 }

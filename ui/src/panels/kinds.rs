@@ -1,7 +1,7 @@
 //! Messages by kind.
 
 use crate::app::state::RenderContext;
-use crate::widgets::layout::{self, Size};
+use crate::widgets::layout;
 use crate::widgets::line_writer::{LineWriter, width};
 use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
@@ -18,21 +18,9 @@ const GAP: usize = 2;
 /// Rows below the kinds: received, duplicates, lost.
 const TOTALS: u16 = 3;
 
-/// Rows of the table with header, totals, a gap and the border.
-pub(crate) fn height(kinds: &[MessageCount], size: Size) -> u16 {
-    rows(lines(kinds).count(), TOTALS + 2 + size.border_rows())
-}
-
 /// Columns of a kind and its count where several share a row. The longest kinds are cut off.
 fn short_columns(kinds: &[MessageCount]) -> usize {
     kinds.iter().map(|kind| width(&kind.kind)).max().unwrap_or(0).min(MAX_KIND) + 1 + format::COUNT_WIDTH
-}
-
-/// Rows in which all kinds and their counts fit, with the totals and the border.
-pub(crate) fn short_height(kinds: &[MessageCount], size: Size, columns: u16) -> u16 {
-    // The margin on the left takes a column, and the last kind needs no gap.
-    let in_a_row = ((usize::from(columns) + GAP - 1) / (short_columns(kinds) + GAP)).max(1);
-    rows(kinds.len().div_ceil(in_a_row).max(1), 1 + size.border_rows())
 }
 
 /// A line for each kind, and a second one with the reasons if messages were dropped.
@@ -52,7 +40,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     let drops_style = if totals.drops > 0 { theme.warn } else { theme.text };
     // A few rows of the table would hide most kinds.
     let has_all_rows = usize::from(inside.height) > lines(kinds).count() + usize::from(TOTALS);
-    if inside.height <= TOTALS + 2 || Size::of(ctx.buf.area) != Size::Full && !has_all_rows {
+    if inside.height <= TOTALS + 2 || area.width == ctx.buf.area.width && !has_all_rows {
         let (list, totals_area) = layout::bottom(inside, u16::from(inside.height > 1));
         draw_short(ctx, list);
         let mut writer = ctx.line(totals_area);
@@ -91,7 +79,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     writer.skip(1).left(names, "received", theme.label).right(COUNT, &format::count(totals.messages_in), theme.title);
     writer.skip(RATE).right(BYTES, &format::bytes(totals.bytes_in), theme.title);
     for (row, label, count, share, style, meaning) in [
-        (1, "duplicates", totals.duplicates, &*duplicates, theme.text, "nothing new"),
+        (1, "duplicates", totals.duplicates, &*duplicates, theme.text, "already known"),
         (2, "lost", totals.drops, "", drops_style, "on links or in full outboxes"),
     ] {
         let mut writer = ctx.line(layout::row(totals_area, row));
@@ -118,7 +106,7 @@ fn draw_short(ctx: &mut RenderContext<'_>, area: Rect) {
         let needed = |kind: &MessageCount| columns.max(width(&kind.kind).min(MAX_KIND) + 1 + format::count(kind.count).len());
         while let Some(kind) = kinds.next_if(|kind| writer.room() >= needed(kind)) {
             let count = format::count(kind.count);
-            writer.left(needed(kind) - count.len() - 1, &kind.kind, theme.accent).skip(1).put(&count, theme.text).skip(GAP);
+            writer.left(needed(kind) - count.len() - 1, &kind.kind, theme.text).skip(1).put(&count, theme.text).skip(GAP);
         }
     }
 }
@@ -133,7 +121,7 @@ fn put_if_it_fits(writer: &mut LineWriter<'_>, text: &str, style: Style) {
 fn draw_kind(ctx: &mut RenderContext<'_>, area: Rect, kind: &MessageCount, max_rate: u64, names: usize) {
     let theme = ctx.theme;
     let mut writer = ctx.line(area);
-    writer.skip(1).left(names - 1, &kind.kind, theme.accent).skip(1);
+    writer.skip(1).left(names - 1, &kind.kind, theme.text).skip(1);
     writer.right(COUNT, &format::count(kind.count), theme.text).right(RATE, &format::count(kind.rate), theme.text);
     writer.right(BYTES, &format::bytes(kind.bytes), theme.text);
     for count in [kind.sent, kind.duplicates] {

@@ -141,6 +141,9 @@ fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> 
         Change::Delayed => (glyphs.lagging, "delay", theme.warn),
         Change::None => (glyphs.ok, "open", theme.ok),
     };
+    // Without a fault, the preset has made the link like that.
+    let (symbol, style) =
+        if ctx.snapshot.faults.is_empty() && style == theme.warn { (glyphs.ok, theme.text) } else { (symbol, style) };
     let configured = |column: Column, text: fn(LinkConditions) -> Option<String>| match configured(link, text) {
         Some(text) => column.cell(text, theme.accent),
         None => column.cell("-", theme.label),
@@ -154,7 +157,7 @@ fn cells(ctx: &RenderContext<'_>, link: &Link, change: Change, names: usize) -> 
         configured(Column::number(0, "latency", 8), |link| {
             (!link.latency.is_zero()).then(|| format::millis(link.latency).replace(".0 ", " "))
         }),
-        measured(Column::number(0, "RTT", 8), link.rtt.filter(|_| !link.cut).map(format::millis)),
+        measured(Column::number(0, "ping", 8), link.rtt.filter(|_| !link.cut).map(format::millis)),
         configured(Column::number(1, "loss", 7), |link| (link.loss > 0).then(|| format::share(link.loss))),
         measured(Column::number(1, "lost", 7), link.lost.map(format::share)),
         configured(Column::number(2, "limit/s", 9), |link| link.bandwidth.map(format::bytes)),

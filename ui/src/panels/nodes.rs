@@ -1,8 +1,9 @@
 //! The table of nodes.
 
+use super::peer_details::reputation_style;
 use super::relays::contains;
 use super::values;
-use crate::app::state::{Hit, RenderContext, UiState};
+use crate::app::state::{Condition, Hit, RenderContext, UiState, state_word};
 use crate::widgets::frame::filter_note;
 use crate::widgets::layout::{self, Size};
 use crate::widgets::line_writer::width;
@@ -20,85 +21,103 @@ type SortValue = fn(Row<'_>) -> f64;
 const SORT_KEYS: [SortKey<SortValue>; 8] = [
     (0, "node", |_| 0.0),
     (1, "state", |(node, _)| f64::from(node.state as u8)),
-    (2, "tip", |(node, _)| node.height as f64),
-    (4, "lag", |(node, _)| node.lag as f64),
-    (5, "peers", |(node, _)| node.peers.len() as f64),
-    (7, "rep", |(_, reputation)| -reputation.unwrap_or(f64::MAX)),
-    (8, "in/s", |(node, _)| node.rate().0 as f64),
-    (10, "out/s", |(node, _)| node.rate().1 as f64),
+    (2, "height", |(node, _)| node.height as f64),
+    (3, "behind", |(node, _)| node.lag as f64),
+    (4, "peers", |(node, _)| node.peers.len() as f64),
+    (REPUTATION, "reputation", |(_, reputation)| -reputation.unwrap_or(f64::MAX)),
+    (7, "in/s", |(node, _)| node.rate().0 as f64),
+    (8, "out/s", |(node, _)| node.rate().1 as f64),
 ];
 
 /// The titles of the columns that can be hidden.
-const TITLES: &[&str] =
-    &["state", "tip", "block", "lag", "peers", "adv", "rep", "in/s", "out/s", "sync", "group", "power", "balance"];
+const TITLES: &[&str] = &[
+    "state",
+    "height",
+    "behind",
+    "peers",
+    "hostile",
+    "reputation",
+    "in/s",
+    "out/s",
+    "last minute",
+    "power",
+    "balance",
+    "group",
+    "block",
+];
 
-/// Columns for the signs of selected and marked nodes.
-const SIGNS: usize = 2;
-const MAX_BAR: usize = 40;
+/// Columns for the sign of the selected node, or of a marked one.
+const SIGN: usize = 1;
+/// Position of the column, and the most that it is widened for its bar.
+const REPUTATION: usize = 6;
+const MAX_BAR: usize = 11;
+/// Seconds that a column of a sparkline stands for.
+const SPARKLINE_STEP: usize = 5;
 
 /// The columns for the names and the states of nodes.
 pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] {
     let longest = |text: fn(&Node) -> &str| nodes.iter().map(|node| width(text(node))).max().unwrap_or(0);
-    let names = longest(|node| &node.name).clamp(2, 12) + 1;
     let behavior = longest(|node| node.adversary.as_deref().unwrap_or_default());
-    let name = Column::text(0, if names > 4 { "node" } else { "id" }, names);
-    [name, Column::text(state_priority, "state", (behavior + 3).clamp(11, 19))]
+    [
+        Column::text(0, "  node", longest(|node| &node.name).clamp(4, 12) + 3),
+        Column::text(state_priority, "state", (behavior + 1).clamp(9, 17)),
+    ]
+}
+
+/// The bytes per second of a node in the last minute, oldest first.
+fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
+    let samples = node.traffic.iter().rev().step_by(SPARKLINE_STEP).take(table::SPARKLINE).rev();
+    samples.map(|sample| sample.bytes_in.saturating_add(sample.bytes_out))
 }
 
 /// Returns a function for the cells of a node. Their columns have room for those of all nodes.
-fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
+fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 14] {
     let [name, state] = name_and_state(nodes, 0);
-    let heights = nodes.iter().map(|node| node.height).max().unwrap_or(0).to_string().len().max(5) + 1;
-    let adversaries = if nodes.iter().any(|node| node.adversary.is_some()) { 4 } else { 0 };
-    let groups = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max().map_or(0, |group| group.clamp(5, 12) + 2);
-    let peers = |node: &Node| format!("{}/{}", node.peers.len(), node.max_peers);
-    let peers_width = nodes.iter().map(|node| peers(node).len()).max().unwrap_or(0).max(5) + 1;
+    let heights = format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(6) + 1;
+    let has_adversaries = nodes.iter().any(|node| node.adversary.is_some());
+    let groups = nodes.iter().filter_map(|node| node.group.as_deref()).map(width).max().map_or(0, |group| group.clamp(5, 12) + 3);
     let tries = |node: &Node| node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second);
     let all_tries = nodes.iter().map(tries).fold(0, u64::saturating_add);
     // The shares matter where they differ.
     let speeds: BTreeSet<u64> = nodes.iter().map(tries).filter(|tries| *tries > 0).collect();
-    let is_syncing = nodes.iter().any(|node| node.state == NodeState::Syncing);
-    let rates = format::BYTES_WIDTH + 1;
+    let peak = nodes.iter().flat_map(last_minute).max().unwrap_or(0);
+    let rates = format::BYTES_WIDTH + 2;
     move |ctx, (node, reputation)| {
-        let theme = ctx.theme;
-        let (symbol, word, state_style) = ctx.node_state(node);
-        let peak = ctx.ui.summary.peak_rate as f64;
-        let is_down = node.state == NodeState::Down;
-        let (inbound, outbound) = if is_down { (0, 0) } else { node.rate() };
-        let numbers = if is_down { theme.label } else { theme.text };
-        let (adversary_peers, adversary_style) = match ctx.snapshot.adversary_peers(node) {
-            0 => ("-".to_owned(), theme.label),
-            count => (count.to_string(), theme.warn),
+        let (theme, color) = (ctx.theme, ctx.name_style(&node.name));
+        let (_, word, state_style) = ctx.node_state(node);
+        let word = match (ctx.condition(node), node.synced_percent()) {
+            (Condition::State(NodeState::Syncing), Some(percent)) => format!("sync {percent}%"),
+            _ => word.to_owned(),
         };
-        let tip = short_id(&node.tip).get(..4).unwrap_or_default();
-        let (branch, tip_style) = node.branch.map_or(("", theme.accent), |branch| theme.branch(branch));
-        let reputation_style = if reputation.is_some_and(|value| value < 0.0) { theme.warn } else { numbers };
-        let reputation = reputation.map_or_else(|| "-".to_owned(), |value| format!("{value:.0}"));
-        // It has not started yet.
-        let lag = if node.state == NodeState::Starting { "-".to_owned() } else { format::count(node.lag) };
-        let power =
-            if tries(node) == 0 { "-".to_owned() } else { format!("{:.0}%", tries(node) as f64 * 100.0 / all_tries as f64) };
-        let synced = node.synced_percent().map_or_else(|| "--".to_owned(), |percent| format!("{percent}%"));
+        let numbers = if node.is_running() { theme.text } else { theme.label };
+        // What a node that does not run had last says nothing.
+        let running = |text: String| if node.is_running() { text } else { String::new() };
+        let unless_zero = |count: u64, text: String| if count > 0 { text } else { String::new() };
+        let started = |text: String| if node.state == NodeState::Starting { String::new() } else { text };
+        let hostile = ctx.snapshot.adversary_peers(node) as u64;
+        let tip_style = node.branch.map_or(theme.label, |branch| theme.branch(branch).1);
+        let power = format!("{:.0}%", tries(node) as f64 * 100.0 / all_tries as f64);
+        let reputations = Column::number(if has_adversaries { 1 } else { 3 }, "reputation", 12);
         [
-            name.cell(&node.name, theme.text),
-            state.cell(format!("{symbol} {word}"), state_style),
-            Column::number(0, "tip", heights).cell(node.height.to_string(), numbers),
-            Column::text(if adversaries > 0 { 3 } else { 1 }, " block", 8)
-                .cell(if branch.is_empty() { format!(" {tip}") } else { format!(" {branch} {tip}") }, tip_style),
-            Column::number(if adversaries > 0 { 3 } else { 1 }, "lag", format::COUNT_WIDTH + 1)
-                .cell(lag, if node.lag > 0 { theme.text } else { theme.label }),
-            Column::number(2, "peers", peers_width).cell(peers(node), numbers),
-            Column::number(2, "adv", adversaries).cell(adversary_peers, adversary_style),
-            Column::number(if adversaries > 0 { 1 } else { 4 }, "rep", 5).cell(reputation, reputation_style),
-            Column::number(3, "in/s", rates).cell(format::bytes(inbound), numbers),
-            Column::number(3, "", 0).bar(inbound as f64, peak, theme.inbound),
-            Column::number(3, "out/s", rates).cell(format::bytes(outbound), numbers),
-            Column::number(3, "", 0).bar(outbound as f64, peak, theme.outbound),
-            Column::number(if is_syncing { 1 } else { 5 }, "sync", 5)
-                .cell(synced, if node.state == NodeState::Syncing { theme.busy } else { numbers }),
-            Column::text(6, " group", groups).cell(format!(" {}", node.group.as_deref().unwrap_or_default()), theme.label),
-            Column::number(if speeds.len() > 1 { 0 } else { 7 }, "power", 6).cell(power, numbers),
-            Column::number(8, "balance", 10).cell(format::coins(node.balance), numbers),
+            name.marked(ctx.node_symbol(node), &node.name, color.bold()),
+            state.cell(word, state_style),
+            Column::number(0, "height", heights).cell(started(format::exact(node.height)), numbers),
+            Column::number(11, "behind", 8).cell(started(unless_zero(node.lag, format::count(node.lag))), numbers),
+            Column::number(2, "peers", 7).cell(running(node.peers.len().to_string()), numbers),
+            Column::number(2, "hostile", if has_adversaries { 8 } else { 0 })
+                .cell(unless_zero(hostile, hostile.to_string()), theme.bad),
+            reputation.map_or(reputations.cell("", numbers), |value| reputations.centered(value, reputation_style(theme, value))),
+            Column::number(4, "in/s", rates).cell(running(format::bytes(node.rate().0)), numbers),
+            Column::number(4, "out/s", rates).cell(running(format::bytes(node.rate().1)), numbers),
+            Column::text(5, "  last minute", table::SPARKLINE + 3).sparkline(
+                last_minute(node).collect(),
+                peak,
+                if color == theme.text { theme.link } else { color },
+            ),
+            Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6).cell(unless_zero(tries(node), power), numbers),
+            Column::number(9, "balance", 10).cell(started(format::coins(node.balance)), numbers),
+            Column::text(6, "  group", groups).cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
+            Column::text(10, "  block", 8).cell(format!("  {}", short_id(&node.tip).get(..4).unwrap_or_default()), tip_style),
         ]
     }
 }
@@ -118,7 +137,7 @@ fn selected_row(rows: &[Row<'_>], ui: &UiState) -> usize {
 
 /// Whether a column or the address of a node contains a text.
 pub(crate) fn matches(node: &Node, filter: &str) -> bool {
-    let state = if node.is_paused { "paused" } else { node.state.into_str() };
+    let state = if node.is_paused { "paused" } else { state_word(node.state) };
     let texts = [&*node.name, state, &node.address, &node.tip];
     let optional = [node.group.as_deref(), node.adversary.as_deref()];
     texts.into_iter().chain(optional.into_iter().flatten()).any(|text| contains(text, filter))
@@ -146,14 +165,13 @@ impl Nodes {
     pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (ui, snapshot) = (ctx.ui, ctx.snapshot);
         let count = snapshot.nodes.len();
-        let position = || format::exact(selected_row(&self.rows(ui), ui) as u64 + 1);
         let note = ctx.join([
             ui.link_to.map(|to| format!("link {}-{}", snapshot.node_name(ui.node), snapshot.node_name(to))),
             filter_note(&self.0.filter),
             (!ui.marked.is_empty()).then(|| format!("{} marked", ui.marked.len())),
             (Self::height(count, Size::of(ctx.buf.area)) > area.height)
-                .then(|| format!("{}/{}", position(), format::exact(count as u64))),
-            Some(self.0.order(ctx.glyphs.set)),
+                .then(|| format!("{} in all", format::exact(count as u64))),
+            self.0.order(ctx.glyphs.set),
         ]);
         let inside = ctx.frame(area, "Nodes", &note);
         self.draw_rows(ctx, inside);
@@ -165,20 +183,18 @@ impl Nodes {
         let Some(first) = nodes.first().filter(|_| !area.is_empty()) else { return };
         let cells = cells(nodes);
         // The last column does not touch the frame.
-        let room = usize::from(area.width).saturating_sub(SIGNS + 1);
+        let room = usize::from(area.width).saturating_sub(SIGN + 1);
         // Whoever runs a protocol watches its values, so they come before all columns that can be left out.
         let (required, _) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, 0);
         let values = values::Columns::new(nodes, room.saturating_sub(required.iter().map(|column| column.width).sum()));
         let (mut columns, free) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, room - values.width());
-        for rate in [8, 10] {
-            if free >= 8 && columns[rate].width > 0 {
-                columns[rate + 1].width = (free / 2).min(MAX_BAR);
-            }
+        if columns[REPUTATION].width > 0 {
+            columns[REPUTATION].width += free.min(MAX_BAR);
         }
         let (header, list) = layout::top(area, u16::from(area.height > 2 || usize::from(area.height) > nodes.len()));
-        table::header(ctx, header, SIGNS, &columns, self.0.sorted_column());
+        table::header(ctx, header, SIGN, &columns, self.0.sorted_column());
         let (theme, ui) = (ctx.theme, ctx.ui);
-        values.header(ctx.line(header).skip(SIGNS + columns.iter().map(|column| column.width).sum::<usize>()), theme);
+        values.header(ctx.line(header).skip(SIGN + columns.iter().map(|column| column.width).sum::<usize>()), theme);
         let rows = self.rows(ui);
         if rows.is_empty() {
             return ctx.placeholder(list, "no match; Esc clears the filter");
@@ -188,11 +204,14 @@ impl Nodes {
             let index = rows[position].0.index;
             let cells = cells(ctx, rows[position]);
             let mut writer = ctx.line(at);
-            writer.put(if ui.link_to == Some(index) { "=" } else { " " }, theme.title);
-            writer.put(if ui.marked.contains(&index) { "*" } else { " " }, theme.warn);
+            writer.skip(SIGN);
             table::row(&mut writer, theme, &columns, cells);
             values.row(&mut writer, theme, rows[position].0);
             ctx.finish_row(at, index == ui.node, Hit::Node(index));
+            let sign = if ui.marked.contains(&index) { Some("*") } else { (ui.link_to == Some(index)).then_some("=") };
+            if let Some((cell, sign)) = ctx.buf.cell_mut(at.as_position()).zip(sign) {
+                cell.set_symbol(sign);
+            }
         }
     }
 }

@@ -15,6 +15,7 @@ use rumormill_scenario::state::model::{AccountId, Payment, PaymentStatus, Snapsh
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// Columns of a time.
 const TIME: usize = 8;
@@ -114,13 +115,20 @@ impl Payments {
                 true => ("(cancel)".into(), String::new()),
                 false => (snapshot.account_name(&transfer.to), format::coins(transfer.amount)),
             };
-            let (time, id, fee) = (format::moment(payment.at), payment.id.short(), format::coins(transfer.fee));
-            let (text, title) = if is_version { (theme.label, theme.label) } else { (theme.text, theme.title) };
-            let styles = [theme.label, theme.accent, text, text, title, theme.label, status_style(ctx, &payment.status)];
-            draw_row(ctx, at, [&time, &id, &from, &to, &amount, &fee, &state(snapshot, payment)], styles);
+            let (time, id, fee) = (time_of(snapshot, payment, payment.at), payment.id.short(), format::coins(transfer.fee));
+            let [(from, payer), (to, payee)] = [&from, &to].map(|name| ctx.name(name));
+            let [payer, payee, amount_style] = if is_version { [theme.label; 3] } else { [payer, payee, theme.title] };
+            let styles = [theme.label, theme.label, payer, payee, amount_style, theme.label, status_style(ctx, &payment.status)];
+            draw_row(ctx, at, [&time, &id, from, to, &amount, &fee, &state(snapshot, payment)], styles);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
     }
+}
+
+/// A moment in the life of a payment. Of those that a node has stored, it only tells at its start.
+fn time_of(snapshot: &Snapshot, payment: &Payment, at: Duration) -> String {
+    let is_stored = payment.sent_by.is_none() && snapshot.node(payment.node).is_some_and(|node| node.started_at == at);
+    if is_stored { "earlier".to_owned() } else { format::moment(at) }
 }
 
 /// What the versions of a payment have in common.
@@ -167,7 +175,8 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
     let versions = snapshot.versions(payment);
     let transfer = &original(snapshot, payment).transfer;
-    let note = format!("{} from {} to {}", format::coins(transfer.amount), name(&transfer.from), name(&transfer.to));
+    let (payer, payee) = (name(&transfer.from), name(&transfer.to));
+    let note = format!("{} from {} to {}", format::coins(transfer.amount), ctx.name(&payer).0, ctx.name(&payee).0);
     let inside = ctx.frame(area, &format!("Life of {}", payment.id.short()), &note);
     let mut steps = Vec::new();
     for version in &versions {
@@ -175,7 +184,7 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
         let mut add = |at, text: String, style| steps.push((at, format!("{subject}{text}"), style));
         if let Some(node) = version.sent_by {
             let what = if version.transfer.is_cancellation() { " as a cancellation" } else { "" };
-            add(Some(version.at), format!("sent by {}{what}", snapshot.node_name(node)), theme.text);
+            add(Some(version.at), format!("sent by {}{what}", ctx.name(&snapshot.node_name(node)).0), theme.text);
         }
         for step in &version.steps {
             add(Some(step.at), describe_status(&version.transfer, &step.status, &name), status_style(ctx, &step.status));
@@ -193,7 +202,7 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
         })
         .collect();
     for (row, (at, line, style)) in lines[lines.len().saturating_sub(inside.height.into())..].iter().enumerate() {
-        let time = at.map(format::moment).unwrap_or_default();
+        let time = at.map(|at| time_of(snapshot, payment, at)).unwrap_or_default();
         ctx.line(layout::row(inside, row)).skip(1).right(TIME, &time, theme.label).skip(2).put(line, *style);
     }
 }
@@ -219,12 +228,14 @@ impl Balances {
         let visible = self.0.visible_with(selected, inside.height.into(), snapshot.nodes.len());
         for (at, position) in layout::rows(inside, visible) {
             let node = &snapshot.nodes[position];
-            ctx.line(at).skip(2).left(names, &node.name, theme.text).right(BALANCE, &format::coins(node.balance), theme.title);
+            let (name, color) = ctx.name(&node.name);
+            ctx.line(at).skip(2).left(names, name, color).right(BALANCE, &format::coins(node.balance), theme.title);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Node(node.index));
         }
         let peers = snapshot.nodes.iter().flat_map(|node| &node.peers).filter(|_| snapshot.is_single());
         for (row, (name, balance)) in peers.filter_map(|peer| Some((&peer.name, peer.balance?))).enumerate() {
-            ctx.line(layout::row(inside, row + 1)).skip(2).left(names, name, theme.text).right(
+            let color = ctx.name_style(name);
+            ctx.line(layout::row(inside, row + 1)).skip(2).left(names, name, color).right(
                 BALANCE,
                 &format::coins(balance),
                 theme.text,

@@ -4,7 +4,7 @@ use crate::app::state::{Hit, RenderContext};
 use crate::input::keys::Requires;
 use crate::style::theme::Theme;
 use crate::widgets::layout;
-use crate::widgets::line_writer::{LineWriter, width};
+use crate::widgets::line_writer::width;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -24,17 +24,13 @@ const LABEL: usize = 13;
 pub(crate) fn reputation_style(theme: &Theme, value: f64) -> Style {
     if value <= DISCONNECT_REPUTATION {
         theme.bad
-    } else if value < 0.0 {
+    } else if value <= -0.5 {
         theme.warn
+    } else if value < 0.5 {
+        theme.label
     } else {
         theme.ok
     }
-}
-
-/// A reputation as a number and a bar, which is half full at zero.
-fn reputation(writer: &mut LineWriter<'_>, theme: &Theme, value: f64, columns: usize) {
-    let style = reputation_style(theme, value);
-    writer.right(4, &format!("{value:.0}"), style).skip(1).bar(columns, value + 100.0, 200.0, style, theme.border);
 }
 
 /// What was dropped, by reason: `duplicate (3 times), rate limit exceeded (1 time)`
@@ -60,7 +56,7 @@ fn round_trips(peer: &Peer) -> String {
 pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer: &Peer) {
     let theme = ctx.theme;
     let title = ctx.title_of(&format!("Peer {}", peer.name), node);
-    let inside = ctx.frame(area, &title, &format!("connection {}", peer.connection));
+    let inside = ctx.frame(area, &title, "");
     let (left, right) =
         layout::left(inside, if (96..120).contains(&inside.width) { 54 } else { layout::share(inside.width, 50) });
     let or_none = |text: &Option<String>| text.clone().unwrap_or_else(|| "--".to_owned());
@@ -81,8 +77,8 @@ pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer:
     let rows = [
         ("last request", or_none(&peer.last_request)),
         ("last message", or_none(&peer.last_received)),
-        ("height", format!("{}, as it last announced", peer.height)),
-        ("RTT", round_trips(peer)),
+        ("height", format!("{}, as far as this node knows", peer.height)),
+        ("ping", round_trips(peer)),
         ("health", peer.health.map_or_else(|| "--".to_owned(), |health| format!("{health}%"))),
         ("connected", format!("for {connected}, {}", format::direction(peer.direction))),
         ("version", format!("{} protocol {}", if peer.agent.is_empty() { "--" } else { &peer.agent }, peer.version)),
@@ -99,14 +95,15 @@ pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer:
 
     let mut writer = ctx.line(right);
     writer.skip(1).put("reputation", theme.label).skip(1);
-    reputation(&mut writer, theme, peer.reputation, 22);
+    let style = reputation_style(theme, peer.reputation);
+    writer.centered_bar(21, peer.reputation / 100.0, style, theme.border).right(6, &signed(peer.reputation), style);
     let list = layout::top(right, 1).1;
     if peer.reputation_history.is_empty() {
         return ctx.placeholder(list, "no change yet");
     }
     let with_result = list.width >= ROOM_FOR_RESULT;
     for (row, change) in peer.reputation_history.iter().take(usize::from(list.height)).enumerate() {
-        let style = if change.delta < 0.0 { theme.bad } else { theme.ok };
+        let style = if change.delta < 0.0 { theme.warn } else { theme.ok };
         let mut writer = ctx.line(layout::row(list, row));
         writer.right(8, &format::moment(change.at), theme.label).right(7, &signed(change.delta), style);
         if with_result {
@@ -118,7 +115,7 @@ pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer:
 }
 
 /// `+2`, `-20`; small changes have a decimal, so that they do not look like zero.
-pub(crate) fn signed(delta: f64) -> String {
+fn signed(delta: f64) -> String {
     if delta.abs() < 9.95 && (delta - delta.round()).abs() >= 0.05 { format!("{delta:+.1}") } else { format!("{delta:+.0}") }
 }
 
@@ -150,7 +147,7 @@ pub(crate) fn bans(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, selecte
         writer.skip(1).put(symbol, theme.bad).skip(1);
         if has_names {
             let id = if ban.name == ban.id { "" } else { id_prefix(&ban.id) };
-            writer.left(11, &ban.name, theme.text).left(ids, id, theme.accent);
+            writer.left(11, &ban.name, theme.text).left(ids, id, theme.label);
         } else {
             writer.left(16, &ban.name, theme.text);
         }

@@ -1,7 +1,7 @@
 //! The table of a node's peers.
 
 use super::absent_peers;
-use super::peer_details::{self, signed};
+use super::peer_details;
 use super::relays::contains;
 use crate::app::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
@@ -10,93 +10,115 @@ use crate::widgets::line_writer::width;
 use crate::widgets::list;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_scenario::state::MAX_NAME;
-use rumormill_scenario::state::model::{Direction, Node, NodeState, Peer};
+use rumormill_scenario::state::model::{Direction, Node, Peer};
 use rumormill_scenario::values::format::{self, id_prefix};
+use std::borrow::Cow;
+use std::time::Duration;
 
 pub(crate) type SortValue = fn(&Peer) -> f64;
 
-const SORT_KEYS: [SortKey<SortValue>; 8] = [
+const SORT_KEYS: [SortKey<SortValue>; 7] = [
     (0, "name", |_| 0.0),
-    (2, "dir", |peer| f64::from(peer.direction == Direction::Outbound)),
-    (3, "state", |peer| f64::from(!peer.is_ready)),
-    (4, "height", |peer| peer.height as f64),
-    (5, "RTT", |peer| peer.rtt.map_or(-1.0, |rtt| rtt.as_secs_f64())),
-    (7, "in/s", |peer| peer.rate.0 as f64),
-    (8, "out/s", |peer| peer.rate.1 as f64),
-    (9, "rep", |peer| -peer.reputation),
+    (1, "connected", |peer| -peer.connected_at.as_secs_f64()),
+    (2, "height", |peer| peer.height as f64),
+    (3, "ping", |peer| peer.rtt.map_or(-1.0, |rtt| rtt.as_secs_f64())),
+    (REPUTATION, "reputation", |peer| -peer.reputation),
+    (5, "in/s", |peer| peer.rate.0 as f64),
+    (6, "out/s", |peer| peer.rate.1 as f64),
 ];
 
 /// Columns for the sign of the selected peer.
-const SIGN: usize = 2;
-/// Columns of a sparkline of round-trip times.
-const RTT_HISTORY: usize = 8;
-/// Columns of the last change of the reputation, which takes the rest of the row: `+2 first to send a valid block`.
-const LAST_CHANGE: usize = 31;
-/// Smallest and largest width of the bar for the reputation.
-const MIN_BAR: usize = 7;
-const MAX_BAR: usize = 13;
+const SIGN: usize = 1;
+/// Positions of columns.
+const REPUTATION: usize = 4;
+const LAST_MINUTE: usize = 7;
+const REMARK: usize = 11;
+/// Smallest and largest width of the reputation with its bar.
+const MIN_REPUTATION: usize = 16;
+const MAX_REPUTATION: usize = 25;
+/// How long the reason of a penalty stands beside a peer whose reputation is still good.
+const RECENT_PENALTY: Duration = Duration::from_secs(30);
 
-/// Returns a function for the cells of a peer. Their columns have room for those of all peers. Its last argument is the free width.
-fn cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, usize) -> [Cell<'a>; 15] {
+/// Columns of the names of a node's peers, with their symbols. Most names fit, so that a new peer does not move the others.
+pub(super) fn name_columns(node: &Node) -> usize {
+    let names = node.peers.iter().map(|peer| &peer.name).chain(node.absent_peers.iter().map(|peer| &peer.name));
+    names.map(|name| width(name)).max().unwrap_or(0).clamp(8, MAX_NAME) + 3
+}
+
+/// What is unusual about a peer: a handshake, a penalty that it has not made up for, or how the node has reached it.
+fn remark<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> Option<(Cow<'a, str>, Style)> {
+    let theme = ctx.theme;
+    let adversary = peer.node.and_then(|index| ctx.snapshot.node(index)).and_then(|node| node.adversary.as_deref());
+    let is_current = |at: Duration| peer.reputation <= -1.0 || ctx.snapshot.clock.elapsed.saturating_sub(at) < RECENT_PENALTY;
+    match (peer.reputation_history.iter().find(|change| change.delta < 0.0 && is_current(change.at)), adversary) {
+        _ if !peer.is_ready => Some(("handshake".into(), theme.busy)),
+        (Some(penalty), _) => Some((penalty.reason.as_str().into(), theme.warn)),
+        (_, Some(behavior)) => Some((format!("adversary: {behavior}").into(), theme.bad)),
+        _ => peer.is_punched.then(|| ("hole punching".into(), theme.label)),
+    }
+}
+
+/// Returns a function for the cells of a peer. Their columns have room for those of all peers. Its last argument is the columns that
+/// are shown. `is_short` leaves out the details.
+fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 12] {
     let longest = |text: fn(&Peer) -> &str| node.peers.iter().map(|peer| width(text(peer))).max().unwrap_or(0);
-    let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 17 } else { 23 };
-    let heights = node.peers.iter().map(|peer| peer.height).max().unwrap_or(0).to_string().len().max(6) + 1;
-    // Before its handshake, the name of an external peer is its id.
-    let has_names = node.peers.iter().any(|peer| peer.name != id_prefix(&peer.id));
-    let (names, id_priority) = if has_names { (longest(|peer| &peer.name).clamp(4, MAX_NAME) + 1, 7) } else { (0, 0) };
-    let rates = format::BYTES_WIDTH + 1;
-    move |ctx, peer, _| {
-        let (theme, glyphs) = (ctx.theme, ctx.glyphs);
-        let adversary = peer.node.and_then(|index| ctx.snapshot.node(index)).and_then(|node| node.adversary.as_deref());
-        let (symbol, word, state_style) = match adversary {
-            _ if !peer.is_ready => (glyphs.syncing, "handshake", theme.busy),
-            Some(behavior) => (glyphs.adversary, behavior, theme.bad),
-            None if peer.is_punched => (glyphs.router, "punched", theme.ok),
-            None => (glyphs.ok, "ready", theme.ok),
+    let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 18 } else { 24 };
+    let heights = format::exact(node.peers.iter().map(|peer| peer.height).max().unwrap_or(0)).len().max(6) + 1;
+    let peak = node.peers.iter().flat_map(|peer| &peer.rate_history).copied().max().unwrap_or(0);
+    let (names, rates) = (name_columns(node), format::BYTES_WIDTH + 2);
+    let detail = move |columns| if is_short { 0 } else { columns };
+    move |ctx, peer, shown| {
+        let (theme, glyphs, color) = (ctx.theme, ctx.glyphs, ctx.name_style(&peer.name));
+        let symbol = match peer.node.and_then(|index| ctx.snapshot.node(index)) {
+            _ if !peer.is_ready => (glyphs.syncing, theme.busy),
+            Some(node) if node.adversary.is_some() => (glyphs.adversary, theme.bad),
+            _ => (if peer.is_punched { glyphs.router } else { glyphs.ok }, color),
         };
-        let reputation_style = peer_details::reputation_style(theme, peer.reputation);
-        let (last_change, change_style) = match peer.reputation_history.first() {
-            Some(change) => {
-                let style = if change.delta < 0.0 { theme.warn } else { theme.label };
-                (format!(" {} {}", signed(change.delta), change.reason), style)
-            }
-            None => (String::new(), theme.label),
-        };
+        let direction = if peer.direction == Direction::Inbound { "in" } else { "out" };
+        let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
+        let (remark, remark_style) =
+            remark(ctx, peer).map_or_else(Default::default, |(text, style)| (format!("  {text}"), style));
+        let last_minute = Column::text(3, "  last minute", table::SPARKLINE + 3);
+        // A remark matters more than the traffic.
+        let is_displaced = !remark.is_empty() && shown.get(REMARK).is_some_and(|column| column.width == 0);
         [
-            Column::text(0, "name", names).cell(&peer.name, if adversary.is_some() { theme.bad } else { theme.text }),
-            Column::text(id_priority, "id", 9).cell(id_prefix(&peer.id), theme.accent),
-            Column::text(0, "dir", 4).cell(if peer.direction == Direction::Inbound { "in" } else { "out" }, theme.text),
-            Column::text(1, "state", 12).cell(format!("{symbol} {word}"), state_style),
-            Column::number(0, "height", heights).cell(peer.height.to_string(), theme.text),
-            Column::number(0, "RTT", format::MILLIS_WIDTH + 1)
-                .cell(peer.rtt.map_or_else(|| "--".to_owned(), format::millis), theme.text),
-            Column::number(6, "", RTT_HISTORY + 1).sparkline(&peer.rtt_history, theme.link),
-            Column::number(2, "in/s", rates).cell(format::bytes(peer.rate.0), theme.text),
-            Column::number(2, "out/s", rates).cell(format::bytes(peer.rate.1), theme.text),
-            Column::number(0, "rep", 5).cell(format!("{:.0}", peer.reputation), reputation_style),
-            Column::number(1, "", MIN_BAR).bar(peer.reputation + 100.0, 200.0, reputation_style),
-            Column::text(4, " last change", LAST_CHANGE + 1).cell(last_change, change_style),
-            Column::number(3, "up", format::DURATION_WIDTH + 1)
-                .cell(format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at)), theme.label),
-            Column::text(5, " address", addresses).cell(format!(" {}", peer.address), theme.text),
-            Column::text(8, "version", 16).cell(if peer.agent.is_empty() { "--" } else { &peer.agent }, theme.label),
+            Column::text(0, "  peer", names).marked(symbol, &peer.name, color.bold()),
+            Column::text(2, "connected", 12).cell(format!("{direction:<4}{age:>7}"), theme.text),
+            Column::number(0, "height", heights)
+                .cell(if peer.is_ready { format::exact(peer.height) } else { "?".to_owned() }, theme.text),
+            Column::number(0, "ping", format::MILLIS_WIDTH + 2)
+                .cell(peer.rtt.map_or_else(|| "?".to_owned(), format::millis), theme.text),
+            Column::number(0, "reputation", MIN_REPUTATION)
+                .centered(peer.reputation, peer_details::reputation_style(theme, peer.reputation)),
+            Column::number(1, "in/s", rates).cell(format::bytes(peer.rate.0), theme.text),
+            Column::number(1, "out/s", rates).cell(format::bytes(peer.rate.1), theme.text),
+            if is_displaced {
+                last_minute.cell(remark.clone(), remark_style)
+            } else {
+                last_minute.sparkline(peer.rate_history.clone(), peak, color)
+            },
+            Column::text(5, "  address", detail(addresses)).cell(format!("  {}", peer.address), theme.label),
+            Column::text(5, " id", detail(10)).cell(format!(" {}", id_prefix(&peer.id)), theme.label),
+            Column::text(5, " version", detail(17)).cell(format!(" {}", peer.agent), theme.label),
+            Column::text(4, "  remark", 26).untitled().cell(remark, remark_style),
         ]
     }
 }
 
-/// Gives the free width to the bar for the reputation, and then to its last change.
-fn stretch(columns: &mut [Column; 15], free: usize) {
-    let bar = if columns[10].width > 0 { free.min(MAX_BAR - MIN_BAR) } else { 0 };
-    columns[10].width += bar;
-    if columns[11].width > 0 {
-        columns[11].width += free - bar;
-    }
+/// Gives the free width to the bar for the reputation, and to the column that has the remarks.
+fn stretch(columns: &mut [Column; 12], free: usize) {
+    let remarks = [REMARK, LAST_MINUTE].into_iter().find(|column| columns[*column].width > 0);
+    let wanted = if remarks == Some(LAST_MINUTE) { free.saturating_sub(12) } else { free };
+    let bar = if columns[REPUTATION].width > 0 { wanted.min(MAX_REPUTATION - MIN_REPUTATION) } else { 0 };
+    columns[REPUTATION].width += bar;
+    remarks.into_iter().for_each(|column| columns[column].width += free - bar);
 }
 
 /// The titles of the columns that can be hidden.
 const TITLES: &[&str] =
-    &["id", "dir", "state", "height", "RTT", "in/s", "out/s", "rep", "last change", "up", "address", "version"];
+    &["connected", "height", "ping", "reputation", "in/s", "out/s", "last minute", "address", "id", "version", "remark"];
 
 pub(crate) struct Peers {
     pub table: Table,
@@ -116,10 +138,11 @@ impl Peers {
         Self { table: Table::new(name, titles, sort_keys), sort_keys, highlighted: None }
     }
 
-    /// The peers in the order of the rows: nodes of the cluster by number, then external peers by name, unless the user sorts them.
+    /// The peers in the order of the rows: nodes of the cluster by number, then external peers in the order in which they connected,
+    /// unless the user sorts them.
     pub fn rows<'a>(&self, node: &'a Node) -> Vec<&'a Peer> {
         let mut rows: Vec<&Peer> = node.peers.iter().filter(|peer| self.matches(peer)).collect();
-        rows.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), &peer.name, &peer.id, peer.connection));
+        rows.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
         self.table.sort(self.sort_keys, &mut rows, |value, peer| value(peer));
         rows
     }
@@ -166,9 +189,9 @@ impl Peers {
         by < 0 || next > row
     }
 
-    /// Draws the table of a node. The selected peer is highlighted if the panel has the focus.
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-        let rest = self.draw_columns(ctx, area, node, cells(node), stretch);
+    /// Draws the table of a node. The selected peer is highlighted if the panel has the focus. `is_short` leaves out the details.
+    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, is_short: bool) {
+        let rest = self.draw_columns(ctx, area, node, cells(node, is_short), stretch);
         if self.table.filter.is_empty() {
             absent_peers::draw(ctx, rest, node);
         }
@@ -181,31 +204,29 @@ impl Peers {
         ctx: &mut RenderContext<'_>,
         area: Rect,
         node: &'a Node,
-        cells: impl Fn(&RenderContext<'_>, &'a Peer, usize) -> [Cell<'a>; N],
+        cells: impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; N],
         stretch: fn(&mut [Column; N], usize),
     ) -> Rect {
         self.highlighted = self.selected(ctx.ui).map(|peer| (node.index, peer.id.clone()));
-        let outbound = node.peers.iter().filter(|peer| peer.direction == Direction::Outbound).count();
-        let adversaries = ctx.snapshot.adversary_peers(node);
+        let (connected, adversaries) =
+            (node.peers.iter().filter(|peer| peer.is_ready).count(), ctx.snapshot.adversary_peers(node));
+        let is_full = connected > 0 && connected >= node.max_peers as usize;
         let note = ctx.join([
-            Some(format!("{} of {}, {outbound} outbound", node.peers.len(), node.max_peers)),
+            Some(format!("{connected} connected{}", if is_full { ", the limit" } else { "" })),
             (adversaries > 0).then(|| format::plural(adversaries as u64, "adversary", "adversaries")),
             filter_note(&self.table.filter),
-            Some(self.table.order(ctx.glyphs.set)),
+            self.table.order(ctx.glyphs.set),
         ]);
         let inside = ctx.frame(area, &ctx.title_of("Peers", node), &note);
         let rows = self.rows(node);
         let Some(first) = rows.first() else {
-            let text = match node.state {
-                _ if !node.peers.is_empty() => "no match; Esc clears the filter",
-                NodeState::Down => "none: the node is down",
-                _ => "none is connected",
-            };
-            ctx.placeholder(inside, text);
-            return layout::top(inside, 1).1;
+            if !node.peers.is_empty() {
+                ctx.placeholder(inside, "no match; Esc clears the filter");
+            }
+            return inside;
         };
-        let room = usize::from(inside.width).saturating_sub(SIGN);
-        let (mut columns, free) = table::fit(&cells(ctx, first, 0), &self.table.hidden, room);
+        let room = usize::from(inside.width).saturating_sub(SIGN + 1);
+        let (mut columns, free) = table::fit(&cells(ctx, first, &[]), &self.table.hidden, room);
         stretch(&mut columns, free);
         let (header, list) = layout::top(inside, u16::from(inside.height > 1 && Size::of(ctx.buf.area) != Size::Tiny));
         table::header(ctx, header, SIGN, &columns, self.table.sorted_column());
@@ -213,7 +234,7 @@ impl Peers {
         let visible = self.table.scroll.visible_with(selected, usize::from(list.height), rows.len());
         for (at, position) in layout::rows(list, visible) {
             let (theme, peer) = (ctx.theme, rows[position]);
-            let cells = cells(ctx, peer, free);
+            let cells = cells(ctx, peer, &columns);
             table::row(ctx.line(at).skip(SIGN), theme, &columns, cells);
             ctx.finish_row(at, ctx.active && position == selected, Hit::Peer(peer.connection));
         }

@@ -29,7 +29,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
     let longest = popup.warnings.iter().chain([&popup.title]).map(|text| width(text)).fold(width(popup.help), usize::max) + 6;
     let columns = u16::try_from(longest).unwrap_or(u16::MAX).clamp(MIN_WIDTH, area.width);
     let area = Rect { x: area.x + (area.width - columns) / 2, y: area.y + (area.height - height) / 3, width: columns, height };
-    let inside = ctx.floating_frame(area, &popup.title, true);
+    let inside = ctx.floating_frame(area, &popup.title, "", true);
     for (position, warning) in popup.warnings.iter().enumerate() {
         ctx.line(layout::row(inside, 1 + position)).skip(2).put(warning, theme.warn);
     }

@@ -27,7 +27,7 @@ const SORT_KEYS: [SortKey<SortValue>; 8] = [
 const TITLES: &[&str] = &["state", "phase", "height", "target", "blocks/s", "ETA", "headers from"];
 
 /// Columns for the sign of the selected node.
-const SIGN: usize = 2;
+const SIGN: usize = 1;
 const MAX_BAR: usize = 40;
 
 /// Whether a node searches, downloads or validates blocks of a longer chain.
@@ -44,31 +44,31 @@ fn is_behind(node: &Node) -> bool {
 fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cell<'a>; 10] {
     let [name, state] = nodes::name_and_state(nodes, 2);
     let highest = nodes.iter().map(|node| node.sync.target.max(node.height)).max().unwrap_or(0);
-    let heights = highest.to_string().len().max(6) + 1;
+    let heights = format::exact(highest).len().max(6) + 2;
     move |ctx, node| {
         let (theme, sync) = (ctx.theme, &node.sync);
-        let (symbol, word, state_style) = ctx.node_state(node);
+        let (_, word, state_style) = ctx.node_state(node);
         let percent = node.synced_percent();
         let (style, bar_style) = if is_syncing(node) { (theme.text, theme.busy) } else { (theme.label, theme.ok) };
         let phase = match sync.phase {
-            _ if !node.is_running() => "--",
+            _ if !node.is_running() => "",
             _ if is_behind(node) => "behind",
             _ if node.sync_failure().is_some() => "stalled",
+            SyncPhase::Synced => "",
             phase => format::phase(phase),
         };
-        let or_none = |text: Option<String>| text.unwrap_or_else(|| "--".to_owned());
-        let when_syncing = |text: String| or_none(Some(text).filter(|_| is_syncing(node)));
+        let when_syncing = |text: String| if is_syncing(node) { text } else { String::new() };
         [
-            name.cell(&node.name, theme.text),
-            state.cell(format!("{symbol} {word}"), state_style),
+            name.marked(ctx.node_symbol(node), &node.name, ctx.name_style(&node.name)),
+            state.cell(word, state_style),
             Column::text(6, "phase", 11).cell(phase, style),
-            Column::number(3, "height", heights).cell(node.height.to_string(), theme.text),
-            Column::number(3, "target", heights).cell(when_syncing(sync.target.max(node.height).to_string()), style),
-            Column::number(0, "sync", 5).cell(or_none(percent.map(|percent| format!("{percent}%"))), theme.text),
+            Column::number(3, "height", heights).cell(format::exact(node.height), theme.text),
+            Column::number(3, "target", heights).cell(when_syncing(format::exact(sync.target.max(node.height))), style),
+            Column::number(0, "sync", 6).cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
             Column::number(1, "", 11).bar(percent.unwrap_or(0) as f64, 100.0, bar_style),
             Column::number(5, "blocks/s", 9).cell(when_syncing(format::decimal(sync.blocks_per_second)), style),
-            Column::number(4, "ETA", format::DURATION_WIDTH + 1).cell(or_none(sync.eta.map(format::duration)), style),
-            Column::text(7, "  headers from", 15).cell(format!("  {}", sync.from.as_deref().unwrap_or("--")), style),
+            Column::number(4, "ETA", format::DURATION_WIDTH + 1).cell(sync.eta.map(format::duration).unwrap_or_default(), style),
+            Column::text(7, "  headers from", 15).cell(format!("  {}", sync.from.as_deref().unwrap_or_default()), style),
         ]
     }
 }
@@ -98,7 +98,7 @@ impl Progress {
     }
 
     pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let note = ctx.join([filter_note(&self.0.filter), Some(self.0.order(ctx.glyphs.set))]);
+        let note = ctx.join([filter_note(&self.0.filter), self.0.order(ctx.glyphs.set)]);
         let inside = if Size::of(ctx.buf.area) == Size::Tiny { area } else { ctx.frame(area, "Synchronization", &note) };
         let Some(first) = ctx.snapshot.nodes.first() else { return };
         let cells = cells(&ctx.snapshot.nodes);

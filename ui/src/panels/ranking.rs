@@ -18,14 +18,14 @@ pub(crate) struct Ranking {
 }
 
 fn cells<'a>(ctx: &RenderContext<'a>, standing: &Standing) -> [Cell<'a>; 5] {
-    let theme = ctx.theme;
+    let (theme, name) = (ctx.theme, ctx.snapshot.node_name(standing.node));
     let (symbol, word, style) = match ctx.snapshot.node(standing.node) {
         Some(node) => ctx.node_state(node),
         None => ("", "", theme.label),
     };
     [
         Column::number(0, "place", 6).cell(standing.place.to_string(), theme.title),
-        Column::text(0, " name", 19).cell(format!(" {}", ctx.snapshot.node_name(standing.node)), theme.text),
+        Column::text(0, " name", 19).cell(format!(" {}", name), ctx.name_style(&name)),
         Column::number(0, "mined", 6).cell(format::count(standing.blocks), theme.text),
         Column::number(0, "coins", 11).cell(format::coins(standing.balance), theme.text),
         Column::text(1, "  state", 14).cell(format!("  {symbol} {word}"), style),

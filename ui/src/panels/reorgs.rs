@@ -74,9 +74,10 @@ impl Reorgs {
         let (selected, visible) = self.cursor.visible(inside.height.into(), &reorgs, |reorg| key(reorg));
         for (at, position) in layout::rows(inside, visible) {
             let reorg = reorgs[position];
+            let who = who(snapshot, reorg);
+            let (who, color) = ctx.name(&who);
             let mut writer = ctx.line(at);
-            writer.skip(1).right(8, &format::moment(reorg.at.0), theme.label).skip(1);
-            writer.put(&who(snapshot, reorg), theme.title);
+            writer.skip(1).right(8, &format::moment(reorg.at.0), theme.label).skip(1).put(who, color.bold());
             let change =
                 if is_wide { format!(" {}", reorg.change()) } else { format!(", {}", short_change(reorg, writer.glyphs)) };
             writer.put(&change, theme.text);
@@ -109,7 +110,7 @@ impl Reorgs {
         let count = reorg.old.blocks.len().max(reorg.new.blocks.len());
         let visible = self.scroll.visible(usize::from(lists.height.saturating_sub(1)), count);
         for (area, word, branch, name) in [(dropped, "dropped", &reorg.old, old), (adopted, "adopted", &reorg.new, new)] {
-            let style = branch.number.map_or(theme.accent, |number| theme.branch(number).1);
+            let style = branch.number.map_or(theme.text, |number| theme.branch(number).1);
             draw_branch(ctx, area, branch, (word, name, style), visible.start);
         }
     }
@@ -125,7 +126,7 @@ fn who(snapshot: &Snapshot, reorg: &Reorg) -> String {
 }
 
 /// `4 deep, A→B`, where there is no room for [`Reorg::change`].
-pub(crate) fn short_change(reorg: &Reorg, glyphs: &Glyphs) -> String {
+fn short_change(reorg: &Reorg, glyphs: &Glyphs) -> String {
     let [old, new] = reorg.names();
     format!("{} deep, {old}{}{new}", reorg.deepest, glyphs.arrow)
 }
@@ -142,13 +143,14 @@ fn draw_branch(ctx: &mut RenderContext<'_>, area: Rect, branch: &Branch, (word, 
     let blocks = format::plural(branch.blocks.len() as u64, "block", "blocks");
     writer.put(&format!(", {blocks}, work {}", work(total_work(&branch.blocks))), theme.label);
     let heights = branch.blocks.last().map_or(0, |block| block.height.to_string().len());
-    let miners = branch.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(2, 9) + 1;
+    let miners = branch.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(3, 9) + 2;
     for (row, block) in branch.blocks.iter().skip(first).take(list.height.into()).enumerate() {
+        let (miner, color) = ctx.name(&block.miner);
         let mut writer = ctx.line(layout::row(list, row));
         writer.skip(1).right(heights, &block.height.to_string(), theme.title).skip(1).left(9, &block.id, style);
-        writer.left(miners, &block.miner, theme.text);
+        writer.left(miners, miner, color);
         if block.size > 0 {
-            writer.right(format::COUNT_WIDTH, &format::count(block.transactions.into()), theme.text).put(" txs", theme.label);
+            writer.put(&format::plural(block.transactions.into(), "payment", "payments"), theme.label);
         }
     }
 }

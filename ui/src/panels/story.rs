@@ -12,13 +12,17 @@ use rumormill_scenario::values::format;
 
 /// Most lines of the note.
 const NOTE_LINES: usize = 4;
+/// Columns of a long note, with its time and a hint.
+const USUAL_NOTE: u16 = 200;
 /// Columns of a time: `1:02:03`.
 const TIME: usize = 8;
 
 /// Draws the last note at the lower edge of an area, and returns the rest.
 pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_past: bool) -> Rect {
     let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
-    let Some((at, note)) = snapshot.note() else { return area };
+    // The panels keep still while the notes change.
+    let reserved = if snapshot.story.is_empty() { 0 } else { USUAL_NOTE.div_ceil(area.width.max(1)).min(area.height / 6) };
+    let Some((at, note)) = snapshot.note() else { return layout::bottom(area, reserved).0 };
     let is_waiting = !is_past && snapshot.waits_for_reader();
     // The user has chosen another view.
     let view =
@@ -33,7 +37,8 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_
     let columns = usize::from(area.width).saturating_sub(time.len() + 5);
     let mut lines = wrap(note, columns.saturating_sub(if hint.is_empty() { 0 } else { width(&hint) + 2 }));
     lines.truncate(NOTE_LINES.min(usize::from(area.height / 4)));
-    let (rest, area) = layout::bottom(area, lines.len() as u16);
+    let (rest, area) = layout::bottom(area, reserved.max(lines.len() as u16));
+    let area = layout::bottom(area, lines.len() as u16).1;
     for (row, line) in lines.iter().enumerate() {
         let mut writer = ctx.line(layout::row(area, row));
         writer
@@ -44,7 +49,7 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId, is_
             .put(line, theme.title);
         if let Some(action) = action.filter(|_| row + 1 == lines.len()) {
             // The run waits, so this must not be overlooked.
-            let style = if is_waiting { theme.accent.reversed() } else { theme.warn };
+            let style = if is_waiting { theme.tab } else { theme.accent };
             let button = writer.end_at(width(&hint) + 1).area_of(|writer| writer.put(&hint, style));
             ctx.hit(button, Hit::Action(action));
         }
@@ -79,7 +84,7 @@ pub(crate) fn description(ctx: &mut RenderContext<'_>, area: Rect, has_notes: bo
         return;
     }
     let area = layout::bottom(area, lines.len() as u16 + 2).1;
-    let inside = ctx.floating_frame(area, &snapshot.title, false);
+    let inside = ctx.floating_frame(area, &snapshot.title, "", false);
     // The last notes matter most.
     let hidden = lines.len().saturating_sub(inside.height.into());
     for (row, (time, line)) in lines.into_iter().skip(hidden).enumerate() {

@@ -87,7 +87,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
     if relay.hops.is_empty() {
         let path = relay.path.join(" to ");
         ctx.line(rest).skip(1).put("from ", theme.label).put(&path, theme.text).skip(2).put(&relay.note, theme.text);
-        ctx.line(layout::row(rest, 1)).skip(1).put("only blocks and transactions are traced hop by hop", theme.label);
+        ctx.line(layout::row(rest, 1))
+            .skip(1)
+            .put("only blocks, payments and published messages are traced hop by hop", theme.label);
         return;
     }
     let (left, right) =
@@ -178,8 +180,9 @@ fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first
         let line_columns = width(&lines).min(columns);
         let after = branch.hop.after;
         let (text, style) = if after.is_zero() { ("first".to_owned(), theme.label) } else { (format::millis(after), theme.text) };
+        let color = ctx.name_style(&name(branch));
         let mut writer = ctx.line(layout::row(list, row));
-        writer.skip(1).left(line_columns, &lines, theme.link).left(columns - line_columns, &name(branch), theme.title);
+        writer.skip(1).left(line_columns, &lines, theme.link).left(columns - line_columns, &name(branch), color.bold());
         writer.right(TIME, &text, style);
         let time = hop_time(branch);
         let is_slowest = time.is_some() && time == slowest;
@@ -209,8 +212,10 @@ fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: 
     for (row, (position, hop)) in hops.iter().enumerate().skip(first).take(usize::from(list.height)).enumerate() {
         let seconds = format!("{:.3} s", relay.at.saturating_add(hop.after).as_secs_f64());
         let count = position + 1;
+        let name = snapshot.node_name(hop.node);
+        let color = ctx.name_style(&name);
         let mut writer = ctx.line(layout::row(list, row));
-        writer.skip(2).left(names, &snapshot.node_name(hop.node), theme.text).right(TIME + 4, &seconds, theme.text).skip(2);
+        writer.skip(2).left(names, &name, color).right(TIME + 4, &seconds, theme.text).skip(2);
         let bar = writer.room().saturating_sub(9).min(20);
         if bar >= 5 {
             writer.bar(bar, count as f64, running as f64, theme.ok, theme.border);

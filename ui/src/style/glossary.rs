@@ -13,29 +13,28 @@ pub(crate) const WORDS: &[(&str, &str)] = &[
     ("branch", "The blocks that a node follows during a fork"),
     ("work", "How hard blocks are to find. The branch with the most work stays"),
     ("reorg", "A branch with more work replaces blocks. Their transactions wait again"),
-    ("lag", "Blocks that a node does not have yet"),
-    ("state", "Whether a node is ok, syncing, lagging or down, or its branch in a fork"),
-    ("peers", "Connected peers, and how many a node accepts"),
-    ("lagging", "A node misses blocks of its branch, and none arrive"),
+    ("behind", "Blocks that a node does not have yet"),
+    ("state", "Whether a node is in sync, syncing, behind or down, or its branch"),
+    ("peers", "The number of nodes that a node is connected to"),
     ("syncing", "A node downloads the blocks that it misses"),
-    ("sync", "The share of the blocks that a node has"),
     ("split", "Cut links separate groups of nodes, which then continue alone"),
     ("mempool", "Transactions that wait for a block"),
-    ("rep", "Its reputation with peers: -20 disconnects, -50 bans"),
+    ("reputation", "How well a peer behaves, up to 100. -20 disconnects, -50 bans"),
     ("ban", "A node refuses a peer that broke the rules"),
     ("adversary", "A node that breaks the rules on purpose"),
     ("eclipse", "All peers of a node belong to one attacker, who hides blocks from it"),
     ("punched", "Two nodes behind routers connected by dialing each other at once"),
     ("hops", "How many nodes a message has passed"),
-    ("adv", "Peers of the node that break the rules on purpose"),
+    ("hostile", "Peers of the node that break the rules on purpose"),
     ("in/s", "Bytes that a node receives in a second"),
     ("out/s", "Bytes that a node sends in a second"),
 ];
 
 /// Words that are only explained where they are selected.
 const DETAILS: &[(&str, &str)] = &[
-    ("ok", "The node has all blocks of its branch"),
-    ("starting", "The node has not reported anything yet"),
+    ("starting", "The node has not started yet"),
+    ("sync", "The share of the blocks that a node has"),
+    ("lagging", "It misses blocks of its branch, and none arrive"),
     ("down", "The node does not run"),
     ("paused", "The node does not respond, but its connections stay open"),
     ("cut off", "A fault cuts all links of the node"),
@@ -47,15 +46,15 @@ const DETAILS: &[(&str, &str)] = &[
     ("PEERS", "A node sent addresses of others, so that more nodes find each other"),
     ("JOIN", "Two nodes connected"),
     ("LEAVE", "A connection ended"),
-    ("dir", "Who made the connection: out if the node did, in if the peer did"),
+    ("connected", "For how long, and who dialed: out if the node did, in if the peer"),
     ("height", "The number of the last block"),
     ("target", "The height that the node wants to reach"),
     ("ETA", "The time until the node has all blocks, at its present rate"),
-    ("RTT", "Round-trip time: from a question to its answer"),
+    ("ping", "The time from a question to its answer"),
     ("window", "Blocks requested from a peer, and how many may be requested at a time"),
     ("blocks", "Blocks that the peer sent"),
     ("blocks/s", "Blocks that arrive in a second"),
-    ("name", "A node of this run, or the start of the id of another one"),
+    ("name", "What a peer calls itself, or else its address"),
     ("syncing first", "Nodes that miss blocks are above the others"),
     ("kill", "The node ends like with kill -9, and restarts with its own store"),
     ("pause", "The node does not respond, but its connections stay open"),
@@ -71,7 +70,7 @@ pub(crate) fn meaning(word: &str) -> Option<&'static str> {
     WORDS.iter().chain(DETAILS).find(|(known, _)| *known == word).map(|(_, meaning)| *meaning)
 }
 
-/// Explains something by a word: `lag: blocks that a node does not have yet`
+/// Explains something by a word: `behind: blocks that a node does not have yet`
 pub(crate) fn explain(name: &str, word: &str) -> Option<String> {
     let meaning = meaning(word)?;
     let (first, rest) = meaning.split_at_checked(1)?;

@@ -35,7 +35,13 @@ pub(crate) struct Glyphs {
     /// A running replay.
     pub play: &'static str,
     pub separator: &'static str,
+    /// A block.
     pub message: &'static str,
+    pub payment: &'static str,
+    /// A payment on the card of a block.
+    pub in_block: &'static str,
+    /// The selected row.
+    pub pointer: &'static str,
     pub border: border::Set<'static>,
 }
 
@@ -69,7 +75,10 @@ impl Glyphs {
             play: set.choose("▶", ">"),
             separator: set.choose("·", "-"),
             message: set.choose("■", "*"),
-            border: set.choose(border::PLAIN, ASCII_BORDER),
+            payment: set.choose("◇", "$"),
+            in_block: set.choose("▪", "$"),
+            pointer: set.choose("▎", ">"),
+            border: set.choose(border::ROUNDED, ASCII_BORDER),
         }
     }
 }

@@ -3,4 +3,5 @@
 
 pub(crate) mod glossary;
 pub(crate) mod glyphs;
+pub(crate) mod palette;
 pub(crate) mod theme;

@@ -1,8 +1,10 @@
 //! Styles, named by their meaning.
 //!
-//! Themes use the sixteen colors of the terminal on its own background. White, black, yellow and bright black are not used for
-//! text, because they are illegible on some common backgrounds.
+//! The themes `dark` and `light` use a [palette](super::palette) where the terminal has the colors for it. Otherwise themes use its
+//! sixteen colors. Of these, white, black, yellow and bright black are not used for text, because they are illegible on some common
+//! backgrounds.
 
+use super::palette::{self, ColorDepth, NODE_COLORS, Palette};
 use ratatui::style::{Color, Modifier, Style};
 use rumormill_scenario::state::model::branch_letter;
 use std::str::FromStr;
@@ -11,7 +13,8 @@ use strum::VariantArray;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::Display, VariantArray)]
 #[strum(serialize_all = "kebab-case")]
 pub enum ThemeName {
-    /// Legible on dark and light backgrounds.
+    /// On a terminal that tells its background, [`Dark`](Self::Dark) or [`Light`](Self::Light). Otherwise sixteen colors that are
+    /// legible on both.
     #[default]
     Default,
     /// For light backgrounds.
@@ -21,6 +24,8 @@ pub enum ThemeName {
     ColorBlind,
     /// No colors, only bold, underlined and reversed text.
     Mono,
+    /// For dark backgrounds.
+    Dark,
 }
 
 impl FromStr for ThemeName {
@@ -35,16 +40,33 @@ impl FromStr for ThemeName {
     }
 }
 
+/// Whose color a name has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Tint {
+    #[default]
+    Plain,
+    /// The node whose dashboard it is.
+    Own,
+    Adversary,
+    /// One of the colors for nodes, which repeat.
+    Numbered(usize),
+}
+
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Theme {
+    pub has_palette: bool,
     pub text: Style,
     /// Headers, units and other secondary text.
     pub label: Style,
     pub border: Style,
     /// Titles and important values.
     pub title: Style,
-    /// Ids, keys and the focus.
+    /// Keys, and where the user is.
     pub accent: Style,
+    /// The frame of the panel with the focus.
+    pub focus: Style,
+    /// The current tab.
+    pub tab: Style,
     pub ok: Style,
     /// In progress.
     pub busy: Style,
@@ -57,12 +79,51 @@ pub(crate) struct Theme {
     pub hot: Style,
     /// The styles of branches of the chain.
     branches: [Style; 5],
-    /// Applied over a selected row. It removes the colors, so that the row looks the same in every terminal.
+    nodes: [Style; NODE_COLORS],
+    /// Applied over a selected row. With sixteen colors it removes them, so that the row looks the same in every terminal.
     pub selection: Style,
+    /// Applied over something small that is selected, such as a node in the topology.
+    pub cursor: Style,
 }
 
 impl Theme {
-    pub fn new(name: ThemeName) -> Self {
+    pub fn new(name: ThemeName, depth: ColorDepth) -> Self {
+        match name {
+            _ if depth == ColorDepth::Sixteen => Self::with_sixteen_colors(name),
+            ThemeName::Dark => Self::with_palette(&palette::DARK, depth),
+            ThemeName::Light => Self::with_palette(&palette::LIGHT, depth),
+            _ => Self::with_sixteen_colors(name),
+        }
+    }
+
+    fn with_palette(palette: &Palette, depth: ColorDepth) -> Self {
+        let style = |shade: palette::Shade| Style::new().fg(shade.color(depth));
+        let (bold, [first, second]) = (Style::new().bold(), palette.branches.map(|shade| style(shade).bold()));
+        Self {
+            has_palette: true,
+            text: Style::new(),
+            label: style(palette.label),
+            border: style(palette.border),
+            title: bold,
+            accent: style(palette.active),
+            focus: style(palette.line),
+            tab: style(palette.active).bold().reversed(),
+            ok: style(palette.ok),
+            busy: style(palette.active),
+            warn: style(palette.warn),
+            bad: style(palette.bad),
+            inbound: style(palette.inbound),
+            outbound: style(palette.outbound),
+            link: style(palette.line),
+            hot: style(palette.inbound),
+            branches: [first, second, bold, first.underlined(), second.underlined()],
+            nodes: palette.nodes.map(style),
+            selection: Style::new().bg(palette.selection.color(depth)),
+            cursor: Style::new().reversed(),
+        }
+    }
+
+    fn with_sixteen_colors(name: ThemeName) -> Self {
         let plain = Style::new();
         let bold = plain.add_modifier(Modifier::BOLD);
         let dim = plain.add_modifier(Modifier::DIM);
@@ -72,12 +133,15 @@ impl Theme {
             .remove_modifier(Modifier::DIM | Modifier::UNDERLINED)
             .add_modifier(Modifier::REVERSED);
         let base = Self {
+            has_palette: false,
             text: plain,
             label: dim,
             // Frames may be illegible.
             border: plain.fg(Color::DarkGray),
             title: bold,
             accent: plain.fg(Color::Cyan),
+            focus: plain.fg(Color::Cyan),
+            tab: bold.reversed(),
             ok: plain.fg(Color::Green),
             busy: plain.fg(Color::Cyan),
             warn: bold.fg(Color::Magenta),
@@ -94,14 +158,18 @@ impl Theme {
                 bold.fg(Color::Blue).add_modifier(Modifier::UNDERLINED),
                 bold.fg(Color::Green).add_modifier(Modifier::UNDERLINED),
             ],
+            // All colors that are legible have a meaning already.
+            nodes: [plain; NODE_COLORS],
             selection,
+            cursor: selection,
         };
         match name {
-            ThemeName::Default => base,
+            ThemeName::Default | ThemeName::Dark => base,
             ThemeName::Light => Self {
                 // Green and cyan are pale on white.
                 label: plain,
                 accent: plain.fg(Color::Blue),
+                focus: plain.fg(Color::Blue),
                 ok: bold.fg(Color::Green),
                 busy: bold.fg(Color::Blue),
                 hot: bold.fg(Color::Blue),
@@ -118,6 +186,7 @@ impl Theme {
                 label: plain,
                 border: plain,
                 accent: bold,
+                focus: bold,
                 ok: bold.fg(Color::Green),
                 busy: bold.fg(Color::Cyan),
                 inbound: bold.fg(Color::Cyan),
@@ -136,6 +205,7 @@ impl Theme {
             ThemeName::Mono => Self {
                 border: dim,
                 accent: bold,
+                focus: bold,
                 ok: plain,
                 busy: plain,
                 warn: bold,
@@ -147,6 +217,15 @@ impl Theme {
                 branches: [plain, bold, plain.add_modifier(Modifier::UNDERLINED), dim, bold.add_modifier(Modifier::UNDERLINED)],
                 ..base
             },
+        }
+    }
+
+    pub fn tint(&self, tint: Tint) -> Style {
+        match tint {
+            Tint::Plain => self.text,
+            Tint::Own => self.ok,
+            Tint::Adversary => self.bad,
+            Tint::Numbered(number) => self.nodes[number % NODE_COLORS],
         }
     }
 

@@ -1,5 +1,6 @@
 //! Runs the dashboard on a terminal, and restores the terminal however it ends.
 
+mod background;
 mod sequences;
 
 use crate::app::App;
@@ -156,6 +157,9 @@ fn run_until_quit(
     let has_mouse = options.mouse;
     let frame = Duration::from_secs(1) / options.frame_rate.max(1);
     enter(has_mouse)?;
+    // Keys that were typed ahead go into the queue of events, where the question about the background does not discard them.
+    event::poll(NEXT_EVENT)?;
+    let options = Options { theme: background::theme(&options), ..options };
     // Not dropped: that shows the cursor, which `restore_terminal` does already, and prints an error if it fails, which panics when
     // standard error is the closed terminal.
     let mut screen = ManuallyDrop::new(Terminal::new(CrosstermBackend::new(io::stdout()))?);

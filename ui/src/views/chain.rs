@@ -16,6 +16,8 @@ use std::sync::Arc;
 const BLOCKS: Panel = 0;
 const TIPS: Panel = 1;
 const REORGS: Panel = 2;
+/// Rows for the tips: those of a fork, and of a node that is behind on each branch.
+const TIP_ROWS: usize = 4;
 
 #[derive(Default)]
 pub(crate) struct Chain {
@@ -110,18 +112,16 @@ impl View for Chain {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         // A single node has one tip.
-        let tips = (!ctx.snapshot.is_single()).then(|| chain::tips(ctx.snapshot).len().max(1));
-        let tips = tips.map(|count| rows(count, Size::of(ctx.buf.area).border_rows() + 1));
+        let tips = if ctx.snapshot.is_single() { 0 } else { rows(TIP_ROWS, Size::of(ctx.buf.area).border_rows() + 1) };
         if self.open.is_some() {
             vec![(ctx.ui.focus, area)]
         } else if Size::of(ctx.buf.area) == Size::Full {
             let (blocks, side) = layout::left(area, area.width - layout::share(area.width, 40).min(64));
-            let (tips, reorgs) = layout::top(side, tips.map_or(0, |tips| tips.clamp(4, side.height.div_ceil(2).max(4))));
+            let (tips, reorgs) = layout::top(side, tips);
             vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)]
         } else {
-            let reorgs = rows(ctx.snapshot.reorgs.len(), 1);
-            let (rest, reorgs) = layout::bottom(area, if reorgs > 1 { reorgs.min(area.height / 5) } else { 0 });
-            let (blocks, tips) = layout::bottom(rest, tips.unwrap_or(0).min(rest.height / 3));
+            let (rest, reorgs) = layout::bottom(area, if area.height < 15 { 0 } else { area.height / 6 + 1 });
+            let (blocks, tips) = layout::bottom(rest, tips.min(rest.height / 4));
             vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)]
         }
     }

@@ -77,24 +77,21 @@ impl View for Faults {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
-        let (faults, expectations) = (ctx.snapshot.faults.len() * 2 + 1, ctx.snapshot.expectations.len().max(1));
-        let faults_height = rows(faults, size.border_rows());
+        let expectations = ctx.snapshot.expectations.len().max(1);
         let [faults, timeline, expectations, links] = if size == Size::Full {
             // The lines for presets need the whole width.
-            let (faults, rest) = layout::top(area, faults_height.clamp(5, area.height / 3));
+            let (faults, rest) = layout::top(area, (area.height / 4).max(5));
             let (timeline, right) = layout::left(rest, layout::share(rest.width, 46));
             // An expectation and its measured value take a row each.
             let room = right.height.saturating_sub(MIN_LINKS).max(right.height / 2);
             let (expectations, links) = layout::top(right, rows(expectations * 2 + 1, 2).clamp(5, room));
             [faults, timeline, expectations, links]
         } else {
-            let (faults, rest) = layout::top(area, faults_height.min(area.height / 4).max(2));
+            let (faults, rest) = layout::top(area, (area.height / 5).max(2));
             let half = rest.height / 2;
             let with_values = Some(rows((ctx.snapshot.expectations.len() * 2).max(1), 1)).filter(|rows| *rows <= half);
             let (expectations, rest) = layout::top(rest, with_values.unwrap_or(rows(expectations, 1)).min(half).max(2));
-            // With a title and the present.
-            let timeline = rows(ctx.snapshot.timeline.len() + 2, 1);
-            let (timeline, links) = layout::top(rest, timeline.min(rest.height.div_ceil(2)));
+            let (timeline, links) = layout::top(rest, rest.height.div_ceil(2));
             [faults, timeline, expectations, links]
         };
         vec![(FAULTS, faults), (TIMELINE, timeline), (EXPECTATIONS, expectations), (LINKS, links)]

@@ -52,10 +52,6 @@ impl Help {
                 [(symbol.to_owned(), style), (format!(" {word}   "), theme.text)]
             };
             lines.push(HelpLine { indent: TEXT, parts: states.into_iter().flat_map(symbol).collect() });
-            lines.push(HelpLine {
-                indent: TEXT,
-                parts: vec![("rep: mean reputation of a node with its peers, -100 to 100".to_owned(), theme.label)],
-            });
         }
 
         let height = usize::from(inside.height);

@@ -109,7 +109,8 @@ impl View for Logs {
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, _panel: Panel) {
         let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
         let note = ctx.join([
-            Some(ctx.ui.shown_node().map_or("all nodes".into(), |node| snapshot.node_name(node)).into_owned()),
+            (!snapshot.is_single())
+                .then(|| ctx.ui.shown_node().map_or("all nodes".into(), |node| snapshot.node_name(node)).into_owned()),
             Some(format!("{} and above", self.level.into_str())),
             Some(if self.following { "following" } else { "not following" }.to_owned()),
             filter_note(&self.filter),
@@ -171,14 +172,15 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, line: &LogLine, texts: &[&
     let (level, text) = match line.level {
         LogLevel::Error => (theme.bad, theme.title),
         LogLevel::Warn => (theme.warn, theme.title),
-        LogLevel::Info => (theme.ok, theme.text),
+        LogLevel::Info => (theme.label, theme.text),
         LogLevel::Debug | LogLevel::Trace => (theme.label, theme.label),
     };
     let node = line.node.map_or("-".into(), |index| snapshot.node_name(index));
+    let color = ctx.name_style(&node);
     let mut writer = ctx.line(area);
     writer.right(8, &format::moment(line.at), theme.label).skip(1).left(6, &line.level.into_str().to_uppercase(), level);
-    writer.left(names - 1, &node, theme.title).skip(1).left(TARGET, &line.target, theme.accent);
+    writer.left(names - 1, &node, color.bold()).skip(1).left(TARGET, &line.target, theme.label);
     for (row, part) in texts.iter().enumerate() {
-        ctx.line(layout::row(area, row)).skip(TIME_AND_LEVEL + names + TARGET).put(part, text);
+        ctx.put_with_names(layout::left(layout::row(area, row), (TIME_AND_LEVEL + names + TARGET) as u16).1, part, text);
     }
 }

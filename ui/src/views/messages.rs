@@ -15,9 +15,12 @@ use strum::VariantArray;
 const LIST: Panel = 0;
 const KINDS: Panel = 1;
 const TRAFFIC: Panel = 2;
-/// Smallest and largest height of the traffic chart.
-const MIN_CHART: u16 = 7;
-const MAX_CHART: u16 = 24;
+/// Width from which the paths have enough room beside the kinds.
+const ROOM_FOR_SIDE: u16 = 120;
+/// Smallest height of the traffic chart.
+const MIN_CHART: u16 = 6;
+/// Rows for the kinds of messages that most runs have, with the totals and the frame.
+const KIND_ROWS: u16 = 24;
 
 #[derive(Default)]
 pub(crate) struct Messages {
@@ -88,22 +91,13 @@ impl View for Messages {
         if ctx.ui.traced.is_some() {
             return vec![(ctx.ui.focus, area)];
         }
-        let size = Size::of(ctx.buf.area);
-        let kinds_height = kinds::height(&ctx.snapshot.messages, size);
-        if size != Size::Full {
-            let short_height = kinds::short_height(&ctx.snapshot.messages, size, area.width);
-            let kinds_height = match area.height {
-                0..14 => 3,
-                height if kinds_height <= height * 2 / 5 => kinds_height,
-                height => short_height.min(height / 2),
-            };
-            let (list, kinds) = layout::bottom(area, kinds_height);
+        if Size::of(ctx.buf.area) != Size::Full || area.width < ROOM_FOR_SIDE {
+            let (list, kinds) = layout::bottom(area, if area.height < 14 { 3 } else { area.height * 2 / 5 });
             return vec![(LIST, list), (KINDS, kinds)];
         }
         let (list, side) = layout::left(area, layout::share(area.width, 62).min(area.width.saturating_sub(46)));
-        let has_chart = side.height >= kinds_height + MIN_CHART;
-        let (kinds, chart) = layout::top(side, if has_chart { kinds_height } else { side.height });
-        vec![(LIST, list), (KINDS, kinds), (TRAFFIC, layout::top(chart, MAX_CHART).0)]
+        let (kinds, chart) = layout::top(side, if side.height >= KIND_ROWS + MIN_CHART { KIND_ROWS } else { side.height });
+        vec![(LIST, list), (KINDS, kinds), (TRAFFIC, chart)]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
@@ -111,10 +105,7 @@ impl View for Messages {
             _ if let Some(relay) = &ctx.ui.traced => trace::draw(ctx, area, relay, &mut self.trace),
             LIST => self.relays.draw(ctx, area),
             KINDS => kinds::draw(ctx, area, &mut self.kinds),
-            _ => match ctx.ui.selected_node().filter(|_| ctx.ui.one_node) {
-                Some(node) => bandwidth::draw(ctx, area, &ctx.title_of("Traffic", node), &node.traffic),
-                None => bandwidth::draw(ctx, area, "Traffic", &ctx.snapshot.traffic),
-            },
+            _ => bandwidth::draw(ctx, area, ctx.ui.selected_node().filter(|_| ctx.ui.one_node)),
         }
     }
 }

@@ -10,6 +10,7 @@ pub(crate) mod messages;
 pub(crate) mod node;
 pub(crate) mod payments;
 pub(crate) mod peers;
+mod stack;
 pub(crate) mod sync;
 
 use crate::app::state::{Hit, RenderContext, UiState};
@@ -109,8 +110,8 @@ impl ViewId {
     /// What it shows, for the list of keys.
     pub const fn help(self) -> &'static str {
         match self {
-            Self::Cluster => "All nodes: topology, the chain, problems, traffic, events",
-            Self::Node => "The selected node: chain, sync, mempool, mining, peers",
+            Self::Cluster => "All nodes: the network, relayed messages, events, bandwidth, the chain",
+            Self::Node => "The selected node: peers, relayed messages, events, bandwidth, the chain, mining",
             Self::Peers => "The selected node's connections, reputations with reasons, bans",
             Self::Messages => "Relayed messages by kind and node, and the path of each",
             Self::Sync => "Chain synchronization: the progress of all nodes, or the downloads of one",

@@ -7,7 +7,6 @@ use crate::input::keys::Action;
 use crate::input::peer_keys;
 use crate::panels::{peer_details, peer_table};
 use crate::widgets::layout::{self, Size};
-use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Node, UserCommand};
@@ -38,7 +37,8 @@ impl Peers {
     /// Handles an action on the selected peer or ban.
     fn manage_peer(&self, action: Action, ui: &UiState) -> Outcome {
         let Some(node) = ui.selected_node() else { return Outcome::Nothing };
-        match (action, self.selected_ban(ui, node).map(|ban| &node.bans[ban])) {
+        let only_ban = (action == Action::Unban && node.bans.len() == 1).then_some(0);
+        match (action, self.selected_ban(ui, node).or(only_ban).map(|ban| &node.bans[ban])) {
             (Action::Unban, Some(ban)) => {
                 Outcome::Send(UserCommand::Unban { node: node.index, id: ban.id.clone(), name: ban.name.clone() })
             }
@@ -120,22 +120,16 @@ impl View for Peers {
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
-        let word = if ctx.ui.focus == BANS { "ban" } else { "rep" };
+        let word = if ctx.ui.focus == BANS { "ban" } else { "reputation" };
         Some((word.to_owned(), word))
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        let Some(node) = ctx.ui.selected_node() else { return Vec::new() };
         let is_full = Size::of(ctx.buf.area) == Size::Full;
         // The address book beside the bans needs six rows.
-        let bans_height = if is_full { rows(node.bans.len(), 2).clamp(6, 7) } else { rows(node.bans.len().max(1), 1).min(3) };
-        let (area, bans) = layout::bottom(area, bans_height);
-        let table_height = if is_full {
-            rows(node.peers.len() + node.absent_peers.len(), 3).min(area.height.saturating_sub(DETAIL_ROWS).max(area.height / 2))
-        } else {
-            // Rows that the table does not need go to the details.
-            rows(node.peers.len() + node.absent_peers.len(), 2).min(area.height - area.height * 2 / 5).max(3)
-        };
+        let (area, bans) = layout::bottom(area, if is_full { 6 } else { 3 });
+        let table_height =
+            if is_full { area.height.saturating_sub(DETAIL_ROWS).max(area.height * 2 / 5) } else { area.height * 2 / 5 };
         let (table, details) = layout::top(area, table_height);
         // The reason of a ban needs more room than the counters.
         let share = if !is_full {
@@ -152,7 +146,7 @@ impl View for Peers {
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         let Some(node) = ctx.ui.selected_node() else { return };
         match panel {
-            TABLE => self.table.draw(ctx, area, node),
+            TABLE => self.table.draw(ctx, area, node, false),
             DETAILS => match self.table.selected(ctx.ui) {
                 Some(peer) => peer_details::detail(ctx, area, node, peer),
                 None => {

@@ -1,6 +1,5 @@
 //! Chain synchronization: the progress of all nodes, or the downloads of one.
 
-use super::node::phase_label;
 use super::{Panel, View, ViewId};
 use crate::app::state::{RenderContext, UiState};
 use crate::input::fault_keys::Outcome;
@@ -8,7 +7,7 @@ use crate::input::keys::Action;
 use crate::panels::blocks::Blocks;
 use crate::panels::peer_table::Peers;
 use crate::panels::progress::{Progress, is_syncing};
-use crate::panels::{bandwidth, chain, downloads};
+use crate::panels::{absent_peers, bandwidth, chain, downloads};
 use crate::widgets::layout::{self, Size};
 use crate::widgets::line_writer::width;
 use crate::widgets::list::rows;
@@ -46,6 +45,20 @@ impl Default for Sync {
             peers: Peers::new("downloads", downloads::TITLES, &downloads::SORT_KEYS),
             blocks: Blocks::default(),
         }
+    }
+}
+
+/// What a node does to synchronize.
+const fn phase_label(phase: SyncPhase) -> &'static str {
+    match phase {
+        SyncPhase::Idle => "idle: no peer to ask",
+        SyncPhase::Discovering => "looking for a longer chain",
+        SyncPhase::Headers => "downloading headers",
+        SyncPhase::State => "downloading the state",
+        SyncPhase::Blocks => "downloading blocks",
+        SyncPhase::Validating => "validating blocks",
+        SyncPhase::Synced => "synchronized",
+        SyncPhase::Paused => "synchronization is paused",
     }
 }
 
@@ -123,19 +136,18 @@ impl View for Sync {
         }
         let Some(node) = ctx.ui.selected_node() else { return area };
         // On the smallest screens the bar takes the place of the list.
-        let (head, rest) = layout::top(area, if is_syncing(node) && (!is_tiny || area.height < 4) { 2 } else { 1 });
+        let (head, rest) = layout::top(area, if !is_tiny || is_syncing(node) && area.height < 4 { 2 } else { 1 });
         draw_state(ctx, head, node);
         draw_progress(ctx, layout::row(head, 1), node);
         rest
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        let Some(node) = ctx.ui.selected_node() else { return Vec::new() };
         let size = Size::of(ctx.buf.area);
         let table_rows = |count: usize| rows(count.max(1), size.border_rows() + 1);
         let block_rows = layout::share(area.height, 36);
         if !ctx.ui.one_node {
-            let (nodes, rest) = layout::top(area, table_rows(ctx.snapshot.nodes.len()));
+            let (nodes, rest) = layout::top(area, table_rows(ctx.expected_nodes()));
             if rest.height < MIN_BLOCKS {
                 return vec![(LIST, area)];
             }
@@ -143,7 +155,7 @@ impl View for Sync {
             let (blocks, traffic) = layout::top(rest, if has_chart { block_rows } else { rest.height });
             return vec![(LIST, nodes), (BLOCKS, blocks), (TRAFFIC, traffic)];
         }
-        let peer_rows = table_rows(node.peers.len());
+        let peer_rows = table_rows(usize::from(ctx.buf.area.height / 6));
         if size != Size::Full {
             let (blocks, peers) = layout::bottom(area, peer_rows.clamp(3, area.height / 2));
             return vec![(BLOCKS, blocks), (LIST, peers)];
@@ -159,11 +171,12 @@ impl View for Sync {
         match panel {
             LIST if !ctx.ui.one_node => self.nodes.draw(ctx, area),
             LIST => {
-                self.peers.draw_columns(ctx, area, node, downloads::peer_cells(node), downloads::stretch_window);
+                let rest = self.peers.draw_columns(ctx, area, node, downloads::peer_cells(node), downloads::stretch_window);
+                absent_peers::draw(ctx, rest, node);
             }
             BLOCKS if is_syncing(node) && node.sync.target > node.height => downloads::map(ctx, area, node),
             BLOCKS => self.blocks.draw(ctx, area, node),
-            _ => bandwidth::draw(ctx, area, &ctx.title_of("Traffic", node), &node.traffic),
+            _ => bandwidth::draw(ctx, area, Some(node)),
         }
     }
 }
@@ -204,7 +217,7 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
         (glyphs.lagging, theme.warn, count(&is_behind), "behind"),
         (glyphs.starting, theme.label, count(&|node| is_active(node) && node.sync.phase == SyncPhase::Idle), "without peers"),
         (glyphs.paused, theme.warn, count(&|node| node.is_running() && node.is_paused), "paused"),
-        (glyphs.starting, theme.label, count(&|node| node.state == NodeState::Starting), "starting"),
+        (glyphs.starting, theme.label, count(&|node| node.state == NodeState::Starting), "to start"),
         (glyphs.down, theme.bad, count(&|node| node.state == NodeState::Down), "down"),
     ];
     let mut writer = ctx.line(area);
@@ -263,17 +276,23 @@ fn draw_progress(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         return;
     }
     let Some(percent) = node.synced_percent() else { return };
-    let mut parts = vec![
-        format!("  {percent}%"),
-        format!("  {} of {}", node.height, sync.target.max(node.height)),
-        sync.eta.map_or_else(|| "  no ETA yet".to_owned(), |eta| format!("  ETA {}", format::duration(eta))),
-        format!("  {} blocks/s", format::decimal(sync.blocks_per_second)),
-    ];
+    let mut parts =
+        vec![format!("  {percent}%"), format!("  {} of {}", node.height, sync.target.max(node.height.saturating_add(node.lag)))];
+    if is_syncing(node) {
+        parts.push(sync.eta.map_or_else(|| "  no ETA yet".to_owned(), |eta| format!("  ETA {}", format::duration(eta))));
+        parts.push(format!("  {} blocks/s", format::decimal(sync.blocks_per_second)));
+    }
     let room = usize::from(area.width).saturating_sub(2);
     let columns = |parts: &[String]| room.saturating_sub(parts.iter().map(String::len).sum());
     while columns(&parts) < MIN_BAR && parts.pop().is_some() {}
     let mut writer = ctx.line(area);
-    writer.skip(1).bar(columns(&parts).min(MAX_BAR), percent as f64, 100.0, theme.busy, theme.border);
+    writer.skip(1).bar(
+        columns(&parts).min(MAX_BAR),
+        percent as f64,
+        100.0,
+        if is_syncing(node) { theme.busy } else { theme.ok },
+        theme.border,
+    );
     for (position, part) in parts.iter().enumerate() {
         writer.put(part, if position == 0 { theme.title } else { theme.text });
     }

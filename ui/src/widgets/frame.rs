@@ -33,9 +33,9 @@ impl RenderContext<'_> {
     }
 
     /// Clears an area and draws a frame on all sides, for a box over the page.
-    pub fn floating_frame(&mut self, area: Rect, title: &str, active: bool) -> Rect {
+    pub fn floating_frame(&mut self, area: Rect, title: &str, note: &str, active: bool) -> Rect {
         self.clear(area);
-        self.draw_frame(area, Borders::ALL, title, "", active)
+        self.draw_frame(area, Borders::ALL, title, note, active)
     }
 
     fn draw_frame(&mut self, area: Rect, borders: Borders, title: &str, note: &str, active: bool) -> Rect {
@@ -44,12 +44,13 @@ impl RenderContext<'_> {
             return area;
         }
         let theme = self.theme;
-        let style = if active { theme.accent } else { theme.border };
+        let style = if active { theme.focus } else { theme.border };
+        let title_style = if active && theme.has_palette { theme.accent.bold() } else { theme.title };
         let block = Block::new().borders(borders).border_set(self.glyphs.border).border_style(style);
         let inside = block.inner(area);
         block.render(area, self.buf);
-        let mut writer = self.line(Rect { x: area.x + 1, width: area.width.saturating_sub(2), height: 1, ..area });
-        writer.put(" ", style).put(title, theme.title).put(" ", style);
+        let mut writer = self.line(Rect { x: area.x.saturating_add(2), width: area.width.saturating_sub(4), height: 1, ..area });
+        writer.put(" ", style).put(title, title_style).put(" ", style);
         let note_columns = width(note) + 2;
         if !note.is_empty() && writer.room() > note_columns {
             writer.end_at(note_columns).put(" ", style).put(note, theme.label).put(" ", style);

@@ -1,6 +1,6 @@
 //! Divides the screen into areas.
 
-use ratatui::layout::Rect;
+use ratatui::layout::{Margin, Rect};
 use std::ops::Range;
 
 /// The layout for the size of the screen.
@@ -51,6 +51,11 @@ pub(crate) fn bottom(area: Rect, rows: u16) -> (Rect, Rect) {
 pub(crate) fn left(area: Rect, columns: u16) -> (Rect, Rect) {
     let columns = columns.min(area.width);
     (Rect { width: columns, ..area }, Rect { x: area.x + columns, width: area.width - columns, ..area })
+}
+
+/// An area without its first and last column, so that text does not touch a frame.
+pub(crate) fn inset(area: Rect) -> Rect {
+    area.inner(Margin::new(1, 0))
 }
 
 /// A row of an area; empty if the area is not high enough.

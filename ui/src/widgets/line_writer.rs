@@ -62,13 +62,8 @@ pub(crate) fn wrap(text: &str, columns: usize) -> Vec<&str> {
     lines
 }
 
-/// The value of the lowest symbol of a sparkline.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Baseline {
-    Zero,
-    /// The lowest value, but at most three quarters of the highest, so that small changes look small.
-    Lowest,
-}
+/// A cell that is filled from below, by one to eight eighths.
+pub(crate) const EIGHTHS: [&str; 8] = ["▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 
 pub(crate) struct LineWriter<'a> {
     buf: &'a mut Buffer,
@@ -161,27 +156,33 @@ impl<'a> LineWriter<'a> {
         self.put(end, track)
     }
 
-    /// Draws the last `columns` values, newest on the right.
-    pub fn sparkline(
-        &mut self,
-        columns: usize,
-        values: impl ExactSizeIterator<Item = u64> + Clone,
-        baseline: Baseline,
-        style: Style,
-    ) -> &mut Self {
-        let symbols = self.glyphs.set.choose(["▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"], ["_", ".", "-", ":", "=", "+", "*", "#"]);
-        let visible = values.len().min(columns);
-        let values = values.clone().skip(values.len() - visible);
-        let high = values.clone().max().unwrap_or(0).max(1);
-        let low = match baseline {
-            Baseline::Zero => 0,
-            Baseline::Lowest => values.clone().min().unwrap_or(0).min(high - high / 4),
+    /// Draws a bar that begins in the middle of about `columns`, and reaches the right end for 1 and the left one for -1.
+    pub fn centered_bar(&mut self, columns: usize, share: f64, fill: Style, track: Style) -> &mut Self {
+        let [empty, middle, full, to_right, to_left] =
+            self.glyphs.set.choose(["─", "┼", "━", "╸", "╺"], ["-", "|", "=", "=", "="]);
+        let cells = columns.saturating_sub(1) / 2;
+        let halves = (share.abs().min(1.0) * (cells * 2) as f64).ceil() as usize;
+        let cell = |distance: usize, is_filled: bool, half| match halves.saturating_sub(distance * 2) {
+            1 if is_filled => (half, fill),
+            2.. if is_filled => (full, fill),
+            _ => (empty, track),
         };
-        let range = u128::from((high - low).max(1));
-        self.skip(columns - visible);
+        let left = (0..cells).rev().map(|distance| cell(distance, share < 0.0, to_left));
+        let right = (0..cells).map(|distance| cell(distance, share > 0.0, to_right));
+        for (symbol, style) in left.chain([(middle, track)]).chain(right) {
+            self.put(symbol, style);
+        }
+        self
+    }
+
+    /// Draws the last `columns` values, newest on the right. It leaves a gap above `max`, so that rows stay apart.
+    pub fn sparkline(&mut self, columns: usize, values: &[u64], max: u64, style: Style) -> &mut Self {
+        let symbols = self.glyphs.set.choose(&EIGHTHS[..6], &["_", ".", "-", "=", "*", "#"]);
+        let values = &values[values.len().saturating_sub(columns)..];
+        self.skip(columns - values.len());
         for value in values {
-            let height = (u128::from(value - low) * 7 + range / 2) / range;
-            self.put(symbols[height.min(7) as usize], style);
+            let level = u128::from(*value.min(&max)) * (symbols.len() - 1) as u128 / u128::from(max.max(1));
+            self.put(symbols[level as usize], style);
         }
         self
     }
@@ -223,6 +224,12 @@ mod tests {
             writer.left(5, "abcdefg", Style::new()).right(4, "42", Style::new()).put("xyzzy", Style::new());
         });
         assert_eq!(row, "abcd…  42xy…");
+    }
+
+    #[test]
+    fn centered_bar_grows_from_zero_to_both_sides() {
+        let bar = |share| written(9, |writer| _ = writer.centered_bar(9, share, Style::new(), Style::new()));
+        assert_eq!([0.0, 0.05, 0.5, -0.3, -7.0].map(bar), ["────┼────", "────┼╸───", "────┼━━──", "──╺━┼────", "━━━━┼────"]);
     }
 
     #[test]

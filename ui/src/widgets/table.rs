@@ -1,6 +1,6 @@
 //! Tables whose columns depend on the width of the screen.
 
-use super::line_writer::{Baseline, LineWriter};
+use super::line_writer::{LineWriter, width};
 use super::list::Scroll;
 use crate::app::state::{Hit, RenderContext};
 use crate::style::glossary;
@@ -11,6 +11,32 @@ use ratatui::style::{Modifier, Style};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+/// Titles of earlier releases, which configurations may contain, with the columns that now have their content.
+const FORMER_TITLES: [(&str, &str); 10] = [
+    ("tip", "height"),
+    ("lag", "behind"),
+    ("adv", "hostile"),
+    ("rep", "reputation"),
+    ("sync", "state"),
+    ("RTT", "ping"),
+    ("dir", "connected"),
+    ("up", "connected"),
+    ("state", "remark"),
+    ("last change", "remark"),
+];
+
+/// Columns of the number after a centered bar, and of the shortest such bar.
+const CENTERED_NUMBER: usize = 5;
+const MIN_CENTERED_BAR: usize = 7;
+/// Columns of a sparkline.
+pub(crate) const SPARKLINE: usize = 12;
+
+/// Which of the titles of a table a configuration means.
+pub(crate) fn current_title(titles: &[&'static str], name: &str) -> Option<&'static str> {
+    let current = FORMER_TITLES.iter().find(|(former, _)| *former == name).map(|(_, current)| *current);
+    [Some(name), current].into_iter().flatten().find_map(|name| titles.iter().copied().find(|title| *title == name))
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Column {
     title: &'static str,
@@ -20,15 +46,22 @@ pub(crate) struct Column {
     is_number: bool,
     /// Columns with priority 0 are always shown, the others in this order as far as they fit.
     priority: u8,
+    /// Whether the header shows the title.
+    has_title: bool,
 }
 
 impl Column {
     pub const fn text(priority: u8, title: &'static str, width: usize) -> Self {
-        Self { title, width, is_number: false, priority }
+        Self { title, width, is_number: false, priority, has_title: true }
     }
 
     pub const fn number(priority: u8, title: &'static str, width: usize) -> Self {
-        Self { title, width, is_number: true, priority }
+        Self { title, width, is_number: true, priority, has_title: true }
+    }
+
+    /// For a column that is mostly empty, and explains itself.
+    pub const fn untitled(self) -> Self {
+        Self { has_title: false, ..self }
     }
 
     /// A cell in this column.
@@ -40,8 +73,18 @@ impl Column {
         Cell { column: self, content: Content::Bar(value, max, style) }
     }
 
-    pub const fn sparkline(self, values: &[u64], style: Style) -> Cell<'_> {
-        Cell { column: self, content: Content::Sparkline(values, style) }
+    /// A text after a symbol.
+    pub fn marked<'a>(self, symbol: (&'static str, Style), text: impl Into<Cow<'a, str>>, style: Style) -> Cell<'a> {
+        Cell { column: self, content: Content::Marked(symbol, text.into(), style) }
+    }
+
+    /// A number between -100 and 100, after a bar if the column has room for one.
+    pub const fn centered(self, value: f64, style: Style) -> Cell<'static> {
+        Cell { column: self, content: Content::Centered(value, style) }
+    }
+
+    pub const fn sparkline(self, values: Vec<u64>, max: u64, style: Style) -> Cell<'static> {
+        Cell { column: self, content: Content::Sparkline(values, max, style) }
     }
 }
 
@@ -55,7 +98,10 @@ enum Content<'a> {
     Text(Cow<'a, str>, Style),
     /// A value and its maximum.
     Bar(f64, f64, Style),
-    Sparkline(&'a [u64], Style),
+    Marked((&'static str, Style), Cow<'a, str>, Style),
+    Centered(f64, Style),
+    /// Values and their maximum.
+    Sparkline(Vec<u64>, u64, Style),
 }
 
 /// Returns the columns of a row, and the width that is left of `room`. Hides the columns that the user has hidden, and then others
@@ -92,13 +138,11 @@ pub(crate) fn header(ctx: &mut RenderContext<'_>, area: Rect, indent: usize, col
         let mut writer = ctx.line(title);
         let underlined = sorted == Some(position);
         let style = if underlined { theme.label.add_modifier(Modifier::UNDERLINED) } else { theme.label };
-        let padding = column.width.saturating_sub(column.title.len());
+        let text = if column.has_title { column.title.trim_start() } else { "" };
         // The padding is not underlined.
-        if column.is_number {
-            writer.skip(padding).put(column.title, style);
-        } else {
-            writer.put(column.title, style).skip(padding);
-        }
+        writer
+            .skip(if column.is_number { column.width } else { column.title.len() }.saturating_sub(width(text)))
+            .put(text, style);
     }
 }
 
@@ -109,7 +153,23 @@ pub(crate) fn row<const N: usize>(writer: &mut LineWriter<'_>, theme: &Theme, co
             Content::Text(text, style) if column.is_number => writer.skip(1).right(room, &text, style),
             Content::Text(text, style) => writer.left(room, &text, style).skip(1),
             Content::Bar(value, max, style) => writer.skip(1).bar(room, value, max, style, theme.border),
-            Content::Sparkline(values, style) => writer.skip(1).sparkline(room, values.iter().copied(), Baseline::Lowest, style),
+            Content::Marked((symbol, symbol_style), text, style) => {
+                writer.left(2, symbol, symbol_style).left(room.saturating_sub(2), &text, style).skip(1)
+            }
+            Content::Centered(value, style) => {
+                // With an odd width, zero has a column of its own.
+                let bar = room.saturating_sub(CENTERED_NUMBER + 2) | 1;
+                let rounded = value.round();
+                let number = if rounded == 0.0 { "0".to_owned() } else { format!("{rounded:+}") };
+                if bar >= MIN_CENTERED_BAR {
+                    writer.skip(column.width - CENTERED_NUMBER - bar).centered_bar(bar, rounded / 100.0, style, theme.border);
+                }
+                writer.right(if bar >= MIN_CENTERED_BAR { CENTERED_NUMBER } else { column.width }, &number, style)
+            }
+            Content::Sparkline(values, max, style) => {
+                let (indent, columns) = (column.title.len() - column.title.trim_start().len(), SPARKLINE.min(room));
+                writer.skip(indent).sparkline(columns, &values, max, style).skip(column.width.saturating_sub(indent + columns))
+            }
         };
     }
 }
@@ -142,7 +202,8 @@ impl Table {
     }
 
     pub fn show_only(&mut self, shown: &[String]) {
-        self.hidden = self.titles.iter().copied().filter(|title| !shown.iter().any(|shown| shown == title)).collect();
+        let shown: BTreeSet<&str> = shown.iter().filter_map(|name| current_title(self.titles, name)).collect();
+        self.hidden = self.titles.iter().copied().filter(|title| !shown.contains(title)).collect();
     }
 
     /// Sorts by the next column.
@@ -159,21 +220,21 @@ impl Table {
         }
     }
 
-    /// The position of the sorted column.
+    /// The position of the sorted column; `None` while the rows have their usual order.
     pub fn sorted_column(&self) -> Option<usize> {
-        Some(self.sort_columns[self.sort_key].0)
+        (self.sort_key > 0 || self.reversed).then(|| self.sort_columns[self.sort_key].0)
     }
 
-    /// What the sorted column means: `lag: blocks of its branch …`
+    /// What the sorted column means: `behind: blocks that a node …`
     pub fn explanation(&self) -> Option<String> {
         let (_, title) = self.sort_columns[self.sort_key];
         glossary::explain(title, title)
     }
 
-    /// `sort: name ▼`
-    pub fn order(&self, set: GlyphSet) -> String {
+    /// `by height ▼`; `None` while the rows have their usual order.
+    pub fn order(&self, set: GlyphSet) -> Option<String> {
         let arrow = if self.reversed { set.choose("▲", "^") } else { set.choose("▼", "v") };
-        format!("sort: {} {arrow}", self.sort_columns[self.sort_key].1)
+        self.sorted_column().map(|_| format!("by {} {arrow}", self.sort_columns[self.sort_key].1))
     }
 
     /// Equal rows keep their order, even if the table is reversed.
@@ -202,7 +263,7 @@ mod tests {
         fn cells_stay_in_their_columns(text in any::<String>(), width in 2..20_usize, is_number in any::<bool>()) {
             let column = if is_number { Column::number } else { Column::text };
             let columns = [Column::text(0, "before", 5), column(0, "", width), Column::text(0, "after", 5)];
-            let (theme, glyphs) = (Theme::new(ThemeName::Default), Glyphs::new(GlyphSet::Unicode));
+            let (theme, glyphs) = (Theme::new(ThemeName::Default, Default::default()), Glyphs::new(GlyphSet::Unicode));
             let mut buf = Buffer::empty(Rect::new(0, 0, 40, 1));
             let area = buf.area;
             let cells = [columns[0].cell("", Style::new()), columns[1].cell(text, Style::new()), columns[2].cell("", Style::new())];

@@ -179,7 +179,7 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let side = |branch: &Branch<'_>| format!("{} on {}{}", node_set(&branch.nodes), name(branch), work(branch));
     let sides = branches.iter().take(MAX_SETS).map(side).collect::<Vec<_>>().join(", ");
     let (severity, advice) = if depth >= DEEP_FORK {
-        (Severity::Critical, "the branch with more work should have replaced the other. Enter shows the links")
+        (Severity::Critical, "the branch with more work should have replaced the other")
     } else {
         (Severity::Warning, "two blocks at once; the next block decides")
     };

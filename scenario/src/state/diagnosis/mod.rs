@@ -161,14 +161,14 @@ fn report_with_keys(
     problems.push(Problem { kind, severity, text, keys: keys.to_owned(), subject });
 }
 
-/// The keys that show something about the node of a problem in the Peers view.
-fn in_peers(snapshot: &Snapshot, what: &str) -> String {
-    format!("Press {} to see {what}", if snapshot.is_single() { "3" } else { "Enter, then 3" })
+/// The keys that show something in the Peers view, once the node of the problem is selected.
+fn in_peers(what: &str) -> String {
+    format!("Press 3 to see {what}")
 }
 
 /// The same for its log.
 fn in_log(snapshot: &Snapshot, what: &str) -> String {
-    format!("Press {} to see {what}", if snapshot.is_single() { "8" } else { "Enter, then 8 and →" })
+    format!("Press {} to see {what}", if snapshot.is_single() { "8" } else { "8 and →" })
 }
 
 /// `fault #2, 17 s left`
@@ -240,7 +240,7 @@ fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
             if speed < MIN_PROGRESS && snapshot.clock.elapsed.saturating_sub(last_change) >= STALLED {
                 let stalled = format!("{name} sync stalled at {height} for {}", time_since(snapshot, last_change));
                 let text = format!("{stalled}: {missing} missing, nothing arrives{from}");
-                (ProblemKind::SyncStalled, Severity::Warning, text, in_peers(snapshot, "its peers"))
+                (ProblemKind::SyncStalled, Severity::Warning, text, in_peers("its peers"))
             } else {
                 let eta = node.sync.eta.map_or_else(|| "no ETA yet".to_owned(), |eta| format!("ETA {}", format::duration(eta)));
                 let text = format!("{name} syncing{from}: {missing} missing, {}/s, {eta}", format::decimal(speed));
@@ -289,7 +289,7 @@ fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Pr
             (0, _) => ("its peers have nothing newer; it needs another peer".to_owned(), String::new()),
             (_, peers) => {
                 let cause = format!("{ahead} of its {peers} peers have newer blocks, but none arrive");
-                (cause, in_peers(snapshot, "them"))
+                (cause, in_peers("them"))
             }
         };
         let text = format!("{} lagging, {} for {}: {cause}", node.name, behind(node.lag), time_since(snapshot, node.state_since));
@@ -299,7 +299,7 @@ fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Pr
 
 /// Whether a node has found no peer although it had enough time.
 pub fn has_no_peers(snapshot: &Snapshot, node: &Node) -> bool {
-    is_alone(node) && snapshot.clock.elapsed.saturating_sub(node.state_since) >= WARM_UP
+    is_alone(node) && snapshot.clock.elapsed.saturating_sub(node.started_at) >= WARM_UP
 }
 
 fn no_peers(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
@@ -325,7 +325,7 @@ fn no_peers(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
                 };
                 (format!("no connection to its {known}"), in_log(snapshot, "what it tried"))
             }
-            (handshakes, _) => (format!("incomplete handshakes: {handshakes}"), in_peers(snapshot, "them")),
+            (handshakes, _) => (format!("incomplete handshakes: {handshakes}"), in_peers("them")),
         };
         // Its own branch may be complete, and still be behind the best one.
         let lag = node.lag.max(blocks_behind(snapshot, &[node]));
@@ -360,8 +360,8 @@ fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let more = if banned_by.len() > 1 { format!(" and {} more", banned_by.len() - 1) } else { String::new() };
         let left = format::duration(ban.until.saturating_sub(snapshot.clock.elapsed));
         let unban = if snapshot.controls.faults { ", and n to end one" } else { "" };
-        let text = format!("{} banned by {}{more} for {left}: {}", ban.name, node.name, ban.reason);
-        let keys = in_peers(snapshot, &format!("the bans{unban}"));
+        let text = format!("{} banned by {}{more} for another {left}: {}", ban.name, node.name, ban.reason);
+        let keys = in_peers(&format!("the bans{unban}"));
         let severity = if banned_by.iter().all(|(_, ban)| ban.is_by_user) { Severity::Notice } else { Severity::Warning };
         report_with_keys(problems, ProblemKind::Banned(id.to_owned()), severity, Subject::Node(node.index), text, &keys);
     }

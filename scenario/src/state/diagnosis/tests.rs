@@ -371,7 +371,7 @@ fn node_without_peers_is_reported_once() {
     (snapshot.nodes[1].state, snapshot.nodes[1].lag) = (NodeState::Lagging, 7);
     assert_eq!(problem(&snapshot).kind, ProblemKind::NoPeers);
     (snapshot.nodes[1].state, snapshot.nodes[1].lag) = (NodeState::Ok, 0);
-    snapshot.nodes[1].state_since = seconds(NOW - 2);
+    snapshot.nodes[1].started_at = seconds(NOW - 2);
     assert_no_problems(&snapshot);
 }
 
@@ -385,7 +385,7 @@ fn bans_of_the_same_peer_are_reported_once() {
     }
     let found = problem(&snapshot);
     assert_eq!(found.kind, ProblemKind::Banned("1".to_owned()));
-    assert!(found.text.starts_with("n1 banned by n0 and 2 more for 10m 00s: malformed frame"), "{}", found.text);
+    assert!(found.text.starts_with("n1 banned by n0 and 2 more for another 10m 00s: malformed frame"), "{}", found.text);
     snapshot.clock.elapsed = seconds(NOW + 600);
     assert!(diagnose(&snapshot).iter().all(|problem| !matches!(problem.kind, ProblemKind::Banned(_))));
 }

@@ -124,6 +124,7 @@ fn peer(of: u32, to: u32, tick: u64, tip: u64) -> Peer {
         drops: vec![("duplicate".into(), seed % 50)],
         health: Some((70 + seed % 7 * 5) as u8),
         rate_used: (seed % 7) as u8,
+        rate_history: (0..12).rev().map(|back| wave(seed, tick.saturating_sub(back * 5)) * 2_400).collect(),
         ..Peer::default()
     }
 }
@@ -292,6 +293,7 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
         messages: messages(tick),
         controls: Abilities { faults: has_problems, peers: true, pause: true, step: true, speed: true, ..Abilities::default() },
         logs: logs(tick),
+        events: if has_problems { events(tick) } else { Vec::new() },
         load: Load { cpu_percent: Some(24.0), lag: Duration::ZERO },
         ..Snapshot::default()
     };
@@ -462,6 +464,20 @@ fn timeline(tick: u64) -> Vec<TimelineLine> {
     .into_iter()
     .map(|(at, text)| TimelineLine { at: seconds(at), text: text.into(), done: at <= tick, more: 0 })
     .collect()
+}
+
+fn events(tick: u64) -> Vec<Arc<RecentEvent>> {
+    let event = |(ago, severity, node, text): (u64, _, Option<u32>, &str)| {
+        let (at, nodes) = (seconds(tick.saturating_sub(ago)), node.into_iter().collect());
+        Arc::new(RecentEvent { at, severity, nodes, text: text.into(), reorg: None })
+    };
+    let events = [
+        (10, Some(Severity::Critical), Some(3), "4be19c02 was banned by n3: malformed frame"),
+        (12, Some(Severity::Critical), Some(DOWN), "n2 is down: killed manually"),
+        (19, Some(Severity::Notice), None, "fault #2: cut n4 | n5 for 1m"),
+        (140, None, Some(0), "n0 and n4 connected"),
+    ];
+    events.map(event).into()
 }
 
 fn expectations(tick: u64) -> Vec<ExpectationLine> {

@@ -9,13 +9,15 @@ use rumormill_scenario::state::model::{
 #[test]
 fn selection_is_explained() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::partitioned(snapshots::TICK));
-    assert!(page(&mut app).contains("n0 branch A: the blocks that a node follows during a fork"));
-    // On narrow screens, the faults make room for a new selection.
-    assert!(!text(&drawn(&mut app, 80, 24)).contains("branch A: "));
+    let mut snapshot = Snapshot::clone(&app.ui.snapshot);
+    // They would come first.
+    snapshot.problems.clear();
+    app.set_snapshot(Arc::new(snapshot));
+    assert!(!page(&mut app).contains("branch A: "), "only a new selection is explained");
     press(&mut app, "j");
     assert!(text(&drawn(&mut app, 80, 24)).contains("n1 branch A: the blocks that a node follows during a fork"));
     press(&mut app, "sss");
-    assert!(page(&mut app).contains("lag: blocks that a node does not have yet"));
+    assert!(page(&mut app).contains("behind: blocks that a node does not have yet"));
     press(&mut app, "6");
     assert!(page(&mut app).contains("branch A: the blocks"));
     // Every column that can be sorted has a meaning.
@@ -37,7 +39,7 @@ fn columns_of_peers_do_not_touch() {
     press(&mut app, "3");
     for width in 60..=140 {
         let shown = text(&drawn(&mut app, width, 24));
-        assert!(!shown.contains("repaddress"), "{shown}");
+        assert!(!shown.contains("dashboardout") && !shown.contains("pingreputation"), "{shown}");
     }
 }
 
@@ -149,9 +151,9 @@ fn transactions_do_not_displace_blocks() {
     for (width, height) in [(130, 40), (100, 30), (80, 24)] {
         let mut app = app();
         let shown = text(&drawn(&mut app, width, height));
-        assert!(shown.contains(" 12010 ") && !shown.contains(" TX "), "{shown}");
+        assert!(shown.contains("block 12010 ") && !shown.contains(" ◇ "), "{shown}");
         press(&mut app, "4");
-        assert!(text(&drawn(&mut app, width, height)).contains(" TX "));
+        assert!(text(&drawn(&mut app, width, height)).contains(" ◇ "));
     }
 }
 
@@ -167,23 +169,23 @@ fn regions_are_named_on_the_first_page() {
 }
 
 #[test]
-fn spread_of_a_block_tells_how_slow_it_is_shown() {
+fn spread_of_a_block_tells_that_it_is_slow() {
     for (width, height) in [(130, 40), (100, 30)] {
         let mut app = app();
         assert!(app.animate(Duration::from_millis(100)));
         let shown = text(&drawn(&mut app, width, height));
-        assert!(shown.contains(", slowed down "), "{shown}");
+        assert!(shown.contains(" in slow motion "), "{shown}");
     }
 }
 
 #[test]
-fn footer_names_topology_and_partition_on_narrow_screens() {
+fn footer_invites_play_on_narrow_screens() {
     let cluster = snapshots::cluster(8, snapshots::TICK);
     let class = Snapshot { ranking: Some(Vec::new()), ..cluster.clone() };
     for snapshot in [cluster, class] {
         let shown = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 80, 24));
         let footer = shown.lines().last().unwrap();
-        assert!(footer.contains("t topology") && footer.contains("p partition"), "{footer}");
+        assert!(["p partition", "$ pay", "? help"].iter().all(|hint| footer.contains(hint)), "{footer}");
     }
 }
 
@@ -199,7 +201,9 @@ fn two_blocks_at_once_are_a_fork_only_in_a_split_network() {
     snapshot.chain.push(other);
     let head = |snapshot: &Snapshot| {
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone());
-        let has_branch = text(&drawn(&mut app, 130, 40)).contains("● 2 on A  ● 1 on B");
+        let first = text(&drawn(&mut app, 130, 40));
+        let has_branch = first.contains("A 2 nodes  B 1 node");
+        assert_eq!(first.contains("all 5 nodes agree on block 12,010"), !has_branch, "{first}");
         press(&mut app, "5");
         let shown = text(&drawn(&mut app, 80, 24));
         (shown.lines().nth(2).unwrap().to_owned(), has_branch)
@@ -220,18 +224,20 @@ fn problem(text: &str, keys: &str) -> Problem {
 }
 
 #[test]
-fn long_problem_is_shown_in_full_on_narrow_screens() {
-    let text_of = |keys: &str| {
+fn long_problem_is_one_key_away_on_narrow_screens() {
+    let app_of = |keys: &str| {
         let mut snapshot = snapshots::cluster(12, snapshots::TICK);
-        let cause = "links cut by fault #1, 7 s left";
-        snapshot.problems = vec![problem(&format!("partition {{n0..n5}} (1 block shorter) | {{n6..n11}}: {cause}"), keys)];
-        text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 80, 24))
+        snapshot.problems = vec![problem("partition {n0..n5} | {n6..n11}: links cut by fault #1", keys)];
+        app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
     };
-    let shown = text_of("Press u to undo it");
-    assert!(shown.contains("fault #1, 7 s") && shown.contains("left. Press u to undo it\n"), "{shown}");
+    let shown = text(&drawn(&mut app_of("u undoes it"), 80, 24));
+    assert!(shown.contains("fault #1. u undoes it\n"), "{shown}");
     // Half of a hint does not help.
-    let shown = text_of(&"Press u to undo it, or wait. ".repeat(4));
-    assert!(shown.contains("   left\n") && !shown.contains("Press u"), "{shown}");
+    let mut app = app_of("Press u to undo it, or wait until it ends by itself");
+    let shown = text(&drawn(&mut app, 80, 24));
+    assert!(shown.contains("E remedy\n") && !shown.contains("Press u"), "{shown}");
+    press(&mut app, "E");
+    assert!(text(&drawn(&mut app, 80, 24)).contains("or wait until it ends by itself"));
 }
 
 #[test]
@@ -245,8 +251,8 @@ fn bans_do_not_displace_blocks() {
     };
     snapshot.relays = (0..4).map(|by| Arc::new(ban(by))).collect();
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    let bans = |app: &mut App| text(&drawn(app, 80, 24)).matches(" BAN ").count();
-    assert_eq!(bans(&mut app), 1, "one row for each banned node");
+    let bans = |app: &mut App| text(&drawn(app, 80, 24)).matches(" banned n4").count();
+    assert_eq!(bans(&mut app), 0, "they are among the events");
     press(&mut app, "4");
     assert_eq!(bans(&mut app), 4);
 }
@@ -272,7 +278,7 @@ fn narrow_screens_tell_which_peers_are_adversaries() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "3");
     let shown = text(&drawn(&mut app, 80, 24));
-    assert!(shown.contains("◆ eclipse") && shown.contains("● ready"), "{shown}");
+    assert!(shown.contains("◆ n1") && shown.contains("● n4") && shown.contains("1 adversary"), "{shown}");
 }
 
 #[test]
@@ -295,7 +301,7 @@ fn columns_of_nodes_do_not_touch_the_frame() {
         let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::cluster(count, snapshots::TICK));
         for width in 100..=140 {
             let shown = text(&drawn(&mut app, width, 30));
-            let row = shown.lines().find(|line| line.contains("> n0 ")).unwrap();
+            let row = shown.lines().find(|line| line.contains("▎● n0 ")).unwrap();
             assert!(row.ends_with(" │"), "{shown}");
         }
         let shown = text(&drawn(&mut app, 100, 30));
@@ -323,7 +329,7 @@ fn qr_code_keeps_its_lines() {
     let mut app = app();
     app.set_snapshot(Arc::new(snapshot.clone()));
     let shown = page(&mut app);
-    let rows: Vec<_> = shown.lines().filter(|line| line.contains("██")).collect();
+    let rows: Vec<_> = shown.lines().skip_while(|line| !line.contains("Open it")).skip(1).take(2).collect();
     assert!(rows.len() == 2 && rows[0].contains("██▄ ▀██") && rows[1].contains("██  ███"), "{shown}");
     let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Ascii, snapshot));
     assert!(shown.contains("Open it") && !shown.contains('█'), "{shown}");
@@ -353,6 +359,6 @@ fn screen_readers_hear_what_a_key_changes() {
     broken.nodes.iter_mut().for_each(|node| node.state = rumormill_scenario::state::model::NodeState::Down);
     app.set_snapshot(Arc::new(broken));
     let buf = drawn(&mut app, 120, 40);
-    assert!(app.announcement(&buf, false).starts_with("BROKEN"));
+    assert!(app.announcement(&buf, false).starts_with("8 nodes are down"));
     assert_eq!(app.announcement(&buf, false), "");
 }

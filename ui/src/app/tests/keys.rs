@@ -24,9 +24,9 @@ fn check_key(action: Action) {
             act(&mut app, action);
             assert!(page(&mut app).contains("FROZEN"));
             assert!(!app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 60))));
-            assert!(page(&mut app).contains("00:03:41"), "the view is frozen");
+            assert!(page(&mut app).contains(" 3:41 "), "the view is frozen");
             act(&mut app, action);
-            assert!(page(&mut app).contains("00:04:41"), "the latest snapshot");
+            assert!(page(&mut app).contains(" 4:41\n"), "the latest snapshot");
             assert!(!page(&mut app).contains("FROZEN"));
         }
         Action::NextView | Action::PreviousView => {
@@ -78,19 +78,24 @@ fn check_key(action: Action) {
         Action::NextPanel => {
             act(&mut app, action);
             act(&mut app, Action::Enter);
+            assert_eq!(app.current, ViewId::Logs, "they have the details of an event");
+        }
+        Action::Problems => {
+            act(&mut app, action);
+            act(&mut app, Action::Enter);
             assert_eq!((app.current, app.ui.node), (ViewId::Node, 2), "the first problem is about n2");
         }
         Action::PreviousPanel => {
             act(&mut app, Action::NextPanel);
             act(&mut app, action);
             act(&mut app, Action::Down);
-            assert_eq!(app.ui.node, 3, "the nodes have the focus again");
+            assert_eq!(app.ui.node, 1, "the nodes have the focus again");
         }
         Action::Enlarge => {
             act(&mut app, Action::NextPanel);
             act(&mut app, action);
             let enlarged = page(&mut app);
-            assert!(enlarged.contains("Problems") && !enlarged.contains("Nodes"), "{enlarged}");
+            assert!(enlarged.contains("Events") && !enlarged.contains("Nodes"), "{enlarged}");
             act(&mut app, action);
             assert!(page(&mut app).contains("Nodes"));
         }
@@ -120,32 +125,34 @@ fn check_key(action: Action) {
         Action::Topology => {
             act(&mut app, action);
             let single_node = page(&mut app);
-            assert!(single_node.contains("Topology") && !single_node.contains("Problems"));
+            assert!(single_node.contains("Network") && !single_node.contains("Events"));
             act(&mut app, action);
-            assert!(page(&mut app).contains("Problems"));
+            assert!(page(&mut app).contains("Events"));
         }
         Action::Ranking => {
             app.set_snapshot(Arc::new(Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) }));
             act(&mut app, action);
             let ranking = page(&mut app);
-            assert!(ranking.contains("no member yet") && !ranking.contains("Problems"));
+            assert!(ranking.contains("no member yet") && !ranking.contains("Events"));
             act(&mut app, action);
-            assert!(page(&mut app).contains("Problems"));
+            assert!(page(&mut app).contains("Events"));
         }
         Action::Metric => {
-            for word in ["bandwidth", "rtt", "off"] {
+            for note in ["links: bandwidth", "links: ping"] {
                 act(&mut app, action);
-                assert!(page(&mut app).contains(&format!("metric: {word}")), "{word}");
+                assert!(page(&mut app).contains(note), "{note}");
             }
+            act(&mut app, action);
+            assert!(!page(&mut app).contains("links: "));
         }
         Action::Sort => {
             act(&mut app, action);
-            assert!(page(&mut app).contains("sort: state"));
+            assert!(page(&mut app).contains("by state"));
             act(&mut app, Action::First);
             assert_eq!(app.ui.node, 2, "the node that is down comes first");
             act(&mut app, Action::Show(ViewId::Peers));
             act(&mut app, action);
-            assert!(page(&mut app).contains("sort: dir"));
+            assert!(page(&mut app).contains("by connected"));
         }
         Action::Reverse => {
             act(&mut app, action);
@@ -156,10 +163,10 @@ fn check_key(action: Action) {
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, action);
             press(&mut app, "reorgq");
-            assert_eq!(page(&mut app).matches("REORG").count(), 0);
+            assert_eq!(page(&mut app).matches("switched from").count(), 0);
             act(&mut app, Action::DeleteInputCharacter);
-            assert!(page(&mut app).contains("REORG"));
-            assert!(!page(&mut app).contains("BLOCK"));
+            assert!(page(&mut app).contains("switched from"));
+            assert!(!page(&mut app).contains(" ■ "));
         }
         Action::CommandLine => {
             act(&mut app, action);
@@ -255,15 +262,15 @@ fn check_key(action: Action) {
             assert!(page(&mut app).contains("all nodes · info"));
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, Action::Right);
-            assert!(page(&mut app).contains(" n0 · / filter"));
+            assert!(page(&mut app).contains("through n0"));
             act(&mut app, action);
-            assert!(!page(&mut app).contains(" n0 · / filter"));
+            assert!(!page(&mut app).contains("through n0"));
         }
         Action::NextKind => {
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, action);
             let shown = page(&mut app);
-            assert!(shown.contains("BLOCK · / filter") && !shown.contains("PEERS"), "{shown}");
+            assert!(shown.contains(" BLOCK ") && shown.contains(" ■ ") && !shown.contains(" ◇ "), "{shown}");
         }
         Action::Home => {
             app.ui.node = 7;
@@ -407,11 +414,16 @@ fn check_run_key(app: &mut App, action: Action) {
         Action::Unban => {
             app.ui.node = 3;
             act(app, Action::Show(ViewId::Peers));
+            assert!(matches!(act(app, action), Some(UserCommand::Unban { node: 3, .. })), "it has only one");
+            let mut snapshot = Snapshot::clone(&app.ui.snapshot);
+            let bans = &mut snapshot.nodes[3].bans;
+            bans.push(rumormill_scenario::state::model::Ban { id: "ab".repeat(32), ..bans[0].clone() });
+            app.set_snapshot(Arc::new(snapshot));
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("select a ban first"));
             act(app, Action::Last);
             assert!(matches!(act(app, action), Some(UserCommand::Unban { node: 3, id, .. }) if id.len() == 64));
-            act(app, Action::Up);
+            press(app, "kk");
             assert_eq!(act(app, action), None, "a peer is selected again");
         }
         Action::Traffic => {
@@ -567,13 +579,15 @@ fn readonly_runs_and_replays_have_no_fault_keys() {
             assert_eq!(press(app, key), None, "{key}");
             assert_eq!(app.popup, None, "{key}");
         }
-        press(app, "1");
+        press(app, "1gjj");
         let shown = page(app);
         assert!(!shown.contains("x kill") && !shown.contains("Press r to restart it"), "{shown}");
         act(app, Action::Help);
         assert!(!page(app).contains("kill -9"));
     }
-    let shown = page(&mut app());
+    let mut app = app();
+    press(&mut app, "jj");
+    let shown = page(&mut app);
     assert!(shown.contains("x kill") && shown.contains("Press r to restart it"), "{shown}");
 }
 
@@ -634,7 +648,7 @@ fn selected_message_keeps_its_row() {
     let mut app = app();
     press(&mut app, "4jjjjjjjjjj");
     let selected = |page: &str| {
-        let found = page.lines().enumerate().find(|(_, line)| line.starts_with("│>"));
+        let found = page.lines().enumerate().find(|(_, line)| line.starts_with("│▎"));
         found.map(|(row, line)| (row, line.chars().take(60).collect::<String>())).expect("a chosen row")
     };
     let before = selected(&page(&mut app));
@@ -651,11 +665,11 @@ fn selected_message_keeps_its_row() {
     // When the selected message is dropped, the next one is selected.
     newer.relays.truncate(8);
     app.set_snapshot(Arc::new(newer));
-    assert_eq!(selected(&page(&mut app)).0, 11);
+    assert_eq!(selected(&page(&mut app)).0, 10);
     // In the first row, the newest message stays selected.
     act(&mut app, Action::First);
     app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 9)));
-    assert_eq!(selected(&page(&mut app)).0, 4);
+    assert_eq!(selected(&page(&mut app)).0, 3);
 }
 
 #[test]
@@ -666,7 +680,7 @@ fn wheel_scrolls_the_panel_under_the_mouse() {
     let wheel = |app: &mut App, column: u16, row: u16| {
         app.handle(&Input::Wheel { column, row, up: false });
     };
-    let selected_fault = |page: &str| page.lines().find(|line| line.contains("> #")).map(str::to_owned);
+    let selected_fault = |page: &str| page.lines().find(|line| line.contains("▎ #")).map(str::to_owned);
     let before = page(&mut app);
     let links = before.lines().position(|line| line.contains("Links")).expect("the links") as u16;
     wheel(&mut app, 90, links + 2);
@@ -676,9 +690,10 @@ fn wheel_scrolls_the_panel_under_the_mouse() {
     assert_eq!(selected_fault(&page(&mut app)), selected_fault(&before), "the faults stay where they are");
     press(&mut app, "1");
     page(&mut app);
-    let wrong = page(&mut app).lines().position(|line| line.contains("Problems")).expect("the panel") as u16;
-    wheel(&mut app, 70, wrong + 1);
+    press(&mut app, "w");
+    let nodes = page(&mut app).lines().position(|line| line.contains("Nodes")).expect("the panel") as u16;
+    wheel(&mut app, 70, nodes + 2);
     let name = format!(" n{} ", app.ui.node);
-    let marked = page(&mut app).lines().any(|line| line.split('│').any(|row| row.starts_with('>') && row.contains(&name)));
+    let marked = page(&mut app).lines().any(|line| line.split('│').any(|row| row.starts_with('▎') && row.contains(&name)));
     assert!(marked && app.ui.node != 0, "keys apply to the highlighted node");
 }

@@ -3,11 +3,11 @@
 use super::*;
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::ThemeName;
+use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
 use rumormill_scenario::state::model::{Abilities, BlockRange, ExternalPeer, Standing, Sync, SyncPhase};
 use rumormill_scenario::testing::snapshots;
 use std::fmt::Write as _;
-use strum::VariantArray;
 
 fn options(theme: ThemeName, glyphs: GlyphSet) -> Options {
     Options { theme, glyphs, ..Options::default() }
@@ -79,10 +79,13 @@ fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
     app.handle(&Input::Key(Key { code, control: false }))
 }
 
+mod colors;
 mod details;
 mod keys;
+mod layout;
 mod payments;
 mod pointer;
+mod problems;
 mod properties;
 mod selection;
 mod single_node;
@@ -147,7 +150,7 @@ fn sync_percentage_is_the_same_in_all_views() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshots::downloading(snapshots::TICK));
     app.ui.node = 3;
     let percent = format!(" {}% ", app.ui.snapshot.nodes[3].synced_percent().unwrap());
-    for keys in ["1", "2", "5", "1", "5"] {
+    for keys in ["1", "5", "1", "5"] {
         press(&mut app, keys);
         let shown = page(&mut app);
         assert!(shown.contains(&percent), "{shown}");
@@ -173,7 +176,7 @@ fn claimed_height_is_not_shown_as_the_tip() {
     let mut snapshot = snapshots::snapshot(snapshots::TICK);
     snapshot.external_peers.push(ExternalPeer { name: "stranger".to_owned(), height: 1_000_000_000 });
     let page = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot));
-    assert!(page.contains("tip ") && !page.contains("1000000000"), "{page}");
+    assert!(page.contains("12,011") && !page.contains("1000000000") && !page.contains("1,000,000"), "{page}");
 }
 
 #[test]
@@ -184,7 +187,10 @@ fn node_that_has_not_started_is_neither_down_nor_behind() {
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
     press(&mut app, "5");
     let shown = page(&mut app);
-    assert!(shown.contains("1 starting") && !shown.contains("1 down") && shown.contains("max lag 0"), "{shown}");
+    assert!(
+        shown.contains("1 to start") && !shown.contains("1 down") && shown.contains("4 of 5 nodes agree on block 12,011"),
+        "{shown}"
+    );
 }
 
 #[test]
@@ -195,13 +201,13 @@ fn measured_speed_is_shown() {
         snapshot.clock.measured_percent = measured_percent;
         page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot))
     };
-    assert!(shown(2000, Some(754)).contains("LIVE 7.5x of 20x "));
-    assert!(shown(rumormill_scenario::state::model::Clock::FULL_SPEED, Some(14_321)).contains("LIVE 143x of max "));
+    assert!(shown(2000, Some(754)).contains("▶ 7.5x of 20x "));
+    assert!(shown(rumormill_scenario::state::model::Clock::FULL_SPEED, Some(14_321)).contains("▶ 143x of max "));
     // Small deviations would only make the text restless.
-    assert!(shown(100, Some(97)).contains("LIVE 1.0x "));
-    assert!(shown(2000, None).contains("LIVE 20x "));
+    assert!(shown(100, Some(97)).contains("▶ 1.0x "));
+    assert!(shown(2000, None).contains("▶ 20x "));
     // A run that was slowed down keeps up. The measurement follows later.
-    assert!(shown(200, Some(510)).contains("LIVE 2.0x "));
+    assert!(shown(200, Some(510)).contains("▶ 2.0x "));
 }
 
 #[test]
@@ -212,14 +218,14 @@ fn sync_page_of_a_node_returns_to_where_it_was_opened() {
         act(&mut app, open);
         assert!(page(&mut app).contains("Peers of n0"));
         act(&mut app, Action::Back);
-        assert!(page(&mut app).contains("syncing first"));
+        assert!(page(&mut app).contains("Synchronization"));
     }
     press(&mut app, "25");
-    assert!(page(&mut app).contains("syncing first"), "it shows all nodes");
+    assert!(page(&mut app).contains("Synchronization"), "it shows all nodes");
     act(&mut app, Action::Right);
     assert!(page(&mut app).contains("Peers of n0"));
     press(&mut app, "a");
-    assert!(page(&mut app).contains("syncing first"));
+    assert!(page(&mut app).contains("Synchronization"));
 }
 
 #[test]
@@ -255,44 +261,6 @@ fn many_nodes_are_cells() {
     let shown = text(&drawn(&mut app, 100, 30));
     let topology: Vec<_> = shown.lines().map(|line| line.chars().take(44).collect::<String>()).collect();
     assert!((0..50).all(|node| topology.iter().any(|line| line.contains(&format!(" n{node} ")))), "{shown}");
-}
-
-#[test]
-fn mono_theme_has_no_colors() {
-    for keys in ["", "2", "3", "4", "4jj\n", "7", "8", "?", "t", "vx", "lo"] {
-        let mut app = app_with(ThemeName::Mono, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
-        press(&mut app, keys);
-        for (width, height) in SIZES {
-            let buf = drawn(&mut app, width, height);
-            assert!(buf.content().iter().all(|cell| cell.fg == Color::Reset && cell.bg == Color::Reset), "{keys}");
-        }
-    }
-}
-
-#[test]
-fn selected_row_is_reversed_in_every_theme() {
-    for theme in ThemeName::VARIANTS.iter().copied() {
-        let mut app = app_with(theme, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
-        press(&mut app, "jj");
-        let buf = drawn(&mut app, 80, 24);
-        let row = (0..24).find(|y| buf[(0, *y)].symbol() == ">").expect("a mark");
-        assert!(
-            (0..80).all(|x| buf[(x, row)].modifier.contains(Modifier::REVERSED) && buf[(x, row)].fg == Color::Reset),
-            "{theme}"
-        );
-    }
-}
-
-#[test]
-fn colors_are_legible_on_every_background() {
-    for theme in ThemeName::VARIANTS.iter().copied() {
-        for keys in ["", "2", "3", "4", "4\n", "5", "5\n", "7", "8", "?", "t", "ovl"] {
-            let mut app = app_with(theme, GlyphSet::Unicode, snapshots::snapshot(snapshots::TICK));
-            press(&mut app, keys);
-            // Panics on other colors.
-            styles(&drawn(&mut app, 120, 36));
-        }
-    }
 }
 
 #[test]
@@ -392,7 +360,7 @@ fn page(app: &mut App) -> String {
 fn rows_keep_their_position() {
     let mut app = app();
     press(&mut app, "jjj");
-    let row = |page: &str| page.lines().position(|line| line.contains("> n3"));
+    let row = |page: &str| page.lines().position(|line| line.contains("▎◐ n3"));
     let before = row(&page(&mut app));
     app.set_snapshot(Arc::new(snapshots::snapshot(snapshots::TICK + 31)));
     assert!(before.is_some());
@@ -406,10 +374,10 @@ fn mouse_selects_and_scrolls() {
     let click = |app: &mut App, column: u16, row: u16| {
         app.handle(&Input::Click { column, row });
     };
-    let line = shown.lines().position(|line| line.contains("n5 ●")).expect("n5's row") as u16;
-    click(&mut app, 60, line);
+    let line = shown.lines().position(|line| line.contains("● n5 ") && line.contains("in sync")).expect("n5's row") as u16;
+    click(&mut app, 70, line);
     assert_eq!(app.ui.node, 5);
-    app.handle(&Input::Wheel { column: 60, row: line, up: true });
+    app.handle(&Input::Wheel { column: 70, row: line, up: true });
     assert_eq!(app.ui.node, 2);
     page(&mut app);
     click(&mut app, 26, 1);
@@ -440,47 +408,6 @@ fn only_node_and_peers_begin_with_one_node() {
     };
     assert_eq!(scopes("78481"), [false; 5]);
     assert_eq!(scopes("2848374"), [true, false, false, false, true, false, false]);
-}
-
-#[test]
-fn hidden_problems_are_counted() {
-    let mut snapshot = snapshots::snapshot(snapshots::TICK);
-    let one = snapshot.problems[0].clone();
-    snapshot.problems = vec![one; 40];
-    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
-    let mut shown = page(&mut app);
-    assert!(shown.contains("… and 3"), "{shown}");
-    act(&mut app, Action::NextPanel);
-    act(&mut app, Action::Last);
-    shown = page(&mut app);
-    assert!(shown.contains("end of 40"), "{shown}");
-}
-
-/// Run it with `cargo test --release -- --ignored --nocapture cost`.
-#[test]
-#[ignore = "a measurement, not a test"]
-fn cost_of_a_frame() {
-    let mut report = String::new();
-    for count in [8, 1000] {
-        let snapshot = Arc::new(snapshots::cluster(count, snapshots::TICK));
-        let mut app = App::new(Options::default());
-        app.set_snapshot(Arc::clone(&snapshot));
-        for keys in ["1", "2", "3", "4", "5", "7", "8"] {
-            press(&mut app, keys);
-            let mut buf = Buffer::empty(Rect::new(0, 0, 120, 36));
-            let begin = std::time::Instant::now();
-            for _ in 0..100 {
-                app.draw(buf.area, &mut buf);
-            }
-            let _ = writeln!(report, "{count} nodes, view {keys}: {:?} a frame", begin.elapsed() / 100);
-        }
-        let begin = std::time::Instant::now();
-        for _ in 0..20 {
-            app.set_snapshot(Arc::clone(&snapshot));
-        }
-        let _ = writeln!(report, "{count} nodes: {:?} a snapshot", begin.elapsed() / 20);
-    }
-    println!("{report}");
 }
 
 #[test]
@@ -539,10 +466,10 @@ fn last_moments_of_a_live_run_can_be_seen_again() {
     }
     press(&mut app, "[");
     let page = text(&drawn(&mut app, 100, 30));
-    assert!(page.contains("0:20 AGO") && page.contains("00:00:39"), "{page}");
-    assert!(page.contains("] forward") && !page.contains("LIVE"), "{page}");
+    assert!(page.contains("0:20 AGO") && page.contains(" 0:39 "), "{page}");
+    assert!(page.contains("] forward") && !page.contains("▶ 1.0x"), "{page}");
     press(&mut app, "]");
-    assert!(text(&drawn(&mut app, 100, 30)).contains("00:00:59"));
+    assert!(text(&drawn(&mut app, 100, 30)).contains(" 0:59\n"));
 
     // The key stops the picture, and not the run, which is further.
     press(&mut app, "[");
@@ -551,7 +478,7 @@ fn last_moments_of_a_live_run_can_be_seen_again() {
     // A fault has its effect now.
     assert!(press(&mut app, "x\n").is_some());
     let page = text(&drawn(&mut app, 100, 30));
-    assert!(page.contains("LIVE") && page.contains("00:00:59"), "{page}");
+    assert!(page.contains("▶ 1.0x   0:59\n"), "{page}");
 }
 
 #[test]

@@ -250,5 +250,5 @@ fn current_version_stays_in_sight_with_the_selected_one() {
     press(&mut app, "9G");
     drawn(&mut app, 80, 24);
     press(&mut app, "gjj");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("33333333 n0"));
+    assert!(text(&drawn(&mut app, 80, 24)).contains("33333333 you"));
 }

@@ -22,7 +22,7 @@ fn click(app: &mut App, part: &str) -> Option<UserCommand> {
 #[test]
 fn hints_do_what_their_keys_do() {
     let mut app = app();
-    for (hint, node) in [("↓ move", 1), ("move  ", 2), ("↑↓ move", 1)] {
+    for (hint, node) in [("↓ select", 1), ("select  ", 2), ("↑↓ select", 1)] {
         click(&mut app, hint);
         assert_eq!(app.ui.node, node, "{hint}");
     }

@@ -21,7 +21,7 @@ fn update(app: &mut App, change: impl FnOnce(&mut Snapshot)) {
 fn highlighted(app: &mut App) -> Vec<String> {
     let page = page(app);
     let rows = page.lines().flat_map(|line| line.split('│')).map(str::trim_start);
-    rows.filter(|row| row.starts_with('>')).map(|row| row.trim_end().to_owned()).collect()
+    rows.filter(|row| row.starts_with('▎')).map(|row| row.trim_end().to_owned()).collect()
 }
 
 fn problem_node(app: &App, position: usize) -> u32 {
@@ -38,12 +38,8 @@ fn disconnect(node: u32, peer: &rumormill_scenario::state::model::Peer) -> Optio
 #[test]
 fn keys_apply_to_the_node_of_the_selected_problem() {
     let mut app = app();
-    act(&mut app, Action::NextPanel);
+    act(&mut app, Action::Problems);
     let first = problem_node(&app, 0);
-    assert_eq!(
-        (app.ui.node, act(&mut app, Action::Restart)),
-        (first, Some(UserCommand::inject(Fault::Restart(first.into()), None)))
-    );
     act(&mut app, Action::Down);
     let second = problem_node(&app, 1);
     assert_ne!(first, second);
@@ -53,9 +49,7 @@ fn keys_apply_to_the_node_of_the_selected_problem() {
         let worse = Problem { kind: ProblemKind::NodeDown, subject: Subject::Node(7), ..snapshot.problems[0].clone() };
         snapshot.problems.insert(0, worse);
     });
-    act(&mut app, Action::NextPanel);
-    act(&mut app, Action::PreviousPanel);
-    assert_eq!(app.ui.node, second);
+    assert_eq!(act(&mut app, Action::Restart), Some(UserCommand::inject(Fault::Restart(second.into()), None)));
     // With only the topology on the screen, keys apply to nodes.
     act(&mut app, Action::Topology);
     act(&mut app, Action::First);

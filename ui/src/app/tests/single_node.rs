@@ -1,7 +1,7 @@
 //! The dashboard of a single node.
 
 use super::*;
-use rumormill_scenario::state::model::{Absence, AbsentPeer};
+use rumormill_scenario::state::model::{Absence, AbsentPeer, DownloadState, NodeState, ReputationChange};
 
 fn single_node(snapshot: Snapshot) -> App {
     app_with(ThemeName::Default, GlyphSet::Unicode, snapshot)
@@ -11,10 +11,12 @@ fn single_node(snapshot: Snapshot) -> App {
 fn first_page_shows_a_node_and_nothing_of_a_cluster() {
     for (width, height) in [(80, 24), (100, 30), (130, 40)] {
         let page = text(&drawn(&mut single_node(snapshots::single_node(snapshots::TICK)), width, height));
-        for part in ["Peers ", " rep", "kB/s", "sync ", "Relayed messages", "12011 "] {
+        for part in
+            ["Peers ", "reputation", "Bandwidth", "kB/s", "in sync at block 12,011", "Relayed messages", "Events", " 12011 "]
+        {
             assert!(page.contains(part), "{part}:\n{page}");
         }
-        for part in ["1 node", "Cluster", "Faults", "hops", "max lag", "1.0x"] {
+        for part in ["1 node", "Cluster", "Faults", "1.0x"] {
             assert!(!page.contains(part), "{part}:\n{page}");
         }
     }
@@ -47,9 +49,45 @@ fn peer_that_left_says_why() {
 }
 
 #[test]
-fn header_has_the_own_tip_during_a_download() {
+fn download_has_its_map_beside_all_other_parts() {
     let mut snapshot = snapshots::single_node(snapshots::TICK);
-    (snapshot.nodes[0].height, snapshot.nodes[0].sync.target) = (753, 12_000);
-    let page = text(&drawn(&mut single_node(snapshot), 100, 30));
-    assert!(page.lines().nth(1).unwrap().trim_end().ends_with("tip 753"), "{page}");
+    let node = &mut snapshot.nodes[0];
+    (node.state, node.height) = (NodeState::Syncing, 753);
+    // The node has validated some blocks since it reported them as downloaded.
+    let ranges = vec![
+        BlockRange { first: 700, last: 753, state: DownloadState::Downloaded },
+        BlockRange { first: 754, last: 760, state: DownloadState::Requested },
+    ];
+    node.sync = Sync { phase: SyncPhase::Blocks, target: 12_000, ranges, ..Sync::default() };
+    for (width, height) in [(80, 24), (100, 30), (130, 40)] {
+        let page = text(&drawn(&mut single_node(snapshot.clone()), width, height));
+        assert!(page.lines().next().unwrap().contains("downloading: 753 of 12,000"), "{page}");
+        for part in ["Peers ", "Bandwidth", "Relayed messages", " Download ", "■□"] {
+            assert!(page.contains(part), "{part}:\n{page}");
+        }
+        assert_eq!(page.matches('▣').count(), 1, "only the legend has it:\n{page}");
+    }
+}
+
+#[test]
+fn node_without_peers_says_how_to_get_one() {
+    let mut snapshot = snapshots::single_node(snapshots::TICK);
+    snapshot.controls.peers = true;
+    (snapshot.nodes[0].peers, snapshot.nodes[0].address) = (Vec::new(), "0.0.0.0:8080".to_owned());
+    let page = text(&drawn(&mut single_node(snapshot), 80, 24));
+    assert!(page.contains("alone at block") && page.contains("rumormill node 8081 127.0.0.1:8080"), "{page}");
+}
+
+#[test]
+fn penalty_stands_beside_the_reputation() {
+    let mut snapshot = snapshots::single_node(snapshots::TICK);
+    let peer = &mut snapshot.nodes[0].peers[0];
+    let change = |delta, reason: &str| ReputationChange { delta, reason: reason.to_owned(), ..ReputationChange::default() };
+    (peer.reputation, peer.reputation_history) = (-15.0, vec![change(2.0, "a valid block"), change(-17.0, "too many messages")]);
+    for width in [100, 130, 200] {
+        let page = text(&drawn(&mut single_node(snapshot.clone()), width, 30));
+        let row = page.lines().nth(4).unwrap();
+        assert!(row.contains("┼──") && row.contains(" -15 ") && row.contains("too many messages"), "{page}");
+        assert!(!page.contains("useful block"), "a reward needs no explanation");
+    }
 }

@@ -2,8 +2,9 @@
 
 use super::Requires::{self, Class, Cluster, Faults, Live, Pause, Peers, Replay, Speed, Step};
 use super::Scope::{self, Everywhere, Number, PopUp, Views};
-use super::{Action, Key, KeyBinding, KeyCode};
+use super::{Action, InputMode, Key, KeyBinding, KeyCode};
 use crate::views::ViewId;
+use rumormill_scenario::state::model::Snapshot;
 use std::sync::LazyLock;
 
 const fn ch(character: char) -> Key {
@@ -126,9 +127,49 @@ static VIEW_KEYS: [Key; ViewId::ALL.len()] = {
     keys
 };
 
+/// What the footer of a first view offers, as far as there is room. These views have too many keys to list them in the order of
+/// the table.
+pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot) -> Option<&'static [Action]> {
+    use Action::*;
+    let is_replay = snapshot.recording.is_some();
+    Some(match mode {
+        InputMode::View(ViewId::Cluster | ViewId::Node) if is_replay => {
+            &[Pause, SeekBack, SeekForward, PreviousMark, NextMark, Slower, Faster, Up, Down, Enter, Step, Topology, Help, Quit]
+        }
+        InputMode::View(ViewId::Cluster) => &[
+            Up,
+            Down,
+            Ranking,
+            Kill,
+            Partition,
+            Undo,
+            AddNode,
+            Pay,
+            Pause,
+            Slower,
+            Faster,
+            DoubleSpend,
+            Enter,
+            CommandLine,
+            Latency,
+            HashPower,
+            Topology,
+            SeekBack,
+            SeekForward,
+            NextPanel,
+            Help,
+            Quit,
+        ],
+        InputMode::View(ViewId::Node) if snapshot.is_single() => {
+            &[Up, Down, Enter, Pay, Traffic, Connect, Ban, CommandLine, NextPanel, Publish, Filter, Help, Quit]
+        }
+        _ => return None,
+    })
+}
+
 static TABLE: &[KeyBinding] = &[
-    hint(Action::Up, "move", &[key(KeyCode::Up), ch('k')]).help("Moves up a row"),
-    hint(Action::Down, "move", &[key(KeyCode::Down), ch('j')]).help("Moves down a row"),
+    hint(Action::Up, "select", &[key(KeyCode::Up), ch('k')]).help("Moves up a row"),
+    hint(Action::Down, "select", &[key(KeyCode::Down), ch('j')]).help("Moves down a row"),
     hint(Action::Left, "node", &[key(KeyCode::Left), ch('h')]).views(NODE_VIEWS).help("Shows the previous node"),
     hint(Action::Right, "node", &[key(KeyCode::Right)])
         .views(NODE_VIEWS)
@@ -138,7 +179,7 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Enter, "open", &[key(KeyCode::Enter)]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Messages, ViewId::Sync, ViewId::Chain]).help(
         "Opens the selected item: a node, the subject of a problem, a peer and then its own node, the path of a message, a block, a reorg",
     ),
-    hint(Action::Topology, "topology", &[ch('t')]).views(&[ViewId::Cluster]).help("Shows only the topology, or the whole view again"),
+    hint(Action::Topology, "network", &[ch('t')]).views(&[ViewId::Cluster]).help("Shows only the network, or the whole view again"),
     hint(Action::Ranking, "ranking", &[ch('R')])
         .views(&[ViewId::Cluster])
         .requires(Class)
@@ -152,12 +193,10 @@ static TABLE: &[KeyBinding] = &[
         "Publishes a test message from the selected node; the Messages view shows its path and the time to reach all nodes",
     ),
     hint(Action::Pay, "pay", &[ch('$')])
-        .views(&[ViewId::Node, ViewId::Peers, ViewId::Payments])
+        .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Payments])
         .requires(Peers)
         .gives_way()
         .help("Opens a form to pay from the account of the selected node"),
-    // In the Cluster view it has no hint, because the keys of faults fill the footer.
-    bind(Action::Pay, "pay", &[ch('$')]).views(&[ViewId::Cluster]).requires(Peers).gives_way().help("Opens the payment form of the selected node"),
     payment(Action::Bump, "bump", &[ch('b')]).help("Offers a higher fee for the selected payment of a node; asks for the fee"),
     payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment of a node, after confirmation"),
     hint(Action::Traffic, "traffic", &[ch('T')])
@@ -169,7 +208,7 @@ static TABLE: &[KeyBinding] = &[
     peer(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer; asks for the duration"),
     single(Action::Connect, "connect", &[ch('a')]).help("Connects a single node to an address"),
     single(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer of a single node"),
-    peer(Action::Unban, "unban", &[ch('n')]).help("Lifts the selected ban; bans are listed below the peers"),
+    peer(Action::Unban, "unban", &[ch('n')]).help("Lifts the selected ban, or the only one; bans are listed below the peers"),
     fault(Action::Kill, "kill", &[ch('x')]).requires(Cluster).help("Kills the selected node, like kill -9"),
     fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node with its own store"),
     fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all links of the selected node"),
@@ -209,6 +248,9 @@ static TABLE: &[KeyBinding] = &[
         .help("Runs at the next higher speed: up to a hundred times real time, then as fast as it can"),
     hint(Action::SeekBack, "rewind", &[ch('[')]).requires(Live).gives_way().help("Shows what happened five seconds before, while the run goes on"),
     hint(Action::SeekForward, "rewind", &[ch(']')]).requires(Live).gives_way().help("Goes five seconds forward again, up to the present"),
+    bind(Action::Problems, "problems", &[ch('E')])
+        .gives_way()
+        .help("Lists all problems with their remedies. The next key applies to the node of the selected problem"),
     bind(Action::Describe, "description", &[ch('i')]).gives_way().help("Shows the description of the run and its notes so far, and how to join a class"),
     bind(Action::PageUp, "page up", &[key(KeyCode::PageUp), ctrl('b')]).help("Moves up a page"),
     bind(Action::PageDown, "page down", &[key(KeyCode::PageDown), ctrl('f')]).help("Moves down a page"),
@@ -220,7 +262,7 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::End, "end", &[key(KeyCode::End)]).help("Goes to the last row; in a replay, to its end"),
     hint(Action::Metric, "metric", &[ch('m')])
         .views(&[ViewId::Cluster])
-        .help("Labels the links of the topology with bandwidth or round-trip time; colors more than 40 nodes by lag or branch, and any nodes by a value of a protocol"),
+        .help("Labels the links of the network with bandwidth or ping; colors many nodes by lag or branch, and any nodes by a value of a protocol"),
     bind(Action::NextPanel, "panel", &[ch('w')]).help("Moves the focus to the next panel"),
     bind(Action::PreviousPanel, "panel", &[ch('W')]).help("Moves the focus to the previous panel"),
     bind(Action::Enlarge, "enlarge", &[ch('Z')]).help("Shows only the panel with the focus, or all panels again"),

@@ -6,6 +6,7 @@ mod bindings;
 use crate::style::glyphs::GlyphSet;
 use crate::views::ViewId;
 use bindings::KEY_BINDINGS;
+pub(crate) use bindings::main_actions;
 use rumormill_scenario::state::model::{Abilities, Recording, Snapshot};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -17,6 +18,8 @@ use std::str::FromStr;
 pub(crate) enum Action {
     Quit,
     Help,
+    /// Opens or closes the list of all problems.
+    Problems,
     Suspend,
     /// Clears the terminal and draws everything again.
     Redraw,
@@ -195,7 +198,9 @@ impl Requires {
     /// Why it is not met, and where it is.
     pub const fn reason(self, snapshot: &Snapshot) -> &'static str {
         match self {
-            Self::Faults | Self::Cluster | Self::Peers | Self::Members if snapshot.recording.is_some() => {
+            Self::Faults | Self::Cluster | Self::Peers | Self::SingleNode | Self::Traffic | Self::Members
+                if snapshot.recording.is_some() =>
+            {
                 "a replay cannot be changed"
             }
             Self::Cluster if snapshot.ranking.is_some() => "only in a cluster: members of a class run on other machines",

@@ -2,22 +2,26 @@
 
 mod lanes;
 
-use super::blocks::known;
 use super::chain::heaviest_branch;
 use crate::app::state::RenderContext;
+use crate::style::palette::NODE_COLORS;
+use crate::style::theme::Tint;
 use crate::widgets::layout::{self, Size};
 use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// Columns of a card, and of the gap before it.
-const CARD: u16 = 11;
+const CARD: u16 = 12;
 const GAP: u16 = 1;
-/// Rows of a card. Where that is too much, it has one.
-const ROWS: u16 = 3;
+/// Most rows of a card. It has fewer where the branches need the room.
+const ROWS: u16 = 4;
+/// Blocks over which the time between them is averaged.
+const AVERAGED_BLOCKS: usize = 20;
 const MAX_LANES: usize = 3;
 
 /// The blocks that fit into a width.
@@ -47,11 +51,6 @@ impl<'a> Window<'a> {
         self.placed().filter(|(block, _)| is_shown(block)).map(|(_, lane)| lane as u16 + 1).max().unwrap_or(1)
     }
 
-    /// The number of lanes that must be visible: a third branch can be left out, but not a stream.
-    fn required_lanes(&self) -> u16 {
-        if self.has_streams() { self.lane_count() } else { self.lane_count().min(2) }
-    }
-
     fn has_streams(&self) -> bool {
         self.blocks.iter().any(|block| block.stream > 0)
     }
@@ -65,7 +64,7 @@ impl<'a> Window<'a> {
             None if self.has_streams() => "this stream has no recent block".to_owned(),
             _ => {
                 let tip = blocks().filter(|block| is_branch_tip(block)).last()?;
-                return Some((format!("this branch ends at block {}", tip.height), block_style(ctx, tip, false)));
+                return Some((format!("this branch ends at block {}", tip.height), block_style(ctx, tip)));
             }
         };
         Some((text, ctx.theme.label))
@@ -76,23 +75,29 @@ fn is_branch_tip(block: &ChainBlock) -> bool {
     matches!(block.place, BlockPlace::Branch(_)) && !block.tip_of.is_empty()
 }
 
-/// Below this height, the border of a card has room for a letter after it.
-const LETTERED_HEIGHTS: u64 = 10_u64.pow(CARD as u32 - 6);
-
-/// The rows that the panel needs, of at most `most`.
-pub(crate) fn height(ctx: &RenderContext<'_>, width: u16, most: u16) -> u16 {
-    let size = Size::of(ctx.buf.area);
-    let window = Window::new(&ctx.snapshot.chain, width);
-    let (lanes, room) = (window.lane_count(), most.saturating_sub(size.border_rows()));
-    let fitting = if size == Size::Full { lanes.min(room / ROWS) } else { 0 };
-    size.border_rows() + if fitting >= window.required_lanes() { fitting * ROWS } else { lanes.min(room).max(1) }
+/// The rows of the panel on a page. They leave room for the cards of a fork, so that one does not move the other panels.
+pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
+    let (size, is_single) = (Size::of(ctx.buf.area), ctx.snapshot.is_single());
+    let rows = match ctx.buf.area.height {
+        _ if page.height < 11 => return 0,
+        ..30 => 2,
+        30..36 => 4,
+        // A single node sees only the stale blocks of forks.
+        _ if is_single || size != Size::Full => 4,
+        _ => 6,
+    };
+    let streams = ctx.snapshot.chain.iter().map(|block| u16::from(block.stream) + 1).max().unwrap_or(1);
+    size.border_rows() + rows.max(streams.min(MAX_LANES as u16))
 }
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
-    let (window, size) = (Window::new(&ctx.snapshot.chain, area.width), Size::of(ctx.buf.area));
-    let has_room = size == Size::Full && area.height >= size.border_rows() + window.required_lanes() * ROWS;
-    let rows = if has_room { ROWS } else { 1 };
-    let inside = ctx.frame(area, "Chain", &note(ctx, rows));
+    let window = Window::new(&ctx.snapshot.chain, area.width);
+    let (lanes, room) = (window.lane_count(), area.height.saturating_sub(Size::of(ctx.buf.area).border_rows()));
+    // A third branch is left out rather than the frames of all cards, but no stream is.
+    let required = if window.has_streams() || room >= 6 { lanes } else { lanes.min(2) };
+    let rows = (room / required).clamp(1, ROWS);
+    let inside = ctx.frame(area, "Chain", &note(ctx, rows, area.width));
+    let inside = layout::top(inside, inside.height.saturating_sub(lanes * rows) / 2).1;
     let place = |height: u64, lane: usize| {
         let column = u16::try_from(height.checked_sub(window.first)?).ok()?;
         let x = inside.x.checked_add(column.checked_mul(CARD + GAP)?)?.checked_add(GAP)?;
@@ -102,21 +107,26 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let mut joints = Joints::default();
     for (block, lane) in window.placed() {
         let Some(card) = place(block.height, lane) else { continue };
-        let own = ctx.snapshot.is_single() && ctx.snapshot.nodes[0].name == block.miner;
-        let style = block_style(ctx, block, own);
-        let payments = known(block.size, || format::count(block.transactions.into()));
-        let footer = if block.place == BlockPlace::Stale { "stale".to_owned() } else { format!("{payments} tx") };
         let title = match block.place {
-            // The letter by which the note and the nodes call the branch. A card of one row needs the room for its miner.
-            BlockPlace::Branch(number) if ctx.ui.summary.has_fork && rows == ROWS && block.height < LETTERED_HEIGHTS => {
-                format!("{} {}", block.height, ctx.theme.branch(number).0)
+            // The letter by which the note and the nodes call the branch, as far as there is room.
+            BlockPlace::Branch(number) if ctx.ui.summary.has_fork => {
+                Some(format!("{} {}", block.height, ctx.theme.branch(number).0))
             }
-            _ => block.height.to_string(),
+            _ => None,
         };
-        let texts = [&*title, &block.miner, &footer];
-        draw_card(ctx, card, texts, style, block.is_secret);
+        let room = usize::from(CARD).saturating_sub(if rows > 1 { 4 } else { 3 + width(&block.miner) });
+        let title = title.filter(|title| title.len() <= room).unwrap_or_else(|| block.height.to_string());
+        let content = match block.place {
+            BlockPlace::Stale => "stale".to_owned(),
+            // Its content is unknown.
+            _ if block.size == 0 => String::new(),
+            _ => payments(ctx, block.transactions.into()),
+        };
+        // A low card has room for one text, and its color alone must not tell that it is stale.
+        let text = if block.place == BlockPlace::Stale && rows <= 2 { &content } else { ctx.name(&block.miner).0 };
+        draw_card(ctx, card, [&title, text, &content], block_style(ctx, block), block.is_secret);
         let from = block.parent.and_then(|parent| *window.lanes.get(parent)?).filter(|_| block.height > window.first);
-        let row = |lane: usize| inside.y.saturating_add(lane as u16 * rows + rows / 2);
+        let row = |lane: usize| inside.y.saturating_add(lane as u16 * rows + (rows - 1) / 2);
         joints.connect(card.x - 1, row(from.unwrap_or(lane)), row(lane));
     }
     // The next block follows the tip of the selected node.
@@ -124,66 +134,103 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let (height, lane) = tip.map_or((window.first, 0), |(block, lane)| (block.height.saturating_add(1), lane));
     let is_free = window.placed().all(|(block, other)| (block.height, other) != (height, lane));
     if let Some((card, node)) = place(height, lane).filter(|_| is_free).zip(ctx.ui.selected_node()) {
-        let waiting = format!("{} tx", format::count(node.mempool.0));
-        draw_card(ctx, card, ["next", &waiting, "waiting"], ctx.theme.label, true);
+        let waiting = node.mempool.0.saturating_sub(node.left_mempool);
+        let waiting = if waiting > 0 { payments(ctx, waiting) } else { String::new() };
+        let texts =
+            if rows > 2 { ["next", if waiting.is_empty() { "" } else { "waiting" }, &waiting] } else { ["next", &waiting, ""] };
+        draw_card(ctx, card, texts, ctx.theme.label, true);
     }
     joints.draw(ctx, inside);
     for lane in 0..usize::from(window.lane_count()) {
         if let Some((text, style)) = window.behind(ctx, lane) {
-            let row = layout::row(inside, lane * usize::from(rows) + usize::from(rows / 2));
+            let row = layout::row(inside, lane * usize::from(rows) + usize::from((rows - 1) / 2));
             let arrow = ctx.glyphs.set.choose("◂", "<");
             ctx.line(row).skip(1).put(&format!("{arrow} {text}"), style);
         }
     }
 }
 
-/// What the rows mean.
-fn note(ctx: &RenderContext<'_>, rows: u16) -> String {
-    let mark = if rows == ROWS { "dashed" } else { "in parentheses" };
-    let snapshot = ctx.snapshot;
-    let secret = snapshot.chain.iter().filter(|block| block.is_secret && block.place != BlockPlace::Stale).count() as u64;
-    let heaviest = heaviest_branch(snapshot).map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
-    ctx.join([
-        snapshot.fork().map(|fork| format!("fork since block {}", fork.since)),
-        heaviest.filter(|_| snapshot.fork().is_some()),
-        (secret > 0).then(|| format!("{mark}: {}", format::plural(secret, "secret block", "secret blocks"))),
-        snapshot.chain.iter().any(|block| block.stream > 0).then(|| "a row for each stream".to_owned()),
-    ])
-}
-
-fn block_style(ctx: &RenderContext<'_>, block: &ChainBlock, is_own: bool) -> Style {
-    let theme = ctx.theme;
-    let is_adversary = || ctx.snapshot.nodes.iter().any(|node| node.adversary.is_some() && node.name == block.miner);
-    match block.place {
-        BlockPlace::Stale => theme.border,
-        _ if is_adversary() => theme.bad,
-        BlockPlace::Branch(number) if ctx.ui.summary.has_fork => theme.branch(number).1,
-        _ if is_own => theme.ok,
-        _ => theme.text,
+/// A symbol for each payment, or their number if a card has no room for that.
+fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
+    let (symbol, times) = (ctx.glyphs.in_block, ctx.glyphs.set.choose("×", "x"));
+    match usize::try_from(count) {
+        Ok(0) => "empty".to_owned(),
+        Ok(count) if count <= usize::from(CARD) - 4 => symbol.repeat(count),
+        _ => format!("{symbol} {times}{}", format::count(count)),
     }
 }
 
-/// Draws a card with a text in its upper border, one inside, and one in its lower border. A card of one row lacks the last.
-fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, footer]: [&str; 3], style: Style, is_dashed: bool) {
+/// The mean time between the last blocks that all nodes have.
+fn block_time(snapshot: &Snapshot) -> Option<Duration> {
+    let mut blocks = snapshot.chain.iter().rev().filter(|block| block.place == BlockPlace::Shared).take(AVERAGED_BLOCKS);
+    let (last, first) = (blocks.next()?, blocks.last()?);
+    let [oldest, newest] = [first, last].map(|block| block.age_at(snapshot.clock.elapsed));
+    let count = u32::try_from(last.height.saturating_sub(first.height)).ok().filter(|count| *count >= 4)?;
+    Some(oldest.checked_sub(newest)? / count).filter(|time| !time.is_zero())
+}
+
+/// What the rows and the symbols mean, as far as there is room in a frame of this width.
+fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
+    let (snapshot, mark) = (ctx.snapshot, if rows > 1 { "dashed" } else { "in parentheses" });
+    let secret = snapshot.chain.iter().filter(|block| block.is_secret && block.place != BlockPlace::Stale).count() as u64;
+    let heaviest = heaviest_branch(snapshot).map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
+    let notes = [
+        (secret > 0).then(|| format!("{mark}: {}", format::plural(secret, "secret block", "secret blocks"))),
+        heaviest.filter(|_| ctx.ui.summary.has_fork),
+        snapshot.chain.iter().any(|block| block.stream > 0).then(|| "a row for each stream".to_owned()),
+        (rows > 2).then(|| format!("{} is a payment", ctx.glyphs.in_block)),
+        block_time(snapshot).map(|time| format!("a block every {}", format::millis(time))),
+    ];
+    let mut texts = (0..=notes.len()).rev().map(|count| ctx.join(notes[..count].iter().cloned()));
+    texts.find(|text| width(text) + " Chain ".len() + 8 <= columns.into()).unwrap_or_default()
+}
+
+/// The color of its miner. Where nodes share their colors, those of the branches tell more during a fork.
+fn block_style(ctx: &RenderContext<'_>, block: &ChainBlock) -> Style {
+    let (theme, tint) = (ctx.theme, ctx.ui.tints.get(&block.miner));
+    let has_own_color = tint == Tint::Adversary || theme.has_palette && ctx.ui.planned <= NODE_COLORS;
+    match block.place {
+        BlockPlace::Stale => theme.border,
+        BlockPlace::Branch(number) if ctx.ui.summary.has_fork && !has_own_color => theme.branch(number).1,
+        _ => theme.tint(tint),
+    }
+}
+
+/// Draws a card with a title in its upper border. Of the other texts, the last one that fits is in the lower border of a low card.
+fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, content]: [&str; 3], style: Style, is_dashed: bool) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
-    let (title_style, text_style) =
-        if style == theme.border || style == theme.label { (theme.label, theme.label) } else { (theme.title, style) };
+    let is_faint = style == theme.border || style == theme.label;
+    let (bold, plain) = if is_faint { (theme.label, theme.label) } else { (style.bold(), style.not_bold()) };
+    let content_style = if content.starts_with(ctx.glyphs.in_block) { plain } else { theme.label };
+    let style = if style == theme.text { theme.label } else { style.not_bold() };
     let inner = usize::from(CARD) - 2;
     if area.height == 1 {
         let [left, right] = if is_dashed { ["(", ")"] } else { ["[", "]"] };
         let mut writer = ctx.line(area);
-        writer.put(left, style).put(title, title_style).skip(1);
-        writer.left(inner.saturating_sub(title.len() + 1), text, text_style).put(right, style);
+        writer
+            .put(left, style)
+            .put(title, bold)
+            .skip(1)
+            .left(inner.saturating_sub(title.len() + 1), text, plain)
+            .put(right, style);
         return;
     }
     let [line, side] = if is_dashed { set.choose(["╌", "╎"], [".", ":"]) } else { set.choose(["─", "│"], ["-", "|"]) };
-    let corners = set.choose([["╭", "╮"], ["╰", "╯"]], [[".", "."], ["'", "'"]]);
-    for (row, text, text_style, [left, right]) in [(0, title, title_style, corners[0]), (2, footer, theme.label, corners[1])] {
-        let rest = line.repeat(inner.saturating_sub(width(text) + 2));
-        let mut writer = ctx.line(layout::row(area, row));
-        writer.put(left, style).skip(1).put(text, text_style).skip(1).put(&rest, style).put(right, style);
+    let [top, bottom] = set.choose([["╭", "╮"], ["╰", "╯"]], [[".", "."], ["'", "'"]]);
+    let texts = [(title, bold), (text, plain), (content, content_style), ("", style)];
+    let last = usize::from(area.height) - 1;
+    for (row, (text, text_style)) in texts.into_iter().enumerate().take(last + 1) {
+        let ([left, right], filling) = match row {
+            0 => (top, line),
+            _ if row == last => (bottom, line),
+            _ => ([side, side], " "),
+        };
+        ctx.line(layout::row(area, row)).put(left, style).put(&filling.repeat(inner), style).put(right, style);
+        if !text.is_empty() {
+            let columns = width(text).min(inner - 2);
+            ctx.line(layout::row(area, row)).skip(1).put(" ", style).left(columns, text, text_style).put(" ", style);
+        }
     }
-    ctx.line(layout::row(area, 1)).put(side, style).skip(1).left(inner - 1, text, text_style).put(side, style);
 }
 
 /// The lines in the gaps between cards: for each cell, the sides that they touch.
@@ -215,7 +262,7 @@ impl Joints {
                 (0, _) => "|",
                 _ => "+",
             };
-            let (symbol, style) = (ctx.glyphs.set.choose(Self::SYMBOLS[sides], ascii), ctx.theme.label);
+            let (symbol, style) = (ctx.glyphs.set.choose(Self::SYMBOLS[sides], ascii), ctx.theme.border);
             ctx.line(Rect::new(x, y, 1, 1).intersection(area)).put(symbol, style);
         }
     }

@@ -2,13 +2,18 @@
 
 use super::links::{DrawnLink, Kind};
 use crate::app::state::{Condition, RenderContext};
+use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_scenario::state::model::NodeState;
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
 
-/// Explains the symbols of nodes, with the number of nodes for each.
-pub(crate) fn draw_states(ctx: &mut RenderContext<'_>, area: Rect) {
+/// A symbol, its style, and what it means.
+type Entry = (&'static str, Style, String);
+
+/// Explains the symbols of nodes that are not in sync, with the number of nodes for each.
+fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let mut states: Vec<(Condition<'_>, NodeState, u64)> = Vec::new();
     for node in &snapshot.nodes {
@@ -21,54 +26,70 @@ pub(crate) fn draw_states(ctx: &mut RenderContext<'_>, area: Rect) {
             None => states.push((condition, node.state, 1)),
         }
     }
-    // `ok` and branches first, then the most severe, so that the least severe are cut off.
-    let is_good = |condition| matches!(condition, Condition::State(NodeState::Ok) | Condition::Branch(_));
-    states.sort_by_key(|(condition, state, _)| (!is_good(*condition), Reverse(*state), ctx.describe(*condition).1));
+    states.retain(|(condition, ..)| *condition != Condition::State(NodeState::Ok));
+    // Branches first, then the most severe, so that the least severe are cut off.
+    states.sort_by_key(|(condition, state, _)| {
+        (!matches!(condition, Condition::Branch(_)), Reverse(*state), ctx.describe(*condition).1)
+    });
     let described = states.into_iter().map(|(condition, _, count)| {
         let (symbol, word, style) = ctx.describe(condition);
         let count_text = format::exact(count);
-        let text = match condition {
-            Condition::Branch(branch) => format!(" {count_text} on {}", theme.branch(branch).0),
-            Condition::Adversary(_) if count > 1 => format!(" {count_text} adversaries"),
-            _ => format!(" {count_text} {word}"),
-        };
-        (symbol, style, text)
+        match condition {
+            Condition::Branch(branch) => (theme.branch(branch).0, style, format::plural(count, "node", "nodes")),
+            Condition::Adversary(_) if count > 1 => (symbol, style, format!("{count_text} adversaries")),
+            _ => (symbol, style, format!("{count_text} {word}")),
+        }
     });
-    let described: Vec<_> = described.collect();
-    let gap = if area.width < 56 { 1 } else { 2 };
-    let mut writer = ctx.line(area);
-    writer.skip(1);
-    for (symbol, style, text) in described {
-        writer.put(symbol, style).put(&text, theme.text).skip(gap);
-    }
-    if let count @ 1.. = snapshot.nodes.iter().filter(|node| node.is_running() && node.reachability.is_behind_router()).count() {
-        writer.put(writer.glyphs.router, theme.ok).put(&format!(" {count} behind routers"), theme.text).skip(gap);
+    let mut entries: Vec<Entry> = described.collect();
+    if snapshot.nodes.iter().any(|node| node.is_running() && node.reachability.is_behind_router()) {
+        entries.push((ctx.glyphs.router, theme.text, "behind a router".to_owned()));
     }
     if !snapshot.external_peers.is_empty() {
-        let text = format!(" {} external", snapshot.external_peers.len());
-        writer.put(writer.glyphs.external_peer, theme.accent).put(&text, theme.text);
+        entries.push((ctx.glyphs.external_peer, theme.label, "not observed".to_owned()));
     }
+    entries
 }
 
-/// Explains the kinds of lines that are drawn. `link` is what a usual one is called.
-pub(super) fn draw_links(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], link: &str) {
-    let [normal, slow, cut, busy] = ctx.glyphs.set.choose(["──", "··", "╌╌", "━━"], ["---", "- -", "- -", "==="]);
-    let kinds = [
-        (Kind::Normal, normal, link),
-        (Kind::Punched, ctx.glyphs.set.choose("┄┄", "- -"), "punched"),
-        (Kind::Slow, slow, "slow"),
-        (Kind::Hostile, normal, "to an adversary"),
-        (Kind::Busy, busy, "busy"),
-        (Kind::Cut, cut, "cut"),
-    ];
-    let drawn = kinds.into_iter().filter(|(kind, ..)| *kind == Kind::Normal || links.iter().any(|link| link.kind == *kind));
-    let block = (ctx.glyphs.message, ctx.theme.title, "block");
-    let entries: Vec<_> = drawn.map(|(kind, symbol, text)| (symbol, kind.style(ctx), text)).chain([block]).collect();
+fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, entries: Vec<Entry>) {
     let label = ctx.theme.label;
     let mut writer = ctx.line(area);
     for (symbol, style, text) in entries {
-        if writer.room() > text.len() + 4 {
-            writer.skip(1).put(symbol, style).skip(1).put(text, label).skip(1);
+        if writer.room() >= width(symbol) + text.len() + 2 {
+            writer.skip(1).put(symbol, style).skip(1).put(&text, label).skip(1);
         }
     }
+}
+
+/// Explains the symbols of nodes. Returns whether there is any that needs it.
+pub(crate) fn draw_states(ctx: &mut RenderContext<'_>, area: Rect) -> bool {
+    let states = states(ctx);
+    let has_any = !states.is_empty();
+    draw_entries(ctx, area, states);
+    has_any
+}
+
+/// Also explains the unusual lines that are drawn, and what moves along them.
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink]) {
+    let [normal, slow, cut, busy] = ctx.glyphs.set.choose(["──", "··", "╌╌", "━━"], ["---", "- -", "- -", "==="]);
+    let kinds = [
+        (Kind::Cut, cut, "cut"),
+        (Kind::Hostile, normal, "to an adversary"),
+        (Kind::Punched, ctx.glyphs.set.choose("┄┄", "- -"), "punched"),
+        (Kind::Slow, slow, "slow"),
+        (Kind::Busy, busy, "busy"),
+    ];
+    let drawn = kinds.into_iter().filter(|(kind, ..)| links.iter().any(|link| link.kind == *kind));
+    let mut entries = states(ctx);
+    entries.extend(drawn.map(|(kind, symbol, text)| (symbol, kind.style(ctx), text.to_owned())));
+    let nodes = ctx.snapshot.nodes.len();
+    if links.len() == nodes * (nodes - 1) / 2 && links.iter().any(|link| link.kind == Kind::Faint) {
+        entries.push((slow, Kind::Faint.style(ctx), "each is linked to all".to_owned()));
+    }
+    if ctx.ui.spread.is_running() {
+        entries.push((ctx.glyphs.message, ctx.theme.title, "block".to_owned()));
+        entries.extend(
+            (!ctx.ui.summary.has_fork).then(|| (ctx.glyphs.starting, ctx.theme.label, "does not have it yet".to_owned())),
+        );
+    }
+    draw_entries(ctx, area, entries);
 }

@@ -1,6 +1,6 @@
 //! Chooses the links that the topology shows, and draws them as lines.
 
-use super::Metric;
+use super::{Metric, SPARSE_LINKS};
 use crate::app::state::RenderContext;
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
@@ -19,12 +19,14 @@ const BUSY_RATE: u64 = 10_000;
 const SLOW: Duration = Duration::from_millis(25);
 /// With more links, their labels would overlap.
 pub(super) const MAX_LABELS: usize = 24;
-/// With more, only the links of the selected node are drawn, and one between each two groups.
-pub(super) const MAX_LINKS: usize = 60;
+/// With more, the links of a dense network are faint, so that the nodes and the blocks on their way stand out.
+const MANY_LINKS: usize = 60;
 
 /// Later kinds are drawn over earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
 pub(super) enum Kind {
+    /// One of many.
+    Faint,
     Slow,
     Normal,
     /// Hole punching made it.
@@ -39,10 +41,11 @@ pub(super) enum Kind {
 impl Kind {
     pub fn style(self, ctx: &RenderContext<'_>) -> Style {
         match self {
-            // During a fork, the colors are for the branches.
-            Self::Slow | Self::Normal if ctx.ui.summary.has_fork => ctx.theme.border,
+            Self::Faint => ctx.theme.border,
+            // During a fork, the few colors of a terminal are for the branches.
+            Self::Slow | Self::Normal if ctx.ui.summary.has_fork && !ctx.theme.has_palette => ctx.theme.border,
             Self::Slow | Self::Normal => ctx.theme.link,
-            Self::Punched => ctx.theme.warn,
+            Self::Punched => ctx.theme.accent,
             Self::Busy => ctx.theme.hot,
             Self::Hostile | Self::Cut => ctx.theme.bad,
             Self::Selected => ctx.theme.title,
@@ -60,7 +63,8 @@ pub(super) struct DrawnLink {
 /// The links to draw. While the sides of a partition are apart, a line between them stands for the cut links.
 pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: bool) -> Vec<DrawnLink> {
     let (snapshot, selected) = (ctx.snapshot, ctx.ui.node);
-    let has_labels = snapshot.links.len() <= MAX_LABELS;
+    let (has_labels, has_many) = (snapshot.links.len() <= MAX_LABELS, snapshot.links.len() > MANY_LINKS);
+    let is_dense = has_many && snapshot.links.len() > SPARSE_LINKS * snapshot.nodes.len();
     let max_rate = snapshot.links.iter().map(|link| link.rate).max().unwrap_or(0);
     let mut latencies: Vec<Duration> = snapshot.links.iter().filter_map(latency).collect();
     latencies.sort_unstable();
@@ -72,10 +76,12 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
         // All members of a class report to the dashboard, n0. That would hide how they are linked.
         let is_report = snapshot.ranking.is_some() && link.from == 0;
         let [first, second] = [ends.0, ends.1].map(|end| snapshot.nodes.get(end).and_then(|node| node.group.as_deref()));
-        snapshot.layout.is_grouped && first != second && joined_groups.insert((first.min(second), first.max(second)))
-            || snapshot.links.len() <= MAX_LINKS && !is_report
-            || link.from == selected
-            || link.to == LinkEnd::Node(selected)
+        // Of many links between two groups, one stands for all.
+        let is_bundled = has_many && snapshot.layout.is_grouped && first != second;
+        let is_usual = if is_bundled { joined_groups.insert((first.min(second), first.max(second))) } else { !is_report };
+        is_usual
+            || is_report && link.to == LinkEnd::Node(selected)
+            || ctx.ui.link_to.is_some_and(|to| is_between(selected, to))
             || in_transit.iter().any(|(from, to, _)| is_between(*from, *to))
     };
     let drawn = |link: &Link| {
@@ -87,6 +93,7 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
             _ if link.rate >= BUSY_RATE && link.rate.saturating_mul(100) >= max_rate.saturating_mul(BUSY_SHARE) => Kind::Busy,
             _ if is_hostile(ends.0) != is_hostile(ends.1) => Kind::Hostile,
             _ if link.is_punched => Kind::Punched,
+            _ if is_dense && !snapshot.layout.is_grouped => Kind::Faint,
             _ if latency(link).is_some_and(|latency| latency > slow) => Kind::Slow,
             _ => Kind::Normal,
         };
@@ -128,12 +135,12 @@ fn draw_line(dots: &mut Dots, area: Rect, from: (u16, u16), to: (u16, u16), kind
     let dot = |(x, y): (u16, u16)| (i32::from(x.saturating_sub(area.x)) * 2, i32::from(y.saturating_sub(area.y)) * 4 + 1);
     let (from, to) = (dot(from), dot(to));
     let is_flat = (to.0 - from.0).abs() > (to.1 - from.1).abs();
-    // A cut link omits every other cell, a slow one has every third dot, and a punched one every other dot.
+    // A cut link omits every other cell, a slow or faint one has every third dot, and a punched one every other dot.
     let keep = |x: i32, y: i32| match (kind, is_flat) {
         (Kind::Cut, true) => x / 2 % 2 == 0,
         (Kind::Cut, false) => y / 4 % 2 == 0,
-        (Kind::Slow, true) => x % 3 == 0,
-        (Kind::Slow, false) => y % 3 == 0,
+        (Kind::Slow | Kind::Faint, true) => x % 3 == 0,
+        (Kind::Slow | Kind::Faint, false) => y % 3 == 0,
         (Kind::Punched, true) => x % 2 == 0,
         (Kind::Punched, false) => y % 2 == 0,
         _ => true,

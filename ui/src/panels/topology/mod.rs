@@ -9,19 +9,19 @@ pub(super) use legend::draw_states;
 use super::cells::{self, CellContent};
 use super::values::{self, Colors};
 use crate::app::state::{Condition, Hit, RenderContext};
-use crate::widgets::layout;
+use crate::style::palette::NODE_COLORS;
+use crate::widgets::layout::{self, Size};
 use crate::widgets::line_writer::width;
-use links::{DrawnLink, MAX_LABELS, MAX_LINKS};
+use links::{DrawnLink, MAX_LABELS};
 use places::{Place, Places};
-use ratatui::layout::Rect;
+use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{Layout, Node};
 use std::collections::BTreeMap;
-use strum::{IntoStaticStr, VariantArray};
+use strum::VariantArray;
 
 /// The labels of links.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantArray)]
-#[strum(serialize_all = "kebab-case", const_into_str)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
 enum Metric {
     Off,
     Bandwidth,
@@ -32,6 +32,10 @@ enum Metric {
 const OTHER_ROWS: u16 = 4;
 /// Columns of the frame and a gap.
 const OTHER_COLUMNS: u16 = 3;
+/// Links for each node up to which they can be told apart in a large network.
+const SPARSE_LINKS: usize = 3;
+/// Nodes and external peers that can be added without moving the others.
+const ADDED_NODES: usize = 12;
 /// The smallest area in which links can be followed.
 const MIN_DRAWING: (u16, u16) = (12, 4);
 
@@ -55,39 +59,48 @@ impl Topology {
     }
 
     pub fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let points = ctx.snapshot.nodes.len() + ctx.snapshot.external_peers.len();
-        let rows = area.height.saturating_sub(OTHER_ROWS);
+        let snapshot = ctx.snapshot;
+        // Nodes that are added find room between the others, unless they become many.
+        let all = snapshot.nodes.len() + snapshot.external_peers.len();
+        let points = if all > ctx.ui.planned + ADDED_NODES || snapshot.ranking.is_some() { all } else { ctx.ui.planned };
+        let rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows());
         let names = values::names(&ctx.snapshot.nodes);
         let position = self.metric % (names.len() + Metric::VARIANTS.len());
         let colors = names.get(position).map(|name| Colors::new(&ctx.snapshot.nodes, name));
         let (colors, metric) = (colors.as_ref(), position.saturating_sub(names.len()));
-        // Each side of an ellipse has room for one name in a row.
-        let most = if ctx.snapshot.layout.is_empty() { usize::from(rows) * 2 } else { usize::MAX };
-        if points > most.min(Layout::MAX_NODES) || area.width < MIN_DRAWING.0 || rows < MIN_DRAWING.1 {
+        // Each side of an ellipse has room for one node in a row. Many nodes with many links are only a blot.
+        let most = if ctx.snapshot.layout.is_empty() { usize::from(rows.saturating_sub(1)) * 2 } else { usize::MAX };
+        let is_sparse =
+            ctx.snapshot.links.len() <= SPARSE_LINKS * points && ctx.snapshot.nodes.iter().all(|node| node.group.is_none());
+        if points > most || points > Layout::MAX_NODES && !is_sparse || area.width < MIN_DRAWING.0 || rows < MIN_DRAWING.1 {
             cells::draw(ctx, area, CellContent::VARIANTS[metric], colors);
         } else {
-            draw_network(ctx, area, Metric::VARIANTS[metric], colors);
+            draw_network(ctx, area, points, Metric::VARIANTS[metric], colors);
         }
     }
 }
 
-fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric, colors: Option<&Colors<'_>>) {
+/// `planned` is the number of nodes for which a circle has places.
+fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, planned: usize, metric: Metric, colors: Option<&Colors<'_>>) {
     let (theme, snapshot, spread) = (ctx.theme, ctx.snapshot, &ctx.ui.spread);
     let note = match metric {
-        _ if let Some(colors) = colors => format!("m colors: {}", colors.name),
-        _ if let Some(title) = spread.title(&snapshot.clock) => title,
+        _ if let Some(colors) = colors => format!("colors: {}", colors.name),
         Metric::Bandwidth | Metric::Rtt if snapshot.links.len() > MAX_LABELS => "too many links to label".to_owned(),
-        _ => format!("m metric: {}", metric.into_str()),
+        Metric::Bandwidth => "links: bandwidth".to_owned(),
+        Metric::Rtt => "links: ping".to_owned(),
+        Metric::Off => spread.title(&snapshot.clock).unwrap_or_default(),
     };
-    let inside = ctx.frame(area, "Topology", &note);
-    let (drawing, legend) = layout::bottom(inside, if inside.height >= 12 { 2 } else { 1 });
+    let inside = ctx.frame(area, "Network", &note);
+    let (drawing, legend) = layout::bottom(inside, u16::from(inside.height >= 9 || colors.is_some()));
+    // A large drawing does not touch its frame.
+    let drawing = drawing.inner(Margin::new(drawing.width / 24, drawing.height / 14));
     let is_grouped = snapshot.layout.is_grouped;
     let names = snapshot.nodes.iter().map(|node| &node.name).chain(snapshot.external_peers.iter().map(|peer| &peer.name));
     // In a group, only the group has a name, in the row above it.
     let columns = |name: &String| if is_grouped { 0 } else { width(name).min(usize::from(drawing.width) / 4) as u16 + 1 };
     let columns: Vec<u16> = names.map(columns).collect();
     let Places { places, dividers } =
-        Places::new(snapshot, &ctx.ui.summary.sides, layout::top(drawing, is_grouped.into()).1, &columns);
+        Places::new(snapshot, planned, &ctx.ui.summary.sides, layout::top(drawing, is_grouped.into()).1, &columns);
 
     let links = links::choose(ctx, metric, !dividers.is_empty());
     links::draw(ctx, drawing, &links, |end| places[end].cell);
@@ -106,25 +119,19 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, metric: Metric, colors:
         ctx.line(cell).put(symbol, theme.title);
     }
     for (peer, place) in snapshot.external_peers.iter().zip(&places[snapshot.nodes.len()..]) {
-        draw_point(ctx, drawing, place, (ctx.glyphs.external_peer, theme.accent), (&peer.name, theme.text));
+        draw_point(ctx, drawing, place, (ctx.glyphs.external_peer, theme.label), (&peer.name, theme.label));
     }
     snapshot.nodes.iter().zip(&places).for_each(|(node, place)| draw_node(ctx, drawing, node, place, colors));
 
     match colors {
         Some(colors) => colors.draw_legend(ctx, legend),
-        None => draw_states(ctx, legend),
+        None => legend::draw(ctx, legend, &links),
     }
-    let link = if snapshot.links.len() <= MAX_LINKS {
-        "link".to_owned()
-    } else {
-        format!("link of {}", snapshot.node_name(ctx.ui.node))
-    };
-    legend::draw_links(ctx, layout::row(legend, 1), &links, &link);
 }
 
 fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place, colors: Option<&Colors<'_>>) {
     let (theme, condition) = (ctx.theme, ctx.condition(node));
-    let (symbol, style) = ctx.topology_symbol(node);
+    let (symbol, style) = ctx.node_symbol(node);
     let color = colors.filter(|_| node.is_running()).map(|colors| colors.style(theme, node));
     let symbol = match condition {
         _ if color.is_some() => ctx.glyphs.ok,
@@ -135,10 +142,12 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
         _ => symbol,
     };
     let style = color.unwrap_or(if symbol == ctx.glyphs.starting { theme.label } else { style });
-    let name_style = if ctx.ui.marked.contains(&node.index) { theme.warn.underlined() } else { color.unwrap_or(theme.text) };
-    let label = draw_point(ctx, area, place, (symbol, style), (&node.name, name_style));
+    let name_style =
+        if ctx.ui.marked.contains(&node.index) { theme.accent.underlined() } else { color.unwrap_or(ctx.name_style(&node.name)) };
+    let label = draw_point(ctx, area, place, (symbol, style), (&node.name, name_style.bold()));
     if node.index == ctx.ui.node && ctx.snapshot.nodes.len() > 1 {
-        ctx.highlight(label);
+        // A tint would hardly show behind a symbol without its name.
+        if label.width > 1 { ctx.highlight_row(label) } else { ctx.highlight(label) }
     }
     ctx.hit(label, Hit::Node(node.index));
 }
@@ -164,7 +173,10 @@ fn draw_groups(ctx: &mut RenderContext<'_>, area: Rect, places: &[Place]) {
         groups.entry(group).and_modify(|all| *all = all.union(place.label)).or_insert(place.label);
     }
     for (name, all) in groups {
-        let (above, style) = (Rect::new(all.x + all.width / 2, all.y.saturating_sub(1), 1, 1), ctx.theme.title);
+        let member = ctx.snapshot.nodes.iter().find(|node| node.group.as_deref() == Some(name));
+        let style =
+            member.filter(|_| ctx.ui.planned > NODE_COLORS).map_or(ctx.theme.text, |node| ctx.name_style(&node.name)).bold();
+        let above = Rect::new(all.x + all.width / 2, all.y.saturating_sub(1), 1, 1);
         ctx.line(label_area(area, above, width(name) as u16)).put(name, style);
     }
 }

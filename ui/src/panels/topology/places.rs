@@ -12,6 +12,13 @@ const MAX_SIDES: usize = 4;
 /// Columns between the nodes of two sides.
 const DIVIDE: u16 = 3;
 
+/// Steps of the grid on which added nodes are placed.
+const GRID: u8 = 8;
+/// Most places that are kept for removed nodes.
+const MAX_GAPS: usize = 32;
+/// Columns that are left for a name at least, so that `n10` moves nothing.
+const MIN_NAME: u16 = 4;
+
 /// Shares of the width and the height.
 type Point = (f64, f64);
 
@@ -32,9 +39,10 @@ pub(super) struct Places {
 }
 
 impl Places {
-    /// `names` are the columns of each name. They are left out if not all of them find room.
-    pub fn new(snapshot: &Snapshot, sides: &[Vec<u32>], area: Rect, names: &[u16]) -> Self {
-        let points = points(snapshot);
+    /// `names` are the columns of each name. They are left out if not all of them find room. Without a layout, an ellipse has places
+    /// for the first `planned` nodes.
+    pub fn new(snapshot: &Snapshot, planned: usize, sides: &[Vec<u32>], area: Rect, names: &[u16]) -> Self {
+        let points = points(snapshot, planned);
         let sides = if sides.len() <= MAX_SIDES { sides } else { &[] };
         // What is on no side, such as a node that is down, goes with the first one.
         let side_of = |position: usize| {
@@ -56,25 +64,38 @@ impl Places {
     }
 }
 
-/// The places of the nodes and the external peers, whatever the size of the screen.
-fn points(snapshot: &Snapshot) -> Vec<Point> {
-    let count = snapshot.nodes.len() + snapshot.external_peers.len();
-    let on_circle = |position: usize, count: usize| {
-        let (sine, cosine) = (TAU * (position as f64 + 0.5) / count as f64).sin_cos();
-        (0.5 + sine / 2.0, 0.5 - cosine / 2.0)
-    };
+/// The places of the nodes and the external peers, whatever the size of the screen. That of a node depends only on its index.
+fn points(snapshot: &Snapshot, planned: usize) -> Vec<Point> {
     let share = |at: u16| f64::from(at.min(Layout::SIZE)) / f64::from(Layout::SIZE);
-    let planned = |node: u32| snapshot.layout.places.get(node as usize).map(|(column, row)| (share(*column), share(*row)));
-    let point = |position: usize| match snapshot.nodes.get(position) {
-        // A single node is between its peers.
-        Some(_) if snapshot.nodes.len() == 1 && snapshot.layout.is_empty() => (0.5, 0.5),
-        None if snapshot.nodes.len() == 1 => on_circle(position - 1, count - 1),
-        _ if snapshot.layout.is_empty() => on_circle(position, count),
-        Some(node) if let Some(point) = planned(node.index) => point,
-        // The layout does not know nodes that came later. They begin in a corner, and then find room beside it.
-        _ => [(1.0, 1.0), (0.0, 1.0), (1.0, 0.0), (0.0, 0.0)][position % 4],
+    let on_circle = |position: usize| {
+        let (sine, cosine) = (TAU * (position as f64 + 0.5) / planned as f64).sin_cos();
+        if planned == 1 { (0.5, 0.5) } else { (0.5 + sine / 2.0, 0.5 - cosine / 2.0) }
     };
-    (0..count).map(point).collect()
+    let mut points: Vec<Point> = match &snapshot.layout.places[..] {
+        [] => (0..planned).map(on_circle).collect(),
+        places => places.iter().map(|(column, row)| (share(*column), share(*row))).collect(),
+    };
+    let first_external = snapshot.layout.places.len().max(snapshot.next_index() as usize);
+    let slots =
+        snapshot.nodes.iter().map(|node| node.index as usize).chain((first_external..).take(snapshot.external_peers.len()));
+    let mut slots: Vec<usize> = slots.collect();
+    // Nodes that have left keep their places only as long as they are few.
+    if slots.last().is_some_and(|last| *last >= slots.len() + MAX_GAPS) {
+        slots = (0..slots.len()).collect();
+    }
+    while slots.last().is_some_and(|last| *last >= points.len()) {
+        points.push(emptiest(&points));
+    }
+    slots.into_iter().map(|slot| points[slot]).collect()
+}
+
+/// The point of a grid that is farthest from all others.
+fn emptiest(points: &[Point]) -> Point {
+    let grid = (0..=GRID).flat_map(|row| (0..=GRID).map(move |column| (f64::from(column), f64::from(row))));
+    let distance = |(x, y): &Point| points.iter().map(|other| (other.0 - x).hypot(other.1 - y)).fold(f64::MAX, f64::min);
+    let candidates =
+        grid.map(|(column, row)| (column / f64::from(GRID), row / f64::from(GRID))).map(|point| (distance(&point), point));
+    candidates.max_by(|a, b| a.0.total_cmp(&b.0)).map_or((0.5, 0.5), |(_, point)| point)
 }
 
 /// Divides the width among the sides, by their numbers of nodes.
@@ -91,17 +112,23 @@ fn bands(area: Rect, sides: &[Vec<usize>]) -> Vec<Rect> {
     sides.iter().map(band).collect()
 }
 
-/// Stretches some points over an area, and moves each to the nearest cell with room for its label. Returns whether all have room.
+/// Stretches all points, or those of one side of a partition, over an area, and moves each to the nearest cell with room for its label. Returns whether all have room.
 /// On an ellipse, names are on the outside.
 fn place_side(points: &[Point], members: &[usize], area: Rect, names: &[u16], is_ellipse: bool, places: &mut [Place]) -> bool {
-    let longest = members.iter().map(|member| names[*member]).max().unwrap_or(0);
+    let longest = members
+        .iter()
+        .map(|member| names[*member])
+        .max()
+        .filter(|longest| *longest > 0)
+        .map_or(0, |longest| longest.max(MIN_NAME));
     let margins = (if is_ellipse { longest + 1 } else { 1 }, longest + 1);
     let room = area.width.saturating_sub(margins.0 + margins.1 + 1);
     // A cell is twice as high as wide, and a flat ellipse is hard to follow.
-    let width = if is_ellipse { room.min(area.height.saturating_mul(3)) } else { room };
+    let width = if is_ellipse { room.min(area.height.saturating_mul(7) / 2) } else { room };
     let scale = |axis: fn(&Point) -> f64, start: u16, length: u16| {
         let values = members.iter().map(|member| axis(&points[*member]));
-        let (low, high) = values.fold((f64::MAX, f64::MIN), |(low, high), at| (low.min(at), high.max(at)));
+        let bounds = if members.len() == points.len() { (0.0, 1.0) } else { (f64::MAX, f64::MIN) };
+        let (low, high) = values.fold(bounds, |(low, high), at| (low.min(at), high.max(at)));
         move |point: &Point| {
             let share = if high - low < 1e-6 { 0.5 } else { (axis(point) - low) / (high - low) };
             (i32::from(start) + (share * f64::from(length)).round() as i32, share)

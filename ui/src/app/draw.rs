@@ -1,0 +1,95 @@
+//! Puts the screen together: the header, a page, the line for problems, the keys, and what floats above them.
+
+use super::state::RenderContext;
+use super::{ABOUT_SNAPSHOTS, App};
+use crate::input::keys::InputMode;
+use crate::panels::{footer, header, popup, position, story};
+use crate::style::glossary;
+use crate::widgets::layout::{self, Size};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use std::sync::Arc;
+
+impl App {
+    pub fn draw(&mut self, area: Rect, buf: &mut Buffer) {
+        self.hits.clear();
+        if area.is_empty() {
+            return;
+        }
+        let snapshot = Arc::clone(&self.ui.snapshot);
+        let mode = self.input_mode();
+        let mut ctx = RenderContext {
+            ui: &self.ui,
+            snapshot: &snapshot,
+            theme: &self.theme,
+            keys: &self.keys,
+            glyphs: &self.glyphs,
+            hits: &mut self.hits,
+            active: true,
+            page_rows: self.page_rows,
+            selection: None,
+            buf,
+        };
+        let ctx = &mut ctx;
+        if snapshot.nodes.is_empty() {
+            footer::starting(ctx, area);
+            if let Some(help) = &mut self.help {
+                help.draw(ctx, layout::top(area, 1).1, self.current);
+            }
+            return;
+        }
+        let size = Size::of(area);
+        let (status, mut rest) = layout::top(area, 1);
+        header::draw(ctx, status, self.frozen, self.moments.age());
+        if size != Size::Tiny {
+            let (tabs, below) = layout::top(rest, 1);
+            header::tabs(ctx, tabs, self.current);
+            rest = story::headline(ctx, below);
+            if let Some(recording) = &snapshot.recording {
+                let (line, below) = layout::top(rest, 1);
+                position::draw(ctx, line, recording);
+                rest = below;
+            }
+        }
+        let has_footer = size != Size::Tiny || self.input.is_some() || self.popup.is_some();
+        let (rest, keys) = layout::bottom(rest, u16::from(has_footer));
+        let (page, messages) = layout::bottom(rest, u16::from(size != Size::Tiny));
+        let has_note = self.draws_notes && size != Size::Tiny;
+        let page = if has_note { story::note(ctx, page, self.current, self.moments.age().is_some()) } else { page };
+        match &mut self.help {
+            Some(help) => help.draw(ctx, page, self.current),
+            None => {
+                self.views[self.current as usize].draw(ctx, page);
+                // A story introduces its run itself, and its notes do not cover a panel.
+                let is_asked = self.about > ABOUT_SNAPSHOTS;
+                if (is_asked || self.about > 0 && snapshot.story.is_empty()) && size != Size::Tiny {
+                    story::description(ctx, page, is_asked);
+                }
+            }
+        }
+        if let Some(problems) = &mut self.problems {
+            ctx.selection = None;
+            problems.draw(ctx, page);
+        }
+        let notice = snapshot.notice.as_ref().filter(|_| self.notice > 0).map(|(_, text)| text.as_str());
+        let explained = self.views[self.current as usize].explained(ctx).filter(|_| self.help.is_none() && self.selected > 0);
+        let explanation = explained.and_then(|(name, word)| glossary::explain(&name, word));
+        let view = self.problems.is_none().then_some(self.current);
+        footer::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), view);
+        match self.input {
+            Some(InputMode::Command) => footer::input(ctx, keys, ":", self.command_line.line(), mode),
+            Some(_) => footer::input(ctx, keys, "/", &self.filter, mode),
+            None if has_footer => footer::keys(ctx, keys, mode, self.popup.as_ref()),
+            None => {}
+        }
+        if self.input == Some(InputMode::Command) {
+            self.command_line.draw(ctx, page);
+        }
+        if let Some(popup) = &self.popup {
+            popup::draw(ctx, if size == Size::Tiny { keys } else { page }, popup);
+        }
+        self.page_rows = ctx.page_rows;
+        self.announced.selection = ctx.selection;
+        (self.announced.page, self.announced.messages) = (page, messages);
+    }
+}

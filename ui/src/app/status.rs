@@ -1,0 +1,152 @@
+//! The state of a run in one short sentence, for the header.
+
+use rumormill_scenario::state::diagnosis::has_no_peers;
+use rumormill_scenario::state::model::{BlockPlace, Node, NodeState, Severity, Snapshot, SyncPhase, Verdict};
+use rumormill_scenario::values::format::{exact, plural};
+use std::collections::BTreeSet;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Status {
+    /// `None` if all is well.
+    pub severity: Option<Severity>,
+    pub text: String,
+}
+
+impl Status {
+    pub fn new(snapshot: &Snapshot) -> Self {
+        let (severity, text) = match &snapshot.nodes[..] {
+            [] => (Some(Severity::Notice), "starting".to_owned()),
+            [node] => of_node(snapshot, node),
+            _ => of_cluster(snapshot),
+        };
+        Self { severity, text }
+    }
+
+    /// The status of one node of a cluster.
+    pub fn of_node(snapshot: &Snapshot, node: &Node) -> Self {
+        let (severity, text) = of_node(snapshot, node);
+        Self { severity, text }
+    }
+
+    /// The text without its numbers, which change with each block.
+    pub fn topic(&self) -> String {
+        self.text.replace(|character: char| character.is_ascii_digit() || character == ',', "")
+    }
+}
+
+fn of_node(snapshot: &Snapshot, node: &Node) -> (Option<Severity>, String) {
+    use Severity::{Critical, Notice, Warning};
+    let (height, sync) = (exact(node.height), &node.sync);
+    let target = exact(sync.target.max(node.height.saturating_add(node.lag)));
+    let (severity, text) = match (node.state, sync.phase) {
+        (NodeState::Starting, _) => (Notice, "not started yet".to_owned()),
+        (NodeState::Down, _) => (Critical, format!("stopped at block {height}")),
+        _ if node.is_paused => (Warning, format!("paused at block {height}")),
+        (_, SyncPhase::Paused) => (Warning, format!("sync paused at block {height}")),
+        _ if node.sync_failure().is_some() => (Warning, format!("stalled at block {height} of {target}")),
+        // The first node of a network waits for others, and a new one has not dialed yet.
+        _ if node.peers.iter().all(|peer| !peer.is_ready) => {
+            let is_expected = node.is_first || !has_no_peers(snapshot, node);
+            (if is_expected { Notice } else { Warning }, format!("alone at block {height}"))
+        }
+        (NodeState::Syncing, SyncPhase::State) => (Notice, format!("downloading the state: {}%", sync.state.unwrap_or(0))),
+        (NodeState::Syncing, SyncPhase::Headers) => (Notice, format!("downloading headers: {}", exact(sync.headers))),
+        (NodeState::Syncing, _) => (Notice, format!("downloading: {height} of {target}")),
+        (NodeState::Lagging, _) => (Warning, format!("behind: at block {height} of {target}")),
+        (_, SyncPhase::Discovering | SyncPhase::Headers) if !sync.was_complete => {
+            (Notice, "looking for a longer chain".to_owned())
+        }
+        _ => return (None, format!("in sync at block {height}")),
+    };
+    (Some(severity), text)
+}
+
+fn of_cluster(snapshot: &Snapshot) -> (Option<Severity>, String) {
+    use Severity::{Critical, Notice, Warning};
+    // What the others do to an adversary is no problem.
+    let honest: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.adversary.is_none()).collect();
+    let some = |severity, [one, many]: [&str; 2], applies: &dyn Fn(&Node) -> bool| {
+        let nodes: Vec<_> = honest.iter().filter(|node| applies(node)).collect();
+        match nodes[..] {
+            [] => None,
+            [node] => Some((severity, format!("{} {one}", node.name))),
+            _ => Some((severity, format!("{} nodes {many}", exact(nodes.len() as u64)))),
+        }
+    };
+    let parts = snapshot.parts();
+    let missed = snapshot.expectations.iter().filter(|line| line.verdict == Verdict::Missed).count();
+    let findings = [
+        some(Critical, ["is down", "are down"], &|node| node.state == NodeState::Down),
+        (parts > 1).then(|| (Warning, format!("split into {parts} parts"))),
+        snapshot.fork().map(|fork| (Warning, format!("fork since block {}", exact(fork.since)))),
+        some(Warning, ["is paused", "are paused"], &|node| node.is_running() && node.is_paused),
+        some(Warning, ["has no peers", "have no peers"], &|node| has_no_peers(snapshot, node)),
+        some(Warning, ["is behind", "are behind"], &|node| {
+            node.state == NodeState::Lagging && !node.is_paused && !has_no_peers(snapshot, node)
+        }),
+        (missed > 0).then(|| (Warning, plural(missed as u64, "expectation", "expectations") + " missed")),
+        some(Notice, ["downloads blocks", "download blocks"], &|node| node.state == NodeState::Syncing),
+    ];
+    let findings: Vec<_> = findings.into_iter().flatten().take(2).collect();
+    if let Some((severity, _)) = findings.first() {
+        return (Some(*severity), findings.iter().map(|(_, text)| text.as_str()).collect::<Vec<_>>().join(", "));
+    }
+    let running: Vec<&Node> = honest.iter().copied().filter(|node| node.is_running()).collect();
+    let count = exact(running.len() as u64);
+    let who = match running.len() {
+        0 => return (Some(Notice), "starting".to_owned()),
+        1 => return of_node(snapshot, running[0]),
+        all if all == snapshot.nodes.len() => format!("all {count} nodes"),
+        all if all == honest.len() => format!("all {count} honest nodes"),
+        _ => format!("{count} of {}", plural(snapshot.nodes.len() as u64, "node", "nodes")),
+    };
+    match common_height(snapshot, &running) {
+        0 => (None, format!("{who} are running")),
+        height => (None, format!("{who} agree on block {}", exact(height))),
+    }
+}
+
+/// The highest block that all of these nodes have: not one that is still on its way, or that has a rival.
+fn common_height(snapshot: &Snapshot, nodes: &[&Node]) -> u64 {
+    let branches: BTreeSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
+    let is_contested = |place| branches.len() > 1 && matches!(place, BlockPlace::Branch(number) if branches.contains(&number));
+    let contested = snapshot.chain.iter().find(|block| is_contested(block.place)).map(|block| block.height.saturating_sub(1));
+    nodes.iter().map(|node| node.height).chain(contested).min().unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::state::model::Direction;
+    use rumormill_scenario::testing::run::{Run, id};
+
+    fn text(run: &mut Run, millis: u64) -> String {
+        Status::new(&run.snapshot(millis)).text
+    }
+
+    #[test]
+    fn nodes_agree_only_on_a_block_that_all_have() {
+        let mut run = Run::new(3);
+        (1..3).for_each(|peer| run.connect(10, 0, peer, peer.into()));
+        run.mined(1_000, 0, 1, 1);
+        run.received(1_010, 1, 1, 1, (0, 1));
+        assert_eq!(text(&mut run, 1_020), "all 3 nodes are running");
+        run.received(1_030, 2, 1, 1, (0, 2));
+        assert_eq!(text(&mut run, 1_040), "all 3 nodes agree on block 1");
+        run.mined(2_000, 0, 2, 2);
+        assert_eq!(text(&mut run, 2_010), "all 3 nodes agree on block 1", "block 2 is still on its way");
+    }
+
+    #[test]
+    fn node_is_in_sync_only_with_a_peer_and_all_blocks() {
+        let mut run = Run::new(1);
+        assert_eq!(text(&mut run, 100), "alone at block 0");
+        run.connect_end(200, 0, id(7), 1, Direction::Outbound);
+        run.tip(300, 0, 753, 753);
+        run.sync(300, 0, SyncPhase::Blocks, 753, 2_000);
+        assert_eq!(text(&mut run, 1_000), "downloading: 753 of 2,000");
+        run.tip(2_000, 0, 2_000, 2_000);
+        run.sync(2_000, 0, SyncPhase::Synced, 2_000, 2_000);
+        assert_eq!(text(&mut run, 3_000), "in sync at block 2,000");
+    }
+}

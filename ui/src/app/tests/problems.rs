@@ -1,0 +1,48 @@
+//! The line for the worst problem, and the list of all.
+
+use super::*;
+use rumormill_scenario::preset::Fault;
+
+/// n2 is down, which is the worst of several problems.
+fn line(app: &mut App) -> String {
+    page(app).lines().nth(34).unwrap().to_owned()
+}
+
+#[test]
+fn line_names_keys_only_while_they_apply_to_its_node() {
+    let mut app = app();
+    let elsewhere = line(&mut app);
+    assert!(elsewhere.contains("n2 down") && !elsewhere.contains("Press r") && elsewhere.ends_with(" problems"), "{elsewhere}");
+    press(&mut app, "jj");
+    assert!(line(&mut app).contains("Press r to restart it"));
+    press(&mut app, "6");
+    assert!(!line(&mut app).contains("Press r"), "it has no effect in this view");
+}
+
+#[test]
+fn keys_in_the_list_apply_to_the_node_of_the_problem() {
+    let mut app = app();
+    press(&mut app, "6E");
+    assert!(page(&mut app).contains("Press r to restart it"));
+    assert_eq!(press(&mut app, "r"), Some(UserCommand::inject(Fault::Restart(2.into()), None)));
+
+    let ban = app.ui.snapshot.problems.iter().position(|problem| problem.text.contains("banned by n3")).unwrap();
+    assert!(app.ui.snapshot.problems[ban].keys.starts_with("Press 3 "));
+    press(&mut app, &format!("E{}3", "j".repeat(ban)));
+    assert!(page(&mut app).contains("Banned by n3"));
+}
+
+#[test]
+fn selected_problem_is_complete_however_many_there_are() {
+    let mut snapshot = snapshots::snapshot(snapshots::TICK);
+    snapshot.problems = vec![snapshot.problems[0].clone(); 40];
+    snapshot.problems[39].text = "a long story ".repeat(20) + "and its end";
+    snapshot.problems[39].kind = rumormill_scenario::state::model::ProblemKind::Overload;
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+    assert!(line(&mut app).ends_with("E 40 problems"));
+    press(&mut app, "EG");
+    let shown = text(&drawn(&mut app, 80, 24));
+    assert!(shown.contains("40 of 40") && shown.contains("and its end") && shown.contains("restart it"), "{shown}");
+    press_code(&mut app, KeyCode::Esc);
+    assert!(!page(&mut app).contains("40 of 40"));
+}

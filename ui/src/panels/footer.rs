@@ -1,0 +1,125 @@
+//! The lines below a page: the worst problem or a message, and the keys.
+
+use super::{faults, problems};
+use crate::app::state::{Hit, RenderContext};
+use crate::input::keys::{Action, InputMode, KeyBinding, main_actions};
+use crate::input::line::InputLine;
+use crate::input::popup::PopUp;
+use crate::views::ViewId;
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::width;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::{Problem, ProblemKind, Severity};
+use rumormill_scenario::values::format;
+
+/// As many key hints as fit. Help and quit, the last two, take precedence.
+pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>) {
+    let (theme, set) = (ctx.theme, ctx.glyphs.set);
+    let gap = if Size::of(ctx.buf.area) == Size::Full { 3 } else { 2 };
+    let enabled =
+        || ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, ctx.snapshot));
+    let has_use = |binding: &&KeyBinding| match binding.action {
+        Action::Left | Action::Right | Action::AllNodes => !ctx.snapshot.is_single(),
+        Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
+        Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
+        Action::Undo => !ctx.snapshot.faults.is_empty(),
+        _ => true,
+    };
+    let bindings: Vec<&KeyBinding> = match main_actions(mode, ctx.snapshot) {
+        Some(actions) => {
+            actions.iter().filter_map(|action| enabled().rfind(|binding| binding.action == *action)).filter(has_use).collect()
+        }
+        None => enabled().filter(|binding| binding.in_footer).filter(has_use).collect(),
+    };
+    let hints: Vec<&[&KeyBinding]> = bindings.chunk_by(|a, b| a.name == b.name).collect();
+    let (label, separator) = (|binding: &KeyBinding| binding.keys[0].label(set), set.choose("", "/"));
+    let columns = |group: &[&KeyBinding]| {
+        let labels: Vec<String> = group.iter().map(|binding| label(binding)).collect();
+        width(&labels.join(separator)) + 1 + group[0].name.len() + gap
+    };
+    let mut room = usize::from(area.width).saturating_sub(1);
+    let mut fits = vec![false; hints.len()];
+    for position in (0..hints.len()).rev().take(2).chain(0..hints.len()) {
+        let columns = columns(hints[position]);
+        // The last hint needs no gap behind it.
+        if !fits[position] && columns <= room + gap {
+            fits[position] = true;
+            room = room.saturating_sub(columns);
+        }
+    }
+    let mut writer = ctx.line(area);
+    writer.skip(1);
+    let mut hits = Vec::new();
+    for (group, _) in hints.iter().zip(fits).filter(|(_, fits)| *fits) {
+        for (position, binding) in group.iter().enumerate() {
+            // The name that several keys share belongs to the last one.
+            let is_last = position + 1 == group.len();
+            let (rest, style) =
+                if is_last { (format!(" {}", binding.name), theme.label) } else { (separator.to_owned(), theme.title) };
+            let area = writer.area_of(|writer| writer.put(&label(binding), theme.title).put(&rest, style));
+            hits.push((area, Hit::Action(binding.action)));
+        }
+        writer.skip(gap);
+    }
+    ctx.hits.extend(hits);
+}
+
+/// What the user types, after a prompt, and the keys of the input.
+pub(crate) fn input(ctx: &mut RenderContext<'_>, area: Rect, prompt: &str, line: &InputLine, mode: InputMode) {
+    let theme = ctx.theme;
+    let mut writer = ctx.line(area);
+    line.draw(writer.skip(1).put(prompt, theme.accent), usize::from(area.width).saturating_sub(25).max(9), theme);
+    let used = area.width.saturating_sub(writer.room() as u16);
+    keys(ctx, layout::left(area, used + 2).1, mode, None);
+}
+
+/// The first of these that there is: a message to the user, a problem that needs attention, an explanation of the selection, the
+/// active faults, and a problem that resolves by itself. `view` is `None` while all problems are listed.
+pub(crate) fn messages(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    message: Option<&str>,
+    explanation: Option<&str>,
+    view: Option<ViewId>,
+) {
+    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
+    // The first view of a single node shows its download, and says how to get a peer.
+    let is_on_page = |problem: &Problem| {
+        snapshot.is_single()
+            && snapshot.problems.len() == 1
+            && matches!(problem.kind, ProblemKind::NoPeers | ProblemKind::Syncing)
+    };
+    let worst = snapshot.problems.first().zip(view);
+    match (worst, message, explanation) {
+        (Some((problem, view)), None, _) if problem.severity > Severity::Notice => problems::draw_line(ctx, area, problem, view),
+        (_, Some(message), _) => {
+            let (mut area, symbol) = (layout::inset(area), ctx.glyphs.notice);
+            let hint = format::plural(snapshot.problems.len() as u64, "problem", "problems");
+            if worst.is_some() && width(message) + hint.len() + 8 <= area.width.into() {
+                area = problems::draw_hint(ctx, area, &hint);
+            }
+            ctx.line(area).put(symbol, theme.busy).skip(1).put(message, theme.title);
+        }
+        (_, _, Some(explanation)) => ctx.placeholder(area, explanation),
+        _ if !snapshot.faults.is_empty() => faults::short(ctx, area),
+        (Some((problem, ViewId::Node)), ..) if is_on_page(problem) => {}
+        (Some((problem, view)), ..) => problems::draw_line(ctx, area, problem, view),
+        _ => {}
+    }
+}
+
+/// Replaces the page until there is a node.
+pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
+    let (theme, glyphs, title) = (ctx.theme, ctx.glyphs, &ctx.snapshot.title);
+    let mut writer = ctx.line(area);
+    if area.width > 24 {
+        writer.skip(1).put("rumormill ", theme.title);
+        if !title.is_empty() {
+            writer.put(title, theme.title).put(" ", theme.text);
+        }
+    }
+    writer.put(glyphs.starting, theme.busy).put(glyphs.set.choose(" starting…", " starting..."), theme.text);
+    if writer.room() > 12 {
+        writer.end_at(8).put("q", theme.title).put(" quit", theme.label);
+    }
+}

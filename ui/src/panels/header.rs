@@ -1,0 +1,155 @@
+//! The lines above a page: who is shown, the status, the clock, and the tabs.
+
+use crate::app::state::{Hit, RenderContext};
+use crate::app::status::Status;
+use crate::input::keys::Action;
+use crate::views::ViewId;
+use crate::widgets::layout;
+use crate::widgets::line_writer::width;
+use ratatui::layout::Rect;
+use ratatui::style::{Modifier, Style};
+use rumormill_scenario::state::model::{Clock, ClockMode, Node, Reachability, Severity};
+use rumormill_scenario::values::format;
+use std::time::Duration;
+
+/// Columns between the parts of a line.
+const GAP: usize = 3;
+/// Columns to which a title is shortened before the clock loses a part.
+const MIN_TITLE: usize = 10;
+
+/// The measured speed, and the requested one if the run cannot keep up: `7.5x of 20x`.
+fn speed(clock: Clock) -> String {
+    let requested = format::speed(clock.speed_percent);
+    let is_live = clock.mode == ClockMode::Live;
+    let is_too_slow = |measured: &u32| is_live && *measured < clock.speed_percent / 10 * 9;
+    match clock.measured_percent.filter(is_too_slow) {
+        Some(measured) => format!("{} of {requested}", format::speed(measured / 10 * 10)),
+        None => requested,
+    }
+}
+
+/// Where other nodes can dial a node, the most important first.
+pub(crate) fn address_details(node: &Node) -> Vec<String> {
+    let reachability = match node.reachability {
+        Reachability::Reachable { address } if address.to_string() == node.address => Some("reachable".to_owned()),
+        Reachability::Reachable { .. } => Some(node.reachability.to_string()),
+        Reachability::BehindRouter { .. } => Some("behind a router".to_owned()),
+        Reachability::Unknown => None,
+    };
+    // In a simulation, no one can dial it.
+    Some(node.address.clone()).filter(|address| !address.is_empty()).into_iter().chain(reachability).collect()
+}
+
+/// The line at the top. `age` is how far back the page is. On narrow screens, the details of the title go first.
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: Option<Duration>) {
+    let snapshot = ctx.snapshot;
+    let (title, details) = match snapshot.nodes.first().filter(|_| snapshot.is_single()) {
+        Some(node) => (node.name.as_str(), address_details(node)),
+        None => {
+            let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
+            (snapshot.title.as_str(), [nodes].into_iter().chain(snapshot.seed.map(|seed| format!("seed {seed}"))).collect())
+        }
+    };
+    let (right, status) = (clock(ctx, frozen, age), &ctx.ui.summary.status);
+    title_line(ctx, area, if title.is_empty() { "rumormill" } else { title }, &details, status, &right);
+}
+
+/// Draws a title with as many details as fit, a status, and texts at the right edge, of which the last ones matter most.
+pub(crate) fn title_line(
+    ctx: &mut RenderContext<'_>,
+    area: Rect,
+    title: &str,
+    details: &[String],
+    status: &Status,
+    mut right: &[(String, Style)],
+) {
+    let (theme, glyphs, area) = (ctx.theme, ctx.glyphs, layout::inset(area));
+    let (symbol, style) = match status.severity {
+        None => (glyphs.ok, theme.ok),
+        Some(Severity::Notice) => (glyphs.syncing, theme.busy),
+        Some(severity) => ctx.severity(severity),
+    };
+    let columns = |parts: &[(String, Style)]| parts.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
+    let shortest = width(title).min(MIN_TITLE);
+    let mut room = usize::from(area.width).saturating_sub(width(&status.text) + 2);
+    while columns(right) > room || right.len() > 1 && columns(right) + shortest + GAP > room {
+        right = &right[1..];
+    }
+    room -= columns(right);
+    let lefts = (0..=details.len()).rev().map(|count| ctx.join(details[..count].iter().cloned().map(Some)));
+    let details = lefts.into_iter().find(|text| width(title) + 2 + width(text) + GAP <= room).unwrap_or_default();
+    let title_style = ctx.name_style(title).add_modifier(Modifier::BOLD);
+    let mut writer = ctx.line(area);
+    if shortest + GAP <= room {
+        writer
+            .left(width(title).min(room - GAP), title, title_style)
+            .skip(if details.is_empty() { 0 } else { 2 })
+            .put(&details, theme.label)
+            .skip(GAP);
+        // It begins in the same column whatever it says, as long as there is room.
+        writer.column((usize::from(area.width) * 2 / 5).min(room));
+    }
+    writer.put(symbol, style).skip(1).put(&status.text, style.add_modifier(Modifier::BOLD)).end_at(columns(right));
+    for (text, style) in right {
+        writer.skip(GAP).put(text, *style);
+    }
+}
+
+/// The balance of a single node, the time, and why it does not pass as usual.
+fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(String, Style)> {
+    let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
+    let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
+    let node = snapshot.nodes.first().filter(|_| snapshot.is_single());
+    let mut parts: Vec<_> =
+        node.map(|node| (format!("balance {}", format::coins(node.balance)), theme.text)).into_iter().collect();
+    let mode = match clock.mode {
+        _ if age.is_some() => ctx.key_label(Action::SeekForward).map(|key| (format!("{key} forward"), theme.label)),
+        ClockMode::Paused => Some((format!("{} paused", ctx.glyphs.paused), theme.busy)),
+        ClockMode::Ended => Some((format!("{} ended", set.choose("■", "#")), theme.busy)),
+        ClockMode::Live if is_replay => Some((format!("{} replay {}", ctx.glyphs.play, speed(clock)), theme.label)),
+        ClockMode::Live => snapshot.controls.speed.then(|| (format!("{} {}", ctx.glyphs.play, speed(clock)), theme.label)),
+    };
+    parts.extend(mode);
+    parts.push(match node {
+        Some(node) if node.is_running() => {
+            (format!("up {}", format::duration(clock.elapsed.saturating_sub(node.started_at))), theme.label)
+        }
+        _ => (format::minutes(clock.elapsed), theme.title),
+    });
+    let past = match age {
+        _ if frozen => Some(" FROZEN ".to_owned()),
+        age => age.map(|age| format!(" {} AGO ", format::minutes(age))),
+    };
+    parts.extend(past.map(|text| (text, theme.tab)));
+    parts
+}
+
+/// The tabs of the views, and the number of active faults. On narrow screens only the current tab has a name.
+pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
+    let theme = ctx.theme;
+    let views: Vec<ViewId> = ViewId::ALL.iter().copied().filter(|view| view.applies_to(ctx.snapshot)).collect();
+    // Whether all names fit, with this many columns around each.
+    let fits = |around: usize| views.iter().map(|view| view.name().len() + around).sum::<usize>() + 2 <= area.width.into();
+    let (has_names, padding, gap) = (fits(3), if fits(4) { " " } else { "" }, usize::from(fits(6)));
+    // Not all terminals with few colors show reversed text.
+    let [open, close] = if theme.has_palette { [" ", " "] } else { ["[", "]"] };
+    let faults = ctx.snapshot.faults.len() as u64;
+    let mut writer = ctx.line(area);
+    writer.skip(usize::from(!has_names || fits(4)));
+    let mut hits = Vec::new();
+    for view in views.iter().copied() {
+        let (digit, name) = (view.digit(), view.name());
+        let (text, style) = match view == current {
+            true => (format!("{open}{digit} {name}{close}"), theme.tab),
+            false if has_names => (format!(" {digit} {name}{padding}"), theme.label),
+            false => (format!(" {digit} "), theme.label),
+        };
+        hits.push((writer.area_of(|writer| writer.put(&text, style)), Hit::Tab(view)));
+        writer.skip(gap);
+    }
+    let text = format::plural(faults, "active fault", "active faults");
+    if faults > 0 && writer.room() > text.len() + 1 {
+        hits.push((writer.end_at(text.len() + 1).area_of(|writer| writer.put(&text, theme.warn)), Hit::Tab(ViewId::Faults)));
+    }
+    ctx.hits.extend(hits);
+}

@@ -1,0 +1,71 @@
+//! The position in a replay.
+
+use crate::app::state::RenderContext;
+use crate::widgets::line_writer::width;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::Recording;
+use rumormill_scenario::values::format;
+use std::cmp::Ordering;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Narrower progress lines are left out.
+const MIN_PROGRESS: usize = 10;
+/// Columns for the text of the next mark.
+const MAX_MARK_TEXT: usize = 45;
+
+/// The column of a moment on a progress line.
+fn progress_column(at: Duration, length: Duration, columns: usize) -> usize {
+    let last = columns.saturating_sub(1);
+    if length.is_zero() {
+        return last;
+    }
+    let column = at.min(length).as_millis() * last as u128 / length.as_millis().max(1);
+    usize::try_from(column).unwrap_or(last).min(last)
+}
+
+/// The position in a replay, its marks, and the next mark.
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recording) {
+    let (theme, glyphs) = (ctx.theme, ctx.glyphs);
+    let now = ctx.snapshot.clock.elapsed;
+    let length = format::minutes(recording.length);
+    let times = format!("{:>1$} / {length}", format::minutes(now), length.len());
+    let next_mark = match recording.marks.iter().find(|(at, _)| *at > now) {
+        Some((at, text)) => format!("next {}: {text}", format::minutes(*at)),
+        None if recording.marks.is_empty() => "no marks".to_owned(),
+        None => "no more marks".to_owned(),
+    };
+    let (text, max_text) = if recording.truncated {
+        (format!("truncated: it ends in the middle of a line  {next_mark}"), MAX_MARK_TEXT + 16)
+    } else {
+        (next_mark, MAX_MARK_TEXT)
+    };
+    let mut writer = ctx.line(area);
+    writer.skip(1);
+    // Whatever the text is, the line keeps its length.
+    let text_columns = max_text.min(writer.room() * 2 / 5);
+    let columns = writer.room().saturating_sub(width(&times) + 2 + text_columns + 3);
+    if columns >= MIN_PROGRESS {
+        let current = progress_column(now, recording.length, columns);
+        let column_of = |at: Duration| progress_column(at, recording.length, columns);
+        let marks: BTreeSet<usize> = recording.marks.iter().map(|(at, _)| column_of(*at)).collect();
+        let next = recording.marks.iter().find(|(at, _)| *at > now).map(|(at, _)| column_of(*at));
+        // Each mark is a tick. The one that the text is about stands out.
+        let [before, after, position, next_mark] = glyphs.set.choose(["━", "─", "●", "┃"], ["=", "-", "O", "!"]);
+        let [mark_before, mark_after] = glyphs.set.choose(["┿", "┼"], ["+", "+"]);
+        for column in 0..columns {
+            let is_mark = marks.contains(&column);
+            let (symbol, style) = match column.cmp(&current) {
+                Ordering::Equal => (position, theme.title),
+                _ if next == Some(column) => (next_mark, theme.title),
+                Ordering::Less => (if is_mark { mark_before } else { before }, theme.accent),
+                Ordering::Greater if is_mark => (mark_after, theme.text),
+                Ordering::Greater => (after, theme.border),
+            };
+            writer.put(symbol, style);
+        }
+        writer.skip(2);
+    }
+    writer.put(&times, theme.title).skip(2);
+    writer.put(&text, if recording.truncated { theme.warn } else { theme.label });
+}

@@ -1,0 +1,36 @@
+//! The arrangement that the first views of a node and of a cluster have on small screens.
+
+use crate::app::state::RenderContext;
+use crate::panels::cards;
+use crate::widgets::layout;
+use ratatui::layout::Rect;
+
+/// Rows of the smallest list or chart that is worth drawing, with its title.
+const MIN_PANEL: u16 = 3;
+
+/// From top to bottom. The events are beside the bandwidth.
+pub(super) struct Stack {
+    pub top: Rect,
+    pub relays: Rect,
+    pub events: Rect,
+    pub bandwidth: Rect,
+    pub chain: Rect,
+}
+
+impl Stack {
+    /// `percent` is the share of the page that the top gets.
+    pub fn new(ctx: &RenderContext<'_>, page: Rect, percent: u16) -> Self {
+        let (rest, chain) = layout::bottom(page, cards::height(ctx, page));
+        let (top, rest) = layout::top(rest, layout::share(page.height, percent).max(MIN_PANEL + 1));
+        let lower = if rest.height >= 2 * MIN_PANEL { (rest.height / 2).min(MIN_PANEL + page.height / 8) } else { 0 };
+        let (relays, lower) = layout::bottom(rest, lower);
+        let (events, bandwidth) = beside(lower, layout::share(lower.width, 56));
+        Self { top, relays, events, bandwidth, chain }
+    }
+}
+
+/// Two panels without frames side by side, with a gap between them.
+pub(super) fn beside(area: Rect, columns: u16) -> (Rect, Rect) {
+    let (left, rest) = layout::left(area, columns);
+    (left, layout::left(rest, 1).1)
+}
