@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Records demo.gif and docs/chain.png: a payment is confirmed, a cluster splits, two branches grow, and one of them is dropped when it heals.
+"""Records demo.gif and all pictures of the dashboard in the guide.
 
 Run it in the repository after a change of the dashboard: python3 docs/demo.py
-It needs cargo, and on Debian and Ubuntu it installs what else is missing. The run has a fixed seed and repeats, but the
-moment of the typed payment changes the blocks after it.
+It needs cargo and the ports 8080 to 8083, and on Debian and Ubuntu it installs what else is missing. The clusters have fixed seeds
+and repeat, but the moment of the typed payment changes the blocks after it.
 """
 import fcntl
 import os
@@ -13,21 +13,20 @@ import shutil
 import struct
 import subprocess
 import sys
+import tempfile
 import termios
 import time
 
 PACKAGES = ["python3-pil", "python3-pyte", "fonts-dejavu-core", "gifsicle"]
-COLUMNS, ROWS = 120, 36
+COLUMNS, ROWS = 120, 38
 FRAMES_PER_SECOND = 5
 MAX_BYTES = 2_000_000
 FONT = "/usr/share/fonts/truetype/dejavu/DejaVuSansMono{}.ttf"
 FONT_SIZE = 15
+PROGRAM = "target/debug/rumormill"
 BACKGROUND, FOREGROUND = (24, 24, 32), (214, 218, 230)
-# The first nine colors of the terminal.
-COLORS = [
-    (68, 70, 84), (240, 110, 130), (130, 210, 130), (230, 200, 130), (120, 160, 250), (240, 150, 220), (110, 210, 220),
-    (200, 204, 216), (104, 108, 128),
-]  # fmt: skip
+# What the dashboard asks the terminal, and the answers for which it chooses its dark palette.
+ANSWERS = {b"\x1b]10;?": b"\x1b]10;rgb:d6/da/e6\x07", b"\x1b]11;?": b"\x1b]11;rgb:18/18/20\x07", b"\x1b[c": b"\x1b[?62c"}
 # What the user types, and the seconds until the next keys. The preset tells its story and pauses twice, until P.
 SCRIPT = [
     ("", 4),
@@ -66,7 +65,7 @@ class Terminal:
         self.stream = pyte.ByteStream(self.screen)
         self.process, self.file = pty.fork()
         if self.process == 0:
-            os.environ.update(TERM="xterm-256color", LC_ALL="C.UTF-8", **environment)
+            os.environ.update(TERM="xterm-256color", COLORTERM="truecolor", LC_ALL="C.UTF-8", **environment)
             os.execvp(command[0], command)
         fcntl.ioctl(self.file, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
 
@@ -76,9 +75,26 @@ class Terminal:
         while (left := end - time.monotonic()) > 0:
             if select.select([self.file], [], [], left)[0]:
                 try:
-                    self.stream.feed(os.read(self.file, 65536))
+                    output = os.read(self.file, 65536)
                 except OSError:  # The program has ended.
                     return
+                os.write(self.file, b"".join(answer for question, answer in ANSWERS.items() if question in output))
+                self.stream.feed(output)
+
+    def wait_for(self, text, seconds=300):
+        """Processes the output until the screen has a text."""
+        end = time.monotonic() + seconds
+        while not any(text in line for line in self.screen.display):
+            if time.monotonic() > end:
+                sys.exit(f"the dashboard does not show {text!r}:\n" + "\n".join(self.screen.display))
+            self.run(0.2)
+        # The rest of the frame.
+        self.run(0.05)
+
+    def quit(self):
+        self.press("q")
+        self.run(2)
+        os.waitpid(self.process, 0)
 
     def press(self, keys):
         os.write(self.file, keys.encode())
@@ -92,20 +108,22 @@ class Painter:
         self.width = round(self.fonts[0].getlength("x"))
         self.height = sum(self.fonts[0].getmetrics())
         self.cells = {}
-        # The screen has the colors of the terminal as hexadecimal numbers.
-        self.colors = dict(zip(pyte.graphics.FG_BG_256, COLORS))
 
     def cell(self, char):
         """The image of a character, which is drawn once."""
-        key = (char.data, char.fg, char.bold, char.reverse, char.underscore)
+        key = (char.data, char.fg, char.bg, char.bold, char.reverse, char.underscore)
         if key not in self.cells:
-            front, back = self.colors.get(char.fg, FOREGROUND), BACKGROUND
+            front = FOREGROUND if char.fg == "default" else tuple(bytes.fromhex(char.fg))
+            back = BACKGROUND if char.bg == "default" else tuple(bytes.fromhex(char.bg))
             if char.reverse:
                 front, back = back, front
             image = Image.new("RGB", (self.width, self.height), back)
             draw = ImageDraw.Draw(image)
             if 0x2800 <= ord(char.data[0]) < 0x2900:
                 self.draw_braille(draw, ord(char.data[0]) - 0x2800, front)
+            elif "▁" <= char.data <= "█":
+                # The blocks of the font leave gaps in a chart.
+                draw.rectangle([0, self.height * (ord("█") - ord(char.data)) // 8, self.width, self.height], front)
             else:
                 draw.text((0, 0), char.data, front, self.fonts[char.bold])
             if char.underscore:
@@ -125,15 +143,55 @@ class Painter:
         for row in range(screen.lines):
             for column in range(screen.columns):
                 char = screen.buffer[row][column]
-                if char.data and (char.data != " " or char.reverse):
+                if char.data and (char.data != " " or char.reverse or char.bg != "default"):
                     image.paste(self.cell(char), (column * self.width, row * self.height))
         return image
 
 
-def main():
-    subprocess.run(["cargo", "build", "--release", "--locked"], check=True)
-    painter, frames = Painter(), []
-    terminal = Terminal(["target/release/rumormill", "cluster", "partition-heal", "--speed", "2x"], XDG_CONFIG_HOME="/nonexistent")
+def record_node(painter):
+    """Alice with two peers that pay each other, and one that leaves."""
+    node = [PROGRAM, "node", "--ephemeral", "--no-rpc", "--tries", "500"]
+
+    def peer(port, name):
+        arguments = [str(port), "127.0.0.1:8080", "--name", name, "--traffic", "0.4", "--headless"]
+        return subprocess.Popen([*node, *arguments], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+    terminal, peers = Terminal([*node, "8080", "--name", "alice"]), []
+    try:
+        for port, name in [(8081, "bob"), (8082, "carol"), (8083, "dave")]:
+            terminal.run(4)
+            peers.append(peer(port, name))
+        terminal.run(55)
+        peers[2].terminate()
+        terminal.run(4)
+        terminal.press(":pay bob 12.50\r")
+        terminal.wait_for("Pay 12.50 to bob")
+        terminal.press("\r")
+        terminal.run(7)
+        painter.draw(terminal.screen).save("docs/guide/node.png", optimize=True)
+        terminal.press(":pay carol 3\r")
+        terminal.wait_for("Pay 3.00 to carol")
+        terminal.press("\r9")
+        terminal.wait_for("sent by you")
+        painter.draw(terminal.screen).save("docs/guide/payments.png", optimize=True)
+    finally:
+        terminal.quit()
+        for process in peers:
+            process.terminate()
+            process.wait()
+
+
+def record_double_spend(painter):
+    terminal = Terminal([PROGRAM, "cluster", "double-spend"])
+    terminal.wait_for("has handed over the goods")
+    painter.draw(terminal.screen).save("docs/guide/double-spend.png", optimize=True)
+    terminal.quit()
+
+
+def record_demo(painter):
+    """A payment is confirmed, a cluster splits, two branches grow, and one of them is dropped when it heals."""
+    frames = []
+    terminal = Terminal([PROGRAM, "cluster", "partition-heal", "--speed", "2x"])
     # The first frame already shows blocks.
     terminal.run(3)
     for keys, seconds in SCRIPT:
@@ -148,17 +206,13 @@ def main():
     terminal.press("6")
     terminal.run(1)
     painter.draw(terminal.screen).save("docs/chain.png", optimize=True)
-    terminal.press("q")
-    # One palette for all frames, so that unchanged cells are equal: each color, and its mixtures with the background.
-    steps = 4
-    colors = [
-        back + (front - back) * step // steps
-        for color in [FOREGROUND, *COLORS]
-        for step in range(1, steps + 1)
-        for back, front in zip(BACKGROUND, color)
-    ]
-    palette = Image.new("P", (1, 1))
-    palette.putpalette([*BACKGROUND, *colors])
+    terminal.quit()
+    # One palette for all frames, so that unchanged cells are equal.
+    cells = list(painter.cells.values())
+    sample = Image.new("RGB", (painter.width * (len(cells) + 1), painter.height), BACKGROUND)
+    for position, cell in enumerate(cells):
+        sample.paste(cell, (position * painter.width, 0))
+    palette = sample.quantize(255, Image.Quantize.MAXCOVERAGE)
     frames = [frame.quantize(palette=palette, dither=Image.Dither.NONE) for frame in frames]
     frames[0].save("demo.gif", save_all=True, append_images=frames[1:], duration=1000 // FRAMES_PER_SECOND, loop=0)
     subprocess.run(["gifsicle", "-O3", "--batch", "demo.gif"], check=True)
@@ -166,6 +220,16 @@ def main():
     print(f"demo.gif: {len(frames)} frames, {size} bytes")
     if size > MAX_BYTES:
         sys.exit(f"demo.gif is larger than {MAX_BYTES} bytes: shorten SCRIPT")
+
+
+def main():
+    subprocess.run(["cargo", "build", "--locked"], check=True)
+    with tempfile.TemporaryDirectory() as home:
+        # Neither the user's configuration nor their nodes take part.
+        os.environ.update(XDG_CONFIG_HOME=home, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_RUNTIME_DIR=home)
+        os.environ.pop("NO_COLOR", None)
+        for record in (record_demo, record_double_spend, record_node):
+            record(Painter())
 
 
 if __name__ == "__main__":

@@ -176,4 +176,4 @@ pub const QUIC_CLOSE: Duration = Duration::from_millis(100);
 pub const QUIC_PORT_TRIES: usize = 8;
 
 /// The last blocks that a node reads from its store when it starts, to report their contents: more than a wide dashboard has cards.
-pub(crate) const BODIES_AT_START: u64 = 24;
+pub const BODIES_AT_START: u64 = 24;

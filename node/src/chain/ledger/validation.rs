@@ -37,6 +37,7 @@ impl Ledger {
     }
 
     /// Takes the last `count` blocks of the main chain into memory, as far as `read` finds them intact in the store.
+    #[cfg(feature = "tcp")]
     pub(crate) fn read_last_bodies(&mut self, count: u64, read: impl Fn(&BlockId) -> Option<Arc<Block>>) {
         let tip = self.tip().height;
         for height in tip.saturating_sub(count) + 1..=tip {
