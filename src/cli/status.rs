@@ -1,12 +1,17 @@
 //! `rumormill status`: a running node on one screen, and a health check.
 
 use super::remote::{TokenArguments, with_client};
+use crate::config::{NetworkName, arguments_of_chain};
 use crate::error::CliError;
-use crate::output::write_stdout;
-use crate::rpc::NodeStatus;
+use crate::output::{align, time_zone, write_stdout};
+use crate::rpc::client::Client;
+use crate::rpc::{Endpoint, MissingPeer, NodeStatus, Overview};
 use rumormill_node::chain::BlockId;
+use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
+use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fmt::Write;
 use std::process::ExitCode;
@@ -34,18 +39,113 @@ Examples:
 
 The exit code is 0 if the node and the network around it are healthy, and otherwise 1.";
 
+/// The number of events that are listed.
+const EVENTS: usize = 10;
+
+/// What the table needs of `net_peers`, in any version.
+#[derive(Deserialize)]
+struct Peer {
+    name: String,
+    label: Option<String>,
+    address: String,
+    ready: bool,
+    connected: u64,
+    height: u64,
+    rtt_ms: Option<f64>,
+    reputation: f64,
+    rate_in: Option<u64>,
+    rate_out: Option<u64>,
+}
+
 pub fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
     with_client(arguments.node.as_deref(), &arguments.token, async |client| {
         let status: Value = client.call("node_status", json!({})).await?;
         let parsed = serde_json::from_value::<NodeStatus>(status.clone());
         let parsed = parsed.map_err(|error| CliError::Runtime(format!("the node has another version: {error}")))?;
-        write_stdout(&if arguments.json { format!("{status:#}\n") } else { describe(&parsed, &client.endpoint.address) });
+        write_stdout(&if arguments.json { format!("{status:#}\n") } else { report(&parsed, &client).await });
         Ok(if parsed.healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     })
 }
 
+/// Nodes of earlier versions have no overview.
+async fn report(status: &NodeStatus, client: &Client) -> String {
+    let overview: Option<Overview> = client.call("node_overview", json!({})).await.ok();
+    let peers: Vec<Peer> = client.call("net_peers", json!({})).await.unwrap_or_default();
+    let mut text = describe(status, overview.as_ref(), &client.endpoint.address);
+    let mut section = |title: &str, body: String| {
+        if !body.is_empty() {
+            text.push_str(&format!("\n{title}\n"));
+            text.extend(body.lines().map(|line| format!("  {}\n", line.trim_end())));
+        }
+    };
+    section("peers", peer_table(&peers));
+    if let Some(Overview { missing_peers, events, .. }) = &overview {
+        let mut missing = Vec::new();
+        for peer in missing_peers {
+            missing.push(vec![sanitize(&peer.label), sanitize(&absence(peer, client).await)]);
+        }
+        section("missing peers", align(&missing, |_| false));
+        let time = |millis| time_zone::LOCAL.date_and_time(Time::from_millis(millis), system_time());
+        let events: Vec<_> =
+            events.iter().take(EVENTS).rev().map(|event| vec![time(event.time), sanitize(&event.text)]).collect();
+        section("last events", align(&events, |column| column == 0));
+    }
+    section("problems", status.problems.iter().map(|problem| sanitize(problem) + "\n").collect());
+    text
+}
+
+fn peer_table(peers: &[Peer]) -> String {
+    let unknown = || "?".to_owned();
+    let row = |peer: &Peer| {
+        let ping = peer.rtt_ms.and_then(|millis| Duration::try_from_secs_f64(millis / 1_000.0).ok());
+        vec![
+            sanitize(peer.label.as_ref().unwrap_or(&peer.name)),
+            sanitize(&peer.address),
+            seconds(peer.connected),
+            format::exact(peer.height),
+            ping.map_or_else(unknown, format::millis),
+            format!("{:+}", peer.reputation.round() as i32),
+            peer.rate_in.map_or_else(unknown, format::bytes),
+            peer.rate_out.map_or_else(unknown, format::bytes),
+        ]
+    };
+    let titles = ["name", "address", "connected", "height", "ping", "reputation", "in/s", "out/s"].map(str::to_owned);
+    let rows: Vec<_> = [titles.to_vec()].into_iter().chain(peers.iter().filter(|peer| peer.ready).map(row)).collect();
+    if rows.len() > 1 { align(&rows, |column| column > 1) } else { String::new() }
+}
+
+/// Why a peer is missing, and when it is dialed again.
+async fn absence(peer: &MissingPeer, client: &Client) -> String {
+    let state = match peer.state.as_str() {
+        "left" => format!("left {} ago", seconds(peer.age)),
+        "refused" => "not reached".to_owned(),
+        state => state.to_owned(),
+    };
+    let arguments = match peer.other_chain {
+        Some(chain) => arguments_of_chain(chain, network_at(&peer.address, client).await.as_ref()),
+        None => None,
+    };
+    let reason = arguments.map(|arguments| format!("it runs with {arguments}: both nodes need the same")).or(peer.reason.clone());
+    let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
+    let next = peer.next_attempt.map(|left| format!("; next attempt in {}", seconds(left.max(1)))).unwrap_or_default();
+    format!("{state}{reason}{next}")
+}
+
+/// The network of the user's node at an address, if the node of `client` is on this machine too.
+async fn network_at(address: &str, client: &Client) -> Option<NetworkName> {
+    let own = Endpoint::all();
+    own.iter().find(|own| own.address == client.endpoint.address)?;
+    own.iter().find(|own| own.node.as_deref() == Some(address))?;
+    let overview: Overview = Client::connect(Some(address), None).await.ok()?.call("node_overview", json!({})).await.ok()?;
+    overview.network?.parse().ok()
+}
+
+fn seconds(count: u64) -> String {
+    format::duration(Duration::from_secs(count))
+}
+
 /// `rpc` is the address of the server that answered.
-fn describe(status: &NodeStatus, rpc: &str) -> String {
+fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> String {
     let name = status.label.as_ref().unwrap_or(&status.name);
     let mut text = sanitize(&format!("{name} · {}", status.health.to_lowercase())) + "\n\n";
     let mut line = |label: &str, value: String| {
@@ -53,7 +153,11 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
         let _ = writeln!(text, "{label:<10} {}", sanitize(&value));
     };
     let sync = &status.sync;
+    line("up", overview.and_then(|overview| overview.uptime).map_or_else(|| "unknown".to_owned(), seconds));
     line("address", status.address.clone());
+    for (label, value) in overview.into_iter().flat_map(|it| [("transport", &it.transport), ("network", &it.network)]) {
+        value.iter().for_each(|value| line(label, value.clone()));
+    }
     let external = status.external_address.as_deref().unwrap_or_default();
     line(
         "inbound",
@@ -67,7 +171,7 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
     line("id", status.id.clone());
     line("version", status.agent.clone());
     let tip = status.tip.parse::<BlockId>().map_or_else(|_| status.tip.clone(), |id| id.short());
-    let age = status.block_age.map(|age| format!(", mined {} ago", format::duration(Duration::from_secs(age))));
+    let age = status.block_age.map(|age| format!(", mined {} ago", seconds(age)));
     line("tip", format!("block {} {tip}{}", status.height, age.unwrap_or_default()));
     line(
         "sync",
@@ -77,23 +181,16 @@ fn describe(status: &NodeStatus, rpc: &str) -> String {
             _ if sync.stalled => format!("stalled at {} of {}: no peer has the next block", sync.height, sync.target),
             phase if sync.target <= sync.height => phase.to_owned(),
             phase => {
-                let left = sync.seconds_left.map(|left| format!(", {} left", format::duration(Duration::from_secs(left))));
+                let left = sync.seconds_left.map(|left| format!(", {} left", seconds(left)));
                 format!("{phase}: {}% of {}{}", sync.percent, sync.target, left.unwrap_or_default())
             }
         },
     );
     let punched = if status.punched_peers > 0 { format!(", {} by hole punching", status.punched_peers) } else { String::new() };
     line("peers", format!("{} of {}{punched}", status.peers, status.max_peers));
-    if !status.peer_labels.is_empty() {
-        line("", status.peer_labels.join(", "));
-    }
     line("bans", status.bans.to_string());
     line("mempool", format::plural(status.mempool, "transaction", "transactions"));
     line("mining", status.mining.map_or_else(|| "no".to_owned(), |tries| format!("{tries} hashes per second")));
     line("balance", format!("{} coins", format::coins(status.balance)));
-    if !status.problems.is_empty() {
-        text.push_str("\nproblems\n");
-        status.problems.iter().for_each(|problem| text.push_str(&format!("  {}\n", sanitize(problem))));
-    }
     text
 }

@@ -16,8 +16,8 @@ use std::process::ExitCode;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub struct WatchArguments {
-    /// Nodes to show: ports on this machine, HOST:PORT or data directories
-    #[arg(value_name = "NODE", required_unless_present = "listen")]
+    /// Nodes to show: ports on this machine, HOST:PORT or data directories [default: all of your nodes on this machine, also those that start later]
+    #[arg(value_name = "NODE")]
     nodes: Vec<String>,
     /// Run a node that others can join with `rumormill node --join`, and show all that do. The default port is 8080
     #[arg(long, value_name = "PORT", value_parser = values::port, num_args = 0..=1, default_missing_value = "8080")]
@@ -52,7 +52,8 @@ pub struct WatchArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill watch 8080 8081                       two nodes of this machine
+  rumormill watch                                 all of your nodes on this machine
+  rumormill watch 8081                            what the dashboard of this node would show
   rumormill watch 10.0.0.5:8080 10.0.0.6:8080 --token-file token
   rumormill watch --listen                        prints how others can join
   rumormill watch --listen --topology ring --record class.jsonl";

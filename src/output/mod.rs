@@ -9,6 +9,7 @@ pub mod file;
 pub mod guard;
 pub mod progress;
 pub mod report;
+pub(crate) mod time_zone;
 
 use rumormill_node::util::{escape_unprintable, lock};
 use std::fmt;

@@ -25,6 +25,8 @@ pub use limits::PORT_OFFSET;
 #[cfg(feature = "wallet")]
 pub(crate) use methods::RpcError;
 #[cfg(feature = "rpc")]
+pub(crate) use methods::overview::{MissingPeer, Overview};
+#[cfg(feature = "rpc")]
 pub use methods::{
     Methods,
     chain::{AccountInfo, History, HistoryEntry, TransactionInfo, TransferInfo},

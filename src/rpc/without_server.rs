@@ -20,6 +20,10 @@ impl RpcServer {
         match *self {}
     }
 
+    pub(crate) fn withdraw(&self) {
+        match *self {}
+    }
+
     pub fn stop(self) {
         match self {}
     }

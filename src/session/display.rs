@@ -8,7 +8,7 @@ use crate::error::CliError;
 use crate::output::{abandon_terminal, write_stderr};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::model::{LogLevel, UserCommand};
-use rumormill_scenario::state::{Format, Lines, Names};
+use rumormill_scenario::state::{Format, Lines, Names, RunInfo};
 use rumormill_ui::{GlyphSet, Options, ThemeName};
 use std::io::{self, BufWriter, IsTerminal, Stdout, Write};
 use std::path::Path;
@@ -79,6 +79,7 @@ impl DisplayArguments {
         let mut options = preferences::load(Options::from_environment())?;
         options.theme = self.theme.unwrap_or(options.theme);
         options.mouse &= !self.no_mouse;
+        options.time_zone = crate::output::time_zone::LOCAL;
         if self.ascii {
             options.glyphs = GlyphSet::Ascii;
         }
@@ -86,8 +87,8 @@ impl DisplayArguments {
     }
 
     /// Lines for standard output, with the events that a log with `--log-level` contains.
-    pub fn lines(&self, format: Format, nodes: &[String]) -> Lines<BufWriter<Stdout>> {
-        Lines::new(BufWriter::new(io::stdout()), format, Names::new(nodes)).with_level(self.line_level())
+    pub fn lines(&self, format: Format, run: &RunInfo) -> Lines<BufWriter<Stdout>> {
+        Lines::new(BufWriter::new(io::stdout()), format, Names::of_run(run)).with_level(self.line_level())
     }
 
     /// The highest level of the events in log lines.

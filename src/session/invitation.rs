@@ -4,7 +4,7 @@
 //! them in a temporary directory while it runs, and `rumormill node --cluster` finds that by the id of the process.
 
 use crate::error::CliError;
-use rumormill_node::chain::ChainSpec;
+use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{Event, EventSink};
 use rumormill_node::store::text_file::read_text;
@@ -60,8 +60,18 @@ impl Invitation {
     }
 }
 
-/// The chain of the cluster that a process runs, the address of one of its nodes, and their transport.
-pub fn accept(process: u32) -> Result<(Arc<ChainSpec>, SocketAddr, Transport), CliError> {
+/// What a node needs to join a cluster.
+pub struct Cluster {
+    pub spec: Arc<ChainSpec>,
+    /// Where one of its nodes listens.
+    pub address: SocketAddr,
+    pub transport: Transport,
+    /// The ids and names of the nodes of its preset.
+    pub names: Vec<(NodeId, String)>,
+}
+
+/// Finds the cluster that a process runs.
+pub fn accept(process: u32) -> Result<Cluster, CliError> {
     let text = RunDirectory::of_process(&std::env::temp_dir(), process)
         .find_map(|directory| read_text(&directory.join(FILE), MAX_FILE).ok());
     let Some(Content { preset, start_ms, port }) = text.and_then(|text| serde_json::from_str(&text).ok()) else {
@@ -70,5 +80,7 @@ pub fn accept(process: u32) -> Result<(Arc<ChainSpec>, SocketAddr, Transport), C
         )));
     };
     let preset = Preset::parse("cluster", &preset).map_err(|error| CliError::Runtime(format!("--cluster {process}: {error}")))?;
-    Ok((NodeFactory::new(&preset, Some(start_ms)).spec, SocketAddr::from((Ipv4Addr::LOCALHOST, port)), preset.transport.into()))
+    let NodeFactory { spec, ids, .. } = NodeFactory::new(&preset, Some(start_ms));
+    let names = (0..).zip(ids.iter()).map(|(index, id)| (*id, preset.node_name(index))).collect();
+    Ok(Cluster { spec, address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), transport: preset.transport.into(), names })
 }

@@ -4,7 +4,7 @@ use rumormill_node::proto::{EventSink, NodeEvent, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::{LoadMeter, SpeedMeter};
 use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot};
-use rumormill_scenario::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
+use rumormill_scenario::state::{EventFold, EventQueue, Incident, Record, RunEvent, RunInfo};
 use rumormill_scenario::{clock_lead, system_time};
 use serde_json::value::RawValue;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -208,10 +208,35 @@ impl LiveRun {
 
     /// Returns the lines that describe the current state, the header of a recording first, and all lines that follow.
     pub fn subscribe(&self) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
-        let state = self.process();
+        self.subscribe_with(false)
+    }
+
+    /// The same, and if the run is that of a single node and it is `with_history`, its history between the two.
+    pub(crate) fn subscribe_with(&self, with_history: bool) -> (Vec<EventLine>, broadcast::Receiver<EventLine>) {
+        let mut state = self.process();
         let header = EventLine { node: None, name: "", json: self.run.to_json().into() };
-        let current = state.fold.current().map(|line| self.event_line(line));
-        (std::iter::once(header).chain(current).collect(), self.subscribers.subscribe())
+        let mut lines: Vec<_> = std::iter::once(header).chain(state.fold.current().map(|line| self.event_line(line))).collect();
+        let at = self.clock.now();
+        let history = with_history.then(|| state.fold.state.history(at)).flatten();
+        lines.extend(
+            history.map(|history| self.event_line(&Record::Control { at, control: RunEvent::History { node: 0, history } })),
+        );
+        (lines, self.subscribers.subscribe())
+    }
+
+    /// Passes on what has happened so far. Returns whether there are subscribers.
+    pub(super) fn flush(&self) -> bool {
+        drop(self.process());
+        self.subscribers.receiver_count() > 0
+    }
+
+    pub(crate) const fn info(&self) -> &RunInfo {
+        &self.run
+    }
+
+    /// The journal of a single node.
+    pub(super) fn journal(&self) -> Vec<Incident> {
+        self.process().fold.state.journal(0).to_vec()
     }
 
     /// The current state of the run.

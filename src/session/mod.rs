@@ -6,6 +6,7 @@
 pub(crate) mod cluster;
 pub(crate) mod display;
 mod invitation;
+mod journal;
 mod live_run;
 pub mod log;
 pub(crate) mod node;
@@ -153,7 +154,7 @@ impl Session {
         let (guard, ended) = channel();
         self.ended = Some(ended);
         if let Some((format, queue)) = self.format.zip(self.outputs.lines.clone()) {
-            let (lines, info) = (display.lines(format, &self.info.nodes), self.info.clone());
+            let (lines, info) = (display.lines(format, &self.info), self.info.clone());
             let (clock, survives) = (self.outputs.clock.clone(), self.survives_lost_lines);
             let print = move || {
                 check_stdout(print_lines(lines, format, &info, &clock, &queue, survives));

@@ -1,6 +1,7 @@
 //! Runs a single node in a session: starts it with its data directory, log and RPC server, and follows it until the shutdown.
 
 use super::display::DisplayArguments;
+use super::journal::Keeper;
 use super::log::{EventLog, LogGuard};
 use super::rpc::{free_address, start_for_node};
 use super::shutdown::{Reason, Shutdown};
@@ -20,7 +21,7 @@ use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_node::store::{DataDirectory, StoreError, identity};
 use rumormill_node::util::lock;
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
-use rumormill_scenario::state::model::{Abilities, UserCommand};
+use rumormill_scenario::state::model::{Abilities, RunKind, UserCommand};
 use rumormill_scenario::state::{Names, RunEvent, RunInfo, agent_with_name, default_name, diagnosis, tee};
 use rumormill_scenario::{NodeClients, NodeCommand, node_command, system_time};
 use std::num::NonZeroUsize;
@@ -121,7 +122,7 @@ async fn run_node(
     let Some(started) = unless_shut_down(&shutdown, start(configuration, arguments, failures, protocols)).await else {
         return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code));
     };
-    let RunningNode { node, name, mut session, log, rpc, mut instructions, mut follower } = started?;
+    let RunningNode { node, name, mut session, log, rpc, journal, mut instructions, mut follower } = started?;
     let (sender, mut commands) = mpsc::unbounded_channel();
     // The node may have stopped already.
     let on_command = move |command| drop(sender.send(command));
@@ -159,10 +160,20 @@ async fn run_node(
             () = payments.due() => drop(unless_shut_down(&shutdown, payments.pay(&node)).await),
         }
     };
+    // The files of the server are in the data directory, which another node can take once this one has stopped.
+    rpc.iter().for_each(RpcServer::withdraw);
+    let last_commit = node.stop().await;
+    match journal {
+        Some(journal) if reason == Reason::Panic => journal.fail(),
+        journal => drop(journal),
+    }
     if let Some(rpc) = rpc {
+        if session.outputs.state.as_ref().is_some_and(|run| run.flush()) {
+            // Watchers tell a clean stop from a crash by the last event.
+            tokio::time::sleep(rpc::limits::CLOSE_TIMEOUT).await;
+        }
         rpc.stop();
     }
-    let last_commit = node.stop().await;
     if let Some(last) = session.close(system_time()) {
         report::print_summary(&last, log.as_ref().map(|log| log.directory.as_path()), arguments.record.as_deref());
     }
@@ -176,6 +187,8 @@ struct RunningNode {
     session: Session,
     log: Option<LogGuard>,
     rpc: Option<RpcServer>,
+    /// `None` if nobody can ask what has happened, now or later.
+    journal: Option<Keeper>,
     /// From the dashboard that it joined.
     instructions: mpsc::UnboundedReceiver<Instruction>,
     follower: Follower,
@@ -212,18 +225,37 @@ async fn start(
     let name =
         |unnamed: fn(&NodeId) -> String| settings.name.as_ref().map_or_else(|| unnamed(&keys.node_id()), |name| name.0.clone());
     let (title, nodes) = (name(default_name), vec![name(default_name)]);
-    let info = RunInfo { title, start: system_time(), speed_percent: 100, nodes, ..RunInfo::default() };
+    let transport = cluster.as_ref().map_or(settings.transport, |cluster| cluster.transport);
+    let spec =
+        cluster.as_ref().map_or_else(|| chain_spec(settings.chain, settings.network.as_ref()).into(), |it| Arc::clone(&it.spec));
+    let info = RunInfo {
+        title,
+        start: system_time(),
+        speed_percent: 100,
+        nodes,
+        kind: RunKind::Node,
+        has_streams: !spec.more_streams.is_empty(),
+        transport: Some(transport.name().to_owned()),
+        network: settings.network.as_ref().filter(|_| cluster.is_none()).map(ToString::to_string),
+        ..RunInfo::default()
+    };
+    let mut names = Names::of_run(&RunInfo { nodes: vec![name(NodeId::short)], ..info.clone() });
     let (failed, recording_failed) = oneshot::channel();
     // The node may have stopped already.
     let on_failure = move |error: &str| drop(failed.send(error.to_owned()));
     let rpc = settings.rpc_address();
-    let has_subscribers = rpc.is_some() || settings.join.is_some();
+    // The journal is a part of the state.
+    let has_state = rpc.is_some() || settings.join.is_some() || directory.is_some();
     let (record, clock) = (arguments.record.as_deref(), RunClock::default());
-    let mut session = Session::new(info, clock, &arguments.display, record, has_subscribers, on_failure)?;
+    let mut session = Session::new(info, clock, &arguments.display, record, has_state, on_failure)?;
     session.survives_lost_lines = true;
+    if let Some(cluster) = &cluster {
+        names.set_peers(&cluster.names);
+        session.outputs.control(RunEvent::PeerNames { names: cluster.names.clone() });
+    }
     let mut sinks = session.outputs.sinks();
     if log.is_some() {
-        let events = Mutex::new(EventLog::new(Names::new(&[name(NodeId::short)])));
+        let events = Mutex::new(EventLog::new(names));
         sinks.push(Arc::new(move |event| lock(&events).add(event)));
     }
     let miner_threads = NonZeroUsize::new(settings.miner_threads.0 as usize).unwrap_or(NonZeroUsize::MIN);
@@ -242,9 +274,7 @@ async fn start(
     let follower = Follower::new(config.mining);
     let (listen, occupied) = free_address(settings.listen_address()).await;
     failures.extend("port", occupied);
-    config.bootstrap.extend(cluster.as_ref().map(|(_, address, _)| *address));
-    let transport = cluster.as_ref().map_or(settings.transport, |(.., transport)| *transport);
-    let spec = cluster.map_or_else(|| chain_spec(settings.chain, settings.network.as_ref()).into(), |(spec, ..)| spec);
+    config.bootstrap.extend(cluster.map(|cluster| cluster.address));
     let mut builder = Node::builder(spec)
         .config(config)
         .miner_threads(miner_threads)
@@ -273,6 +303,9 @@ async fn start(
         builder = builder.upnp(Upnp::default());
     }
     let node = builder.spawn().await.map_err(|error| start_error(&error))?;
+    let outputs = Arc::clone(&session.outputs);
+    let keep = |run| Keeper::start(run, data_directory.clone(), move |control| outputs.control(control));
+    let journal = session.outputs.state.clone().map(keep).transpose().map_err(CliError::thread)?;
     let rpc = match rpc.zip(session.outputs.state.clone()) {
         Some((listen, run)) => {
             let nodes = NodeClients::default();
@@ -304,7 +337,7 @@ async fn start(
     }
     let port = node.address().filter(|_| settings.name.is_none()).map(|address| format!(":{}", address.port()));
     let name = port.unwrap_or_else(|| name(NodeId::short));
-    Ok(RunningNode { node, name, session, log, rpc, instructions, follower })
+    Ok(RunningNode { node, name, session, log, rpc, journal, instructions, follower })
 }
 
 /// Opens the plot that is given or in the data directory, if there is one.

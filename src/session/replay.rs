@@ -84,7 +84,7 @@ impl<'a> Replay<'a> {
     pub fn print(&self, display: &DisplayArguments, format: Format, shutdown: &Shutdown) -> Result<Reason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
-        let mut lines = display.lines(format, &reader.run.nodes);
+        let mut lines = display.lines(format, &reader.run);
         let start = reader.run.start;
         lines.introduce(&reader.run).map_err(output_error)?;
         let (started, at) = (Instant::now(), self.at);

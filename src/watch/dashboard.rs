@@ -1,5 +1,6 @@
 //! The session of `rumormill watch`: merges the events of remote nodes and of a class, and passes the commands of the user on.
 
+use super::remote::{follow_new, own_nodes};
 use super::{NodeCommands, follow};
 use crate::error::CliError;
 use crate::output::guard::{Files, Force};
@@ -15,7 +16,7 @@ use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::Workers;
 use rumormill_node::proto::{Config, EventSink};
 use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members, SourceName};
-use rumormill_scenario::state::model::{Abilities, ClassTopology, LogLevel, UserCommand};
+use rumormill_scenario::state::model::{Abilities, ClassTopology, LogLevel, RunKind, UserCommand};
 use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
 use rumormill_scenario::{node_command, system_time};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
@@ -63,6 +64,8 @@ pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliE
         title: own.clone().unwrap_or_else(|| "watch".to_owned()),
         start: system_time(),
         speed_percent: 100,
+        // The times of a class, such as those of its faults, are counted from its start.
+        kind: if own.is_some() { RunKind::Experiment } else { RunKind::Watch },
         nodes: own.into_iter().collect(),
         ..RunInfo::default()
     };
@@ -121,14 +124,26 @@ pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliE
         None => None,
     };
     let remote = NodeCommands::default();
-    for name in watch.nodes {
-        // The tasks start in any order, and the rows have that of the arguments.
-        aggregator.add(&SourceName::Server(name.clone()));
+    let finds_nodes = watch.nodes.is_empty() && !is_class;
+    let nodes = if finds_nodes { own_nodes() } else { watch.nodes.to_vec() };
+    if nodes.is_empty() && finds_nodes && session.format.is_some() {
+        write_stderr(format_args!("no node of yours runs on this machine yet: start one with `rumormill node`"));
+    }
+    // The tasks start in any order, and the rows have that of the arguments.
+    nodes.iter().for_each(|name| aggregator.add(&SourceName::Server(name.clone())));
+    let joining = is_class || finds_nodes || nodes.len() > 1;
+    session.show(
+        watch.display,
+        Abilities { peers: true, joining, faults: is_class, ..Abilities::default() },
+        on_command,
+        shutdown.clone(),
+    )?;
+    for name in &nodes {
         tokio::spawn(follow(name.clone(), watch.token.clone(), aggregator.clone(), remote.clone()));
     }
-    let controls =
-        Abilities { peers: true, joining: is_class || watch.nodes.len() > 1, faults: is_class, ..Abilities::default() };
-    session.show(watch.display, controls, on_command, shutdown.clone())?;
+    if finds_nodes {
+        tokio::spawn(follow_new(nodes.into_iter().collect(), watch.token.clone(), aggregator.clone(), remote.clone()));
+    }
 
     let mut shut_down = pin!(shutdown.wait());
     let mut due = timer::every(CLASS_INTERVAL, Instant::now());

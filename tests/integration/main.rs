@@ -14,6 +14,7 @@ mod fuzz;
 mod killed_sync;
 mod lessons;
 mod no_false_bans;
+mod operators;
 mod outputs;
 mod payments;
 mod presets;

@@ -24,6 +24,7 @@ mod views;
 mod widgets;
 
 pub use app::options::{Options, has_column, tables};
+pub use app::time_zone::TimeZone;
 pub use app::{App, plain_text};
 pub use compat::*;
 pub use input::keys::{Input, Key, KeyCode, KeyMap, key_table_markdown};

@@ -18,7 +18,7 @@ use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader};
 use rumormill_scenario::state::model::{Load, LogLevel, Snapshot, UserCommand};
-use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName, plain_text};
+use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName, TimeZone, plain_text};
 use run::{Run, Settings};
 use std::io::Read;
 use std::sync::Arc;
@@ -129,7 +129,8 @@ impl Playground {
     fn new(source: Source, theme: &str) -> Self {
         let theme: ThemeName = theme.parse().unwrap_or_default();
         let now = Instant::now();
-        let app = App::new(Options { theme, colors: ColorDepth::Rgb, notes: false, ..Options::default() });
+        let app =
+            App::new(Options { theme, colors: ColorDepth::Rgb, notes: false, time_zone: time_zone(), ..Options::default() });
         let mut playground = Self {
             source,
             app,
@@ -326,6 +327,13 @@ impl Playground {
     pub fn result(&self) -> String {
         if let Source::Run(run) = &self.source { run.result() } else { String::new() }
     }
+}
+
+fn time_zone() -> TimeZone {
+    #[cfg(target_arch = "wasm32")]
+    return TimeZone(|at| (js_sys::Date::new(&(at.as_millis() as f64).into()).get_timezone_offset() * -60.0) as i32);
+    #[cfg(not(target_arch = "wasm32"))]
+    TimeZone::default()
 }
 
 /// Translates the name of a key, if the dashboard uses it.

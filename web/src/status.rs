@@ -13,10 +13,10 @@ use std::sync::Arc;
 const PAYMENTS: usize = 8;
 
 pub fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_member: bool) -> String {
-    let Clock { elapsed, mode, speed_percent, .. } = snapshot.clock;
+    let Clock { mode, speed_percent, .. } = snapshot.clock;
     let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.duration));
     json!({
-        "seconds": elapsed.as_secs_f64(),
+        "seconds": snapshot.clock.position().as_secs_f64(),
         // Of a recording, or of a preset; a simulation goes on after it.
         "length": length.map(|length| length.as_secs_f64()),
         "isPaused": mode != ClockMode::Live,

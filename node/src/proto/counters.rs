@@ -55,6 +55,7 @@ metrics! {
     AnchorsDialed = "anchors dialled",
     AddressBooksSaved = "address books saved",
     AddressBooksFailed = "address books not saved",
+    InboundAddresses = "inbound addresses",
 }
 
 /// All counters since the node started.

@@ -1,8 +1,8 @@
 //! Events: the one stream from which the dashboard, log lines, recordings, metrics and subscriptions are made.
 
 use super::{
-    BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, KindCount, NamedCount, OutboxStats,
-    PeerTraffic, ProtocolValue, PunchError, Reachability, ReputationReason, Requested, SubmitError,
+    BanReason, BookEntry, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, KindCount, NamedCount,
+    OutboxStats, PeerTraffic, ProtocolValue, PunchError, Reachability, ReputationReason, Requested, SubmitError,
 };
 use crate::chain::{AccountId, BlockError, BlockId, Hash256, NodeId, PaymentStatus, Transfer, TxId};
 use std::fmt;
@@ -533,6 +533,12 @@ pub enum Event {
         /// The new value.
         value: ProtocolValue,
     },
+    /// The most important entries of the address book, if it has changed. Emitted after [`Event::TrafficStats`], only with
+    /// [`Config::reports_transfers`](super::Config).
+    AddressBook {
+        /// Those that the user gave, then those that have answered, then the others.
+        entries: Vec<BookEntry>,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {
@@ -544,7 +550,8 @@ impl Event {
     pub const NAMES: &'static [&'static str] = <Self as strum::VariantNames>::VARIANTS;
 
     /// The names of those that [`Event::is_reading`].
-    pub const READINGS: &'static [&'static str] = &["traffic-stats", "loss", "outbox", "statistics", "health", "connectivity"];
+    pub const READINGS: &'static [&'static str] =
+        &["traffic-stats", "loss", "outbox", "statistics", "health", "connectivity", "address-book"];
 
     /// The name of this kind of event, as in JSON.
     pub fn name(&self) -> &'static str {

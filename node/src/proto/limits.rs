@@ -380,6 +380,8 @@ pub const SYNC_REPORT: Duration = Duration::from_millis(250);
 pub const REPORTED_BLOCKS: u64 = 100;
 /// Transfers of a block that a node reports: about half a megabyte.
 pub const REPORTED_TRANSFERS: usize = 5_000;
+/// Entries of the address book in an event: what a screen shows.
+pub(super) const REPORTED_ADDRESSES: usize = 48;
 /// Branches whose downloads are reported, those with the most work. Withheld branches take more work than most adversaries have.
 pub const REPORTED_BRANCHES: usize = 4;
 /// Messages of custom protocols and their relay that a peer may send at once. Honest peers that pass on what many others publish

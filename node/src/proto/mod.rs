@@ -55,7 +55,7 @@ pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSin
 pub use outbox::{Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub use peers::reputation::decayed;
 pub use protocols::{ChainReorg, Protocol, ProtocolContext, ProtocolFactories};
-pub use readings::{Condition, Counters, Failure, KindCount, NamedCount, PeerTraffic, Reachability};
+pub use readings::{BookEntry, Condition, Counters, DialState, Failure, KindCount, NamedCount, PeerTraffic, Reachability};
 pub use reason::{
     BanReason, ChainTag, Contribution, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, ReputationReason,
     Requested, SubmitError,

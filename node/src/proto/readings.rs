@@ -1,6 +1,8 @@
 //! What nodes count, and the condition that they report with it.
 
 use super::DropReason;
+use crate::chain::NodeId;
+use crate::store::AddressSource;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -32,6 +34,39 @@ impl Condition {
     pub(super) fn is_default(&self) -> bool {
         *self == Self::default()
     }
+}
+
+/// An entry of the address book.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct BookEntry {
+    /// Where a node listens.
+    pub address: SocketAddr,
+    /// The node that was found there, or is expected.
+    pub node: Option<NodeId>,
+    /// Where the address came from; `None` if the user gave it.
+    pub source: Option<AddressSource>,
+    /// Time since a node was known to be there, also from what others say.
+    pub last_seen: Option<Duration>,
+    /// Whether a dial has succeeded, also in an earlier run.
+    pub has_answered: bool,
+    /// Time since a dialed connection began or ended well in this run.
+    pub last_success: Option<Duration>,
+    /// Failed dials and short connections in a row.
+    pub failures: u32,
+    /// Whether the node dials it.
+    pub state: DialState,
+}
+
+/// What a node does with an address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DialState {
+    /// It is not dialed within this time. After that, it is dialed when the node needs a peer.
+    Idle(Duration),
+    /// An attempt has no result yet.
+    Dialing,
+    /// The node has dialed it, and the connection is open.
+    Connected,
 }
 
 /// Whether others can dial a node.

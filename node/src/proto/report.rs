@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use super::discovery::Discovery;
-use super::limits::{REPORTED_BLOCKS, REPORTED_TRANSFERS, STALLED, STALLED_BLOCK_TIMES};
+use super::limits::{REPORTED_ADDRESSES, REPORTED_BLOCKS, REPORTED_TRANSFERS, STALLED, STALLED_BLOCK_TIMES};
 use super::peers::Peers;
 use super::storage::Storage;
 use super::timers::Timer;
@@ -23,6 +23,8 @@ pub(super) struct Report {
     unstored: u64,
     /// The last [`Event::Connectivity`].
     connectivity: Option<Event>,
+    /// The revision of the address book in the last [`Event::AddressBook`].
+    book_revision: Option<u64>,
     /// Whether the node was given an address, or had another node of the network as a peer.
     pub(super) knows_others: bool,
 }
@@ -30,7 +32,15 @@ pub(super) struct Report {
 impl Report {
     pub(super) fn new(ledger: &Ledger, now: Time) -> Self {
         let transactions = ledger.state().transfers();
-        Self { transactions, tip_since: now, stall: None, unstored: 0, connectivity: None, knows_others: false }
+        Self {
+            transactions,
+            tip_since: now,
+            stall: None,
+            unstored: 0,
+            connectivity: None,
+            book_revision: None,
+            knows_others: false,
+        }
     }
 
     pub(super) fn start(&self, cx: &mut Context, ledger: &Ledger) {
@@ -103,6 +113,12 @@ impl Report {
             peer_bandwidth: cx.config.bandwidth.peer,
             condition,
         });
+    }
+
+    pub(super) fn report_address_book(&mut self, cx: &mut Context, Discovery { book, .. }: &Discovery) {
+        if cx.config.reports_transfers && self.book_revision.replace(book.revision) != Some(book.revision) {
+            cx.event(Event::AddressBook { entries: book.list(cx.now, REPORTED_ADDRESSES) });
+        }
     }
 
     /// Whether the last statistics contradict the failures that are reported with the traffic.

@@ -41,7 +41,9 @@ impl ClassReport {
             Record::Event(NodeEvent { node: 0, .. }) => {}
             Record::Event(NodeEvent { event: Event::BlockMined { height, .. }, .. }) if *height > tip.saturating_add(AHEAD) => {}
             Record::Event(event) => checker.on_event(event),
-            Record::Control { at, control: RunEvent::Down { node, .. } } => checker.on_node_down(at.since(self.start), *node),
+            Record::Control { at, control: RunEvent::Down { node, .. } | RunEvent::Silent { node, .. } } => {
+                checker.on_node_down(at.since(self.start), *node)
+            }
             Record::Control { .. } => {}
         }
     }

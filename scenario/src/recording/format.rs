@@ -437,6 +437,10 @@ mod tests {
             speed_percent: 400,
             nodes: vec!["n0".to_owned(), "n1".to_owned()],
             roles: vec![NodeRole { node: 1, group: Some("europe".to_owned()), adversary: Some("spam".to_owned()) }],
+            kind: crate::state::model::RunKind::Watch,
+            has_streams: true,
+            transport: Some("quic".to_owned()),
+            network: Some("monday".to_owned()),
         };
         let mut out = Vec::new();
         run.write(&mut out).unwrap();

@@ -4,7 +4,7 @@ use super::limits::ABSENT_PEERS;
 use super::model::{Absence, AbsentPeer, Direction};
 use super::names::address_name;
 use super::node_view::NodeView;
-use rumormill_node::proto::{DisconnectReason, Event};
+use rumormill_node::proto::{DialError, DisconnectReason, Event};
 use rumormill_node::wire::GoodbyeReason;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -20,12 +20,14 @@ pub(super) fn update(view: &mut NodeView, at: Duration, event: &Event) {
         absence,
         since: at,
         next_attempt: None,
+        other_chain: None,
     };
     match event {
-        Event::Connecting { address } => note_attempt(absent, dialed(address, Absence::Dialing)),
+        Event::Connecting { address } => note_attempt(absent, dialed(address, Absence::Dialing), false),
         Event::DialFailed { address, reason, retry_in } => {
             let next_attempt = Some(at.saturating_add(*retry_in));
-            note_attempt(absent, AbsentPeer { next_attempt, ..dialed(address, Absence::Refused(reason.to_string())) });
+            let attempt = AbsentPeer { next_attempt, ..dialed(address, Absence::Refused(reason.to_string())) };
+            note_attempt(absent, attempt, matches!(reason, DialError::Incompatible(_)));
         }
         Event::PunchFailed { peer, address, reason, pause, .. } => {
             let (id, next_attempt) = (Some(peer.to_string()), pause.map(|pause| at.saturating_add(pause)));
@@ -52,9 +54,12 @@ pub(super) fn update(view: &mut NodeView, at: Duration, event: &Event) {
                 absent.retain(|known| known.address != peer.address);
             } else if peer.is_ready {
                 let (name, id, absence) = (peer.name.clone(), Some(peer.id.clone()), Absence::Left(why_left(reason)));
-                insert(absent, AbsentPeer { name, id, address: peer.address.clone(), absence, since: at, next_attempt: None });
+                insert(absent, AbsentPeer { name, id, address: peer.address.clone(), ..dialed(address, absence) });
             } else if peer.direction == Direction::Outbound {
-                note_attempt(absent, dialed(address, Absence::Refused(reason.to_string())));
+                let other_chain =
+                    if let DisconnectReason::WrongChain { theirs, .. } = reason { Some(theirs.chain) } else { None };
+                let attempt = AbsentPeer { other_chain, ..dialed(address, Absence::Refused(reason.to_string())) };
+                note_attempt(absent, attempt, other_chain.is_some());
             }
         }
         _ => {}
@@ -66,13 +71,14 @@ pub(super) fn why_left(reason: &DisconnectReason) -> String {
     if *reason == DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown) { "it shut down".to_owned() } else { reason.to_string() }
 }
 
-/// Why a peer left, or why the last attempt failed, says more than that the node dials again.
-fn note_attempt(absent: &mut Vec<Arc<AbsentPeer>>, attempt: AbsentPeer) {
+/// Why a peer left, or why the last attempt failed, says more than that the node dials again. Only a peer that has returned with other
+/// settings has a better reason.
+fn note_attempt(absent: &mut Vec<Arc<AbsentPeer>>, attempt: AbsentPeer, is_mismatch: bool) {
     let Some(known) = absent.iter_mut().find(|known| known.address == attempt.address) else { return insert(absent, attempt) };
     let known = Arc::make_mut(known);
     known.next_attempt = attempt.next_attempt;
-    if attempt.absence != Absence::Dialing && !matches!(known.absence, Absence::Left(_)) {
-        known.absence = attempt.absence;
+    if is_mismatch || attempt.absence != Absence::Dialing && !matches!(known.absence, Absence::Left(_)) {
+        (known.absence, known.other_chain) = (attempt.absence, attempt.other_chain);
     }
 }
 

@@ -1,20 +1,21 @@
 //! How each event changes the state of a run.
 
-use super::absent_peers;
 use super::connections::{PeerConnection, push_bounded};
 use super::labels::{describe, duration, hundredths, is_history};
 use super::limits::{COUNTERS, RTT_SAMPLES};
-use super::model::{Ban, BlockLine, Direction, Mining, Outbox, Peer, RelayKind, Stall};
+use super::model::{AddressBook, Ban, BlockLine, Direction, KnownAddress, Mining, Outbox, Peer, RelayKind, Stall};
 use super::names::split_agent;
 use super::node_view::is_downloading;
 use super::relays::{Arrival, Item, Source, add_reorg, count_drop};
 use super::run_state::RunState;
+use super::{absent_peers, dials};
 use crate::preset::AttackKind;
 use crate::values::format::plural;
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::limits::PROTOCOL_VALUES;
 use rumormill_node::proto::{BanReason, DropReason, Event, OutboxStats, PeerTraffic, ProtocolValue, host_name};
 use rumormill_node::util::sanitize;
+use std::sync::Arc;
 use std::time::Duration;
 
 impl RunState {
@@ -103,6 +104,11 @@ impl RunState {
                 let counters = counts.iter().take(COUNTERS);
                 view.node.connectivity = counters.map(|counter| (counter.name.to_string(), counter.count)).collect();
             }
+            Event::AddressBook { entries } => {
+                let entries =
+                    entries.iter().map(|entry| KnownAddress::new(entry, |start| self.names.starting_with(start))).collect();
+                view.node.address_book = Some(Arc::new(AddressBook { at, entries }));
+            }
             Event::Warning { text } => view.add_warning(at, text),
             Event::BlockAccepted { id, .. } => view.blocks.accept(*id),
             Event::Stopped => self.stop(at, index, "stopped".to_owned()),
@@ -129,7 +135,7 @@ impl RunState {
             }
             Event::AddressUnbanned { address } => view.node.bans.retain(|ban| ban.id != address.to_string()),
             Event::BlockMined { id, parent, height, transactions, size, difficulty, stream, .. } => {
-                view.node.blocks_mined += 1;
+                view.node.blocks_mined = view.node.blocks_mined.saturating_add(1);
                 let (miner, miner_id) = (view.node.name.clone(), view.id);
                 let line = BlockLine {
                     miner,
@@ -140,10 +146,10 @@ impl RunState {
                 self.tree.add(*id, *parent, &line);
                 self.tree.set_secret(*height, id, view.node.hides_blocks());
                 view.blocks.add(*id, *parent, line);
-                self.relays.add_arrival(Item::Block(*id, *height), arrival(Source::Local, false));
+                self.relays.add_arrival(Item::Block(*id, *height, miner_id), arrival(Source::Local, false));
             }
             Event::BlockReceived { id, parent, height, transactions, size, difficulty, stream, age, miner, connection, peer } => {
-                view.node.blocks_received += 1;
+                view.node.blocks_received = view.node.blocks_received.saturating_add(1);
                 let miner_id = NodeId(miner.0);
                 let (miner, from) = (self.names.peer(&miner_id), Some(self.names.peer(peer)));
                 let line = block_line(at, id.short(), *height, *transactions, *size, *difficulty);
@@ -163,7 +169,7 @@ impl RunState {
                     connection.peer.height = connection.peer.height.max(*height);
                 }
                 let is_history = is_history(*height, view.node.sync.target);
-                self.relays.add_arrival(Item::Block(*id, *height), arrival(source(peer), is_history));
+                self.relays.add_arrival(Item::Block(*id, *height, miner_id), arrival(source(peer), is_history));
             }
             Event::TipChanged { id, height, balance, transactions } => {
                 view.set_tip(at, *height, *id);
@@ -189,12 +195,12 @@ impl RunState {
                 self.relays.add_receivers(id, receivers.map(|connection| &connection.peer.name));
             }
             Event::Reorg { depth, fork_height, old_tip, new_tip } => {
-                self.base.totals.reorgs += 1;
+                self.base.totals.reorgs = self.base.totals.reorgs.saturating_add(1);
                 let (count, deepest) = view.node.reorgs;
-                view.node.reorgs = (count + 1, deepest.max(*depth));
+                view.node.reorgs = (count.saturating_add(1), deepest.max(*depth));
                 let branches = [old_tip, new_tip].map(|tip| self.tree.branch(tip, *fork_height));
                 let is_new = add_reorg(&mut self.base.reorgs, at, index, (*fork_height, *depth), branches);
-                self.base.totals.combined_reorgs += u64::from(is_new);
+                self.base.totals.combined_reorgs = self.base.totals.combined_reorgs.saturating_add(is_new.into());
             }
             Event::TransactionAccepted { id, from } => {
                 let source = from.and_then(|from| view.connections.get_mut(from)).map_or(Source::Local, |connection| {
@@ -242,6 +248,7 @@ impl RunState {
     fn apply_connection_event(&mut self, at: Duration, index: u32, event: &Event) {
         let Some(view) = self.nodes.get_mut(&index) else { return };
         absent_peers::update(view, at, event);
+        dials::count(view, event);
         let name = &view.node.name;
         match event {
             Event::Connected { connection, address, direction, peer } => {

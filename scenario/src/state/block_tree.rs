@@ -3,16 +3,17 @@
 use super::limits::{TREE_BLOCKS, TREE_HEIGHTS};
 use super::model::{BlockLine, BlockPlace, Branch, ChainBlock};
 use rumormill_node::chain::{BlockId, NodeId, Transfer};
+use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
-#[derive(Clone)]
-struct Block {
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Block {
     id: BlockId,
     parent: BlockId,
     /// Without `parent`, `place` and `tip_of`, which are added to each snapshot.
-    line: ChainBlock,
+    pub line: ChainBlock,
     /// The branch that it was on at the last update. Keeps the numbers of branches stable between updates.
     branch: Option<u8>,
 }
@@ -32,7 +33,7 @@ impl BlockTree {
     /// Adds a block that a node mined or received.
     pub fn add(&mut self, id: BlockId, parent: BlockId, line: &BlockLine) {
         let BlockLine { height, transactions, size, difficulty, stream, at, age, .. } = *line;
-        if self.top.saturating_sub(height) >= TREE_HEIGHTS || self.position(height, &id).is_some() {
+        if !self.lacks(height, &id) {
             return;
         }
         let (short_id, miner, miner_id) = (line.id.clone(), line.miner.clone(), line.miner_id);
@@ -49,8 +50,34 @@ impl BlockTree {
             age,
             ..ChainBlock::default()
         };
-        let position = self.blocks.partition_point(|block| block.line.height <= height);
-        self.blocks.insert(position, Block { id, parent, line, branch: None });
+        self.insert(Block { id, parent, line, branch: None });
+    }
+
+    pub fn blocks(&self) -> &[Block] {
+        &self.blocks
+    }
+
+    /// Adds the blocks of a watched node's own tree.
+    pub fn merge(&mut self, blocks: Vec<Block>) {
+        for block in blocks {
+            if let Some(position) = self.position(block.line.height, &block.id) {
+                let known = &mut self.blocks[position].line;
+                known.transfers = known.transfers.take().or(block.line.transfers);
+            } else if self.lacks(block.line.height, &block.id) {
+                self.insert(Block { branch: None, ..block });
+            }
+        }
+        self.blocks.sort_by_key(|block| (block.line.height, block.line.at));
+    }
+
+    /// Whether a block is recent, and not here.
+    fn lacks(&self, height: u64, id: &BlockId) -> bool {
+        self.top.saturating_sub(height) < TREE_HEIGHTS && self.position(height, id).is_none()
+    }
+
+    fn insert(&mut self, block: Block) {
+        let position = self.blocks.partition_point(|known| known.line.height <= block.line.height);
+        self.blocks.insert(position, block);
         self.has_changed = true;
         if self.blocks.len() > TREE_BLOCKS {
             self.shrink();

@@ -1,14 +1,17 @@
 //! The connections of one node, with reputations and packet loss.
 
+use super::history::Shift;
 use super::limits::{LOSS_SAMPLES, LOSS_WINDOW, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, REMEMBERED_PEERS, REPUTATION_CHANGES};
 use super::model::{Peer, ReputationChange, TrafficSample};
 use super::sync_progress::Progress;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, PeerTraffic, decayed};
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::time::Duration;
 
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct PeerConnection {
     pub peer: Peer,
     /// The peer's node id.
@@ -25,7 +28,8 @@ pub(super) struct PeerConnection {
 }
 
 /// Connections by number. A late event of an old connection cannot affect a newer one to the same peer.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct Connections {
     pub list: Vec<PeerConnection>,
     /// Reputations of disconnected peers, the latest last. The node remembers them too.
@@ -89,6 +93,23 @@ impl Connections {
         }))
     }
 
+    pub fn forget_rates(&mut self) {
+        for connection in &mut self.list {
+            (connection.rate, connection.recent, connection.peer.rate) = Default::default();
+            connection.peer.rate_history.clear();
+        }
+    }
+
+    /// Moves all their moments.
+    pub fn shift(&mut self, shift: Shift<'_>) {
+        for PeerConnection { peer, losses, blocks, .. } in &mut self.list {
+            peer.reputation_history.iter_mut().map(|change| &mut change.at).chain([&mut peer.connected_at]).for_each(shift);
+            losses.samples.iter_mut().for_each(|(at, ..)| shift(at));
+            blocks.iter_mut().for_each(|progress| progress.shift(shift));
+        }
+        self.remembered.iter_mut().flat_map(|(_, changes)| changes).for_each(|change| shift(&mut change.at));
+    }
+
     /// Begins a second.
     pub fn begin_second(&mut self) {
         self.list.iter_mut().flat_map(|connection| &mut connection.recent).for_each(RecentCounts::begin_second);
@@ -107,7 +128,7 @@ impl Connections {
             }
             push_bounded(history, bytes_in.saturating_add(bytes_out), PEER_TRAFFIC_SAMPLES);
         }
-        self.sampled_seconds = (self.sampled_seconds + 1) % RATE_SECONDS;
+        self.sampled_seconds = self.sampled_seconds.wrapping_add(1) % RATE_SECONDS;
     }
 
     /// Bytes and messages a second of all connections together.
@@ -119,7 +140,7 @@ impl Connections {
 impl PeerConnection {
     pub fn count_block(&mut self, at: Duration, is_downloading: bool) {
         let received = &mut self.peer.received_blocks;
-        *received += 1;
+        *received = received.saturating_add(1);
         if is_downloading {
             self.blocks.get_or_insert_with(|| Progress::new(at, *received)).update(at, *received);
         }
@@ -147,7 +168,7 @@ impl PeerConnection {
 
 /// What was counted in each of the last seconds, the current one last. All rates of traffic are computed from it, so that the
 /// rate of a node is the sum of those of its peers.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct RecentCounts([u32; RATE_SECONDS]);
 
 impl RecentCounts {
@@ -169,7 +190,8 @@ impl RecentCounts {
 }
 
 /// Packets sent and lost on one direction of a connection within [`LOSS_WINDOW`].
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct Losses {
     /// Time, packets sent and packets lost since the previous sample.
     samples: VecDeque<(Duration, u64, u64)>,

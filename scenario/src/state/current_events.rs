@@ -112,6 +112,7 @@ impl CurrentEvents {
                     | Event::Downloads { .. }
                     | Event::TrafficStats { .. }
                     | Event::Statistics { .. }
+                    | Event::AddressBook { .. }
                     | Event::Stopped => Subject::Node,
                     _ => return,
                 };
@@ -119,6 +120,7 @@ impl CurrentEvents {
             }
             Record::Control { control, .. } => match control {
                 RunEvent::Log { .. } | RunEvent::Notice { .. } | RunEvent::Lost { .. } | RunEvent::End => return,
+                RunEvent::Incidents { .. } | RunEvent::Attached { .. } | RunEvent::History { .. } => return,
                 _ => Key::RunEvent(control.node(), discriminant(control)),
             },
         };

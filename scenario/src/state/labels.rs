@@ -59,6 +59,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         | Event::Transfers { .. }
         | Event::Relayed { .. }
         | Event::Balances { .. }
+        | Event::AddressBook { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }
@@ -82,6 +83,7 @@ fn payment_level(status: &PaymentStatus, is_kept: bool, is_received: bool) -> Lo
 /// connection's peer.
 #[allow(unreachable_patterns, reason = "for events without a sentence of their own")]
 pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -> String) -> String {
+    let in_stream = |stream: u8| if names.has_streams || stream > 0 { format!(", stream {stream}") } else { String::new() };
     let text = match event {
         Event::Started { id, height, mining, .. } => {
             let mining = mining.map_or_else(|| "not mining".to_owned(), |tries| format!("mining at {tries} hashes per second"));
@@ -139,13 +141,13 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::AddressesReceived { connection, count, known } => {
             format!("{} from {}, {known} known", plural(*count as u64, "address", "addresses"), peer_name(*connection))
         }
-        Event::BlockMined { id, height, transactions, reward, .. } => {
+        Event::BlockMined { id, height, transactions, reward, stream, .. } => {
             let transactions = plural(*transactions as u64, "transaction", "transactions");
-            format!("mined block {height} ({}): {transactions}, reward {}", id.short(), coins(*reward))
+            format!("mined block {height} ({}): {transactions}, reward {}{}", id.short(), coins(*reward), in_stream(*stream))
         }
-        Event::BlockReceived { id, height, transactions, peer, .. } => {
+        Event::BlockReceived { id, height, transactions, peer, stream, .. } => {
             let transactions = plural(*transactions as u64, "transaction", "transactions");
-            format!("received block {height} ({}) from {}: {transactions}", id.short(), names.peer(peer))
+            format!("received block {height} ({}) from {}: {transactions}{}", id.short(), names.peer(peer), in_stream(*stream))
         }
         Event::TipChanged { id, height, .. } => format!("tip is block {height} ({})", id.short()),
         Event::Reorg { depth, fork_height, old_tip, new_tip } => {
@@ -220,6 +222,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         | Event::Transfers { .. }
         | Event::Relayed { .. }
         | Event::Balances { .. }
+        | Event::AddressBook { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }

@@ -36,6 +36,14 @@ pub const TRAFFIC_SAMPLES: usize = 120;
 pub(super) const PEER_TRAFFIC_SAMPLES: usize = 12;
 /// Recent events: those about connections, and the others. The limits are separate, so that restless peers do not displace a ban.
 pub(super) const RECENT_EVENTS: [usize; 2] = [48, 96];
+/// Entries of a node's journal: about its runs, about its connections, and the others.
+pub(super) const JOURNAL: [usize; 3] = [48, 48, 64];
+/// How much two reports of one moment can differ, because the clock of a watched node is measured anew.
+pub(super) const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
+/// How long after the beginning of an outage a watcher notices it at the latest.
+pub(super) const NOTICED_WITHIN: Duration = Duration::from_secs(10);
+/// Transfers of blocks in the history of a node: about a megabyte as JSON. Those of older blocks are left out.
+pub(super) const HISTORY_TRANSFERS: usize = 4_096;
 /// Time within which the links that a cluster opens or closes are one event, and so are the bans of one peer.
 pub(super) const SAME_MOMENT: Duration = Duration::from_secs(3);
 /// Time within which the penalties of one peer are one event.

@@ -36,6 +36,29 @@ impl LogBuffer {
         self.next += 1;
     }
 
+    /// All lines, oldest first, and whether each is about a payment of a user.
+    pub fn entries(&self) -> Vec<(Arc<LogLine>, bool)> {
+        let others = [&self.warnings, &self.info, &self.debug].into_iter().flatten().map(|line| (Arc::clone(line), false));
+        let mut entries: Vec<_> = self.payments.iter().map(|line| (Arc::clone(line), true)).chain(others).collect();
+        entries.sort_by_key(|(line, _)| line.number);
+        entries
+    }
+
+    pub fn retain(&mut self, keeps: impl Fn(&LogLine) -> bool) {
+        for lines in [&mut self.payments, &mut self.warnings, &mut self.info, &mut self.debug] {
+            lines.retain(|line| keeps(line));
+        }
+    }
+
+    /// Adds lines from the past, and puts all lines in the order of their times. If there are too many, the oldest ones go.
+    pub fn merge(&mut self, past: impl IntoIterator<Item = (Arc<LogLine>, bool)>) {
+        let mut entries = self.entries();
+        entries.extend(past);
+        entries.sort_by_key(|(line, _)| line.at);
+        self.retain(|_| false);
+        entries.into_iter().for_each(|(line, is_users_payment)| self.add(Arc::unwrap_or_clone(line), is_users_payment));
+    }
+
     pub fn lines(&self) -> Vec<Arc<LogLine>> {
         let mut lines: Vec<_> =
             [&self.payments, &self.warnings, &self.info, &self.debug].into_iter().flatten().cloned().collect();

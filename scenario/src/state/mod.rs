@@ -3,6 +3,9 @@
 //! Nodes and the runner put [`Record`]s into a bounded [`EventQueue`], from which an [`EventFold`] folds them into the [`RunState`].
 //! The state reads no clock, so a live run and its recording look the same. It gives immutable snapshots of the [`model`], in which
 //! [`diagnosis`] finds the problems. [`Lines`] prints the same records as text or JSON.
+//!
+//! A single node also keeps a `journal` of what has happened to it, which outlasts its runs. Somebody who begins to watch it gets its
+//! `history`: a copy of its state.
 
 mod absent_peers;
 mod apply_event;
@@ -10,9 +13,13 @@ mod block_tree;
 mod connections;
 mod current_events;
 pub mod diagnosis;
+mod dials;
 mod event_lines;
 mod event_queue;
 mod fold;
+mod history;
+mod incidents;
+mod journal;
 pub(crate) mod labels;
 pub mod limits;
 mod log_buffer;
@@ -32,6 +39,7 @@ pub use current_events::CurrentEvents;
 pub use event_lines::{Format, Lines, affects_lines};
 pub use event_queue::{EventQueue, Queue, tee};
 pub use fold::EventFold;
+pub use incidents::{Happening, Incident, NamedPeer};
 pub use labels::{describe, level};
 pub use log_buffer::is_users_payment;
 pub use names::{MAX_NAME, Names, agent_with_name, default_name, is_in_name};

@@ -1,10 +1,11 @@
 //! What nodes, peers and accounts are called.
 
+use super::RunInfo;
 use super::limits::{LEARNED_NAMES, NODES};
 use crate::values::format::short_id;
 use rumormill_node::chain::{AccountId, NodeId};
 use std::borrow::Cow;
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::net::SocketAddr;
 
 /// Longest name of a node, in characters: what a table's column holds.
@@ -54,12 +55,19 @@ pub struct Names {
     peers: HashMap<NodeId, String>,
     /// What peers are called after their handshakes, the oldest first.
     learned: VecDeque<(NodeId, String)>,
+    /// Whether a block is named together with its stream.
+    pub(super) has_streams: bool,
 }
 
 impl Names {
     /// Takes the names of the nodes, by index.
     pub fn new(nodes: &[String]) -> Self {
         Self { nodes: nodes.to_vec(), ..Self::default() }
+    }
+
+    /// Takes the names in the description of a run.
+    pub fn of_run(run: &RunInfo) -> Self {
+        Self { has_streams: run.has_streams, ..Self::new(&run.nodes) }
     }
 
     /// Sets the name of a node that is unknown so far, or has another name.
@@ -114,11 +122,36 @@ impl Names {
             (_, Some(name)) => name.to_owned(),
             (_, None) => address_name(address),
         };
+        self.remember(id, name);
+        true
+    }
+
+    fn remember(&mut self, id: NodeId, name: String) {
         if self.learned.len() >= LEARNED_NAMES {
             self.learned.pop_front();
         }
         self.learned.push_back((id, name));
-        true
+    }
+
+    /// The nodes that are not observed, with their names.
+    pub(super) fn others(&self) -> Vec<(NodeId, String)> {
+        let given: BTreeMap<_, _> = self.peers.clone().into_iter().collect();
+        self.learned.iter().cloned().chain(given).collect()
+    }
+
+    /// Calls a peer as a watched node does, unless it is observed itself or another one has that name.
+    pub(super) fn adopt(&mut self, id: NodeId, name: String) {
+        if !self.ids.contains_key(&id) {
+            self.learned.retain(|(known, _)| *known != id);
+            let name = if self.is_taken(&name) { format!("{name}#{}", &id.to_string()[..4]) } else { name };
+            self.remember(id, name);
+        }
+    }
+
+    /// The name of the known node whose id begins with these bytes.
+    pub(super) fn starting_with(&self, start: &[u8]) -> Option<String> {
+        let ids = self.ids.keys().chain(self.peers.keys()).chain(self.learned.iter().map(|(id, _)| id));
+        ids.filter(|id| id.0.starts_with(start)).min().map(|id| self.peer(id))
     }
 
     fn is_taken(&self, name: &str) -> bool {

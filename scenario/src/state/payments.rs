@@ -81,6 +81,14 @@ impl Payments {
     }
 }
 
+/// From payments in the order of their first reports.
+impl FromIterator<Arc<Payment>> for Payments {
+    fn from_iter<I: IntoIterator<Item = Arc<Payment>>>(payments: I) -> Self {
+        let payments: BTreeMap<_, _> = (1..).zip(payments).map(|(number, payment)| (payment.id, (number, payment))).collect();
+        Self { count: payments.values().map(|(number, _)| *number).max().unwrap_or(0), payments }
+    }
+}
+
 /// `payment 4ab6c1d0 of 12.50 from alice to bob is in block 8`
 pub fn describe_payment(id: &TxId, transfer: &Transfer, status: &PaymentStatus, name: &dyn Fn(&AccountId) -> String) -> String {
     let (id, from, status) = (id.short(), name(&transfer.from), describe_status(transfer, status, name));

@@ -1,16 +1,16 @@
 //! Lists what happens to nodes, peers and links in short sentences. The sentences of a single node leave out its name.
 
-use super::absent_peers::why_left;
 use super::connections::push_bounded;
-use super::labels::describe;
-use super::limits::{HISTORY_BLOCKS, RECENT_EVENTS, SAME_MISBEHAVIOR, SAME_MOMENT};
-use super::model::{Direction, NodeState, RecentEvent, Reorg, Severity, SyncPhase};
-use super::records::{FAULTS, RunEvent};
+use super::incidents::{Happening, Incident, NamedPeer};
+use super::journal::Journal;
+use super::limits::{CLOCK_TOLERANCE, RECENT_EVENTS, SAME_MISBEHAVIOR, SAME_MOMENT};
+use super::model::{RecentEvent, Reorg, RunKind, Severity, TxId};
 use super::run_state::RunState;
 use crate::values::format::{self, plural};
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{BanReason, Event, host_name};
-use std::collections::BTreeSet;
+use rumormill_node::proto::Time;
+use rumormill_node::util::sanitize;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,9 +22,10 @@ enum Topic {
     Disconnected,
     Penalized(NodeId),
     Banned(NodeId),
+    Reversed(TxId),
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 struct Entry {
     event: Arc<RecentEvent>,
     topic: Option<Topic>,
@@ -32,6 +33,8 @@ struct Entry {
     parts: BTreeSet<[NodeId; 2]>,
     /// The nodes that took part in all of them.
     in_all: Vec<NodeId>,
+    /// The nodes that have reported them.
+    reporters: BTreeSet<NodeId>,
 }
 
 /// Positions in [`RecentEvents::lists`].
@@ -42,38 +45,39 @@ const OTHERS: usize = 1;
 pub(super) struct RecentEvents {
     /// The oldest first, with separate limits.
     lists: [Vec<Entry>; 2],
+    /// By node; empty in an experiment. Journals also change in the past, so the lists are then made from them anew.
+    journals: BTreeMap<u32, Journal>,
+    /// The lists lack a change of a journal or a name.
+    pub is_outdated: bool,
 }
 
 impl RecentEvents {
     fn add(&mut self, list: usize, event: RecentEvent) {
-        let entry = Entry { event: Arc::new(event), topic: None, parts: BTreeSet::new(), in_all: Vec::new() };
-        push_bounded(&mut self.lists[list], entry, RECENT_EVENTS[list]);
+        push_bounded(&mut self.lists[list], Entry { event: Arc::new(event), ..Entry::default() }, RECENT_EVENTS[list]);
     }
 
-    /// Adds an event of two nodes to a recent one with its topic, or else lists it. `summary` returns the text for the number of
-    /// different ones, and for the node that took part in all of them.
-    fn combine(
-        &mut self,
-        topic: Topic,
-        mut pair: [NodeId; 2],
-        event: RecentEvent,
-        summary: impl FnOnce(u64, Option<NodeId>) -> String,
-    ) {
+    /// Adds an event that a node reports about another one to a recent one with its topic, or else lists it. `summary` returns the
+    /// text for several.
+    fn combine(&mut self, topic: Topic, mut pair: [NodeId; 2], event: RecentEvent, summary: impl FnOnce(&Entry) -> String) {
+        let reporter = pair[0];
         pair.sort_unstable();
         let list = if matches!(topic, Topic::Connected | Topic::Disconnected) { CONNECTIONS } else { OTHERS };
         let within = if matches!(topic, Topic::Penalized(_)) { SAME_MISBEHAVIOR } else { SAME_MOMENT };
-        let mut recent = self.lists[list].iter_mut().rev().take_while(|entry| event.at.saturating_sub(entry.event.at) < within);
+        let mut recent = self.lists[list].iter_mut().rev().take_while(|entry| event.time.since(entry.event.time) < within);
         match recent.find(|entry| entry.topic == Some(topic)) {
             Some(entry) if entry.parts.contains(&pair) => {}
             Some(entry) => {
                 entry.parts.insert(pair);
+                entry.reporters.insert(reporter);
                 entry.in_all.retain(|node| pair.contains(node));
+                let text = summary(entry);
                 let combined = Arc::make_mut(&mut entry.event);
                 combined.nodes.extend(event.nodes);
-                combined.text = summary(entry.parts.len() as u64, entry.in_all.first().copied());
+                combined.text = text;
             }
             None => {
-                let entry = Entry { event: Arc::new(event), topic: Some(topic), parts: [pair].into(), in_all: pair.into() };
+                let (parts, in_all, reporters) = ([pair].into(), pair.into(), [reporter].into());
+                let entry = Entry { event: Arc::new(event), topic: Some(topic), parts, in_all, reporters };
                 push_bounded(&mut self.lists[list], entry, RECENT_EVENTS[list]);
             }
         }
@@ -81,115 +85,176 @@ impl RecentEvents {
 }
 
 impl RunState {
-    fn is_single(&self) -> bool {
+    pub(super) fn is_single(&self) -> bool {
         self.nodes.len() == 1 && self.base.seed.is_none() && !self.base.controls.joining
     }
 
-    /// Lists an event of a node, before it changes the state.
-    pub(super) fn list_event(&mut self, at: Duration, index: u32, event: &Event) {
-        let Some(view) = self.nodes.get(&index) else { return };
-        let (name, is_single) = (&view.node.name, self.is_single());
-        let new = |severity, other: Option<u32>, text| {
-            let nodes = other.into_iter().chain([index]).collect();
-            RecentEvent { at, severity, nodes, text, reorg: None }
-        };
-        let subject = || if is_single { String::new() } else { format!("{name} ") };
-        let by = || if is_single { String::new() } else { format!(" by {name}") };
-        match event {
-            Event::Started { id, .. } => {
-                // The nodes of a preset start at once, and watched ones may have run for long.
-                let is_late = self.base.seed.is_some() && at >= SAME_MOMENT;
-                if is_late || view.node.state == NodeState::Down {
-                    let started = new(None, None, format!("{}started", subject()));
-                    self.events
-                        .combine(Topic::Started, [*id; 2], started, |count, _| plural(count, "node", "nodes") + " started");
-                }
-            }
-            Event::Stopped => self.events.add(OTHERS, new(Some(Severity::Warning), None, format!("{}stopped", subject()))),
-            Event::NewPeer { connection, peer: id, .. } => {
-                let Some(peer) = view.connections.get(*connection).map(|connection| &connection.peer) else { return };
-                if is_single {
-                    self.events.add(CONNECTIONS, new(None, None, format!("{} joined", peer.name)));
-                } else if peer.direction == Direction::Outbound || peer.node.is_none() {
-                    let connected = new(None, peer.node, format!("{name} and {} connected", peer.name));
-                    self.events.combine(Topic::Connected, [view.id, *id], connected, |count, node| match node {
-                        Some(node) => format!("{} connected to {count} peers", self.names.peer(&node)),
-                        None => plural(count, "link", "links") + " came up",
-                    });
-                }
-            }
-            Event::Disconnected { connection, peer: id, reason, .. } => {
-                let peer = view.connections.get(*connection).map(|connection| &connection.peer);
-                let Some(peer) = peer.filter(|peer| peer.is_ready && self.is_first_to_disconnect(index, peer)) else { return };
-                let reason = why_left(reason);
-                let is_banned = view.node.bans.iter().any(|ban| ban.id == peer.id);
-                if is_single && !is_banned {
-                    self.events.add(CONNECTIONS, new(None, None, format!("{} left: {reason}", peer.name)));
-                } else if !is_single {
-                    let lost = new(None, peer.node, format!("{name} lost {}: {reason}", peer.name));
-                    self.events.combine(Topic::Disconnected, [view.id, *id], lost, |count, node| match node {
-                        Some(node) => format!("{} lost {count} peers", self.names.peer(&node)),
-                        None => plural(count, "link", "links") + " went down",
-                    });
-                }
-            }
-            // A good peer can afford a mistake.
-            Event::Reputation { connection, delta: ..0, value: ..0, reason, .. } => {
-                let Some(connection) = view.connections.get(*connection) else { return };
-                let text = format!("{} loses reputation: {reason}", connection.peer.name);
-                let penalized = new(Some(Severity::Warning), connection.peer.node, text.clone());
-                self.events.combine(Topic::Penalized(connection.id), [view.id, connection.id], penalized, |_, _| text);
-            }
-            Event::Banned { peer, reason, .. } => {
-                let banned = self.names.peer(peer);
-                let event =
-                    new(ban_severity(reason), self.names.index_of(peer), format!("{banned} was banned{}: {reason}", by()));
-                self.events.combine(Topic::Banned(*peer), [view.id, *peer], event, |count, _| {
-                    format!("{banned} was banned by {count} nodes: {reason}")
-                });
-            }
-            Event::AddressBanned { address, reason, .. } => {
-                let text = format!("{} was banned{}: {reason}", host_name(*address), by());
-                self.events.add(OTHERS, new(ban_severity(reason), None, text));
-            }
-            Event::Unbanned { peer } => {
-                let text = format!("the ban of {}{} ended", self.names.peer(peer), by());
-                self.events.add(OTHERS, new(None, self.names.index_of(peer), text));
-            }
-            Event::Sync { phase: SyncPhase::Synced, height, .. } => {
-                if let Some(blocks) = view.synchronized_blocks(*height).filter(|blocks| *blocks > HISTORY_BLOCKS) {
-                    let took = format::millis(at.saturating_sub(view.node.sync.since));
-                    let text = format!("{}downloaded {} in {took}", subject(), plural(blocks, "block", "blocks"));
-                    self.events.add(OTHERS, new(None, None, text));
-                }
-            }
-            Event::DoubleSpend { .. } => {
-                let text = format!("{name} {}", describe(event, &self.names, &|_| String::new()));
-                self.events.add(OTHERS, new(Some(Severity::Critical), None, text));
-            }
-            _ => {}
+    /// What has happened to a node, the oldest first. The nodes of an experiment have no journal.
+    pub fn journal(&self, index: u32) -> &[Incident] {
+        self.events.journals.get(&index).map_or(&[], Journal::incidents)
+    }
+
+    pub(super) fn journal_of(&self, index: u32) -> Option<&Journal> {
+        self.events.journals.get(&index)
+    }
+
+    pub(super) fn change_journal(&mut self, index: u32, change: impl FnOnce(&mut Journal)) {
+        if self.base.kind != RunKind::Experiment && self.nodes.contains_key(&index) {
+            change(self.events.journals.entry(index).or_default());
+            self.events.is_outdated = true;
         }
     }
 
-    /// Lists an event of the run.
-    pub(super) fn list_run_event(&mut self, at: Duration, event: &RunEvent) {
-        let (severity, text) = match event {
-            RunEvent::Log { target, text, .. } if target == FAULTS => (Severity::Notice, text.clone()),
-            RunEvent::Down { node, reason } => (Severity::Critical, format!("{} is down: {reason}", self.names.node(*node))),
-            _ => return,
-        };
+    /// Lists what has happened to a node.
+    pub(super) fn note(&mut self, index: u32, incident: Incident) {
+        if self.base.kind == RunKind::Experiment {
+            self.list(index, &incident, None);
+        } else if !(self.attaching.contains_key(&index) && self.journal_of(index).is_some_and(|known| known.contains(&incident)))
+        {
+            self.change_journal(index, |journal| journal.add(incident));
+        }
+    }
+
+    /// Lists a fault, or a lasting change of a cluster.
+    pub(super) fn note_fault(&mut self, time: Time, text: &str) {
         // A node that fails is logged among the faults too.
-        self.events.lists[OTHERS].pop_if(|last| (last.event.at, &last.event.text) == (at, &text));
-        let nodes = event.node().into_iter().collect();
-        self.events.add(OTHERS, RecentEvent { at, severity: Some(severity), nodes, text, reorg: None });
+        self.events.lists[OTHERS].pop_if(|last| (last.event.time, last.event.text.as_str()) == (time, text));
+        let (at, severity) = (self.run_time(time), Some(Severity::Notice));
+        self.events.add(OTHERS, RecentEvent { at, time, severity, text: text.to_owned(), ..RecentEvent::default() });
+    }
+
+    /// `away` is how long the node or its new peer was gone.
+    fn list(&mut self, index: u32, Incident { at: time, what }: &Incident, away: Option<Duration>) {
+        use Severity::{Critical, Warning};
+        let (names, is_single, at) = (&self.names, self.is_single(), self.run_time(*time));
+        let (name, own) = (names.node(index), self.nodes.get(&index).map(|view| view.id).unwrap_or_default());
+        // A journal is a file, which can contain anything.
+        let new = |severity, peer: Option<&NamedPeer>, text: String| {
+            let nodes = peer.and_then(|peer| names.index_of(&peer.id)).into_iter().chain([index]).collect();
+            RecentEvent { at, time: *time, severity, nodes, text: sanitize(&text), reorg: None }
+        };
+        let of_node =
+            |severity, text: &str| new(severity, None, if is_single { text.to_owned() } else { format!("{name} {text}") });
+        let called =
+            |peer: &NamedPeer| names.index_of(&peer.id).map_or_else(|| sanitize(&peer.name), |it| names.node(it).into_owned());
+        let by = if is_single { String::new() } else { format!(" by {name}") };
+        let after = away.map(|away| format!(" after {}", format::duration(away)));
+        let events = &mut self.events;
+        let event = match what {
+            Happening::Started => match after {
+                Some(after) => of_node(None, &format!("started again{after}")),
+                None => {
+                    // A node that is starting has no id yet.
+                    let part = NodeId(std::array::from_fn(|byte| index.to_be_bytes()[byte % 4]));
+                    let summary = |entry: &Entry| format!("{} nodes started", entry.parts.len());
+                    return events.combine(Topic::Started, [part; 2], of_node(None, "started"), summary);
+                }
+            },
+            Happening::Stopped => of_node(Some(Warning), "stopped"),
+            Happening::Crashed => of_node(Some(Critical), "crashed or was killed"),
+            Happening::Frozen { time } => of_node(Some(Warning), &format!("was frozen for {}", format::duration(*time))),
+            Happening::Slept { time } => {
+                of_node(Some(Warning), &format!("slept for {}, or its clock jumped", format::duration(*time)))
+            }
+            Happening::Down { reason } => new(Some(Critical), None, format!("{name} is down: {reason}")),
+            Happening::Silent { time: None } => of_node(Some(Warning), "stopped answering"),
+            Happening::Silent { time: Some(time) } => {
+                of_node(Some(Warning), &format!("did not answer for {}", format::duration(*time)))
+            }
+            Happening::Joined { peer } if is_single => {
+                let text = after.map_or_else(|| "joined".to_owned(), |after| format!("is back{after}"));
+                return events.add(CONNECTIONS, new(None, Some(peer), format!("{} {text}", called(peer))));
+            }
+            Happening::Joined { peer } => {
+                let again = if away.is_some() { " again" } else { "" };
+                let connected = new(None, Some(peer), format!("{name} and {} connected{again}", called(peer)));
+                return events.combine(Topic::Connected, [own, peer.id], connected, |entry| match entry.in_all[..] {
+                    [node] => {
+                        let node = if node == own { name.to_string() } else { called(peer) };
+                        format!("{node} connected to {} peers", entry.parts.len())
+                    }
+                    _ => format!("{} links came up", entry.parts.len()),
+                });
+            }
+            Happening::Left { peer, reason } if is_single => {
+                return events.add(CONNECTIONS, new(None, Some(peer), format!("{} left: {reason}", called(peer))));
+            }
+            Happening::Left { peer, reason } => {
+                let lost = new(None, Some(peer), format!("{name} lost {}: {reason}", called(peer)));
+                return events.combine(Topic::Disconnected, [own, peer.id], lost, |entry| match entry.in_all[..] {
+                    [node] if !entry.reporters.contains(&node) => {
+                        let mut reporters: Vec<String> = entry.reporters.iter().map(|id| names.peer(id)).collect();
+                        reporters.sort_unstable();
+                        let who =
+                            if reporters.len() == 2 { reporters.join(" and ") } else { format!("{} nodes", reporters.len()) };
+                        sanitize(&format!("{who} lost {}: {reason}", called(peer)))
+                    }
+                    [node] => format!("{} lost {} peers", names.peer(&node), entry.parts.len()),
+                    _ => format!("{} links went down", entry.parts.len()),
+                });
+            }
+            Happening::Penalized { peer, reason } => {
+                let penalized = new(Some(Warning), Some(peer), format!("{} loses reputation: {reason}", called(peer)));
+                let text = penalized.text.clone();
+                return events.combine(Topic::Penalized(peer.id), [own, peer.id], penalized, |_| text);
+            }
+            Happening::Banned { peer, reason, is_by_user } => {
+                let banned =
+                    new((!is_by_user).then_some(Critical), Some(peer), format!("{} was banned{by}: {reason}", called(peer)));
+                return events.combine(Topic::Banned(peer.id), [own, peer.id], banned, |entry| {
+                    sanitize(&format!("{} was banned by {} nodes: {reason}", called(peer), entry.parts.len()))
+                });
+            }
+            Happening::AddressBanned { address, reason, is_by_user } => {
+                new((!is_by_user).then_some(Critical), None, format!("{address} was banned{by}: {reason}"))
+            }
+            Happening::Unbanned { peer } => new(None, Some(peer), format!("the ban of {}{by} ended", called(peer))),
+            Happening::Downloaded { blocks, time } => {
+                of_node(None, &format!("downloaded {} in {}", plural(*blocks, "block", "blocks"), format::millis(*time)))
+            }
+            Happening::Reorg { depth } => {
+                let is_it = |reorg: &&Arc<Reorg>| {
+                    let (first, last) = reorg.at;
+                    reorg.nodes.contains(&index)
+                        && reorg.deepest >= *depth
+                        && at.clamp(first, last.max(first)).abs_diff(at) < CLOCK_TOLERANCE
+                };
+                let reorg = self.base.reorgs.iter().find(is_it).cloned();
+                RecentEvent { reorg, ..of_node(Some(Warning), &format!("dropped {depth} blocks in a reorg")) }
+            }
+            Happening::Reversed { payment, text } => {
+                let reversed = new(Some(Critical), None, format!("{text} was reversed"));
+                let text = reversed.text.clone();
+                return events.combine(Topic::Reversed(*payment), [own; 2], reversed, |_| text);
+            }
+            Happening::Attacked { text } => new(Some(Critical), None, format!("{name} {text}")),
+            Happening::Unknown => return,
+        };
+        events.add(OTHERS, event);
+    }
+
+    /// Makes the lists from the journals.
+    fn list_journals(&mut self) {
+        let journals = std::mem::take(&mut self.events).journals;
+        let entries =
+            journals.iter().flat_map(|(index, journal)| journal.with_absences().map(move |(it, away)| (*index, it, away)));
+        let mut entries: Vec<_> = entries.collect();
+        entries.sort_by_key(|(_, incident, _)| incident.at);
+        entries.into_iter().for_each(|(index, incident, away)| self.list(index, incident, away));
+        self.events.journals = journals;
     }
 
     /// The listed events and the reorgs, newest first.
-    pub(super) fn recent_events(&self) -> Vec<Arc<RecentEvent>> {
+    pub(super) fn recent_events(&mut self) -> Vec<Arc<RecentEvent>> {
+        let has_journals = self.base.kind != RunKind::Experiment;
+        if has_journals && self.events.is_outdated {
+            self.list_journals();
+        }
         let listed = self.events.lists.iter().rev().flatten().map(|entry| Arc::clone(&entry.event));
-        let reorgs = self.base.reorgs.iter().rev().map(|reorg| Arc::new(self.event_of(reorg)));
-        let mut events: Vec<_> = listed.chain(reorgs).collect();
-        events.sort_by_key(|event| event.at);
+        // Journals have the deep reorgs. The others would displace them if several nodes are watched.
+        let reorgs = self.base.reorgs.iter().rev().filter(|reorg| !has_journals || reorg.deepest < 2 && self.is_single());
+        let mut events: Vec<_> = listed.chain(reorgs.map(|reorg| Arc::new(self.event_of(reorg)))).collect();
+        events.sort_by_key(|event| event.time);
         events.reverse();
         events
     }
@@ -199,6 +264,7 @@ impl RunState {
         let up_to = if reorg.nodes.len() > 1 && reorg.deepest > 1 { "up to " } else { "" };
         RecentEvent {
             at: reorg.at.0,
+            time: self.start + reorg.at.0,
             // Two miners often find a block at the same time.
             severity: (reorg.deepest > 1).then_some(Severity::Warning),
             nodes: reorg.nodes.iter().copied().collect(),
@@ -208,14 +274,13 @@ impl RunState {
     }
 }
 
-fn ban_severity(reason: &BanReason) -> Option<Severity> {
-    (*reason != BanReason::UserRequest).then_some(Severity::Critical)
-}
-
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::state::RunEvent;
+    use crate::state::model::{Direction, SyncPhase};
     use crate::testing::run::{Run, id};
+    use rumormill_node::proto::{BanReason, Event};
+    use std::time::Duration;
 
     fn texts(run: &mut Run, millis: u64) -> Vec<String> {
         run.snapshot(millis).events.iter().map(|event| event.text.clone()).collect()

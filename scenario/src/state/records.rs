@@ -1,6 +1,7 @@
 //! What the state of a run is built from: a description of the run, and then a stream of records.
 
-use super::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, Standing, TimelineLine};
+use super::incidents::Incident;
+use super::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunKind, Standing, TimelineLine};
 use crate::preset::{NodeRole, Preset, Scene};
 use crate::topology::Layout;
 use crate::values::Speed;
@@ -40,6 +41,21 @@ pub struct RunInfo {
     /// Where to draw the nodes.
     #[serde(default, skip_serializing_if = "Layout::is_empty")]
     pub layout: Layout,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub kind: RunKind,
+    /// Whether the chain has several streams of blocks.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub has_streams: bool,
+    /// The transport of a single node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub transport: Option<String>,
+    /// The name of its network, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network: Option<String>,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 fn real_time() -> u32 {
@@ -60,6 +76,8 @@ impl RunInfo {
             nodes: (0..nodes).map(|index| preset.node_name(index)).collect(),
             roles: preset.roles(),
             layout: preset.layout(),
+            has_streams: !preset.chain.streams.is_empty(),
+            ..Self::default()
         }
     }
 }
@@ -120,6 +138,15 @@ pub enum RunEvent {
     Lost { count: u64 },
     /// The last line of a complete recording.
     End,
+    /// A watched node does not answer, so nobody knows whether it runs.
+    Silent { node: u32, reason: String },
+    /// What a node has to add to its journal: its earlier runs, or a time in which it did not run.
+    Incidents { node: u32, incidents: Vec<Incident> },
+    /// A watcher has subscribed. The events of the node up to its next [`RunEvent::History`] happened before that.
+    Attached { node: u32 },
+    /// What the dashboard of a node knows at this moment; null if the node does not tell. It has no fixed format, and a program that
+    /// cannot read it takes it as null.
+    History { node: u32, history: serde_json::Value },
 }
 
 impl RunEvent {
@@ -135,6 +162,8 @@ impl RunEvent {
             Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::Headline { .. } => true,
             Self::Down { .. } | Self::Named { .. } | Self::Paused { .. } | Self::Log { .. } | Self::Scene(_) => false,
             Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::Removed { .. } | Self::End => false,
+            Self::Silent { .. } | Self::Incidents { .. } | Self::Attached { .. } => false,
+            Self::History { .. } => true,
         }
     }
 
@@ -142,6 +171,9 @@ impl RunEvent {
     pub fn node(&self) -> Option<u32> {
         match self {
             Self::Down { node, .. } | Self::Named { node, .. } | Self::Paused { node, .. } | Self::Removed { node } => {
+                Some(*node)
+            }
+            Self::Silent { node, .. } | Self::Incidents { node, .. } | Self::Attached { node } | Self::History { node, .. } => {
                 Some(*node)
             }
             Self::Log { node, .. } => *node,

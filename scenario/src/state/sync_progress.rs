@@ -1,15 +1,18 @@
 //! Speed and progress of a synchronization, as text.
 
+use super::history::Shift;
 use super::limits::{SYNC_SAMPLE, SYNC_SMOOTHING, SYNC_STALL, SYNC_STALL_BLOCKS};
 use crate::values::format_duration;
 use rumormill_node::proto::SyncPhase;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// Lowest and highest width of the bar, in columns.
 const BAR: (usize, usize) = (8, 40);
 
 /// The smoothed rate of blocks during a synchronization.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Progress {
     began: Duration,
     last: (Duration, u64),
@@ -39,6 +42,11 @@ impl Progress {
         if height > last_height {
             self.advanced = self.rate.map(|rate| (at, rate));
         }
+    }
+
+    /// Moves all its moments.
+    pub(super) fn shift(&mut self, shift: Shift<'_>) {
+        [&mut self.began, &mut self.last.0].into_iter().chain(self.advanced.iter_mut().map(|(at, _)| at)).for_each(shift);
     }
 
     /// Whether the next block is so late that the rate says nothing about the rest.

@@ -1,6 +1,6 @@
 //! A run for tests, with helpers for common events.
 
-use crate::state::model::Snapshot;
+use crate::state::model::{RunKind, Snapshot};
 use crate::state::{RunEvent, RunInfo, RunState};
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
@@ -50,6 +50,12 @@ impl Run {
             run.started(0, index, 0);
         }
         run
+    }
+
+    /// A run of real nodes that begins at a time in seconds. No node has started.
+    pub fn of_kind(kind: RunKind, names: &[&str], second: u64) -> Self {
+        let (start, nodes) = (second * 1_000_000, names.iter().map(|name| (*name).to_owned()).collect());
+        Self { run_state: RunState::new(&RunInfo { kind, nodes, start: Time(start), ..RunInfo::default() }), start }
     }
 
     pub fn now(&self, millis: u64) -> Time {

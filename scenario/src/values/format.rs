@@ -119,6 +119,21 @@ pub fn clock(value: Duration) -> String {
     format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
+/// The time of day of a local time, which is counted from the Unix epoch: `14:32:07`
+pub fn time_of_day(local: Duration) -> String {
+    clock(Duration::from_secs(local.as_secs() % 86_400))
+}
+
+/// The same if it was within half a day before `now`, and otherwise with month and day: `12-26 14:32`
+pub fn date_and_time(local: Duration, now: Duration) -> String {
+    // RFC 3339 ends with the year 9999.
+    const LAST: Duration = Duration::from_secs(253_402_300_799);
+    if now.saturating_sub(local) < Duration::from_secs(12 * 3_600) {
+        return time_of_day(local);
+    }
+    humantime::format_rfc3339_seconds(std::time::UNIX_EPOCH + local.min(LAST)).to_string()[5..16].replace('T', " ")
+}
+
 /// `0:41`, `12:05`, `1:02:03`
 pub fn minutes(value: Duration) -> String {
     let seconds = value.as_secs();

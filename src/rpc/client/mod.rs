@@ -6,7 +6,8 @@ use super::files::Endpoint;
 use super::limits::PORT_OFFSET;
 use super::ports_of;
 pub(crate) use connection::CallError;
-use connection::{Connection, Subscription};
+use connection::Connection;
+pub(crate) use connection::Subscription;
 use http::StatusCode;
 use http::header::{AUTHORIZATION, HeaderValue};
 use rumormill_scenario::PeerAddress;
@@ -36,7 +37,12 @@ pub enum ClientError {
     #[error("{node:?} is not a node: write its port, HOST:PORT, or the data directory of a running node")]
     NotANode { node: String },
     #[error("{node} does not answer: {reason}")]
-    Unreachable { node: String, reason: String },
+    Unreachable {
+        node: String,
+        reason: String,
+        /// The machine has answered that nothing listens there.
+        is_refused: bool,
+    },
     #[error("{node} needs {}: it is in the file rpc-token of the node's data directory. Use --token-file FILE", if *.given { "another token" } else { "a token" })]
     Token { node: String, given: bool },
     #[error("{0}")]
@@ -104,7 +110,7 @@ impl Client {
         let node = node.to_owned();
         Err(match reason {
             ConnectError::Token { given } => ClientError::Token { node, given },
-            reason => ClientError::Unreachable { node, reason: reason.to_string() },
+            reason => ClientError::Unreachable { node, reason: reason.to_string(), is_refused: reason == ConnectError::Refused },
         })
     }
 

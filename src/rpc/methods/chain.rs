@@ -49,6 +49,9 @@ pub struct HeaderInfo {
     pub miner: String,
     /// Expected number of hashes.
     pub difficulty: u64,
+    /// Its stream, counted from 0. Most chains have only one.
+    #[serde(default)]
+    pub stream: u8,
 }
 
 impl HeaderInfo {
@@ -60,6 +63,7 @@ impl HeaderInfo {
             time: header.time,
             miner: header.miner.to_string(),
             difficulty: header.difficulty,
+            stream: header.stream,
         }
     }
 }

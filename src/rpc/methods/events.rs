@@ -7,6 +7,7 @@ use crate::rpc::server::websocket::Session;
 use crate::session::EventLine;
 use rumormill_node::Event;
 use rumormill_scenario::state::RunEvent;
+use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::values::toml_errors::nearest;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -32,6 +33,9 @@ struct Filter {
     nodes: Option<Vec<String>>,
     /// Whether to begin with the current state, which is the default.
     state: Option<bool>,
+    /// Whether the control `history` follows the current state, for `rumormill watch`. Only single nodes have one.
+    #[schemars(extend("x-after-node" = true))]
+    history: Option<bool>,
 }
 
 #[derive(JsonSchema)]
@@ -75,6 +79,7 @@ pub struct Selection {
     events: Option<BTreeSet<String>>,
     nodes: Option<BTreeSet<u32>>,
     state: bool,
+    history: bool,
 }
 
 impl Selection {
@@ -83,7 +88,11 @@ impl Selection {
         let index = |name: &String| find_node(&snapshot, name).map(|node| node.index);
         filter.events.iter().flatten().try_for_each(|name| check_name(name))?;
         let nodes = filter.nodes.map(|names| names.iter().map(index).collect()).transpose()?;
-        Ok(Self { events: filter.events, nodes, state: filter.state.unwrap_or(true) })
+        let history = filter.history.unwrap_or(false);
+        if history && snapshot.kind != RunKind::Node {
+            return Err(RpcError::Unsupported("only a single node keeps a history"));
+        }
+        Ok(Self { events: filter.events, nodes, state: filter.state.unwrap_or(true), history })
     }
 
     fn matches(&self, line: &EventLine) -> bool {
@@ -96,7 +105,7 @@ impl Selection {
 
 /// Sends events until the subscriber is too slow or the node stops. Returns the reason.
 pub async fn forward(methods: &Methods, selection: &Selection, session: &Session, number: u64) -> &'static str {
-    let (current, mut lines) = methods.server.run.subscribe();
+    let (current, mut lines) = methods.server.run.subscribe_with(selection.history);
     let send = async |line: &EventLine| session.notify(number, line.json.get(), SUBSCRIBER_TIMEOUT).await;
     for line in current.iter().filter(|line| selection.state && selection.matches(line)) {
         if !send(line).await {

@@ -9,6 +9,7 @@ mod lab;
 mod net;
 pub mod node;
 mod nonces;
+pub(super) mod overview;
 pub mod payments;
 mod positions;
 
@@ -363,6 +364,7 @@ fn methods() -> (BTreeMap<&'static str, RegisteredMethod>, Value) {
     let settings = SchemaSettings::draft07().with(|settings| settings.definitions_path = "/components/schemas".into());
     let mut registry = Registry::new(settings.into_generator());
     node::add(&mut registry);
+    overview::add(&mut registry);
     net::add(&mut registry);
     chain::add(&mut registry);
     payments::add(&mut registry);

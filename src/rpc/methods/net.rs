@@ -4,15 +4,15 @@ use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{NodeId, decode_hex};
-use rumormill_node::proto::{Command, HostPeer};
+use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer};
 use rumormill_node::wire::limits::MAX_DATA;
-use rumormill_scenario::state::model::{Ban, Peer};
+use rumormill_scenario::state::model::{Ban, KnownAddress, Peer};
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::format::{id_prefix, short_id};
 use rumormill_scenario::{PeerAddress, system_time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::time::Duration;
 use tokio::net::lookup_host;
 
@@ -62,6 +62,10 @@ struct PeerInfo {
     rate_used: u8,
     /// Seconds since the connection was made.
     connected: u64,
+    /// Bytes per second from the peer, in the last 5 seconds.
+    rate_in: u64,
+    /// The same to the peer.
+    rate_out: u64,
 }
 
 async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
@@ -86,6 +90,8 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         outbox: peer.outbox.messages,
         rate_used: peer.rate_used,
         connected: snapshot.clock.elapsed.saturating_sub(peer.connected_at).as_secs(),
+        rate_in: peer.rate.0,
+        rate_out: peer.rate.1,
     };
     Ok(call.find_node(&snapshot)?.peers.iter().map(info).collect())
 }
@@ -114,22 +120,54 @@ async fn bans(call: Call<NoParameters>) -> Result<Vec<BanInfo>, RpcError> {
 #[derive(Clone, Serialize, JsonSchema)]
 struct AddressInfo {
     address: String,
-    /// The id of the node at this address.
+    /// The id of the node at this address. With `all` it can be empty.
     id: String,
-    /// Seconds since a node was last seen there.
-    age: u64,
+    /// Seconds since a node was last seen there. With `all` it can be `null`.
+    #[schemars(with = "u64")]
+    age: Option<u64>,
+    /// Where it came from: `given`, `kept` from an earlier run, or `from` a peer, a network of peers or a DNS seed.
+    source: String,
+    /// Whether a dial has succeeded, also in an earlier run.
+    has_answered: bool,
+    /// Seconds since a dialed connection last worked in this run; 0 while it is open.
+    last_success: Option<u64>,
+    /// Failed dials and short connections in a row.
+    failures: u32,
+    /// `idle`, `dialing`, or `connected` by a dial of this node.
+    state: &'static str,
+    /// Seconds until an idle address may be dialed again. The node dials it then if it needs a peer.
+    next_attempt: Option<u64>,
 }
 
-async fn addresses(call: Call<NoParameters>) -> Result<Vec<AddressInfo>, RpcError> {
-    let mut known: Vec<_> = call.client()?.query(|state| state.addresses().collect()).await?;
-    known.sort_by_key(|(address, _, seen)| (std::cmp::Reverse(*seen), *address));
-    let now = system_time();
-    let info = |(address, id, seen): (SocketAddr, NodeId, _)| AddressInfo {
-        address: address.to_string(),
-        id: id.to_string(),
-        age: now.since(seen).as_secs(),
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct WhichAddresses {
+    /// Whether to list those too at which no node was ever seen, such as a given one that does not answer.
+    #[schemars(extend("x-after-node" = true))]
+    all: Option<bool>,
+}
+
+async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcError> {
+    let mut entries = call.client()?.query(|state| state.address_book(system_time())).await?;
+    entries.retain(|entry| call.parameters.all == Some(true) || entry.node.is_some() && entry.last_seen.is_some());
+    entries.sort_by_key(|entry| (entry.last_seen.unwrap_or(Duration::MAX), entry.address));
+    let node = call.node()?;
+    let name = |start: &[u8]| {
+        let has_start = |peer: &&Peer| peer.id.parse().is_ok_and(|id: NodeId| id.0.starts_with(start));
+        node.peers.iter().find(has_start).map(|peer| peer.name.clone())
     };
-    Ok(known.into_iter().take(ENTRIES).map(info).collect())
+    let info = |entry: &BookEntry| {
+        let KnownAddress { address, source, has_answered, last_success, failures, state, .. } = KnownAddress::new(entry, name);
+        let (state, last_success, next_attempt) = match state {
+            DialState::Idle(wait) => ("idle", last_success, Some(wait.as_secs())),
+            DialState::Dialing => ("dialing", last_success, None),
+            DialState::Connected => ("connected", Some(Duration::ZERO), None),
+        };
+        let (id, age) = (entry.node.map(|id| id.to_string()).unwrap_or_default(), entry.last_seen.map(|age| age.as_secs()));
+        let last_success = last_success.map(|age| age.as_secs());
+        AddressInfo { address, id, age, source, has_answered, last_success, failures, state, next_attempt }
+    };
+    Ok(entries.iter().take(ENTRIES).map(info).collect())
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -5,7 +5,7 @@
 
 use rumormill_node::wire::MessageKind;
 use rumormill_scenario::measure::resident_memory;
-use rumormill_scenario::state::model::{Direction, MessageCount, Node, Severity, Snapshot};
+use rumormill_scenario::state::model::{Dials, Direction, MessageCount, Node, Severity, Snapshot};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -105,6 +105,7 @@ pub fn text(snapshot: &Snapshot) -> String {
         .iter()
         .flat_map(|node| node.failures.iter().map(|(part, _)| (vec![("node", node.stable_name()), ("part", &**part)], 1.0)));
     text.add("rumormill_failures", "Parts of the node that fail at the moment.", failures);
+    add_discovery(&mut text, snapshot);
 
     let kinds = message_kinds(&snapshot.messages);
     let messages: [Metric<MessageCount, u64>; 4] = [
@@ -132,6 +133,28 @@ pub fn text(snapshot: &Snapshot) -> String {
     });
     text.add("rumormill_problems", "Problems that the dashboard shows.", problems);
     text.0
+}
+
+/// How the nodes find their peers. All labels are there from the start, so that a rate sees the first failure too.
+fn add_discovery(text: &mut Text, snapshot: &Snapshot) {
+    let counter =
+        |node: &Node, name: &str| node.connectivity.iter().find(|(known, _)| known == name).map_or(0, |(_, count)| *count);
+    text.add_nodes(snapshot, "rumormill_dials_total", "Attempts to connect to a peer.", |node| node.dials.attempts as f64);
+    let failures = snapshot.nodes.iter().flat_map(|node| {
+        Dials::REASONS.map(|reason| {
+            (vec![("node", node.stable_name()), ("reason", reason)], node.dials.failures.get(reason).copied().unwrap_or(0) as f64)
+        })
+    });
+    text.add("rumormill_dial_failures_total", "Attempts to connect to a peer that failed, by reason.", failures);
+    text.add_nodes(snapshot, "rumormill_reconnections_total", "Lost peers that were connected again.", |node| {
+        counter(node, "peers recovered") as f64
+    });
+    let learned = snapshot.nodes.iter().flat_map(|node| {
+        ["exchange", "lookup", "seed", "inbound"].map(|source| {
+            (vec![("node", node.stable_name()), ("source", source)], counter(node, &format!("{source} addresses")) as f64)
+        })
+    });
+    text.add("rumormill_addresses_learned_total", "New addresses in the address book, by where they came from.", learned);
 }
 
 /// The counts by kind, with those of custom protocols added up.

@@ -103,11 +103,15 @@ impl RpcServer {
         }
     }
 
+    /// Removes the files in which clients find the server.
+    pub(crate) fn withdraw(&self) {
+        *lock(&self.binding.directory) = None;
+    }
+
     /// Closes all connections.
     pub fn stop(self) {
         self.stop.send_replace(true);
-        // This removes the address.
-        *lock(&self.binding.directory) = None;
+        self.withdraw();
     }
 }
 

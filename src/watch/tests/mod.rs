@@ -1,6 +1,8 @@
 //! Members and a dashboard as real nodes on loopback, each with the run of a session.
 
 mod class;
+#[cfg(feature = "rpc")]
+mod late;
 
 use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;

@@ -10,6 +10,7 @@ mod problems;
 pub(crate) mod spread;
 pub(crate) mod state;
 pub(crate) mod status;
+pub(crate) mod time_zone;
 mod tints;
 
 use crate::input::command_line::{self, CommandLine};
@@ -94,7 +95,7 @@ pub struct App {
 impl App {
     pub fn new(options: Options) -> Self {
         let mut views: Vec<_> = ViewId::ALL.iter().map(|view| view.create()).collect();
-        let ui = UiState::default();
+        let ui = UiState::new(options.time_zone);
         for table in views.iter_mut().filter_map(|view| view.table(&ui)) {
             if let Some(shown) = options.columns.get(table.name) {
                 table.show_only(shown);

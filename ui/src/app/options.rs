@@ -1,6 +1,7 @@
 //! Options of the dashboard, with defaults from the environment.
 
 use super::state::UiState;
+use super::time_zone::TimeZone;
 use crate::input::keys::KeyMap;
 use crate::style::glyphs::GlyphSet;
 use crate::style::palette::ColorDepth;
@@ -30,6 +31,8 @@ pub struct Options {
     pub notes: bool,
     /// The themes `dark` and `light` need more than sixteen colors for their palettes.
     pub colors: ColorDepth,
+    /// For the times of day of real nodes.
+    pub time_zone: TimeZone,
 }
 
 /// The names of the tables whose columns can be chosen, with the titles of these columns.
@@ -54,6 +57,7 @@ impl Default for Options {
             columns: BTreeMap::new(),
             frame_rate: 15,
             colors: ColorDepth::Sixteen,
+            time_zone: TimeZone::default(),
         }
     }
 }

@@ -55,7 +55,7 @@ impl PlaybackControl {
     }
 
     fn position(&self, snapshot: &Snapshot) -> Duration {
-        self.position.get().unwrap_or(snapshot.clock.elapsed)
+        self.position.get().unwrap_or(snapshot.clock.position())
     }
 
     fn seek_to(&mut self, to: Duration) -> UserCommand {

@@ -2,6 +2,7 @@
 
 use super::spread::Spread;
 use super::status::Status;
+use super::time_zone::TimeZone;
 use super::tints::Tints;
 use crate::input::fault_keys::Outcome;
 use crate::input::keys::{Action, KeyMap};
@@ -16,8 +17,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{
-    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, Severity, Snapshot,
-    Totals,
+    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, RunKind, Severity,
+    Snapshot, Totals,
 };
 use rumormill_scenario::values::format;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,6 +57,7 @@ pub(crate) struct UiState {
     pub tints: Tints,
     /// The number of nodes that the run began with. Panels and colors depend on it, so that a node that is added moves nothing.
     pub planned: usize,
+    pub time_zone: TimeZone,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
 }
@@ -97,6 +99,10 @@ impl Summary {
 }
 
 impl UiState {
+    pub fn new(time_zone: TimeZone) -> Self {
+        Self { time_zone, ..Self::default() }
+    }
+
     /// Makes the counters start from zero.
     pub fn reset_counters(&mut self) {
         self.counted_before = Some((self.latest.totals, self.latest.messages.clone()));
@@ -227,6 +233,10 @@ pub(crate) enum Hit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Condition<'a> {
     State(NodeState),
+    /// A watched node has ended.
+    Stopped,
+    /// A watched node does not answer.
+    Silent,
     Paused,
     NoPeers,
     /// Faults cut all its links.
@@ -312,7 +322,9 @@ impl RenderContext<'_> {
 
     /// The number of nodes that tables leave room for: some more than the run began with.
     pub fn expected_nodes(&self) -> usize {
-        if self.snapshot.controls.joining || self.snapshot.ranking.is_some() {
+        if self.snapshot.kind == RunKind::Watch {
+            self.snapshot.nodes.len().max(4)
+        } else if self.snapshot.controls.joining || self.snapshot.ranking.is_some() {
             self.ui.planned.max(7) + 1
         } else {
             self.ui.planned + 1
@@ -321,7 +333,7 @@ impl RenderContext<'_> {
 
     /// Columns of the times of this run in whole seconds.
     pub fn time_columns(&self) -> usize {
-        format::minutes(self.snapshot.clock.elapsed).len().max("12:05".len())
+        self.ui.time(self.snapshot.clock.elapsed).len().max("12:05".len())
     }
 
     /// Whether a name is that of the single node whose dashboard this is.
@@ -368,6 +380,8 @@ impl RenderContext<'_> {
     /// What matters most about a node.
     pub fn condition<'a>(&self, node: &'a Node) -> Condition<'a> {
         match &node.adversary {
+            _ if node.is_silent => Condition::Silent,
+            _ if node.state == NodeState::Down && self.snapshot.kind == RunKind::Watch => Condition::Stopped,
             _ if node.state == NodeState::Down => Condition::State(node.state),
             _ if node.is_paused => Condition::Paused,
             Some(behavior) => Condition::Adversary(behavior),
@@ -386,6 +400,8 @@ impl RenderContext<'_> {
     pub fn describe<'a>(&self, condition: Condition<'a>) -> (&'static str, &'a str, Style) {
         match condition {
             Condition::State(state) => self.state(state),
+            Condition::Stopped => (self.glyphs.down, "stopped", self.theme.bad),
+            Condition::Silent => (self.glyphs.lagging, "no answer", self.theme.warn),
             Condition::Paused => (self.glyphs.paused, "paused", self.theme.warn),
             Condition::NoPeers => (self.glyphs.lagging, "no peers", self.theme.warn),
             Condition::CutOff => (self.glyphs.lagging, "cut off", self.theme.warn),
@@ -413,6 +429,8 @@ impl RenderContext<'_> {
         let condition = self.condition(node);
         let explained = match condition {
             Condition::State(state) => state.into_str(),
+            Condition::Stopped => "down",
+            Condition::Silent => "no answer",
             Condition::Paused => "paused",
             Condition::NoPeers => "no peers",
             Condition::CutOff => "cut off",

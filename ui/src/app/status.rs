@@ -2,7 +2,7 @@
 
 use rumormill_scenario::state::diagnosis::has_no_peers;
 use rumormill_scenario::state::model::{BlockPlace, Node, NodeState, Severity, Snapshot, SyncPhase, Verdict};
-use rumormill_scenario::values::format::{exact, plural};
+use rumormill_scenario::values::format::{duration, exact, plural};
 use std::collections::BTreeSet;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -40,6 +40,9 @@ fn of_node(snapshot: &Snapshot, node: &Node) -> (Option<Severity>, String) {
     let target = exact(sync.target.max(node.height.saturating_add(node.lag)));
     let (severity, text) = match (node.state, sync.phase) {
         (NodeState::Starting, _) => (Notice, "not started yet".to_owned()),
+        _ if node.is_silent => (Warning, format!("no answer for {}", silence(snapshot, node))),
+        // A watched node that was never reached has no known height.
+        (NodeState::Down, _) if node.id.is_empty() => (Critical, "not running".to_owned()),
         (NodeState::Down, _) => (Critical, format!("stopped at block {height}")),
         _ if node.is_paused => (Warning, format!("paused at block {height}")),
         (_, SyncPhase::Paused) => (Warning, format!("sync paused at block {height}")),
@@ -61,6 +64,10 @@ fn of_node(snapshot: &Snapshot, node: &Node) -> (Option<Severity>, String) {
     (Some(severity), text)
 }
 
+fn silence(snapshot: &Snapshot, node: &Node) -> String {
+    duration(snapshot.clock.elapsed.saturating_sub(node.state_since))
+}
+
 fn of_cluster(snapshot: &Snapshot) -> (Option<Severity>, String) {
     use Severity::{Critical, Notice, Warning};
     // What the others do to an adversary is no problem.
@@ -76,7 +83,8 @@ fn of_cluster(snapshot: &Snapshot) -> (Option<Severity>, String) {
     let parts = snapshot.parts();
     let missed = snapshot.expectations.iter().filter(|line| line.verdict == Verdict::Missed).count();
     let findings = [
-        some(Critical, ["is down", "are down"], &|node| node.state == NodeState::Down),
+        some(Critical, ["is down", "are down"], &|node| node.state == NodeState::Down && !node.is_silent),
+        some(Warning, ["does not answer", "do not answer"], &|node| node.is_silent),
         (parts > 1).then(|| (Warning, format!("split into {parts} parts"))),
         snapshot.fork().map(|fork| (Warning, format!("fork since block {}", exact(fork.since)))),
         some(Warning, ["is paused", "are paused"], &|node| node.is_running() && node.is_paused),

@@ -50,7 +50,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         ("tip of", or_none(names(snapshot, &block.tip_of, columns)), theme.text),
         ("work", format!("{}{branch_work}", known(block.difficulty, || work(Some(block.difficulty)))), theme.text),
         ("size", known(block.size, || format::bytes(block.size)), theme.text),
-        ("age", format!("{age}, first seen at {}", format::moment(block.at)), theme.text),
+        ("age", format!("{age}, first seen at {}", ctx.ui.moment(block.at)), theme.text),
     ];
     let rows: Vec<_> = rows.into_iter().filter(|(label, ..)| *label != "tip of" || !snapshot.is_single()).collect();
     for (row, (label, value, style)) in rows.iter().enumerate() {

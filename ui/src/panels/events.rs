@@ -7,13 +7,11 @@ use crate::widgets::layout;
 use crate::widgets::line_writer::wrap;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::RecentEvent;
-use rumormill_scenario::values::format;
-use std::time::Duration;
+use rumormill_scenario::state::model::{RecentEvent, Time};
 
 /// The text of an event changes while others join it.
-fn key(event: &&RecentEvent) -> Duration {
-    event.at
+fn key(event: &&RecentEvent) -> Time {
+    event.time
 }
 
 /// The events of the run, or those that the shown node takes part in.
@@ -24,7 +22,7 @@ fn matching(ui: &UiState) -> Vec<&RecentEvent> {
 }
 
 #[derive(Default)]
-pub(crate) struct Events(Cursor<Duration>);
+pub(crate) struct Events(Cursor<Time>);
 
 impl Events {
     pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a RecentEvent> {
@@ -54,8 +52,8 @@ impl Events {
         if events.is_empty() {
             return ctx.placeholder(rest, "none yet");
         }
-        let time = ctx.time_columns();
         let (selected, visible) = self.0.visible(rest.height.into(), &events, key);
+        let time = events[visible.clone()].last().map_or(0, |oldest| ctx.ui.event_time(oldest).len()).max(ctx.time_columns());
         let mut spare_rows = usize::from(rest.height).saturating_sub((selected - visible.start + 1).max(events.len().min(3)));
         for position in visible {
             let event = events[position];
@@ -65,7 +63,8 @@ impl Events {
             spare_rows -= usize::from(is_wrapped);
             let (at, below) = layout::top(rest, 1 + u16::from(is_wrapped));
             rest = below;
-            ctx.line(at).skip(1).right(time, &format::minutes(event.at), theme.label);
+            let when = ctx.ui.event_time(event);
+            ctx.line(at).skip(1).right(time, &when, theme.label);
             let lines = if is_wrapped { [first, second] } else { [event.text.as_str(), ""] };
             for (row, line) in lines.into_iter().enumerate() {
                 let text = layout::left(layout::inset(layout::row(at, row)), time as u16 + 2).1;

@@ -61,8 +61,7 @@ pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payme
 /// `is_short`: the list is a summary, whose times need no tenths of a second.
 pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, is_short: bool) {
     let (theme, is_single) = (ctx.theme, ctx.snapshot.is_single());
-    let (time, time_columns) =
-        if is_short { (format::minutes(relay.at), ctx.time_columns()) } else { (format::moment(relay.at), 8) };
+    let (time, time_columns) = if is_short { (ctx.ui.time(relay.at), ctx.time_columns()) } else { (ctx.ui.moment(relay.at), 8) };
     let Sentence { symbol, mut words, remark } = sentence(ctx, relay);
     ctx.line(row).skip(1).right(time_columns, &time, theme.label).skip(1).put(symbol, theme.label);
     let rest = layout::left(layout::inset(row), time_columns as u16 + 3).1;
@@ -99,8 +98,10 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, is
     let (text, style) = match relay.duplicates() {
         0 if is_single => return,
         count if is_single => (format::plural(count, "duplicate", "duplicates"), theme.label),
-        // Nobody knows its way before the first observed node.
         _ if seen <= 1 => return,
+        _ if !relay.is_timed() && spread <= format::MILLIS_WIDTH + 1 => return,
+        _ if !relay.is_timed() && seen >= running => ("to all".to_owned(), theme.label),
+        _ if !relay.is_timed() => (format!("to {seen} of {running}"), theme.text),
         _ if spread <= format::MILLIS_WIDTH + 1 => (format::millis(relay.took), theme.label),
         _ if seen >= running => (format!("to all in {}", format::millis(relay.took)), theme.label),
         _ => (format!("to {seen} of {running} in {}", format::millis(relay.took)), theme.text),
@@ -111,7 +112,8 @@ pub(super) fn draw_row(ctx: &mut RenderContext<'_>, row: Rect, relay: &Relay, is
 /// Names with arrows between them. A path that is too long loses its middle: the origin and the last nodes matter most.
 fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
     let label = ctx.theme.label;
-    let mut stops: Words = relay.path.iter().map(|name| named(ctx, name)).collect();
+    let stop = |name: &String| if name == Relay::GAP { (ctx.glyphs.ellipsis.to_owned(), label) } else { named(ctx, name) };
+    let mut stops: Words = relay.path.iter().map(stop).collect();
     match &relay.sent_to[..] {
         _ if !ctx.snapshot.is_single() => {}
         [] => {}
@@ -217,7 +219,7 @@ fn payment_sentence(ctx: &RenderContext<'_>, payment: &Payment) -> Sentence {
 pub(super) fn draw_details(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
     let theme = ctx.theme;
     let plain = |text: String| vec![(text, theme.text)];
-    let mut rows = vec![("what", sentence(ctx, relay).words), ("time", plain(format::moment(relay.at)))];
+    let mut rows = vec![("what", sentence(ctx, relay).words), ("time", plain(ctx.ui.moment(relay.at)))];
     rows.extend(payment_of(ctx.ui, relay).map(|payment| ("state", plain(payments::state(ctx.snapshot, payment)))));
     if !relay.hops.is_empty() {
         let sender = relay.path.iter().rev().nth(1).or(relay.path.last());

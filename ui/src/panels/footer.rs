@@ -9,6 +9,7 @@ use crate::views::ViewId;
 use crate::widgets::layout::{self, Size};
 use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
+use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::state::model::{Problem, ProblemKind, Severity};
 use rumormill_scenario::values::format;
 
@@ -111,6 +112,7 @@ pub(crate) fn messages(
 /// Replaces the page until there is a node.
 pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, glyphs, title) = (ctx.theme, ctx.glyphs, &ctx.snapshot.title);
+    let is_searching = ctx.snapshot.kind == RunKind::Watch && ctx.snapshot.controls.joining;
     let mut writer = ctx.line(area);
     if area.width > 24 {
         writer.skip(1).put("rumormill ", theme.title);
@@ -118,8 +120,17 @@ pub(crate) fn starting(ctx: &mut RenderContext<'_>, area: Rect) {
             writer.put(title, theme.title).put(" ", theme.text);
         }
     }
-    writer.put(glyphs.starting, theme.busy).put(glyphs.set.choose(" starting…", " starting..."), theme.text);
+    let text = if is_searching { " waiting for a node" } else { glyphs.set.choose(" starting…", " starting...") };
+    writer.put(glyphs.starting, theme.busy).put(text, theme.text);
     if writer.room() > 12 {
         writer.end_at(8).put("q", theme.title).put(" quit", theme.label);
+    }
+    let advice = [
+        ("None of your nodes runs on this machine. They appear here when they start.", ""),
+        ("Start one in another terminal:  ", "rumormill node 8080"),
+        ("Or name one on another machine: ", "rumormill watch HOST:PORT --token-file FILE"),
+    ];
+    for (row, (text, typed)) in advice.into_iter().enumerate().filter(|_| is_searching) {
+        ctx.line(layout::row(area, row + 2)).skip(1).put(text, theme.text).put(typed, theme.accent.bold());
     }
 }

@@ -114,7 +114,7 @@ fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(S
         Some(node) if node.is_running() => {
             (format!("up {}", format::duration(clock.elapsed.saturating_sub(node.started_at))), theme.label)
         }
-        _ => (format::minutes(clock.elapsed), theme.title),
+        _ => (ctx.ui.time(clock.elapsed), theme.title),
     });
     let past = match age {
         _ if frozen => Some(" FROZEN ".to_owned()),

@@ -27,14 +27,16 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         None => "none expected".to_owned(),
     };
     let reorgs = match node.reorgs {
+        _ if node.lacks_history => "unknown".to_owned(),
         (0, _) => "none".to_owned(),
         (count, deepest) => format!("{} (deepest {deepest})", format::count(count)),
     };
+    let blocks = format!("mined {}, received {}", format::count(node.blocks_mined), format::count(node.blocks_received));
     let rows = [
         ("mining", tries),
         ("own block", own_block),
         ("mempool", format!("{}, {}", format::plural(count, "payment", "payments"), format::bytes(bytes))),
-        ("this run", format!("mined {}, received {}", format::count(node.blocks_mined), format::count(node.blocks_received))),
+        ("this run", if node.lacks_history { "unknown".to_owned() } else { blocks }),
         ("balance", format::coins(node.balance)),
         ("reorgs", reorgs),
         ("addresses", format!("{} known", node.known_addresses)),

@@ -2,6 +2,7 @@
 //! with a lane for each branch. Several views can show the same panel.
 
 pub(crate) mod absent_peers;
+pub(crate) mod address_book;
 pub(crate) mod bandwidth;
 pub(crate) mod block_details;
 pub(crate) mod blocks;
@@ -33,4 +34,5 @@ pub(crate) mod story;
 pub(crate) mod timeline;
 pub(crate) mod topology;
 pub(crate) mod trace;
+mod track_record;
 pub(crate) mod values;

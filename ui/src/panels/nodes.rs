@@ -2,7 +2,7 @@
 
 use super::peer_details::reputation_style;
 use super::relays::contains;
-use super::values;
+use super::{track_record, values};
 use crate::app::state::{Condition, Hit, RenderContext, UiState, state_word};
 use crate::widgets::frame::filter_note;
 use crate::widgets::layout::{self, Size};
@@ -10,7 +10,7 @@ use crate::widgets::line_writer::width;
 use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Node, NodeState};
+use rumormill_scenario::state::model::{Node, NodeState, RunKind};
 use rumormill_scenario::values::format::{self, short_id};
 use std::collections::BTreeSet;
 
@@ -21,12 +21,12 @@ type SortValue = fn(Row<'_>) -> f64;
 const SORT_KEYS: [SortKey<SortValue>; 8] = [
     (0, "node", |_| 0.0),
     (1, "state", |(node, _)| f64::from(node.state as u8)),
-    (2, "height", |(node, _)| node.height as f64),
-    (3, "behind", |(node, _)| node.lag as f64),
-    (4, "peers", |(node, _)| node.peers.len() as f64),
+    (4, "height", |(node, _)| node.height as f64),
+    (5, "behind", |(node, _)| node.lag as f64),
+    (6, "peers", |(node, _)| node.peers.len() as f64),
     (REPUTATION, "reputation", |(_, reputation)| -reputation.unwrap_or(f64::MAX)),
-    (7, "in/s", |(node, _)| node.rate().0 as f64),
-    (8, "out/s", |(node, _)| node.rate().1 as f64),
+    (9, "in/s", |(node, _)| node.rate().0 as f64),
+    (10, "out/s", |(node, _)| node.rate().1 as f64),
 ];
 
 /// The titles of the columns that can be hidden.
@@ -44,12 +44,14 @@ const TITLES: &[&str] = &[
     "balance",
     "group",
     "block",
+    "up",
+    "restarts",
 ];
 
 /// Columns for the sign of the selected node, or of a marked one.
 const SIGN: usize = 1;
 /// Position of the column, and the most that it is widened for its bar.
-const REPUTATION: usize = 6;
+const REPUTATION: usize = 8;
 const MAX_BAR: usize = 11;
 /// Seconds that a column of a sparkline stands for.
 const SPARKLINE_STEP: usize = 5;
@@ -60,7 +62,11 @@ pub(crate) fn name_and_state(nodes: &[Node], state_priority: u8) -> [Column; 2] 
     let behavior = longest(|node| node.adversary.as_deref().unwrap_or_default());
     [
         Column::text(0, "  node", longest(|node| &node.name).clamp(4, 12) + 3),
-        Column::text(state_priority, "state", (behavior + 1).clamp(9, 17)),
+        Column::text(
+            state_priority,
+            "state",
+            (behavior + 1).clamp(if nodes.iter().any(|node| node.record.is_some()) { 11 } else { 9 }, 17),
+        ),
     ]
 }
 
@@ -71,7 +77,7 @@ fn last_minute(node: &Node) -> impl DoubleEndedIterator<Item = u64> {
 }
 
 /// Returns a function for the cells of a node. Their columns have room for those of all nodes.
-fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 14] {
+fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell<'a>; 16] {
     let [name, state] = name_and_state(nodes, 0);
     let heights = format::exact(nodes.iter().map(|node| node.height).max().unwrap_or(0)).len().max(6) + 1;
     let has_adversaries = nodes.iter().any(|node| node.adversary.is_some());
@@ -91,17 +97,25 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
         };
         let numbers = if node.is_running() { theme.text } else { theme.label };
         // What a node that does not run had last says nothing.
-        let running = |text: String| if node.is_running() { text } else { String::new() };
+        let running = |text: String| if node.is_running() { text } else { "?".repeat(node.is_silent.into()) };
+        let is_watch = ctx.snapshot.kind == RunKind::Watch;
+        let [watched, unwatched] = [is_watch, !is_watch].map(usize::from);
+        let uptime = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(node.started_at));
+        let restarts = node.record.as_ref().map_or(0, |record| record.restarts);
         let unless_zero = |count: u64, text: String| if count > 0 { text } else { String::new() };
-        let started = |text: String| if node.state == NodeState::Starting { String::new() } else { text };
+        let started =
+            |text: String| if node.state == NodeState::Starting || is_watch && node.id.is_empty() { String::new() } else { text };
         let hostile = ctx.snapshot.adversary_peers(node) as u64;
         let tip_style = node.branch.map_or(theme.label, |branch| theme.branch(branch).1);
         let power = format!("{:.0}%", tries(node) as f64 * 100.0 / all_tries as f64);
-        let reputations = Column::number(if has_adversaries { 1 } else { 3 }, "reputation", 12);
+        let reputations = Column::number(if has_adversaries { 1 } else { 3 }, "reputation", 12 * unwatched);
         [
             name.marked(ctx.node_symbol(node), &node.name, color.bold()),
             state.cell(word, state_style),
-            Column::number(0, "height", heights).cell(started(format::exact(node.height)), numbers),
+            Column::number(0, "up", 8 * watched).cell(running(uptime), numbers),
+            Column::number(0, "restarts", 10 * watched)
+                .cell(started(restarts.to_string()), if restarts > 0 { theme.warn } else { theme.label }),
+            Column::number(0, "height", heights + watched).cell(started(format::exact(node.height)), numbers),
             Column::number(11, "behind", 8).cell(started(unless_zero(node.lag, format::count(node.lag))), numbers),
             Column::number(2, "peers", 7).cell(running(node.peers.len().to_string()), numbers),
             Column::number(2, "hostile", if has_adversaries { 8 } else { 0 })
@@ -109,17 +123,29 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
             reputation.map_or(reputations.cell("", numbers), |value| reputations.centered(value, reputation_style(theme, value))),
             Column::number(4, "in/s", rates).cell(running(format::bytes(node.rate().0)), numbers),
             Column::number(4, "out/s", rates).cell(running(format::bytes(node.rate().1)), numbers),
-            Column::text(5, "  last minute", table::SPARKLINE + 3).sparkline(
+            Column::text(5, "  last minute", (table::SPARKLINE + 3) * unwatched).sparkline(
                 last_minute(node).collect(),
                 peak,
                 if color == theme.text { theme.link } else { color },
             ),
-            Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6).cell(unless_zero(tries(node), power), numbers),
+            Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6 * unwatched)
+                .cell(unless_zero(tries(node), power), numbers),
             Column::number(9, "balance", 10).cell(started(format::coins(node.balance)), numbers),
             Column::text(6, "  group", groups).cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
-            Column::text(10, "  block", 8).cell(format!("  {}", short_id(&node.tip).get(..4).unwrap_or_default()), tip_style),
+            Column::text(10, "  block", 8 * unwatched)
+                .cell(format!("  {}", short_id(&node.tip).get(..4).unwrap_or_default()), tip_style),
         ]
     }
+}
+
+/// Columns for the last half hour of watched nodes, with its margins.
+fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
+    /// What the table needs without traffic, and with it.
+    const TABLE: [u16; 2] = [54, 74];
+    let least = track_record::TITLE.len() as u16 + 2;
+    let spare = TABLE.map(|table| area.width.saturating_sub(table));
+    let columns = if spare[1] >= least + 6 { spare[1] } else { spare[0] };
+    if ctx.snapshot.kind == RunKind::Watch && columns >= least { columns.min(track_record::MAX_COLUMNS as u16 + 2) } else { 0 }
 }
 
 pub(crate) struct Nodes(pub Table);
@@ -183,6 +209,7 @@ impl Nodes {
         let Some(first) = nodes.first().filter(|_| !area.is_empty()) else { return };
         let cells = cells(nodes);
         // The last column does not touch the frame.
+        let (area, strips) = layout::left(area, area.width - strip_columns(ctx, area));
         let room = usize::from(area.width).saturating_sub(SIGN + 1);
         // Whoever runs a protocol watches its values, so they come before all columns that can be left out.
         let (required, _) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, 0);
@@ -195,6 +222,8 @@ impl Nodes {
         table::header(ctx, header, SIGN, &columns, self.0.sorted_column());
         let (theme, ui) = (ctx.theme, ctx.ui);
         values.header(ctx.line(header).skip(SIGN + columns.iter().map(|column| column.width).sum::<usize>()), theme);
+        let strip_at = |row: Rect| layout::inset(Rect { y: row.y, height: row.height, ..strips });
+        ctx.line(strip_at(header)).put(track_record::TITLE, theme.label);
         let rows = self.rows(ui);
         if rows.is_empty() {
             return ctx.placeholder(list, "no match; Esc clears the filter");
@@ -207,7 +236,8 @@ impl Nodes {
             writer.skip(SIGN);
             table::row(&mut writer, theme, &columns, cells);
             values.row(&mut writer, theme, rows[position].0);
-            ctx.finish_row(at, index == ui.node, Hit::Node(index));
+            rows[position].0.record.iter().for_each(|record| track_record::draw(ctx, strip_at(at), record));
+            ctx.finish_row(at.union(Rect { y: at.y, height: 1, ..strips }), index == ui.node, Hit::Node(index));
             let sign = if ui.marked.contains(&index) { Some("*") } else { (ui.link_to == Some(index)).then_some("=") };
             if let Some((cell, sign)) = ctx.buf.cell_mut(at.as_position()).zip(sign) {
                 cell.set_symbol(sign);

@@ -115,7 +115,7 @@ impl Payments {
                 true => ("(cancel)".into(), String::new()),
                 false => (snapshot.account_name(&transfer.to), format::coins(transfer.amount)),
             };
-            let (time, id, fee) = (time_of(snapshot, payment, payment.at), payment.id.short(), format::coins(transfer.fee));
+            let (time, id, fee) = (time_of(ctx.ui, payment, payment.at), payment.id.short(), format::coins(transfer.fee));
             let [(from, payer), (to, payee)] = [&from, &to].map(|name| ctx.name(name));
             let [payer, payee, amount_style] = if is_version { [theme.label; 3] } else { [payer, payee, theme.title] };
             let styles = [theme.label, theme.label, payer, payee, amount_style, theme.label, status_style(ctx, &payment.status)];
@@ -126,9 +126,9 @@ impl Payments {
 }
 
 /// A moment in the life of a payment. Of those that a node has stored, it only tells at its start.
-fn time_of(snapshot: &Snapshot, payment: &Payment, at: Duration) -> String {
-    let is_stored = payment.sent_by.is_none() && snapshot.node(payment.node).is_some_and(|node| node.started_at == at);
-    if is_stored { "earlier".to_owned() } else { format::moment(at) }
+fn time_of(ui: &UiState, payment: &Payment, at: Duration) -> String {
+    let is_stored = payment.sent_by.is_none() && ui.snapshot.node(payment.node).is_some_and(|node| node.started_at == at);
+    if is_stored { "earlier".to_owned() } else { ui.moment(at) }
 }
 
 /// What the versions of a payment have in common.
@@ -202,7 +202,7 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
         })
         .collect();
     for (row, (at, line, style)) in lines[lines.len().saturating_sub(inside.height.into())..].iter().enumerate() {
-        let time = at.map(|at| time_of(snapshot, payment, at)).unwrap_or_default();
+        let time = at.map(|at| time_of(ctx.ui, payment, at)).unwrap_or_default();
         ctx.line(layout::row(inside, row)).skip(1).right(TIME, &time, theme.label).skip(2).put(line, *style);
     }
 }

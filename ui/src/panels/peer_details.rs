@@ -4,7 +4,6 @@ use crate::app::state::{Hit, RenderContext};
 use crate::input::keys::Requires;
 use crate::style::theme::Theme;
 use crate::widgets::layout;
-use crate::widgets::line_writer::width;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -104,8 +103,9 @@ pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer:
     let with_result = list.width >= ROOM_FOR_RESULT;
     for (row, change) in peer.reputation_history.iter().take(usize::from(list.height)).enumerate() {
         let style = if change.delta < 0.0 { theme.warn } else { theme.ok };
+        let time = ctx.ui.moment(change.at);
         let mut writer = ctx.line(layout::row(list, row));
-        writer.right(8, &format::moment(change.at), theme.label).right(7, &signed(change.delta), style);
+        writer.right(8, &time, theme.label).right(7, &signed(change.delta), style);
         if with_result {
             let arrow = writer.glyphs.arrow;
             writer.skip(1).put(arrow, theme.label).right(5, &format!("{:.0}", change.value), theme.text).skip(1);
@@ -157,29 +157,6 @@ pub(crate) fn bans(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, selecte
     if is_cut {
         let text = format!("{} and {} more", ctx.glyphs.ellipsis, node.bans.len() - visible);
         ctx.placeholder(layout::row(inside, visible), &text);
-    }
-}
-
-/// `120 known, 40 reached`
-fn known_addresses(node: &Node) -> String {
-    let count = |addresses| format::exact(u64::from(addresses));
-    format!("{} known, {} reached", count(node.known_addresses), count(node.tried_addresses))
-}
-
-/// The size of a node's address book, and the counters of peer discovery that are not zero, in as many columns as fit.
-pub(crate) fn address_book(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-    let theme = ctx.theme;
-    let inside = ctx.frame(area, "Address book", &known_addresses(node));
-    let counters: Vec<_> = node.connectivity.iter().filter(|(_, count)| *count > 0).collect();
-    if counters.is_empty() {
-        return ctx.placeholder(inside, "nothing yet; updated every 10 s");
-    }
-    let names = counters.iter().map(|(name, _)| width(name)).max().unwrap_or(0).clamp(8, 25);
-    let columns = names + 9;
-    let rows = usize::from(inside.height).max(1);
-    for (position, (name, count)) in counters.iter().take((usize::from(inside.width) / columns).max(1) * rows).enumerate() {
-        let mut writer = ctx.line(layout::row(inside, position % rows));
-        writer.skip(position / rows * columns + 1).left(names, name, theme.label).right(7, &format::count(*count), theme.text);
     }
 }
 

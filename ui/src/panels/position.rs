@@ -27,7 +27,7 @@ fn progress_column(at: Duration, length: Duration, columns: usize) -> usize {
 /// The position in a replay, its marks, and the next mark.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recording) {
     let (theme, glyphs) = (ctx.theme, ctx.glyphs);
-    let now = ctx.snapshot.clock.elapsed;
+    let now = ctx.snapshot.clock.position();
     let length = format::minutes(recording.length);
     let times = format!("{:>1$} / {length}", format::minutes(now), length.len());
     let next_mark = match recording.marks.iter().find(|(at, _)| *at > now) {

@@ -76,8 +76,9 @@ impl Reorgs {
             let reorg = reorgs[position];
             let who = who(snapshot, reorg);
             let (who, color) = ctx.name(&who);
+            let time = ctx.ui.moment(reorg.at.0);
             let mut writer = ctx.line(at);
-            writer.skip(1).right(8, &format::moment(reorg.at.0), theme.label).skip(1).put(who, color.bold());
+            writer.skip(1).right(8, &time, theme.label).skip(1).put(who, color.bold());
             let change =
                 if is_wide { format!(" {}", reorg.change()) } else { format!(", {}", short_change(reorg, writer.glyphs)) };
             writer.put(&change, theme.text);
@@ -91,7 +92,7 @@ impl Reorgs {
         let inside = ctx.frame(area, &format!("Reorg above block {}", reorg.fork), "Esc goes back");
         let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
         let [old, new] = reorg.names();
-        let (first, last) = (format::moment(reorg.at.0), format::moment(reorg.at.1));
+        let (first, last) = (ctx.ui.moment(reorg.at.0), ctx.ui.moment(reorg.at.1));
         let time = if first == last { first } else { format!("{first} to {last}") };
         let (summary, reversed) = transactions(snapshot, reorg);
         let mut rows = vec![

@@ -10,6 +10,7 @@ use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Hop, Relay, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// Width from which the order of arrival is shown beside the tree.
 const TWO_PANELS: u16 = 100;
@@ -118,10 +119,11 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
 
 /// Draws when the message was first seen, how many nodes have it, and how long that took.
 pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay) {
-    let theme = ctx.theme;
+    let (theme, time) = (ctx.theme, ctx.ui.moment(relay.at));
+    let first = relay.hops.iter().min_by_key(|hop| hop.after).map(|hop| ctx.snapshot.node_name(hop.node));
     let mut writer = ctx.line(area);
-    writer.skip(1).put("first seen ", theme.label).put(&format::moment(relay.at), theme.text);
-    if let Some(origin) = relay.path.first() {
+    writer.skip(1).put("first seen ", theme.label).put(&time, theme.text);
+    if let Some(origin) = first.as_deref().or(relay.path.first().map(String::as_str)) {
         writer.put(" on ", theme.label).put(origin, theme.title);
     }
     let (seen, running) = relay.seen;
@@ -129,7 +131,7 @@ pub(crate) fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect, relay: &Rela
         let style = if seen >= running { theme.ok } else { theme.warn };
         writer.skip(3).put(&format!("{seen} of {running}"), style).put(" have it", theme.label);
     }
-    if !relay.hops.is_empty() {
+    if relay.is_timed() {
         for (label, time) in [("p50 ", relay.p50), ("p95 ", relay.p95), ("max ", relay.took)] {
             writer.skip(3).put(label, theme.label).put(&format::millis(time), theme.title);
         }
@@ -142,7 +144,7 @@ pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay
     let style = if seen >= running { theme.ok } else { theme.warn };
     let mut writer = ctx.line(area);
     writer.skip(1).left(label, "reached", theme.label).put(&format!("{seen} of {running} nodes"), style);
-    if !relay.hops.is_empty() {
+    if relay.is_timed() {
         let (half, last) = (format::millis(relay.p50), format::millis(relay.took));
         writer.put(&format!(", half after {half}, the last after {last}"), theme.text).skip(3);
         let hint = "Enter shows its path";
@@ -150,6 +152,11 @@ pub(crate) fn draw_spread(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay
             writer.put(hint, theme.label);
         }
     }
+}
+
+/// A time that is too short to be measured is unknown.
+fn measured(time: Duration) -> String {
+    if time < Relay::SHORTEST_TIME { "?".to_owned() } else { format::millis(time) }
 }
 
 fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first: usize) {
@@ -179,7 +186,10 @@ fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first
             .collect();
         let line_columns = width(&lines).min(columns);
         let after = branch.hop.after;
-        let (text, style) = if after.is_zero() { ("first".to_owned(), theme.label) } else { (format::millis(after), theme.text) };
+        let (text, style) = match after.is_zero() {
+            true if branch.depth == 0 => ("first".to_owned(), theme.label),
+            _ => (measured(after), theme.text),
+        };
         let color = ctx.name_style(&name(branch));
         let mut writer = ctx.line(layout::row(list, row));
         writer.skip(1).left(line_columns, &lines, theme.link).left(columns - line_columns, &name(branch), color.bold());
@@ -187,7 +197,7 @@ fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first
         let time = hop_time(branch);
         let is_slowest = time.is_some() && time == slowest;
         let style = if is_slowest { theme.title } else { theme.label };
-        writer.right(TIME, &time.map_or_else(|| "--".to_owned(), format::millis), style).skip(2);
+        writer.right(TIME, &time.map_or_else(|| "--".to_owned(), measured), style).skip(2);
         let bar = writer.room().saturating_sub(SLOWEST.len() + 1).min(24);
         if bar >= 5 {
             writer.bar(bar, after.as_secs_f64(), latest.as_secs_f64(), theme.busy, theme.border);
@@ -210,7 +220,11 @@ fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: 
     let list = layout::top(area, 1).1;
     let running = (relay.seen.1 as usize).max(hops.len());
     for (row, (position, hop)) in hops.iter().enumerate().skip(first).take(usize::from(list.height)).enumerate() {
-        let seconds = format!("{:.3} s", relay.at.saturating_add(hop.after).as_secs_f64());
+        let at = relay.at.saturating_add(hop.after);
+        let seconds = match snapshot.clock.origin {
+            Some(origin) => format!("{}.{:03}", ctx.ui.time(at), (origin + at).as_millis() % 1_000),
+            None => format!("{:.3} s", at.as_secs_f64()),
+        };
         let count = position + 1;
         let name = snapshot.node_name(hop.node);
         let color = ctx.name_style(&name);
@@ -227,7 +241,6 @@ fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::time::Duration;
 
     fn hop(node: u32, from: Option<u32>, millis: u64) -> Hop {
         Hop { node, from, after: Duration::from_millis(millis) }

@@ -15,6 +15,7 @@ use crate::panels::{bandwidth, cards};
 use crate::widgets::layout::{self, Size};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
+use rumormill_scenario::state::model::RunKind;
 
 const NODES: Panel = 0;
 const EVENTS: Panel = 1;
@@ -70,6 +71,19 @@ fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         _ => layout::top(top, if top.height >= 14 { top.height * 3 / 5 } else { 0 }),
     };
     vec![(TOPOLOGY, topology), (NODES, nodes), (RELAYS, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (CHAIN, chain)]
+}
+
+/// Watched nodes are above all else, and their events have the most room: an operator asks what has happened.
+fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+    let size = Size::of(ctx.buf.area);
+    let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
+    let (nodes, rest) = layout::top(upper, Nodes::height(ctx.expected_nodes(), size).min(layout::share(upper.height, 45)));
+    let (upper, lower) = layout::bottom(rest, (rest.height / 3).clamp(4, 12).min(rest.height.saturating_sub(MIN_LIST)));
+    let side_by_side = |area, columns| if size == Size::Full { layout::left(area, columns) } else { beside(area, columns) };
+    let columns = layout::share(area.width, 46);
+    let (topology, events) = if area.width >= 100 { side_by_side(upper, columns) } else { layout::left(upper, 0) };
+    let (relays, bandwidth) = side_by_side(lower, if area.width >= 100 { columns } else { layout::share(area.width, 62) });
+    vec![(NODES, nodes), (TOPOLOGY, topology), (EVENTS, events), (RELAYS, relays), (BANDWIDTH, bandwidth), (CHAIN, chain)]
 }
 
 impl View for Cluster {
@@ -145,7 +159,11 @@ impl View for Cluster {
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        if Size::of(ctx.buf.area) == Size::Full { full_areas(ctx, area) } else { compact_areas(ctx, area) }
+        match Size::of(ctx.buf.area) {
+            Size::Full | Size::Compact if ctx.snapshot.kind == RunKind::Watch => watch_areas(ctx, area),
+            Size::Full => full_areas(ctx, area),
+            _ => compact_areas(ctx, area),
+        }
     }
 
     /// On an upright screen, such as a phone, the topology keeps its shape, and the chain and the messages get the rest.

@@ -11,7 +11,6 @@ use crate::widgets::line_writer::{width, wrap};
 use ratatui::layout::Rect;
 use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
 use rumormill_scenario::state::model::{LogLevel, LogLine};
-use rumormill_scenario::values::format;
 
 const LEVELS: [LogLevel; 5] = [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug, LogLevel::Trace];
 
@@ -163,7 +162,7 @@ impl View for Logs {
 
 fn copied_text(line: &LogLine, ui: &UiState) -> String {
     let node = line.node.map_or("-".into(), |index| ui.snapshot.node_name(index));
-    format!("{} {} {node} {} {}", format::moment(line.at), line.level.into_str().to_uppercase(), line.target, line.text)
+    format!("{} {} {node} {} {}", ui.moment(line.at), line.level.into_str().to_uppercase(), line.target, line.text)
 }
 
 /// Draws a line whose text is wrapped into `texts`. `names` is the width of the column for the node.
@@ -176,9 +175,9 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, line: &LogLine, texts: &[&
         LogLevel::Debug | LogLevel::Trace => (theme.label, theme.label),
     };
     let node = line.node.map_or("-".into(), |index| snapshot.node_name(index));
-    let color = ctx.name_style(&node);
+    let (color, time) = (ctx.name_style(&node), ctx.ui.moment(line.at));
     let mut writer = ctx.line(area);
-    writer.right(8, &format::moment(line.at), theme.label).skip(1).left(6, &line.level.into_str().to_uppercase(), level);
+    writer.right(8, &time, theme.label).skip(1).left(6, &line.level.into_str().to_uppercase(), level);
     writer.left(names - 1, &node, color.bold()).skip(1).left(TARGET, &line.target, theme.label);
     for (row, part) in texts.iter().enumerate() {
         ctx.put_with_names(layout::left(layout::row(area, row), (TIME_AND_LEVEL + names + TARGET) as u16).1, part, text);

@@ -5,11 +5,11 @@ use crate::app::state::{RenderContext, UiState};
 use crate::input::fault_keys::{self, Outcome};
 use crate::input::keys::Action;
 use crate::input::peer_keys;
-use crate::panels::{peer_details, peer_table};
+use crate::panels::{address_book, peer_details, peer_table};
 use crate::widgets::layout::{self, Size};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Node, UserCommand};
+use rumormill_scenario::state::model::{Node, RunKind, UserCommand};
 
 const TABLE: Panel = 0;
 const DETAILS: Panel = 1;
@@ -126,20 +126,25 @@ impl View for Peers {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let is_full = Size::of(ctx.buf.area) == Size::Full;
-        // The address book beside the bans needs six rows.
-        let (area, bans) = layout::bottom(area, if is_full { 6 } else { 3 });
+        // Nodes of a cluster report only counters, which need less room than addresses.
+        let has_addresses = ctx.snapshot.kind != RunKind::Experiment;
+        let rows = match (is_full, has_addresses) {
+            (true, true) => (area.height / 4).clamp(6, 12),
+            (false, true) => (area.height / 3).clamp(6, 9),
+            (true, false) => 6,
+            (false, false) => 3,
+        };
+        let (area, lower) = layout::bottom(area, rows);
         let table_height =
             if is_full { area.height.saturating_sub(DETAIL_ROWS).max(area.height * 2 / 5) } else { area.height * 2 / 5 };
         let (table, details) = layout::top(area, table_height);
-        // The reason of a ban needs more room than the counters.
-        let share = if !is_full {
-            100
-        } else if area.width < 120 {
-            62
-        } else {
-            50
+        let (bans, address_book) = match (is_full, has_addresses) {
+            (true, true) => layout::left(lower, layout::share(lower.width, 38)),
+            (false, true) => layout::top(lower, 2),
+            // The reason of a ban needs more room than the counters.
+            (true, false) => layout::left(lower, layout::share(lower.width, if area.width < 120 { 62 } else { 50 })),
+            (false, false) => layout::left(lower, lower.width),
         };
-        let (bans, address_book) = layout::left(bans, layout::share(bans.width, share));
         vec![(TABLE, table), (DETAILS, details), (BANS, bans), (ADDRESS_BOOK, address_book)]
     }
 
@@ -155,7 +160,7 @@ impl View for Peers {
                 }
             },
             BANS => peer_details::bans(ctx, area, node, self.selected_ban(ctx.ui, node)),
-            _ => peer_details::address_book(ctx, area, node),
+            _ => address_book::draw(ctx, area, node),
         }
     }
 }

@@ -109,7 +109,8 @@ impl Discovery {
             Source::Peer(..) => cx.metrics.count(Metric::ExchangeAddresses),
             Source::Seed(_) => cx.metrics.count(Metric::SeedAddresses),
             Source::Lookup(..) | Source::Record(..) => cx.metrics.count(Metric::LookupAddresses),
-            Source::Bootstrap | Source::Inbound => {}
+            Source::Inbound => cx.metrics.count(Metric::InboundAddresses),
+            Source::Bootstrap => {}
         }
         true
     }

@@ -138,6 +138,11 @@ impl State {
         self.discovery.book.known().map(|known| (known.address, known.node, known.seen))
     }
 
+    /// All entries of the address book, also those that were never seen alive, as they are at the time `now`.
+    pub fn address_book(&self, now: Time) -> Vec<super::BookEntry> {
+        self.discovery.book.list(now, usize::MAX)
+    }
+
     /// The result of the last [`Command::LookUp`].
     pub fn looked_up(&self) -> Option<LookedUp> {
         self.discovery.kademlia.result
@@ -356,6 +361,7 @@ impl State {
         }
         if counters == Counters::Traffic {
             report.report_traffic(cx, peers, mempool);
+            report.report_address_book(cx, discovery);
         }
     }
 

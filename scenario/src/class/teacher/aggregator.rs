@@ -6,13 +6,17 @@ use crate::state::{Record, RunEvent, RunInfo};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::{lock, sanitize};
-use std::collections::BTreeMap;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Interval at which the difference between two clocks is measured again, because each of them can be changed.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(10);
+
+/// A server on this machine has its clock if events arrive within this time. A simulation has not.
+const SAME_CLOCK: Duration = Duration::from_secs(3);
 
 /// Where events come from.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -56,6 +60,10 @@ struct Source {
     offsets: [Option<i64>; 2],
     /// The number of this interval.
     interval: u128,
+    /// It runs on this machine.
+    is_local: bool,
+    /// It is a single node that has sent its history.
+    has_history: bool,
 }
 
 /// All sources of a dashboard.
@@ -116,24 +124,82 @@ impl Aggregator {
             }
             return;
         }
+        if let Some(record) = self.read(source, json) {
+            self.on_record(source, record);
+        }
+    }
+
+    /// Handles the lines with which a subscription begins: the header, the current state, and the history if there is one. The
+    /// events keep their age. `is_local`: the source runs on this machine.
+    pub fn attach(&self, source: &SourceName, lines: &[&str], is_local: bool) {
+        let Some((header, lines)) = lines.split_first() else { return };
+        self.on_line(source, header);
+        let (mut records, mut nodes, mut history) = (Vec::new(), BTreeSet::new(), None);
+        let mut latest = Time(0);
+        for record in lines.iter().filter_map(|line| self.read(source, line)) {
+            latest = latest.max(record.at());
+            match record {
+                Record::Control { at, control: RunEvent::History { history: content, .. } } => history = Some((at, content)),
+                Record::Event(NodeEvent { node, .. }) => {
+                    nodes.insert(node);
+                    records.push(record);
+                }
+                Record::Control { .. } => records.push(record),
+            }
+        }
+        if let Some(entry) = lock(&self.state).sources.get_mut(source) {
+            (entry.is_local, entry.has_history) = (is_local, history.is_some());
+        }
+        // The latest line is the best measure of the source's clock.
+        let now = self.local_time(source, latest);
+        let nodes: Vec<u32> = nodes.into_iter().filter_map(|node| self.node(source, node)).collect();
+        nodes.iter().for_each(|node| self.control(RunEvent::Attached { node: *node }));
+        records.into_iter().for_each(|record| self.on_record(source, record));
+        for node in nodes {
+            let (at, history) = history.take().map_or((now, Value::Null), |(at, history)| (self.local_time(source, at), history));
+            (self.output)(Record::Control { at, control: RunEvent::History { node, history } });
+        }
+    }
+
+    fn read(&self, source: &SourceName, json: &str) -> Option<Record> {
         let start = lock(&self.state).sources.get(source).map_or(Time(0), |source| source.start);
-        match Record::read(start, json.as_bytes()) {
+        Record::read(start, json.as_bytes())
+    }
+
+    fn on_record(&self, source: &SourceName, record: Record) {
+        let has_history = || lock(&self.state).sources.get(source).is_some_and(|source| source.has_history);
+        match record {
             // Otherwise a member could take the place of another one.
-            Some(Record::Event(NodeEvent { event: Event::Started { id, .. }, .. })) if matches!(source, SourceName::Member(member) if *member != id) =>
+            Record::Event(NodeEvent { event: Event::Started { id, .. }, .. }) if matches!(source, SourceName::Member(member) if *member != id) =>
                 {}
-            Some(Record::Event(NodeEvent { at, node, event })) => {
+            Record::Event(NodeEvent { at, node, event }) => {
                 let at = self.local_time(source, at);
                 if let Some(node) = self.node(source, node) {
                     (self.output)(Record::Event(NodeEvent { at, node, event }));
                 }
             }
-            Some(Record::Control { control: RunEvent::Down { node, reason }, .. }) => {
+            Record::Control { control: RunEvent::Down { node, reason }, .. } => {
                 if let Some(node) = self.node(source, node) {
                     self.control(RunEvent::Down { node, reason: sanitize(&reason) });
                 }
             }
+            Record::Control { at, control: RunEvent::Incidents { mut incidents, .. } } if has_history() => {
+                let now = self.local_time(source, at);
+                incidents.iter_mut().for_each(|incident| incident.move_clock(at, now));
+                self.node(source, 0)
+                    .into_iter()
+                    .for_each(|node| self.control(RunEvent::Incidents { node, incidents: incidents.clone() }));
+            }
+            Record::Control { control: RunEvent::Log { level, target, text, .. }, .. } if has_history() => {
+                self.control(RunEvent::Log {
+                    level,
+                    node: self.node(source, 0),
+                    target: sanitize(&target),
+                    text: sanitize(&text),
+                });
+            }
             // Faults and expectations of one source say nothing about the others.
-            _ => {}
+            Record::Control { .. } => {}
         }
     }
 
@@ -158,13 +224,18 @@ impl Aggregator {
         self.control(RunEvent::Log { level, node, target: "class".to_owned(), text: text.to_owned() });
     }
 
-    /// The nodes of a source cannot be reached any more.
+    /// The nodes of a source have ended.
     pub fn on_lost(&self, source: &SourceName, reason: &str) {
-        let nodes: Vec<u32> =
-            lock(&self.state).sources.get(source).map_or_else(Vec::new, |source| source.nodes.values().copied().collect());
-        for node in nodes {
-            self.control(RunEvent::Down { node, reason: reason.to_owned() });
-        }
+        self.nodes_of(source).into_iter().for_each(|node| self.control(RunEvent::Down { node, reason: reason.to_owned() }));
+    }
+
+    /// A source does not answer, but may still run.
+    pub fn on_silent(&self, source: &SourceName, reason: &str) {
+        self.nodes_of(source).into_iter().for_each(|node| self.control(RunEvent::Silent { node, reason: reason.to_owned() }));
+    }
+
+    fn nodes_of(&self, source: &SourceName) -> Vec<u32> {
+        lock(&self.state).sources.get(source).map_or_else(Vec::new, |source| source.nodes.values().copied().collect())
     }
 
     /// The source of a node on this dashboard, and its number there.
@@ -208,6 +279,8 @@ impl Aggregator {
         }
         source.offsets[0] = Some(source.offsets[0].map_or(difference, |least| least.min(difference)));
         let offset = source.offsets.into_iter().flatten().min().unwrap_or(difference);
+        // A measured offset contains the way of the events, which would distort the times from node to node.
+        let offset = if source.is_local && (0..SAME_CLOCK.as_micros() as i64).contains(&offset) { 0 } else { offset };
         Time(at.0.saturating_add_signed(offset).min(now.0))
     }
 }
@@ -314,6 +387,24 @@ mod tests {
         }
         let names = lock(&controls).iter().map(|control| format!("{control:?}")).collect::<Vec<_>>().join("\n");
         assert!(names.contains(&format!("\"alice {path}\"")) && names.contains("\"alice abababab\""), "{names}");
+    }
+
+    #[test]
+    fn events_from_before_a_subscription_keep_their_age() {
+        const MINUTE: u64 = 60_000_000;
+        for (is_local, ahead) in [(true, 0), (false, 90 * MINUTE)] {
+            let (aggregator, events, controls) = aggregator();
+            let start = Time(now().0 + ahead - 10 * MINUTE);
+            let line = |minute| Record::Event(NodeEvent { at: Time(start.0 + minute * MINUTE), node: 0, event: Event::Stopped });
+            let lines = [RunInfo { start, ..RunInfo::default() }.to_json(), line(0).to_json(start), line(10).to_json(start)];
+            aggregator.attach(&server("one:8080"), &lines.each_ref().map(|line| line.get()), is_local);
+            let ages: Vec<_> = lock(&events).iter().map(|event| now().since(event.at).as_secs() / 60).collect();
+            assert_eq!(ages, [10, 0]);
+            assert!(matches!(
+                lock(&controls)[..],
+                [.., RunEvent::Attached { node: 1 }, RunEvent::History { node: 1, history: Value::Null }]
+            ));
+        }
     }
 
     static CLOCK: AtomicU64 = AtomicU64::new(0);

@@ -211,8 +211,16 @@ fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         } else {
             in_log(snapshot, "its last log lines")
         };
-        let text = format!("{} down {}: {reason}{back}", node.name, time_since(snapshot, node.state_since));
-        report_with_keys(problems, ProblemKind::NodeDown, Severity::Critical, Subject::Node(node.index), text, &keys);
+        let (name, time) = (&node.name, time_since(snapshot, node.state_since));
+        let is_linked = snapshot.nodes.iter().flat_map(|other| &other.peers).any(|peer| peer.node == Some(node.index));
+        let (severity, text) = match node.is_silent {
+            true if is_linked => {
+                (Severity::Warning, format!("{name} has not answered for {time}, but its peers still have a connection"))
+            }
+            true => (Severity::Warning, format!("{name} has not answered for {time}: {reason}")),
+            false => (Severity::Critical, format!("{name} down {time}: {reason}{back}")),
+        };
+        report_with_keys(problems, ProblemKind::NodeDown, severity, Subject::Node(node.index), text, &keys);
     }
 }
 

@@ -75,6 +75,10 @@ fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
     let (at, node) = (json_time(event.at), names.node(event.node));
     let mut line = json!({ "at": at, "node": node, "event": fields.remove("event")? });
     let reason = event.event.reason().map(|reason| Value::from(reason.to_string()));
+    if names.has_streams && matches!(event.event, Event::BlockMined { .. } | Event::BlockReceived { .. }) {
+        // Events leave out the first one.
+        fields.entry("stream").or_insert(0.into());
+    }
     fields.sort_keys();
     for (name, value) in fields {
         match (&reason, to_milliseconds(&value)) {
@@ -239,6 +243,16 @@ impl<W: Write> Lines<W> {
                 return self.print(&match self.format {
                     Format::Json => json!({ "at": at, "node": node, "event": "down", "reason": reason }).to_string(),
                     Format::Plain => format!("{at} {node} is down: {reason}"),
+                });
+            }
+            RunEvent::Silent { node, reason } if self.prints(LogLevel::Warn) => {
+                let node = self.names.node(*node).into_owned();
+                return self.print(&match self.format {
+                    // Scripts know this as a node that is down.
+                    Format::Json => {
+                        json!({ "at": at, "node": node, "event": "down", "reason": reason, "silent": true }).to_string()
+                    }
+                    Format::Plain => format!("{at} {node} is down or does not answer: {reason}"),
                 });
             }
             RunEvent::Scene(Scene { note: Some(note), .. }) if self.prints(LogLevel::Info) => {

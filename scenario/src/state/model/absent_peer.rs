@@ -1,9 +1,11 @@
 //! Peers that are not connected.
 
+use super::ChainId;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// A peer that a node dials, or that has left.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AbsentPeer {
     pub name: String,
     /// 64 hex digits; `None` if the node was never connected to it.
@@ -14,10 +16,13 @@ pub struct AbsentPeer {
     pub since: Duration,
     /// When the node dials it again, if that is known.
     pub next_attempt: Option<Duration>,
+    /// Its chain, if it was refused because that is another one.
+    #[serde(default)]
+    pub other_chain: Option<ChainId>,
 }
 
 /// Why a peer is not connected.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Absence {
     /// The first attempt has no result yet.
     Dialing,

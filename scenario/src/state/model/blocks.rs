@@ -1,12 +1,14 @@
 //! Recent blocks.
 
 use rumormill_node::chain::{NodeId, Transfer};
+use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// A block of a node's main chain.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct BlockLine {
     pub height: u64,
     /// The short id: eight digits of the id, starting with the first one that is not zero.
@@ -39,7 +41,8 @@ impl BlockLine {
 }
 
 /// A block on any branch.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct ChainBlock {
     pub height: u64,
     /// Short id.
@@ -77,7 +80,7 @@ impl ChainBlock {
 }
 
 /// Whose main chains a block is on.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BlockPlace {
     /// Those of all running nodes, or of all that have got this far.
     #[default]
@@ -89,7 +92,8 @@ pub enum BlockPlace {
 }
 
 /// Nodes that switched from one branch to another.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Reorg {
     /// When the first of them switched, and the last one so far.
     pub at: (Duration, Duration),
@@ -143,7 +147,8 @@ pub fn branch_letter(number: u8) -> &'static str {
 }
 
 /// A branch as the node with the deepest reorg knew it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Branch {
     /// Its number in [`BlockPlace::Branch`] at that time, if nodes were on different branches.
     pub number: Option<u8>,

@@ -1,7 +1,8 @@
 //! The data that the dashboard draws.
 //!
 //! The state of a run (a cluster, a single node or a replay) gives immutable [`Snapshot`]s, and the dashboard only reads
-//! them. All times are run times: durations since the start of the run, virtual in a simulation.
+//! them. All times are run times: durations since the start of the run, virtual in a simulation. Watched nodes have started before
+//! their dashboard, so its run times are counted from the Unix epoch; see [`Clock::began`].
 
 use crate::preset::Moment;
 use serde::{Deserialize, Serialize};
@@ -14,6 +15,7 @@ mod absent_peer;
 mod blocks;
 mod class;
 mod command;
+mod discovery;
 mod link;
 mod lookup;
 mod payment;
@@ -25,14 +27,15 @@ pub use absent_peer::{Absence, AbsentPeer};
 pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, Reorg, branch_letter};
 pub use class::{ClassTopology, Standing};
 pub use command::{Abilities, UserCommand};
+pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use link::{Link, LinkEnd};
 pub use lookup::{Fork, total_work};
 pub use payment::{Payment, PaymentStep};
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
-pub use recent_event::RecentEvent;
+pub use recent_event::{RecentEvent, TrackRecord, Trouble};
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
-pub use rumormill_node::proto::{Direction, ProtocolValue, Reachability, SyncPhase};
+pub use rumormill_node::proto::{DialState, Direction, ProtocolValue, Reachability, SyncPhase, Time};
 
 /// The state of a run at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -90,6 +93,21 @@ pub struct Snapshot {
     pub load: Load,
     /// Newest first.
     pub events: Vec<Arc<RecentEvent>>,
+    pub kind: RunKind,
+}
+
+/// What a run observes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RunKind {
+    /// One node in this process, with its earlier runs.
+    Node,
+    /// Nodes in other processes, which may have run for long.
+    Watch,
+    /// Nodes that begin with the run: a cluster or a class. Recordings of earlier versions have no other kind.
+    #[default]
+    #[serde(other)]
+    Experiment,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -100,9 +118,18 @@ pub struct Clock {
     pub speed_percent: u32,
     /// The speed of the last seconds in percent of real time; `None` before it is measured.
     pub measured_percent: Option<u32>,
+    /// The run time at which the dashboard or the recording began.
+    pub began: Duration,
+    /// The time of day at the run time zero; `None` in an experiment, where only run times matter.
+    pub origin: Option<Time>,
 }
 
 impl Clock {
+    /// The time since the dashboard or the recording began.
+    pub const fn position(&self) -> Duration {
+        self.elapsed.saturating_sub(self.began)
+    }
+
     /// As fast as the machine can; also in [`UserCommand::Speed`].
     pub const FULL_SPEED: u32 = u32::MAX;
 }
@@ -115,7 +142,8 @@ pub enum ClockMode {
     Ended,
 }
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Node {
     /// Its number in the cluster.
     pub index: u32,
@@ -198,10 +226,20 @@ pub struct Node {
     pub started_at: Duration,
     /// Transactions that blocks have taken since the node reported its [`mempool`](Self::mempool), which it does once a second.
     pub left_mempool: u64,
+    /// It is down because it does not answer, so it may still run.
+    pub is_silent: bool,
+    /// It is watched, and does not tell what happened before: its numbers of blocks and reorgs are too low.
+    pub lacks_history: bool,
+    /// Only watched nodes have one.
+    #[serde(skip)]
+    pub record: Option<TrackRecord>,
+    pub dials: Dials,
+    /// Nodes of a cluster do not report it.
+    pub address_book: Option<Arc<AddressBook>>,
 }
 
 /// Ordered from good to bad.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, Serialize, Deserialize)]
 #[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum NodeState {
     /// No event received yet.
@@ -216,7 +254,8 @@ pub enum NodeState {
 }
 
 /// Chain synchronization of a node.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Sync {
     pub phase: SyncPhase,
     /// Whether the node had the whole chain, and has only asked for headers since.
@@ -247,14 +286,15 @@ pub struct Sync {
 }
 
 /// Blocks of successive heights in the same state.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct BlockRange {
     pub first: u64,
     pub last: u64,
     pub state: DownloadState,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DownloadState {
     /// Requested from a peer.
     #[default]
@@ -263,7 +303,8 @@ pub enum DownloadState {
     Downloaded,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Mining {
     pub tries_per_second: u64,
     /// Expected number of tries for a block.
@@ -271,7 +312,8 @@ pub struct Mining {
 }
 
 /// A connection of a node, as that node sees it.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Peer {
     /// Number of the connection. A new connection to the same peer has a new number.
     pub connection: u64,
@@ -333,7 +375,8 @@ pub struct Peer {
 }
 
 /// Messages that wait for a peer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Outbox {
     pub messages: u64,
     pub bytes: u64,
@@ -343,7 +386,8 @@ pub struct Outbox {
     pub dropped: u64,
 }
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct ReputationChange {
     pub at: Duration,
     pub delta: f64,
@@ -353,7 +397,8 @@ pub struct ReputationChange {
 }
 
 /// A ban of a peer or of an IP address.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Ban {
     /// The peer's name or short id, or the IP address.
     pub name: String,
@@ -438,7 +483,8 @@ pub struct Recording {
 }
 
 /// Traffic a second. Like all rates of traffic, it is an average over about 5 seconds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct TrafficSample {
     pub bytes_in: u64,
     pub bytes_out: u64,
@@ -447,7 +493,8 @@ pub struct TrafficSample {
 }
 
 /// Counters of all nodes together, since the start.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Totals {
     /// Each node that switches counts.
     pub reorgs: u64,
@@ -526,7 +573,8 @@ pub enum LogLevel {
     Trace,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct LogLine {
     /// Rises with each line of the run.
     pub number: u64,
@@ -549,7 +597,8 @@ pub struct Load {
 }
 
 /// A relayed message, or an event shown beside them.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Relay {
     /// When it was first seen.
     pub at: Duration,
@@ -558,7 +607,7 @@ pub struct Relay {
     pub id: String,
     /// Height of a block.
     pub height: Option<u64>,
-    /// Names of the nodes from the origin to the last receiver.
+    /// Names of the nodes from the origin to the last receiver. [`Relay::GAP`] stands for those that are unknown.
     pub path: Vec<String>,
     /// Time from the first arrival until half of the nodes that have it had it.
     pub p50: Duration,
@@ -576,10 +625,26 @@ pub struct Relay {
     pub drops: Vec<(String, u64)>,
     /// Details such as `14 addresses` or `depth 2`.
     pub note: String,
+    /// Its times are not counted from its creation: it came from a node that is not observed, or was not when it sent it.
+    pub has_unknown_start: bool,
+}
+
+impl Relay {
+    /// An unknown part of a path.
+    pub const GAP: &str = "...";
+
+    /// Shorter times are errors of measurement: the clocks of several machines are too imprecise for a fast network.
+    pub const SHORTEST_TIME: Duration = Duration::from_micros(100);
+
+    /// Whether it is known how long it took from its origin to the nodes.
+    pub fn is_timed(&self) -> bool {
+        !self.has_unknown_start && self.took >= Self::SHORTEST_TIME
+    }
 }
 
 /// The first arrival of a block or transaction at a node.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Hop {
     pub node: u32,
     /// The node that sent it; `None` if it was made here or came from an external peer.
@@ -588,7 +653,7 @@ pub struct Hop {
     pub after: Duration,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray, Serialize, Deserialize)]
 #[strum(serialize_all = "UPPERCASE", const_into_str)]
 pub enum RelayKind {
     #[default]

@@ -1,10 +1,11 @@
 //! Recent payments and their lives.
 
 use super::{PaymentStatus, Transfer, TxId};
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// A payment, as the nodes report it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Payment {
     pub id: TxId,
     pub transfer: Transfer,
@@ -28,7 +29,7 @@ pub struct Payment {
 }
 
 /// A change of a payment's status.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PaymentStep {
     pub at: Duration,
     pub status: PaymentStatus,

@@ -1,5 +1,6 @@
 //! The problems that [`crate::state::diagnosis`] finds.
 
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,7 +54,8 @@ pub enum ProblemKind {
 }
 
 /// What a node reports when it has had no new block for much longer than the block time.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Stall {
     /// Target time between blocks.
     pub block_time: Duration,

@@ -1,6 +1,7 @@
 //! What has happened in a run, apart from its traffic.
 
 use super::{Reorg, Severity};
+use rumormill_node::proto::Time;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,4 +19,32 @@ pub struct RecentEvent {
     pub text: String,
     /// The reorg that it stands for.
     pub reorg: Option<Arc<Reorg>>,
+    /// The time of day of [`at`](Self::at), which is zero for what happened in earlier runs of a node.
+    pub time: Time,
+}
+
+/// How a watched node has fared.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TrackRecord {
+    /// Nothing is known of the time before.
+    pub since: Duration,
+    /// Starts after an earlier run, from [`TrackRecord::LENGTH`] before the dashboard began.
+    pub restarts: u64,
+    /// Those of the last [`TrackRecord::LENGTH`]. They can overlap.
+    pub troubles: Vec<Trouble>,
+}
+
+impl TrackRecord {
+    /// How far it goes back.
+    pub const LENGTH: Duration = Duration::from_secs(30 * 60);
+}
+
+/// A time in which a node did not work as usual.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Trouble {
+    pub from: Duration,
+    /// The same as `from` for a single moment, such as a ban.
+    pub until: Duration,
+    /// Critical while it did not run, a notice while it downloaded blocks, and otherwise a warning.
+    pub severity: Severity,
 }

@@ -2,6 +2,7 @@
 
 use super::apply_event::saturating_u32;
 use super::connections::{Connections, RecentCounts, push_bounded};
+use super::history::Shift;
 use super::limits::{
     BANS, DOWNLOAD_RANGES, KINDS, LAG_BLOCKS, LAG_GRACE, MAIN_BLOCKS, NODE_BLOCKS, RATE_SECONDS, STATS_GAP, TRAFFIC_SAMPLES,
     WARNINGS,
@@ -11,11 +12,14 @@ use super::sync_progress::Progress;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::proto::{Condition, KindCount, PeerDownloads, PeerTraffic};
 use rumormill_node::util::sanitize;
+use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct NodeView {
     /// Without the data of `connections`, `blocks` and `progress`, which are added to each snapshot.
     pub node: Node,
@@ -34,6 +38,8 @@ pub(super) struct NodeView {
     pub received: Vec<(KindCount, RecentCounts)>,
     /// The end of the last second whose traffic is known; `None` before the node started.
     measured_until: Option<Duration>,
+    /// When the node last reported its traffic.
+    pub last_report: Option<Duration>,
     /// Measured seconds since the node started, at most [`RATE_SECONDS`].
     seconds: u32,
     /// Since when the node is at least [`LAG_BLOCKS`] behind.
@@ -57,7 +63,7 @@ impl NodeView {
 
     pub fn stop(&mut self, at: Duration, reason: String) {
         set_state(&mut self.node, NodeState::Down, at);
-        self.node.reason = Some(reason);
+        (self.node.reason, self.node.is_silent) = (Some(reason), false);
         self.node.sync = Sync::default();
         self.node.mempool = (0, 0);
         self.node.values.clear();
@@ -65,6 +71,32 @@ impl NodeView {
         self.received.clear();
         self.connections = Connections::default();
         self.behind_since = None;
+    }
+
+    /// Of a node that is watched from now on, only the present is known. Its counters have grown since its start, and say nothing
+    /// about the last seconds.
+    pub fn forget_past(&mut self, now: Duration) {
+        self.node.lacks_history = true;
+        self.node.traffic.clear();
+        self.connections.forget_rates();
+        self.received.iter_mut().for_each(|(_, recent)| *recent = RecentCounts::default());
+        (self.measured_until, self.seconds) = (Some(self.last_report.unwrap_or(now)), 0);
+    }
+
+    /// Moves all its moments.
+    pub fn shift(&mut self, shift: Shift<'_>) {
+        let Node { state_since, alone_since, tip_since, started_at, sync, absent_peers, warnings, bans, address_book, .. } =
+            &mut self.node;
+        [state_since, alone_since, tip_since, started_at, &mut sync.since].into_iter().for_each(shift);
+        for peer in absent_peers.iter_mut().map(Arc::make_mut) {
+            peer.next_attempt.iter_mut().chain([&mut peer.since]).for_each(shift);
+        }
+        warnings.iter_mut().map(|(at, _)| at).chain(bans.iter_mut().map(|ban| &mut ban.until)).for_each(shift);
+        address_book.iter_mut().for_each(|book| shift(&mut Arc::make_mut(book).at));
+        [&mut self.measured_until, &mut self.last_report, &mut self.behind_since].into_iter().flatten().for_each(shift);
+        self.blocks.blocks.iter_mut().for_each(|(.., line)| shift(&mut line.at));
+        self.progress.shift(shift);
+        self.connections.shift(shift);
     }
 
     pub fn set_tip(&mut self, at: Duration, height: u64, id: BlockId) {
@@ -144,7 +176,7 @@ impl NodeView {
 
     /// Keeps a warning for a while.
     pub fn add_warning(&mut self, at: Duration, text: &str) {
-        self.node.warning_count += 1;
+        self.node.warning_count = self.node.warning_count.saturating_add(1);
         let text = sanitize(text);
         self.node.warnings.retain(|(_, known)| *known != text);
         push_bounded(&mut self.node.warnings, (at, text), WARNINGS);
@@ -166,7 +198,7 @@ impl NodeView {
         self.begin_second();
         let sample = self.connections.update_traffic(peers);
         self.end_second();
-        self.measured_until = Some(at);
+        (self.measured_until, self.last_report) = (Some(at), Some(at));
         sample
     }
 
@@ -190,7 +222,7 @@ impl NodeView {
     }
 
     fn begin_second(&mut self) {
-        self.seconds = (self.seconds + 1).min(RATE_SECONDS as u32);
+        self.seconds = self.seconds.saturating_add(1).min(RATE_SECONDS as u32);
         self.connections.begin_second();
         self.received.iter_mut().for_each(|(_, recent)| recent.begin_second());
     }
@@ -284,7 +316,8 @@ pub(super) fn is_downloading(phase: SyncPhase) -> bool {
 }
 
 /// The latest blocks that a node mined or received.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct RecentBlocks {
     /// Each block with its id and its parent's. The highest first.
     blocks: Vec<(BlockId, BlockId, BlockLine)>,

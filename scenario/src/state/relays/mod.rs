@@ -2,19 +2,20 @@
 
 use super::Names;
 use super::connections::push_bounded;
+use super::history::Shift;
 use super::limits::{BLOCK_HOPS, MAX_HOPS, MAX_PATH, RELAYS, REORG_GAP, REORGS};
 use super::model::{Branch, Hop, Relay, RelayKind, Reorg};
 use crate::values::format::percentile;
 use rumormill_node::chain::{BlockId, Hash256, NodeId, TxId};
 use rumormill_node::util::{RecentIds, id_prefix};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Where a node got something from.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Source {
     /// The node created it, or the connection is no longer known.
     Local,
@@ -28,7 +29,8 @@ pub(super) enum Source {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Item<'a> {
-    Block(BlockId, u64),
+    /// With its height and its miner.
+    Block(BlockId, u64, NodeId),
     Transaction(TxId),
     /// A published message, with its topic and name.
     Message(Hash256, &'a str),
@@ -45,14 +47,17 @@ pub(super) struct Arrival {
     pub running: u32,
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 struct Trace {
     /// Without the path, if the entry is traced.
     relay: Relay,
     /// The entry in the last list. The next one contains it again if nothing has changed, to save memory.
+    #[serde(skip)]
     listed: Arc<Relay>,
     /// `None` for entries that are not traced.
     key: Option<u64>,
+    miner: Option<NodeId>,
     /// The nodes that have the item, with its source.
     arrivals: BTreeMap<u32, Source>,
     /// The time of each arrival since the first one, sorted.
@@ -69,10 +74,12 @@ const TRANSACTIONS: usize = 1;
 const PEERS: usize = 2;
 const MESSAGES: usize = 3;
 
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct Relays {
     /// The oldest first, with separate limits, see [`RELAYS`]: rare entries must not be displaced by frequent ones.
     lists: [Vec<Trace>; 4],
+    #[serde(skip)]
     seen: RecentIds,
 }
 
@@ -80,7 +87,7 @@ impl Relays {
     /// Records an arrival. Only the first arrival at each node counts.
     pub fn add_arrival(&mut self, item: Item<'_>, arrival: Arrival) {
         let (id, list) = match item {
-            Item::Block(id, _) => (id.0, OTHERS),
+            Item::Block(id, ..) => (id.0, OTHERS),
             Item::Transaction(id) => (id.0, TRANSACTIONS),
             Item::Message(id, _) => (id.0, MESSAGES),
         };
@@ -93,12 +100,13 @@ impl Relays {
             return;
         }
         let (kind, id, height, note) = match item {
-            Item::Block(id, height) => (RelayKind::Block, id.short(), Some(height), ""),
+            Item::Block(id, height, _) => (RelayKind::Block, id.short(), Some(height), ""),
             Item::Transaction(id) => (RelayKind::Transaction, id.short(), None, ""),
             Item::Message(id, name) => (RelayKind::Message, id.short(), None, name),
         };
         let relay = Relay { at: arrival.at, kind, id, height, note: note.to_owned(), ..Relay::default() };
-        let mut trace = Trace { relay, key: Some(key), ..Trace::default() };
+        let miner = if let Item::Block(.., miner) = item { Some(miner) } else { None };
+        let mut trace = Trace { relay, key: Some(key), miner, ..Trace::default() };
         trace.add_arrival(arrival);
         push_bounded(&mut self.lists[list], trace, RELAYS[list]);
     }
@@ -136,12 +144,23 @@ impl Relays {
         push_bounded(&mut self.lists[list], Trace { relay, ..Trace::default() }, RELAYS[list]);
     }
 
-    /// All entries, newest first.
-    pub fn list(&mut self, names: &Names, reorgs: &[Arc<Reorg>]) -> Vec<Arc<Relay>> {
+    /// Moves all moments.
+    pub fn shift(&mut self, shift: Shift<'_>) {
+        self.lists.iter_mut().flatten().for_each(|trace| shift(&mut trace.relay.at));
+    }
+
+    /// All entries, newest first. `with_miners`: the path of a block begins with its miner, also if that is not observed.
+    pub fn list(&mut self, names: &Names, reorgs: &[Arc<Reorg>], with_miners: bool) -> Vec<Arc<Relay>> {
         let relay = |trace: &mut Trace| {
-            let path = if trace.key.is_some() { trace.path(names) } else { trace.relay.path.clone() };
+            let mut path = if trace.key.is_some() { trace.path(names) } else { trace.relay.path.clone() };
+            if let Some(miner) =
+                trace.miner.filter(|_| with_miners).map(|id| names.peer(&id)).filter(|miner| !path.contains(miner))
+            {
+                path.splice(..0, [miner, Relay::GAP.to_owned()]);
+            }
+            let has_unknown_start = trace.key.is_some() && !trace.arrivals.values().any(|source| *source == Source::Local);
             let percentile = |percent| percentile(&trace.times, percent).unwrap_or_default();
-            let relay = Relay { path, p50: percentile(50), p95: percentile(95), ..trace.relay.clone() };
+            let relay = Relay { path, p50: percentile(50), p95: percentile(95), has_unknown_start, ..trace.relay.clone() };
             if *trace.listed != relay {
                 trace.listed = Arc::new(relay);
             }
@@ -166,17 +185,25 @@ impl Trace {
         let from = if let Source::Node(from) = source { Some(from) } else { None };
         // Of a block, the connection is always known.
         let is_late_origin = self.relay.kind == RelayKind::Block && source == Source::Local && !self.arrivals.is_empty();
-        let entry = match self.arrivals.entry(node) {
-            Entry::Vacant(entry) => entry,
-            Entry::Occupied(mut known) => {
-                if *known.get() == Source::Unreported {
-                    known.insert(source);
-                    self.relay.hops.iter_mut().filter(|hop| hop.node == node).for_each(|hop| hop.from = from);
-                }
-                return;
-            }
-        };
+        let known = self.arrivals.get(&node);
+        let is_known = known.is_some();
+        if known.is_some_and(|known| *known != Source::Unreported) {
+            return;
+        }
+        self.begin_by(at);
         let after = at.saturating_sub(self.relay.at);
+        if is_known {
+            self.arrivals.insert(node, source);
+            // The sender was added with the time of the first receiver.
+            if let Some(hop) = self.relay.hops.iter_mut().find(|hop| hop.node == node) {
+                if let Ok(position) = self.times.binary_search(&hop.after) {
+                    self.times[position] = after;
+                    self.times.sort_unstable();
+                }
+                (hop.from, hop.after) = (from, after);
+            }
+            return;
+        }
         if !self.is_complete {
             self.relay.took = self.relay.took.max(after);
             self.times.insert(self.times.partition_point(|time| *time <= after), after);
@@ -184,13 +211,23 @@ impl Trace {
         if self.relay.hops.len() < if self.relay.kind == RelayKind::Block { BLOCK_HOPS } else { MAX_HOPS } {
             self.relay.hops.push(Hop { node, from, after });
         }
-        entry.insert(source);
+        self.arrivals.insert(node, source);
         if !is_late_origin && !self.is_complete {
             self.last = node;
         }
         let seen = u32::try_from(self.arrivals.len()).unwrap_or(u32::MAX);
         self.relay.seen = (seen, running.max(seen));
         self.is_complete |= seen >= running;
+    }
+
+    /// Counts the times from an arrival before the first one. The events of several processes do not come in order.
+    fn begin_by(&mut self, at: Duration) {
+        let earlier = self.relay.at.saturating_sub(at);
+        if !earlier.is_zero() {
+            self.relay.at = at;
+            let hops = self.relay.hops.iter_mut().map(|hop| &mut hop.after);
+            hops.chain(&mut self.times).chain([&mut self.relay.took]).for_each(|time| *time = time.saturating_add(earlier));
+        }
     }
 
     /// The names of the nodes from the origin to the last receiver.
@@ -222,7 +259,7 @@ impl Trace {
 pub(super) fn count_drop(drops: &mut Vec<(String, u64)>, reason: &dyn Display) {
     let reason = reason.to_string();
     match drops.iter_mut().find(|(known, _)| *known == reason) {
-        Some((_, count)) => *count += 1,
+        Some((_, count)) => *count = count.saturating_add(1),
         // There are few reasons.
         None => drops.push((reason, 1)),
     }
@@ -266,7 +303,7 @@ pub(super) fn relay_of(reorg: &Reorg, names: &Names) -> Relay {
         kind: RelayKind::Reorg,
         id,
         // Of the block with this id.
-        height: Some(reorg.fork + 1),
+        height: Some(reorg.fork.saturating_add(1)),
         path: vec![who],
         note: reorg.change(),
         ..Relay::default()

@@ -4,15 +4,19 @@ use super::apply_event::saturating_u32;
 use super::block_tree::BlockTree;
 use super::connections::{push_bounded, sum_traffic};
 use super::diagnosis::diagnose;
+use super::history::Attaching;
+use super::incidents::{Happening, Incident};
 use super::limits::{MAX_TICKS, MOMENTS, NODES, TICK, TRAFFIC_SAMPLES};
 use super::log_buffer::{LogBuffer, is_users_payment};
 use super::model::{
-    BlockPlace, Clock, ExternalPeer, Link, LinkEnd, LogLevel, LogLine, MessageCount, NodeState, Snapshot, TrafficSample,
+    BlockPlace, Clock, ExternalPeer, Link, LinkEnd, LogLevel, LogLine, MessageCount, NodeState, Relay, RunKind, Snapshot,
+    TrafficSample,
 };
 use super::names::shown_name;
 use super::node_view::NodeView;
 use super::payments::Payments;
 use super::recent_events::RecentEvents;
+use super::records::FAULTS;
 use super::relays::Relays;
 use super::{LinkLine, Names, Record, RunEvent, RunInfo, labels};
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
@@ -28,7 +32,8 @@ use std::time::Duration;
 /// The state of a run. A clone can be used to return to a moment.
 #[derive(Clone, Default)]
 pub struct RunState {
-    start: Time,
+    /// The run time zero.
+    pub(super) start: Time,
     /// The parts of the snapshot that do not depend on the time and the nodes.
     pub base: Snapshot,
     /// More verbose log lines are omitted.
@@ -41,7 +46,8 @@ pub struct RunState {
     pub(super) tree: BlockTree,
     /// See [`BlockTree::branch_ends`]; empty for a single node.
     branch_ends: BTreeMap<u32, (u64, bool)>,
-    log: LogBuffer,
+    pub(super) log: LogBuffer,
+    pub(super) attaching: BTreeMap<u32, Attaching>,
     /// Number and bytes of the received messages by kind.
     pub(super) messages: BTreeMap<Cow<'static, str>, KindCount>,
     /// The number of running nodes.
@@ -56,7 +62,9 @@ pub struct RunState {
 impl RunState {
     pub fn new(run: &RunInfo) -> Self {
         let names = run.nodes.iter().take(NODES).cloned();
-        let clock = Clock { speed_percent: run.speed_percent, ..Clock::default() };
+        let start = if run.kind == RunKind::Watch { Time(0) } else { run.start };
+        let (began, origin) = (run.start.since(start), (run.kind != RunKind::Experiment).then_some(start));
+        let clock = Clock { speed_percent: run.speed_percent, began, origin, ..Clock::default() };
         let (title, about) = (run.title.clone(), run.about.clone());
         let mut nodes: BTreeMap<_, _> = (0..).zip(names).map(|(index, name)| (index, NodeView::new(index, name))).collect();
         for NodeRole { node, group, adversary } in &run.roles {
@@ -65,13 +73,26 @@ impl RunState {
             }
         }
         Self {
-            start: run.start,
-            base: Snapshot { title, about, layout: run.layout.clone(), seed: run.seed, clock, ..Snapshot::default() },
+            start,
+            ticks: ticks_until(began),
+            base: Snapshot {
+                title,
+                about,
+                layout: run.layout.clone(),
+                seed: run.seed,
+                clock,
+                kind: run.kind,
+                ..Snapshot::default()
+            },
             log_level: LogLevel::Debug,
-            names: Names::new(&run.nodes),
+            names: Names::of_run(run),
             nodes,
             ..Self::default()
         }
+    }
+
+    pub(super) const fn run_time(&self, time: Time) -> Duration {
+        time.since(self.start)
     }
 
     /// Adds a log line that does not come from an event.
@@ -92,10 +113,11 @@ impl RunState {
     }
 
     pub fn observe(&mut self, event: &NodeEvent) {
-        let NodeEvent { at, node: index, event } = event;
-        let at = at.since(self.start);
+        let NodeEvent { at: time, node: index, event } = event;
+        let at = self.run_time(*time);
         self.tick(at);
         if let Event::Started { id, .. } = event {
+            self.recognize_run(at, *index, *id);
             self.set_id(*index, *id);
         }
         if let Event::Listening { address } = event
@@ -110,9 +132,11 @@ impl RunState {
         {
             self.rename(&[*peer]);
         }
+        let attaching = self.attaching.get(index).copied();
         let Some(node) = self.node_mut(*index) else { return };
         let is_down = node.node.state == NodeState::Down;
-        if let Some((level, target)) = labels::level(event, node.node.sync.target).filter(|(level, _)| *level <= self.log_level) {
+        let level = labels::level(event, node.node.sync.target).filter(|_| !attaching.is_some_and(|it| it.is_again));
+        if let Some((level, target)) = level.filter(|(level, _)| *level <= self.log_level) {
             let connections = &self.nodes[index].connections;
             let peer_name = |id| match connections.get(id) {
                 Some(connection) => connection.peer.name.clone(),
@@ -126,8 +150,10 @@ impl RunState {
         }
         // The tasks of a killed node can still emit events.
         if !is_down || matches!(event, Event::Started { .. } | Event::Listening { .. }) {
-            self.list_event(at, *index, event);
-            self.apply_event(at, *index, event);
+            if let Some(what) = self.happening(at, &self.nodes[index], event) {
+                self.note(*index, Incident { at: *time, what });
+            }
+            if attaching.is_some() { self.apply_past_event(at, *index, event) } else { self.apply_event(at, *index, event) }
         }
     }
 
@@ -150,7 +176,8 @@ impl RunState {
     }
 
     /// Shows the current names of these nodes wherever they are peers or miners.
-    fn rename(&mut self, ids: &[NodeId]) {
+    pub(super) fn rename(&mut self, ids: &[NodeId]) {
+        self.events.is_outdated = true;
         let names: HashMap<NodeId, String> = ids.iter().map(|id| (*id, self.names.peer(id))).collect();
         let update = |id: &NodeId, shown: &mut String| {
             if let Some(name) = names.get(id) {
@@ -175,7 +202,6 @@ impl RunState {
     /// Handles a change that no event reports.
     pub fn apply(&mut self, now: Time, control: &RunEvent) {
         let at = now.since(self.start);
-        self.list_run_event(at, control);
         match control {
             RunEvent::Faults { faults } => self.base.faults.clone_from(faults),
             RunEvent::Cuts { pairs } => self.cuts = pairs.iter().map(|(a, b)| (*a.min(b), *a.max(b))).collect(),
@@ -192,12 +218,28 @@ impl RunState {
                 self.rename(&names.iter().map(|(id, _)| *id).collect::<Vec<_>>());
             }
             RunEvent::Down { node, reason } => {
-                self.tick(at);
-                self.stop(at, *node, reason.clone());
-                self.log(now, LogLevel::Warn, Some(*node), "node", &format!("down: {reason}"));
+                // A watcher notices the end of a node that has reported it.
+                let has_stopped = |view: &NodeView| view.node.state == NodeState::Down && !view.node.is_silent;
+                if self.base.kind != RunKind::Watch || !self.nodes.get(node).is_some_and(has_stopped) {
+                    self.tick(at);
+                    self.stop(at, *node, reason.clone());
+                    self.note(*node, Incident { at: now, what: Happening::Down { reason: reason.clone() } });
+                    self.log(now, LogLevel::Warn, Some(*node), "node", &format!("down: {reason}"));
+                }
             }
+            RunEvent::Silent { node, reason } => self.silence(now, *node, reason),
+            RunEvent::Incidents { node, incidents } => {
+                self.change_journal(*node, |journal| incidents.iter().cloned().for_each(|incident| journal.add(incident)));
+            }
+            RunEvent::Attached { node } => {
+                if self.node_mut(*node).is_some() {
+                    self.attaching.insert(*node, Attaching::default());
+                }
+            }
+            RunEvent::History { node, history } => self.finish_attaching(now, *node, history),
             RunEvent::Named { node, name } => {
                 self.names.set_name(*node, name);
+                self.events.is_outdated = true;
                 if let Some(view) = self.node_mut(*node) {
                     view.node.name.clone_from(name);
                     let id = view.id;
@@ -213,7 +255,12 @@ impl RunState {
                 }
                 self.log(now, LogLevel::Warn, Some(*node), "node", if *paused { "paused" } else { "resumed" });
             }
-            RunEvent::Log { level, node, target, text } => self.log(now, *level, *node, target, text),
+            RunEvent::Log { level, node, target, text } => {
+                if target == FAULTS {
+                    self.note_fault(now, text);
+                }
+                self.log(now, *level, *node, target, text);
+            }
             RunEvent::Scene(scene) => {
                 push_bounded(&mut self.base.story, Moment { at, scene: scene.clone() }, MOMENTS);
             }
@@ -241,23 +288,46 @@ impl RunState {
         self.count_running();
     }
 
+    /// A watched node does not answer.
+    fn silence(&mut self, now: Time, index: u32, reason: &str) {
+        let at = self.run_time(now);
+        self.tick(at);
+        let Some(view) = self.node_mut(index) else { return };
+        let since = if view.node.is_silent {
+            view.node.state_since
+        } else {
+            view.last_report.filter(|_| view.node.is_running()).unwrap_or(at)
+        };
+        let has_answered = view.node.is_running();
+        self.stop(at, index, reason.to_owned());
+        self.nodes.entry(index).and_modify(|view| (view.node.is_silent, view.node.state_since) = (true, since));
+        if has_answered {
+            self.note(index, Incident { at: self.start + since, what: Happening::Silent { time: None } });
+        }
+        self.log(now, LogLevel::Warn, Some(index), "node", &format!("no answer: {reason}"));
+    }
+
     pub(super) fn count_running(&mut self) {
         self.running = saturating_u32(self.nodes.values().filter(|node| node.node.is_running()).count());
     }
 
-    /// The latest run time up to which states are updated.
+    /// The time since the run began up to which states are updated.
     pub(crate) fn updated_until(&self) -> Duration {
-        TICK.saturating_mul(u32::try_from(self.ticks).unwrap_or(u32::MAX))
+        self.last_tick().saturating_sub(self.base.clock.began)
+    }
+
+    fn last_tick(&self) -> Duration {
+        Duration::from_millis(self.ticks.saturating_mul(TICK.as_millis() as u64))
     }
 
     /// Updates what depends on the time, in steps counted from the start of the run. A replay then shows the same as the
     /// dashboard did, although snapshots are taken at other moments.
-    fn tick(&mut self, at: Duration) {
-        let due = u64::try_from(at.as_micros() / TICK.as_micros()).unwrap_or(u64::MAX);
+    pub(super) fn tick(&mut self, at: Duration) {
+        let due = ticks_until(at);
         self.ticks = self.ticks.max(due.saturating_sub(MAX_TICKS));
         while self.ticks < due {
             self.ticks += 1;
-            let now = self.updated_until();
+            let now = self.last_tick();
             if self.tree.update() && self.nodes.len() > 1 {
                 self.branch_ends = self.tree.branch_ends();
             }
@@ -297,6 +367,11 @@ impl RunState {
         let goal = |index: &u32| ends.get(index).filter(|(_, is_shared)| *is_shared).map_or(best, |(end, _)| *end);
         snapshot.nodes =
             self.nodes.iter().filter(|(_, node)| !node.is_removed).map(|(index, node)| node.snapshot(at, goal(index))).collect();
+        if snapshot.kind == RunKind::Watch {
+            for node in &mut snapshot.nodes {
+                node.record = self.journal_of(node.index).map(|journal| journal.record(snapshot.clock.began, at));
+            }
+        }
         snapshot.chain = self.tree.snapshot();
         for block in &snapshot.chain {
             let BlockPlace::Branch(number) = block.place else { continue };
@@ -308,13 +383,19 @@ impl RunState {
         }
         (snapshot.links, snapshot.external_peers) = self.links();
         push_bounded(&mut snapshot.traffic, self.rate(), TRAFFIC_SAMPLES);
-        snapshot.relays = self.relays.list(&self.names, &self.base.reorgs);
+        snapshot.relays = self.list_relays();
         snapshot.events = self.recent_events();
         snapshot.payments = self.payments.list();
         snapshot.messages = self.message_counts();
         snapshot.logs = self.log.lines();
         snapshot.problems = diagnose(&snapshot);
         Arc::new(snapshot)
+    }
+
+    fn list_relays(&mut self) -> Vec<Arc<Relay>> {
+        // The path at a single node is only the part that it sees.
+        let with_miners = !self.is_single();
+        self.relays.list(&self.names, &self.base.reorgs, with_miners)
     }
 
     fn message_counts(&self) -> Vec<MessageCount> {
@@ -392,6 +473,10 @@ impl RunState {
         }
         (links.into_values().map(|counted| counted.link).collect(), external_peers.into_values().collect())
     }
+}
+
+fn ticks_until(at: Duration) -> u64 {
+    u64::try_from(at.as_micros() / TICK.as_micros()).unwrap_or(u64::MAX)
 }
 
 fn parts_per_million(part: u64, whole: u64) -> u32 {

@@ -260,7 +260,13 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
         generation: tick,
         title: format!("ring-{count}"),
         seed: Some(42),
-        clock: Clock { elapsed: seconds(tick), mode: ClockMode::Live, speed_percent: 100, measured_percent: Some(100) },
+        clock: Clock {
+            elapsed: seconds(tick),
+            mode: ClockMode::Live,
+            speed_percent: 100,
+            measured_percent: Some(100),
+            ..Clock::default()
+        },
         nodes,
         links,
         relays: relays(tick, best, count),
@@ -469,7 +475,7 @@ fn timeline(tick: u64) -> Vec<TimelineLine> {
 fn events(tick: u64) -> Vec<Arc<RecentEvent>> {
     let event = |(ago, severity, node, text): (u64, _, Option<u32>, &str)| {
         let (at, nodes) = (seconds(tick.saturating_sub(ago)), node.into_iter().collect());
-        Arc::new(RecentEvent { at, severity, nodes, text: text.into(), reorg: None })
+        Arc::new(RecentEvent { at, severity, nodes, text: text.into(), reorg: None, time: rumormill_node::proto::Time(0) + at })
     };
     let events = [
         (10, Some(Severity::Critical), Some(3), "4be19c02 was banned by n3: malformed frame"),

@@ -41,6 +41,8 @@ pub(super) struct AddressEntry {
     pub(super) connection: ConnectionState,
     /// When it was last known alive; `Time(0)` for never.
     pub(super) seen: Time,
+    /// When a connection that this node dialed last worked, since the node started; `Time(0)` for never.
+    pub(super) answered: Time,
     /// When it was added.
     pub(super) since: Time,
     /// Its position in the random order.
@@ -63,6 +65,7 @@ impl AddressEntry {
             next: now,
             connection: ConnectionState::None,
             seen: seen.min(now),
+            answered: Time(0),
             since: now,
             order,
         }

@@ -13,9 +13,11 @@
 //! | `outcome` | the results of dials and connections |
 //! | `select` | which address is dialed next |
 //! | `saved` | conversion for saving |
+//! | `listing` | what users see of an address |
 
 mod entry;
 mod index;
+mod listing;
 mod outcome;
 mod saved;
 mod select;
@@ -65,6 +67,8 @@ pub(crate) struct AddressBook {
     anchors: Vec<SocketAddr>,
     /// Whether there is something to save.
     pub(crate) changed: bool,
+    /// Rises with each change of an entry.
+    pub(crate) revision: u64,
     /// When the book was last saved only for its dates.
     dated: Time,
 }
@@ -83,6 +87,7 @@ impl AddressBook {
             challenges: BTreeMap::new(),
             anchors: Vec::new(),
             changed: false,
+            revision: 0,
             dated: now,
         };
         if config.discovery.bootstrap {
@@ -102,6 +107,7 @@ impl AddressBook {
         self.index.remove(address, entry);
         let result = change(entry);
         self.index.insert(address, entry);
+        self.revision += 1;
         Some(result)
     }
 
@@ -109,6 +115,7 @@ impl AddressBook {
         self.remove(&address);
         self.index.insert(address, &entry);
         self.entries.insert(address, entry);
+        self.revision += 1;
         self.changed = true;
     }
 
@@ -116,6 +123,7 @@ impl AddressBook {
         let entry = self.entries.remove(address)?;
         self.index.remove(*address, &entry);
         self.challenges.remove(address);
+        self.revision += 1;
         self.changed = true;
         Some(entry)
     }

@@ -48,7 +48,7 @@ impl AddressBook {
         let address = canonical(address);
         let was_new = self.update(&address, |entry| {
             entry.attempted(true);
-            entry.seen = now;
+            (entry.seen, entry.answered) = (now, now);
             !entry.tried
         });
         self.changed = true;
@@ -158,7 +158,7 @@ impl AddressBook {
                 entry.failures = 0;
             }
             if end != ConnectionEnd::Failed {
-                entry.seen = cx.now;
+                (entry.seen, entry.answered) = (cx.now, cx.now);
             }
             match end {
                 ConnectionEnd::Healthy => wait_for(entry, 0, cx),

@@ -1,0 +1,93 @@
+//! `node_overview`: what an operator asks who was away.
+
+use super::Access::Read;
+use super::{Call, NoParameters, Registry, RpcError};
+use rumormill_scenario::state::model::{Absence, AbsentPeer, RecentEvent, Severity};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+pub(super) fn add(methods: &mut Registry) {
+    methods.add("node_overview", Read, "Tells how long a node has run, which peers it misses, and what has happened.", overview);
+}
+
+/// A node's run, its missing peers and its events.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Overview {
+    /// Seconds since it started; `null` if it does not run.
+    pub uptime: Option<u64>,
+    /// `noise`, `tls`, `plain` or `quic`; `null` in a cluster.
+    pub transport: Option<String>,
+    /// What `--network` names.
+    pub network: Option<String>,
+    /// Peers that it dials or that have left, the latest first.
+    pub missing_peers: Vec<MissingPeer>,
+    /// Newest first. Those of a single node include its earlier runs.
+    pub events: Vec<PastEvent>,
+}
+
+/// A peer that is not connected.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct MissingPeer {
+    /// The name that it has claimed, or else its address.
+    pub label: String,
+    pub address: String,
+    /// `dialing`, `refused`, `left` or `banned`.
+    pub state: String,
+    pub reason: Option<String>,
+    /// Seconds since it left, or since the node first dialed it.
+    pub age: u64,
+    /// Seconds until the node dials it again, if that is known.
+    pub next_attempt: Option<u64>,
+    /// The number of its chain, if that is another one.
+    pub other_chain: Option<u32>,
+}
+
+/// A start, a crash, a lost peer, a ban or the like.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct PastEvent {
+    /// Unix time in milliseconds.
+    pub time: u64,
+    /// `notice`, `warning` or `critical`; `null` if it belongs to the normal life of a network.
+    pub severity: Option<String>,
+    pub text: String,
+}
+
+async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
+    let (snapshot, run) = (call.server.run.snapshot(), call.server.run.info());
+    let (node, now) = (call.find_node(&snapshot)?, snapshot.clock.elapsed);
+    let missing = |peer: &AbsentPeer| {
+        let (state, reason) = match (node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref()), &peer.absence) {
+            (Some(ban), _) => ("banned", Some(&ban.reason)),
+            (_, Absence::Dialing) => ("dialing", None),
+            (_, Absence::Refused(reason)) => ("refused", Some(reason)),
+            (_, Absence::Left(reason)) => ("left", Some(reason)),
+        };
+        MissingPeer {
+            label: peer.name.clone(),
+            address: peer.address.clone(),
+            state: state.to_owned(),
+            reason: reason.cloned(),
+            age: now.saturating_sub(peer.since).as_secs(),
+            next_attempt: peer.next_attempt.and_then(|at| at.checked_sub(now)).map(|left| left.as_secs()),
+            other_chain: peer.other_chain.map(|chain| chain.0),
+        }
+    };
+    let word = |severity| match severity {
+        Severity::Notice => "notice",
+        Severity::Warning => "warning",
+        Severity::Critical => "critical",
+    };
+    let past = |event: &RecentEvent| PastEvent {
+        time: event.time.as_millis(),
+        severity: event.severity.map(|severity| word(severity).to_owned()),
+        text: event.text.clone(),
+    };
+    let events = snapshot.events.iter().filter(|event| event.nodes.is_empty() || event.nodes.contains(&node.index));
+    Ok(Overview {
+        uptime: node.is_running().then(|| now.saturating_sub(node.started_at).as_secs()),
+        transport: run.transport.clone(),
+        network: run.network.clone(),
+        missing_peers: node.absent_peers.iter().map(|peer| missing(peer)).collect(),
+        events: events.map(|event| past(event)).collect(),
+    })
+}

@@ -1,0 +1,100 @@
+//! What `watch` and `status` tell an operator who was away.
+
+#![cfg(unix)]
+
+use crate::common::TIMEOUT;
+use crate::common::background::{Background, start, wait_for};
+use crate::common::terminal::Terminal;
+use portable_pty::CommandBuilder;
+use rustix::process::{Pid, Signal, kill_process};
+use std::path::Path;
+
+/// Starts a node on any port. Returns its data directory too.
+fn node(home: &Path, name: &str, more: &[&str]) -> (Background, String) {
+    let directory = home.join(name).to_str().unwrap().to_owned();
+    let arguments =
+        [&["node", "0"], more, &["--name", name, "--data-dir", &directory, "--no-mine", "--listen", "127.0.0.1"]].concat();
+    (start(home, &arguments), directory)
+}
+
+/// The value in the line of `status` with a label.
+fn status_line(home: &Path, node: &str, label: &str) -> String {
+    let status = wait_for(home, &["status", node], label);
+    status.lines().find_map(|line| line.strip_prefix(label)).unwrap().trim().to_owned()
+}
+
+fn signal(node: &Background, signal: Signal) {
+    kill_process(Pid::from_child(&node.0), signal).unwrap();
+}
+
+fn watch(home: &Path, nodes: &[&str]) -> Terminal {
+    let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_rumormill"));
+    command.args([&["watch"], nodes].concat());
+    command.env("XDG_DATA_HOME", home);
+    command.env("XDG_CONFIG_HOME", "/nonexistent");
+    Terminal::start(command)
+}
+
+fn wait_for_row(terminal: &mut Terminal, words: &[&str]) {
+    terminal.wait(TIMEOUT, &words.join(" "), |screen| screen.lines().any(|row| words.iter().all(|word| row.contains(word))));
+}
+
+#[test]
+fn node_tells_a_crash_from_a_clean_stop() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let (mut first, directory) = node(home, "alice", &[]);
+    wait_for(home, &["status", &directory], "started");
+    signal(&first, Signal::TERM);
+    first.0.wait().unwrap();
+    let (second, _) = node(home, "alice", &[]);
+    let status = wait_for(home, &["status", &directory], "started again after");
+    assert!(status.contains("  stopped\n") && !status.contains("crashed"), "{status}");
+    drop(second);
+    let _third = node(home, "alice", &[]);
+    let status = wait_for(home, &["status", &directory], "crashed or was killed");
+    assert_eq!(status.matches("started again after").count(), 2, "{status}");
+}
+
+#[test]
+fn watch_finds_nodes_and_tells_silence_from_an_end() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let mut terminal = watch(home, &[]);
+    terminal.expect("", "None of your nodes runs on this machine");
+    let [(alice, _), (bob, _), (carol, _)] = ["alice", "bob", "carol"].map(|name| node(home, name, &[]));
+    ["alice", "bob", "carol"].into_iter().for_each(|name| wait_for_row(&mut terminal, &[name, " s "]));
+    signal(&alice, Signal::STOP);
+    signal(&bob, Signal::TERM);
+    drop(carol);
+    wait_for_row(&mut terminal, &["alice", "no answer"]);
+    terminal.expect("", "bob stopped");
+    terminal.expect("", "carol is down: its process has ended");
+    terminal.expect("", "alice stopped answering");
+    // A node takes a shorter pause for the delay of a busy machine.
+    terminal.wait(TIMEOUT, "a long silence", |screen| (7..60).any(|time| screen.contains(&format!(" down {time} s"))));
+    signal(&alice, Signal::CONT);
+    terminal
+        .wait(TIMEOUT, "the cause", |screen| screen.contains("alice was frozen for") && !screen.contains("stopped answering"));
+}
+
+#[test]
+fn status_names_the_settings_of_a_missing_peer() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let peers = [
+        node(home, "good", &["--network", "monday"]),
+        node(home, "plain", &["--network", "monday", "--transport", "plain"]),
+        node(home, "other", &["--network", "tuesday"]),
+    ];
+    let [good, plain, other] = peers.each_ref().map(|(_, directory)| status_line(home, directory, "address"));
+    let (_node, directory) = node(home, "alice", &[&good, &plain, &other, "--network", "monday"]);
+    for text in
+        ["--transport", "it runs with --chain lab and --network tuesday", "good joined", "transport  noise", "network    monday"]
+    {
+        wait_for(home, &["status", &directory], text);
+    }
+    let status = wait_for(home, &["status", &directory], "reputation");
+    let row: Vec<&str> = status.lines().find(|line| line.starts_with("  good ")).unwrap().split_whitespace().collect();
+    assert_eq!((row[1], row[4]), (good.as_str(), "0"), "{status}");
+}

@@ -1,0 +1,65 @@
+//! Times as the dashboard shows them: the time of day for real nodes, and run times in an experiment.
+
+use super::state::UiState;
+use rumormill_scenario::state::model::{RecentEvent, Time};
+use rumormill_scenario::values::format;
+use std::time::Duration;
+
+/// Returns how many seconds the local time is ahead of UTC at a moment. The default is UTC.
+#[derive(Clone, Copy, Debug)]
+pub struct TimeZone(pub fn(Time) -> i32);
+
+impl Default for TimeZone {
+    fn default() -> Self {
+        Self(|_| 0)
+    }
+}
+
+impl TimeZone {
+    fn local(self, at: Time) -> Duration {
+        Duration::from_secs(at.since(Time(0)).as_secs().saturating_add_signed(self.0(at).into()))
+    }
+
+    /// The time of day of a moment, with its date unless it was shortly before `now`.
+    pub fn date_and_time(self, at: Time, now: Time) -> String {
+        format::date_and_time(self.local(at), self.local(now))
+    }
+}
+
+impl UiState {
+    fn time_of_day(&self, at: Duration) -> Option<String> {
+        self.snapshot.clock.origin.map(|origin| format::time_of_day(self.time_zone.local(origin + at)))
+    }
+
+    /// A moment in whole seconds.
+    pub fn time(&self, at: Duration) -> String {
+        self.time_of_day(at).unwrap_or_else(|| format::minutes(at))
+    }
+
+    /// A moment as precise as eight columns allow.
+    pub fn moment(&self, at: Duration) -> String {
+        self.time_of_day(at).unwrap_or_else(|| format::moment(at))
+    }
+
+    /// Events can be days old.
+    pub fn event_time(&self, event: &RecentEvent) -> String {
+        let clock = self.snapshot.clock;
+        clock
+            .origin
+            .map_or_else(|| format::minutes(event.at), |origin| self.time_zone.date_and_time(event.time, origin + clock.elapsed))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_moment_has_its_local_date() {
+        // 2023-11-14 22:13:20 UTC
+        let (zone, at) = (TimeZone(|_| 2 * 3_600), Time::from_millis(1_700_000_000_000));
+        assert_eq!(zone.date_and_time(at, at + Duration::from_secs(3_600)), "00:13:20");
+        assert_eq!(zone.date_and_time(at, at + Duration::from_secs(86_400)), "11-15 00:13");
+        assert_eq!(TimeZone(|_| -3_600).date_and_time(Time::MAX, Time::MAX).len(), 8);
+    }
+}

@@ -1,0 +1,62 @@
+//! The last half hour of a watched node, as a strip whose height and color show the worst that happened.
+
+use crate::app::state::RenderContext;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::{Severity, TrackRecord};
+use std::time::Duration;
+
+pub(super) const TITLE: &str = "last 30 minutes";
+/// The most columns: one for every 30 seconds.
+pub(super) const MAX_COLUMNS: usize = 60;
+
+/// What a column of the strip shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Period {
+    Unknown,
+    /// With its worst trouble, if there was one.
+    Known(Option<Severity>),
+}
+
+/// The oldest first. All but the last end at fixed times, so that a trouble keeps its width while it moves to the left.
+fn periods(record: &TrackRecord, now: Duration, columns: u32) -> impl Iterator<Item = Period> {
+    let step = TrackRecord::LENGTH.as_secs().div_ceil(columns.max(1).into());
+    (0..u64::from(columns)).rev().map(move |back| {
+        let first = (now.as_secs() / step).saturating_sub(back) * step;
+        let [from, until] = [first, first.saturating_add(step)].map(Duration::from_secs);
+        let troubles = record.troubles.iter().filter(|trouble| trouble.from < until && trouble.until >= from);
+        if until <= record.since { Period::Unknown } else { Period::Known(troubles.map(|trouble| trouble.severity).max()) }
+    })
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, row: Rect, record: &TrackRecord) {
+    let (theme, now) = (ctx.theme, ctx.snapshot.clock.elapsed);
+    let [unknown, well, notice, warning, critical] = ctx.glyphs.set.choose(["·", "▁", "▃", "▅", "▇"], [".", "_", "-", "!", "#"]);
+    let mut writer = ctx.line(row);
+    for period in periods(record, now, row.width.into()) {
+        let (symbol, style) = match period {
+            Period::Unknown => (unknown, theme.border),
+            Period::Known(None) => (well, theme.ok),
+            Period::Known(Some(Severity::Notice)) => (notice, theme.busy),
+            Period::Known(Some(Severity::Warning)) => (warning, theme.warn),
+            Period::Known(Some(Severity::Critical)) => (critical, theme.bad),
+        };
+        writer.put(symbol, style);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::state::model::Trouble;
+
+    #[test]
+    fn column_shows_the_worst_of_its_time() {
+        let minutes = |count: u64| Duration::from_secs(count * 60);
+        let trouble = |from, until, severity| Trouble { from: minutes(from), until: minutes(until), severity };
+        let troubles = vec![trouble(16, 21, Severity::Warning), trouble(22, 22, Severity::Critical)];
+        let record = TrackRecord { since: minutes(12), restarts: 0, troubles };
+        let (unknown, [well, warning, critical]) =
+            (Period::Unknown, [None, Some(Severity::Warning), Some(Severity::Critical)].map(Period::Known));
+        assert_eq!(periods(&record, minutes(29), 6).collect::<Vec<_>>(), [unknown, unknown, well, warning, critical, well]);
+    }
+}
