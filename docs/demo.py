@@ -2,20 +2,23 @@
 """Records demo.gif and all pictures of the dashboard in the guide.
 
 Run it in the repository after a change of the dashboard: python3 docs/demo.py
-It needs cargo and the ports 8080 to 8083, and on Debian and Ubuntu it installs what else is missing. The clusters have fixed seeds
+It needs cargo and the ports 8080 to 8083 and 9080 to 9082, and on Debian and Ubuntu it installs what else is missing. The clusters have fixed seeds
 and repeat, but the moment of the typed payment changes the blocks after it.
 """
 import fcntl
+import json
 import os
 import pty
 import select
 import shutil
+import signal
 import struct
 import subprocess
 import sys
 import tempfile
 import termios
 import time
+import urllib.request
 
 PACKAGES = ["python3-pil", "python3-pyte", "fonts-dejavu-core", "gifsicle"]
 COLUMNS, ROWS = 120, 38
@@ -181,6 +184,46 @@ def record_node(painter):
             process.wait()
 
 
+def record_watch(painter):
+    """Carol is killed and restarted, bob is frozen, and alice bans a peer. Only then does somebody look."""
+    token = "a token for this picture"
+
+    def start(port, name, *more):
+        peers = [] if port == 8080 else ["8080"]
+        command = [PROGRAM, "node", str(port), *peers, "--name", name, "--tries", "500", "--headless", *more]
+        environment = {**os.environ, "RUMORMILL_RPC_TOKEN": token}
+        return subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+    def call(method, **parameters):
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(urllib.request.Request("http://127.0.0.1:9080", body, headers)) as answer:
+            return json.load(answer)["result"]
+
+    nodes = [start(8080, "alice", "--traffic", "1"), start(8081, "bob"), start(8082, "carol"), start(8083, "mallory", "--no-rpc")]
+    try:
+        time.sleep(70)
+        nodes[2].kill()
+        nodes[2].wait()
+        time.sleep(40)
+        nodes[2] = start(8082, "carol")
+        time.sleep(70)
+        nodes[1].send_signal(signal.SIGSTOP)
+        time.sleep(20)
+        nodes[1].send_signal(signal.SIGCONT)
+        time.sleep(40)
+        call("net_ban", peer=next(peer["id"] for peer in call("net_peers") if peer["label"] == "mallory"), seconds=600)
+        terminal = Terminal([PROGRAM, "watch"])
+        terminal.run(25)
+        painter.draw(terminal.screen).save("docs/guide/watch.png", optimize=True)
+        terminal.quit()
+    finally:
+        for process in nodes:
+            process.kill()
+            process.wait()
+
+
 def record_double_spend(painter):
     terminal = Terminal([PROGRAM, "cluster", "double-spend"])
     terminal.wait_for("has handed over the goods")
@@ -228,7 +271,7 @@ def main():
         # Neither the user's configuration nor their nodes take part.
         os.environ.update(XDG_CONFIG_HOME=home, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_RUNTIME_DIR=home)
         os.environ.pop("NO_COLOR", None)
-        for record in (record_demo, record_double_spend, record_node):
+        for record in (record_demo, record_double_spend, record_node, record_watch):
             record(Painter())
 
 

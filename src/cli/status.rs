@@ -1,7 +1,6 @@
 //! `rumormill status`: a running node on one screen, and a health check.
 
 use super::remote::{TokenArguments, with_client};
-use crate::config::{NetworkName, arguments_of_chain};
 use crate::error::CliError;
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::Client;
@@ -9,6 +8,7 @@ use crate::rpc::{Endpoint, MissingPeer, NodeStatus, Overview};
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
+use rumormill_scenario::state::model::RecentEvent;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
 use serde::Deserialize;
@@ -79,15 +79,16 @@ async fn report(status: &NodeStatus, client: &Client) -> String {
         }
     };
     section("peers", peer_table(&peers));
-    if let Some(Overview { missing_peers, events, .. }) = &overview {
+    if let Some(own @ Overview { missing_peers, events, .. }) = &overview {
         let mut missing = Vec::new();
         for peer in missing_peers {
-            missing.push(vec![sanitize(&peer.label), sanitize(&absence(peer, client).await)]);
+            missing.push(vec![sanitize(&peer.label), sanitize(&absence(peer, own, client).await)]);
         }
         section("missing peers", align(&missing, |_| false));
         let time = |millis| time_zone::LOCAL.date_and_time(Time::from_millis(millis), system_time());
-        let events: Vec<_> =
-            events.iter().take(EVENTS).rev().map(|event| vec![time(event.time), sanitize(&event.text)]).collect();
+        let all = events.iter().map(|event| (Time::from_millis(event.time), event.severity.is_some()));
+        let chosen = RecentEvent::choose(all, EVENTS, system_time()).into_iter().rev().map(|position| &events[position]);
+        let events: Vec<_> = chosen.map(|event| vec![time(event.time), sanitize(&event.text)]).collect();
         section("last events", align(&events, |column| column == 0));
     }
     section("problems", status.problems.iter().map(|problem| sanitize(problem) + "\n").collect());
@@ -115,29 +116,34 @@ fn peer_table(peers: &[Peer]) -> String {
 }
 
 /// Why a peer is missing, and when it is dialed again.
-async fn absence(peer: &MissingPeer, client: &Client) -> String {
+async fn absence(peer: &MissingPeer, own: &Overview, client: &Client) -> String {
     let state = match peer.state.as_str() {
         "left" => format!("left {} ago", seconds(peer.age)),
         "refused" => "not reached".to_owned(),
         state => state.to_owned(),
     };
-    let arguments = match peer.other_chain {
-        Some(chain) => arguments_of_chain(chain, network_at(&peer.address, client).await.as_ref()),
-        None => None,
-    };
-    let reason = arguments.map(|arguments| format!("it runs with {arguments}: both nodes need the same")).or(peer.reason.clone());
+    let other = if peer.has_other_chain { overview_at(&peer.address, client).await } else { None };
+    let reason = other.and_then(|other| mismatch(own, &other)).or(peer.reason.clone());
     let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
     let next = peer.next_attempt.map(|left| format!("; next attempt in {}", seconds(left.max(1)))).unwrap_or_default();
     format!("{state}{reason}{next}")
 }
 
-/// The network of the user's node at an address, if the node of `client` is on this machine too.
-async fn network_at(address: &str, client: &Client) -> Option<NetworkName> {
+/// Asks the user's node at an address, if the node of `client` is on this machine too. Peers do not tell the names of their networks.
+async fn overview_at(address: &str, client: &Client) -> Option<Overview> {
     let own = Endpoint::all();
     own.iter().find(|own| own.address == client.endpoint.address)?;
     own.iter().find(|own| own.node.as_deref() == Some(address))?;
-    let overview: Overview = Client::connect(Some(address), None).await.ok()?.call("node_overview", json!({})).await.ok()?;
-    overview.network?.parse().ok()
+    Client::connect(Some(address), None).await.ok()?.call("node_overview", json!({})).await.ok()
+}
+
+/// `it has --network monday, this node no --network`
+fn mismatch(own: &Overview, other: &Overview) -> Option<String> {
+    let settings = [("--network", &other.network, &own.network), ("--chain", &other.chain, &own.chain)];
+    let (flag, theirs, ours) = settings.into_iter().find(|(_, theirs, ours)| theirs != ours)?;
+    let [theirs, ours] =
+        [theirs, ours].map(|value| value.as_ref().map_or_else(|| format!("no {flag}"), |value| format!("{flag} {value}")));
+    Some(format!("it has {theirs}, this node {ours}"))
 }
 
 fn seconds(count: u64) -> String {

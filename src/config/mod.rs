@@ -12,8 +12,6 @@ pub mod values;
 #[cfg(feature = "wallet")]
 pub use layers::PASSPHRASE;
 pub use layers::read_file;
-#[cfg(feature = "rpc")]
-pub(crate) use network::arguments_of_chain;
 pub use network::{NetworkName, chain_spec, data_directories};
 pub use settings::{Settings, configuration_table};
 

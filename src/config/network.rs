@@ -37,20 +37,6 @@ impl fmt::Display for NetworkName {
     }
 }
 
-/// The arguments with which a node is on the chain with this number. The number of a network does not tell its name, so that can
-/// only be confirmed.
-#[cfg(feature = "rpc")]
-pub(crate) fn arguments_of_chain(number: u32, network: Option<&NetworkName>) -> Option<String> {
-    use clap::ValueEnum;
-    let candidates = ChainName::value_variants().iter().flat_map(|chain| [(*chain, None), (*chain, network)]);
-    let Some((chain, network)) = candidates.into_iter().find(|(chain, network)| chain_spec(*chain, *network).chain.0 == number)
-    else {
-        return (number & NETWORK_BIT != 0).then(|| "another --network".to_owned());
-    };
-    let network = network.map_or_else(|| "no --network".to_owned(), |name| format!("--network {name}"));
-    Some(format!("--chain {} and {network}", chain.to_possible_value()?.get_name()))
-}
-
 /// The chain of a network. Its number follows from the name, and is part of the genesis block and of every signature. So nodes of
 /// different networks refuse each other, and a payment is valid in one of them only.
 pub fn chain_spec(chain: ChainName, network: Option<&NetworkName>) -> ChainSpec {

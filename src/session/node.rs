@@ -13,6 +13,7 @@ use crate::error::CliError;
 use crate::output::{report, write_stderr};
 use crate::rpc::{self, RpcServer};
 use crate::timer;
+use clap::ValueEnum;
 use rumormill_node::Node;
 use rumormill_node::chain::{KeyPair, NodeId, PlotSource};
 use rumormill_node::net::{NodeClient, StartError, StopError, Upnp, Workers};
@@ -236,6 +237,7 @@ async fn start(
         kind: RunKind::Node,
         has_streams: !spec.more_streams.is_empty(),
         transport: Some(transport.name().to_owned()),
+        chain: settings.chain.to_possible_value().filter(|_| cluster.is_none()).map(|chain| chain.get_name().to_owned()),
         network: settings.network.as_ref().filter(|_| cluster.is_none()).map(ToString::to_string),
         ..RunInfo::default()
     };

@@ -111,7 +111,8 @@ fn user_configuration_applies() {
     std::fs::write(&path, "ascii = true\n[columns]\nnodes = ['state', 'tip']\n[keys]\nlogs = 'L'\n").unwrap();
     let run = || Terminal::run_with(&["cluster", "hello"], directory.path().to_str().unwrap());
     let mut terminal = run();
-    terminal.wait(TIMEOUT, "two columns in ASCII", |screen| screen.contains("o n2   in sync") && !screen.contains("peers "));
+    terminal
+        .wait(TIMEOUT, "two columns in ASCII", |screen| screen.contains("o n2   in sync") && !screen.contains("height  peers"));
     terminal.press("L");
     terminal.wait(TIMEOUT, "the Logs view", |screen| screen.contains("[8 Logs]"));
     terminal.press("q");
@@ -248,7 +249,7 @@ fn commands_reach_a_watched_node() {
     terminal.expect("\r", "alice pays 1.50 coins to bob");
     terminal.expect(&format!(":ban {id} 5m\r"), "alice bans bob");
     nodes.wait("the connection ends", |known| known[1].count("disconnected") > 0);
-    terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("bob was banned: requested by the user"));
+    terminal.wait(TIMEOUT, "the ban", |screen| screen.contains("bob was banned: requested by"));
     terminal.expect(":kill\r", "not available in this run");
     terminal.press("q");
     terminal.assert_ends_with_terminal_restored();

@@ -89,9 +89,13 @@ fn status_names_the_settings_of_a_missing_peer() {
     ];
     let [good, plain, other] = peers.each_ref().map(|(_, directory)| status_line(home, directory, "address"));
     let (_node, directory) = node(home, "alice", &[&good, &plain, &other, "--network", "monday"]);
-    for text in
-        ["--transport", "it runs with --chain lab and --network tuesday", "good joined", "transport  noise", "network    monday"]
-    {
+    for text in [
+        "--transport",
+        "it has --network tuesday, this node --network monday",
+        "good joined",
+        "transport  noise",
+        "network    monday",
+    ] {
         wait_for(home, &["status", &directory], text);
     }
     let status = wait_for(home, &["status", &directory], "reputation");

@@ -102,15 +102,19 @@ struct RawLine<E, C> {
     e: Option<E>,
     #[serde(default = "Option::default", skip_serializing_if = "Option::is_none")]
     c: Option<C>,
+    /// Microseconds by which it is older than the recording, as the state of a watched node can be.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    before: Option<u64>,
 }
 
 impl Record {
     /// Appends the line with a line feed.
     pub(super) fn write(&self, start: Time, out: &mut Vec<u8>) -> io::Result<()> {
         let t = self.at().0.saturating_sub(start.0);
+        let before = start.0.checked_sub(self.at().0).filter(|before| *before > 0);
         let line = match self {
-            Self::Event(event) => RawLine { t, n: Some(event.node), e: Some(&event.event), c: None },
-            Self::Control { control, .. } => RawLine { t, n: None, e: None, c: Some(control) },
+            Self::Event(event) => RawLine { t, n: Some(event.node), e: Some(&event.event), c: None, before },
+            Self::Control { control, .. } => RawLine { t, n: None, e: None, c: Some(control), before },
         };
         append_line(&line, out)
     }
@@ -122,8 +126,8 @@ impl Record {
 
     /// Returns `None` if the line is invalid.
     pub fn read(start: Time, line: &[u8]) -> Option<Self> {
-        let RawLine { t, n, e, c } = serde_json::from_slice(line).ok()?;
-        let at = Time(start.0.checked_add(t)?);
+        let RawLine { t, n, e, c, before } = serde_json::from_slice(line).ok()?;
+        let at = Time(start.0.checked_add(t)?.saturating_sub(before.unwrap_or(0)));
         match (e, c) {
             (Some(event), None) => Some(Self::Event(NodeEvent { at, node: n.unwrap_or_default(), event })),
             (None, Some(control)) => Some(Self::Control { at, control }),
@@ -425,6 +429,14 @@ mod tests {
     }
 
     #[test]
+    fn event_from_before_the_start_keeps_its_time() {
+        let record = Record::Event(NodeEvent { at: Time(START.0 - 5), node: 0, event: Event::Stopped });
+        let line = record.to_json(START);
+        assert_eq!(peek(line.get().as_bytes()), Some((Duration::ZERO, &b"stopped"[..])));
+        assert_eq!(Record::read(START, line.get().as_bytes()), Some(record));
+    }
+
+    #[test]
     fn header_is_read_as_written() {
         let run = RunInfo {
             layout: crate::topology::Layout { places: vec![(0, 1_000)], is_grouped: false },
@@ -440,6 +452,7 @@ mod tests {
             kind: crate::state::model::RunKind::Watch,
             has_streams: true,
             transport: Some("quic".to_owned()),
+            chain: Some("lab".to_owned()),
             network: Some("monday".to_owned()),
         };
         let mut out = Vec::new();

@@ -93,7 +93,7 @@ impl Marks {
     fn needs(&self, name: &[u8]) -> bool {
         match name {
             b"started" | b"reorg" | b"banned" | b"stopped" | b"faults" | b"down" | b"paused" | b"lost" | b"scene" => true,
-            b"silent" => true,
+            b"silent" | b"named" => true,
             b"block-mined" | b"block-received" => !self.has_block,
             b"new-peer" => self.is_single,
             b"disconnected" => !self.omits_disconnects,
@@ -118,6 +118,9 @@ impl Marks {
         }
         if let Record::Event(NodeEvent { event: Event::NewPeer { peer, agent, address, .. }, .. }) = line {
             self.names.learn(*peer, agent, *address);
+        }
+        if let Record::Control { control: RunEvent::Named { node, name }, .. } = line {
+            self.names.set_name(*node, name);
         }
         let names = &self.names;
         let (kind, text) = match line {

@@ -5,7 +5,7 @@ use super::model::{Absence, AbsentPeer, Direction};
 use super::names::address_name;
 use super::node_view::NodeView;
 use rumormill_node::proto::{DialError, DisconnectReason, Event};
-use rumormill_node::wire::GoodbyeReason;
+use rumormill_node::wire::{ErrorCode, GoodbyeReason};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,7 @@ pub(super) fn update(view: &mut NodeView, at: Duration, event: &Event) {
         absence,
         since: at,
         next_attempt: None,
-        other_chain: None,
+        has_other_chain: false,
     };
     match event {
         Event::Connecting { address } => note_attempt(absent, dialed(address, Absence::Dialing), false),
@@ -56,14 +56,18 @@ pub(super) fn update(view: &mut NodeView, at: Duration, event: &Event) {
                 let (name, id, absence) = (peer.name.clone(), Some(peer.id.clone()), Absence::Left(why_left(reason)));
                 insert(absent, AbsentPeer { name, id, address: peer.address.clone(), ..dialed(address, absence) });
             } else if peer.direction == Direction::Outbound {
-                let other_chain =
-                    if let DisconnectReason::WrongChain { theirs, .. } = reason { Some(theirs.chain) } else { None };
-                let attempt = AbsentPeer { other_chain, ..dialed(address, Absence::Refused(reason.to_string())) };
-                note_attempt(absent, attempt, other_chain.is_some());
+                let has_other_chain = is_other_chain(reason);
+                let text = if has_other_chain { "it has another --network or --chain".to_owned() } else { reason.to_string() };
+                note_attempt(absent, AbsentPeer { has_other_chain, ..dialed(address, Absence::Refused(text)) }, has_other_chain);
             }
         }
         _ => {}
     }
+}
+
+/// Whether one of the two ends has found that they are on different chains.
+pub(super) const fn is_other_chain(reason: &DisconnectReason) -> bool {
+    matches!(reason, DisconnectReason::WrongChain { .. } | DisconnectReason::Refused { code: ErrorCode::WrongChain, .. })
 }
 
 /// Why a connection ended, with few words for the most common reason.
@@ -78,7 +82,7 @@ fn note_attempt(absent: &mut Vec<Arc<AbsentPeer>>, attempt: AbsentPeer, is_misma
     let known = Arc::make_mut(known);
     known.next_attempt = attempt.next_attempt;
     if is_mismatch || attempt.absence != Absence::Dialing && !matches!(known.absence, Absence::Left(_)) {
-        (known.absence, known.other_chain) = (attempt.absence, attempt.other_chain);
+        (known.absence, known.has_other_chain) = (attempt.absence, attempt.has_other_chain);
     }
 }
 

@@ -1,5 +1,6 @@
 //! Counts the dials of a node, and why they fail.
 
+use super::absent_peers::is_other_chain;
 use super::model::Direction;
 use super::node_view::NodeView;
 use rumormill_node::proto::{DialError, DisconnectReason, Event};
@@ -15,7 +16,7 @@ pub(super) fn count(view: &mut NodeView, event: &Event) {
                 _ if !peer.is_some_and(|peer| peer.direction == Direction::Outbound && !peer.is_ready) => return,
                 // The node has the peer, or no longer wants one.
                 DisconnectReason::Duplicate | DisconnectReason::ShuttingDown => return,
-                DisconnectReason::WrongChain { .. } => "other-chain",
+                _ if is_other_chain(reason) => "other-chain",
                 _ => "handshake",
             }
         }

@@ -132,8 +132,8 @@ impl Journal {
         let is_restart = |position: &usize| {
             let (incident, before) = (&self.0[*position], &self.0[..*position]);
             let has_run =
-                before.iter().any(|known| matches!(known.what, Happening::Started | Happening::Stopped | Happening::Crashed));
-            incident.what == Happening::Started && has_run && time_of(incident).saturating_add(TrackRecord::LENGTH) >= began
+                || before.iter().any(|known| matches!(known.what, Happening::Started | Happening::Stopped | Happening::Crashed));
+            incident.what == Happening::Started && has_run() && time_of(incident).saturating_add(TrackRecord::LENGTH) >= began
         };
         TrackRecord {
             since: runs.first().map_or(now, |first| time_of(first)),

@@ -35,6 +35,8 @@ struct Entry {
     in_all: Vec<NodeId>,
     /// The nodes that have reported them.
     reporters: BTreeSet<NodeId>,
+    /// Of peers of a single node that did the same: their names, and the rest of the sentence.
+    peers: Option<(Vec<String>, String)>,
 }
 
 /// Positions in [`RecentEvents::lists`].
@@ -54,6 +56,20 @@ pub(super) struct RecentEvents {
 impl RecentEvents {
     fn add(&mut self, list: usize, event: RecentEvent) {
         push_bounded(&mut self.lists[list], Entry { event: Arc::new(event), ..Entry::default() }, RECENT_EVENTS[list]);
+    }
+
+    /// Adds an event about a peer of a single node. If others have just done the same, `several` is the rest of their sentence.
+    fn add_peer(&mut self, event: RecentEvent, name: String, several: String) {
+        let last = self.lists[CONNECTIONS].last_mut().filter(|last| event.time.since(last.event.time) < SAME_MOMENT);
+        if let Some(Entry { event, peers: Some((names, known)), .. }) = last
+            && *known == several
+        {
+            names.push(name);
+            Arc::make_mut(event).text = sanitize(&format!("{} {several}", enumerate(names, "peers")));
+        } else {
+            let entry = Entry { event: Arc::new(event), peers: Some((vec![name], several)), ..Entry::default() };
+            push_bounded(&mut self.lists[CONNECTIONS], entry, RECENT_EVENTS[CONNECTIONS]);
+        }
     }
 
     /// Adds an event that a node reports about another one to a recent one with its topic, or else lists it. `summary` returns the
@@ -77,10 +93,18 @@ impl RecentEvents {
             }
             None => {
                 let (parts, in_all, reporters) = ([pair].into(), pair.into(), [reporter].into());
-                let entry = Entry { event: Arc::new(event), topic: Some(topic), parts, in_all, reporters };
+                let entry = Entry { event: Arc::new(event), topic: Some(topic), parts, in_all, reporters, peers: None };
                 push_bounded(&mut self.lists[list], entry, RECENT_EVENTS[list]);
             }
         }
+    }
+}
+
+/// `alice, bob and carol`, or for more their number.
+fn enumerate(names: &[String], plural: &str) -> String {
+    match names {
+        [first @ .., last] if (1..=2).contains(&first.len()) => format!("{} and {last}", first.join(", ")),
+        _ => format!("{} {plural}", names.len()),
     }
 }
 
@@ -125,7 +149,7 @@ impl RunState {
 
     /// `away` is how long the node or its new peer was gone.
     fn list(&mut self, index: u32, Incident { at: time, what }: &Incident, away: Option<Duration>) {
-        use Severity::{Critical, Warning};
+        use Severity::{Critical, Notice, Warning};
         let (names, is_single, at) = (&self.names, self.is_single(), self.run_time(*time));
         let (name, own) = (names.node(index), self.nodes.get(&index).map(|view| view.id).unwrap_or_default());
         // A journal is a file, which can contain anything.
@@ -142,7 +166,7 @@ impl RunState {
         let events = &mut self.events;
         let event = match what {
             Happening::Started => match after {
-                Some(after) => of_node(None, &format!("started again{after}")),
+                Some(after) => of_node(Some(Notice), &format!("started again{after}")),
                 None => {
                     // A node that is starting has no id yet.
                     let part = NodeId(std::array::from_fn(|byte| index.to_be_bytes()[byte % 4]));
@@ -162,8 +186,16 @@ impl RunState {
                 of_node(Some(Warning), &format!("did not answer for {}", format::duration(*time)))
             }
             Happening::Joined { peer } if is_single => {
-                let text = after.map_or_else(|| "joined".to_owned(), |after| format!("is back{after}"));
-                return events.add(CONNECTIONS, new(None, Some(peer), format!("{} {text}", called(peer))));
+                let (one, several) = match after {
+                    Some(after) if away >= Some(Duration::from_secs(1)) => (format!("is back{after}"), "are back"),
+                    Some(_) => ("is back".to_owned(), "are back"),
+                    None => ("joined".to_owned(), "joined"),
+                };
+                return events.add_peer(
+                    new(None, Some(peer), format!("{} {one}", called(peer))),
+                    called(peer),
+                    several.to_owned(),
+                );
             }
             Happening::Joined { peer } => {
                 let again = if away.is_some() { " again" } else { "" };
@@ -177,7 +209,8 @@ impl RunState {
                 });
             }
             Happening::Left { peer, reason } if is_single => {
-                return events.add(CONNECTIONS, new(None, Some(peer), format!("{} left: {reason}", called(peer))));
+                let left = format!("left: {reason}");
+                return events.add_peer(new(None, Some(peer), format!("{} {left}", called(peer))), called(peer), left);
             }
             Happening::Left { peer, reason } => {
                 let lost = new(None, Some(peer), format!("{name} lost {}: {reason}", called(peer)));
@@ -185,9 +218,7 @@ impl RunState {
                     [node] if !entry.reporters.contains(&node) => {
                         let mut reporters: Vec<String> = entry.reporters.iter().map(|id| names.peer(id)).collect();
                         reporters.sort_unstable();
-                        let who =
-                            if reporters.len() == 2 { reporters.join(" and ") } else { format!("{} nodes", reporters.len()) };
-                        sanitize(&format!("{who} lost {}: {reason}", called(peer)))
+                        sanitize(&format!("{} lost {}: {reason}", enumerate(&reporters, "nodes"), called(peer)))
                     }
                     [node] => format!("{} lost {} peers", names.peer(&node), entry.parts.len()),
                     _ => format!("{} links went down", entry.parts.len()),
@@ -199,14 +230,17 @@ impl RunState {
                 return events.combine(Topic::Penalized(peer.id), [own, peer.id], penalized, |_| text);
             }
             Happening::Banned { peer, reason, is_by_user } => {
-                let banned =
-                    new((!is_by_user).then_some(Critical), Some(peer), format!("{} was banned{by}: {reason}", called(peer)));
+                let banned = new(
+                    Some(if *is_by_user { Notice } else { Critical }),
+                    Some(peer),
+                    format!("{} was banned{by}: {reason}", called(peer)),
+                );
                 return events.combine(Topic::Banned(peer.id), [own, peer.id], banned, |entry| {
                     sanitize(&format!("{} was banned by {} nodes: {reason}", called(peer), entry.parts.len()))
                 });
             }
             Happening::AddressBanned { address, reason, is_by_user } => {
-                new((!is_by_user).then_some(Critical), None, format!("{address} was banned{by}: {reason}"))
+                new(Some(if *is_by_user { Notice } else { Critical }), None, format!("{address} was banned{by}: {reason}"))
             }
             Happening::Unbanned { peer } => new(None, Some(peer), format!("the ban of {}{by} ended", called(peer))),
             Happening::Downloaded { blocks, time } => {
@@ -277,7 +311,7 @@ impl RunState {
 #[cfg(test)]
 mod tests {
     use crate::state::RunEvent;
-    use crate::state::model::{Direction, SyncPhase};
+    use crate::state::model::{Direction, RunKind, SyncPhase};
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::{BanReason, Event};
     use std::time::Duration;
@@ -328,6 +362,17 @@ mod tests {
         let events = texts(&mut run, 301_000);
         assert!(events[0].starts_with(":8007 left: ") && events[1] == ":8007 joined", "{events:?}");
         assert_eq!(events.last(), Some(&format!("{} was banned: requested by the user", id(9).short())));
+    }
+
+    #[test]
+    fn peers_that_come_and_go_together_are_one_event() {
+        let mut run = Run::of_kind(RunKind::Node, &["alice"], 1_700_000_000);
+        run.started(0, 0, 0);
+        (1..=4).for_each(|peer| run.connect_end(100, 0, id(peer), peer.into(), Direction::Inbound));
+        (1..=2).for_each(|peer| run.disconnect(10_000, 0, peer, peer.into()));
+        run.connect_end(94_000, 0, id(2), 5, Direction::Inbound);
+        let expected = [":8002 is back after 1m 24s", ":8001 and :8002 left: closed by the peer", "4 peers joined", "started"];
+        assert_eq!(texts(&mut run, 95_000), expected);
     }
 
     #[test]

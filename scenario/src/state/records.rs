@@ -49,6 +49,9 @@ pub struct RunInfo {
     /// The transport of a single node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub transport: Option<String>,
+    /// The name of its chain, unless it has joined a cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chain: Option<String>,
     /// The name of its network, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network: Option<String>,

@@ -17,6 +17,8 @@ pub(crate) struct Overview {
     pub uptime: Option<u64>,
     /// `noise`, `tls`, `plain` or `quic`; `null` in a cluster.
     pub transport: Option<String>,
+    /// What `--chain` names; `null` in a cluster.
+    pub chain: Option<String>,
     /// What `--network` names.
     pub network: Option<String>,
     /// Peers that it dials or that have left, the latest first.
@@ -38,8 +40,8 @@ pub(crate) struct MissingPeer {
     pub age: u64,
     /// Seconds until the node dials it again, if that is known.
     pub next_attempt: Option<u64>,
-    /// The number of its chain, if that is another one.
-    pub other_chain: Option<u32>,
+    /// Whether it was refused because it is on another chain.
+    pub has_other_chain: bool,
 }
 
 /// A start, a crash, a lost peer, a ban or the like.
@@ -69,7 +71,7 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
             reason: reason.cloned(),
             age: now.saturating_sub(peer.since).as_secs(),
             next_attempt: peer.next_attempt.and_then(|at| at.checked_sub(now)).map(|left| left.as_secs()),
-            other_chain: peer.other_chain.map(|chain| chain.0),
+            has_other_chain: peer.has_other_chain,
         }
     };
     let word = |severity| match severity {
@@ -86,6 +88,7 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
     Ok(Overview {
         uptime: node.is_running().then(|| now.saturating_sub(node.started_at).as_secs()),
         transport: run.transport.clone(),
+        chain: run.chain.clone(),
         network: run.network.clone(),
         missing_peers: node.absent_peers.iter().map(|peer| missing(peer)).collect(),
         events: events.map(|event| past(event)).collect(),

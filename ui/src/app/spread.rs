@@ -102,7 +102,7 @@ impl Spread {
 
 fn has_spread(relay: &&Arc<Relay>) -> bool {
     // In very large networks, not all arrivals are known.
-    relay.kind == RelayKind::Block && relay.hops.len() > 1 && !relay.took.is_zero() && relay.hops.len() == relay.seen.0 as usize
+    relay.kind == RelayKind::Block && relay.hops.len() > 1 && relay.is_timed() && relay.hops.len() == relay.seen.0 as usize
 }
 
 fn arrivals(block: &Relay) -> BTreeMap<u32, (Duration, u8)> {

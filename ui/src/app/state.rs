@@ -381,7 +381,9 @@ impl RenderContext<'_> {
     pub fn condition<'a>(&self, node: &'a Node) -> Condition<'a> {
         match &node.adversary {
             _ if node.is_silent => Condition::Silent,
-            _ if node.state == NodeState::Down && self.snapshot.kind == RunKind::Watch => Condition::Stopped,
+            _ if node.state == NodeState::Down && self.snapshot.kind == RunKind::Watch && !node.id.is_empty() => {
+                Condition::Stopped
+            }
             _ if node.state == NodeState::Down => Condition::State(node.state),
             _ if node.is_paused => Condition::Paused,
             Some(behavior) => Condition::Adversary(behavior),

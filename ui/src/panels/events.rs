@@ -3,8 +3,8 @@
 use crate::app::state::{Hit, RenderContext, UiState};
 use crate::input::fault_keys::Outcome;
 use crate::views::ViewId;
-use crate::widgets::layout;
-use crate::widgets::line_writer::wrap;
+use crate::widgets::layout::{self, Size};
+use crate::widgets::line_writer::{width, wrap};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{RecentEvent, Time};
@@ -19,6 +19,14 @@ fn matching(ui: &UiState) -> Vec<&RecentEvent> {
     let is_shown =
         |event: &&RecentEvent| event.nodes.is_empty() || ui.shown_node().is_none_or(|node| event.nodes.contains(&node));
     ui.snapshot.events.iter().map(|event| &**event).filter(is_shown).collect()
+}
+
+/// The positions of the most notable events that fit, each with a second row if it needs one, but of at least three.
+fn notable(events: &[&RecentEvent], rows: usize, columns: usize, now: Time) -> Vec<usize> {
+    let choose = |count| RecentEvent::choose(events.iter().map(|event| (event.time, event.severity.is_some())), count, now);
+    let height = |position: &usize| 1 + usize::from(width(&events[*position].text) > columns);
+    let fitting = (3..=rows.min(events.len())).rev().map(choose).find(|chosen| chosen.iter().map(height).sum::<usize>() <= rows);
+    fitting.unwrap_or_else(|| choose(rows.min(3)))
 }
 
 #[derive(Default)]
@@ -45,19 +53,29 @@ impl Events {
         Outcome::Open(if ui.reorg.is_some() { ViewId::Chain } else { ViewId::Logs })
     }
 
-    /// The newest events get a second row if they need it, as long as three events remain visible.
+    /// The newest events get a second row if they need it, as long as three events remain visible. Whoever looks at real nodes may
+    /// have been away, so their routine events give way to the others until the list has the focus.
     pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let (theme, events) = (ctx.theme, matching(ctx.ui));
-        let mut rest = ctx.frame(area, "Events", "");
+        let (theme, events, clock) = (ctx.theme, matching(ctx.ui), ctx.snapshot.clock);
+        let size = Size::of(ctx.buf.area);
+        let rows = usize::from(area.height.saturating_sub(size.border_rows()));
+        let (selected, visible) = self.0.visible(rows, &events, key);
+        let time = events[visible.clone()].last().map_or(0, |oldest| ctx.ui.event_time(oldest).len()).max(ctx.time_columns());
+        let columns = usize::from(area.width).saturating_sub(time + if size == Size::Full { 6 } else { 4 });
+        let now = clock.origin.map(|origin| origin + clock.elapsed).filter(|_| !ctx.active);
+        let visible = now.map_or_else(|| visible.collect(), |now| notable(&events, rows, columns, now));
+        let needed =
+            if now.is_some() { visible.len() } else { (selected + 1 - visible.first().unwrap_or(&0)).max(events.len().min(3)) };
+        let mut spare_rows = rows.saturating_sub(needed);
+        let part = (now.is_some() && visible.len() < events.len()).then(|| format!("{} of {}", visible.len(), events.len()));
+        let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);
+        let mut rest = ctx.frame(area, "Events", &ctx.join([part, is_incomplete.then(|| "earlier ones unknown".to_owned())]));
         if events.is_empty() {
             return ctx.placeholder(rest, "none yet");
         }
-        let (selected, visible) = self.0.visible(rest.height.into(), &events, key);
-        let time = events[visible.clone()].last().map_or(0, |oldest| ctx.ui.event_time(oldest).len()).max(ctx.time_columns());
-        let mut spare_rows = usize::from(rest.height).saturating_sub((selected - visible.start + 1).max(events.len().min(3)));
         for position in visible {
             let event = events[position];
-            let first = wrap(&event.text, usize::from(rest.width).saturating_sub(time + 4))[0];
+            let first = wrap(&event.text, columns)[0];
             let second = event.text.trim()[first.len()..].trim_start();
             let is_wrapped = !second.is_empty() && spare_rows > 0 && rest.height > 1;
             spare_rows -= usize::from(is_wrapped);

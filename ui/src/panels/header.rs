@@ -100,8 +100,11 @@ fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(S
     let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
     let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
     let node = snapshot.nodes.first().filter(|_| snapshot.is_single());
-    let mut parts: Vec<_> =
-        node.map(|node| (format!("balance {}", format::coins(node.balance)), theme.text)).into_iter().collect();
+    let mut parts: Vec<_> = node
+        .filter(|node| !node.id.is_empty())
+        .map(|node| (format!("balance {}", format::coins(node.balance)), theme.text))
+        .into_iter()
+        .collect();
     let mode = match clock.mode {
         _ if age.is_some() => ctx.key_label(Action::SeekForward).map(|key| (format!("{key} forward"), theme.label)),
         ClockMode::Paused => Some((format!("{} paused", ctx.glyphs.paused), theme.busy)),

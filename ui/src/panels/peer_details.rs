@@ -58,6 +58,8 @@ pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer:
     let inside = ctx.frame(area, &title, "");
     let (left, right) =
         layout::left(inside, if (96..120).contains(&inside.width) { 54 } else { layout::share(inside.width, 50) });
+    // A long value does not touch the times beside it.
+    let left = layout::left(left, left.width.saturating_sub(1)).0;
     let or_none = |text: &Option<String>| text.clone().unwrap_or_else(|| "--".to_owned());
     let connected = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
     let traffic = |bytes: u64, messages: u64, used: Option<(u64, &str)>| {

@@ -36,7 +36,7 @@ const DETAILS: &[(&str, &str)] = &[
     ("sync", "The share of the blocks that a node has"),
     ("lagging", "It misses blocks of its branch, and none arrive"),
     ("down", "The node does not run"),
-    ("no answer", "The node may be frozen or out of reach. Nobody knows whether it runs"),
+    ("no answer", "The node may be frozen or out of reach"),
     ("paused", "The node does not respond, but its connections stay open"),
     ("cut off", "A fault cuts all links of the node"),
     ("no peers", "The node is connected to no other, and learns of no blocks"),

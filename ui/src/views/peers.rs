@@ -134,9 +134,10 @@ impl View for Peers {
             (true, false) => 6,
             (false, false) => 3,
         };
+        // On a small screen, the details give way to the addresses.
+        let compact_table = area.height.saturating_sub(3) * 2 / 5;
         let (area, lower) = layout::bottom(area, rows);
-        let table_height =
-            if is_full { area.height.saturating_sub(DETAIL_ROWS).max(area.height * 2 / 5) } else { area.height * 2 / 5 };
+        let table_height = if is_full { area.height.saturating_sub(DETAIL_ROWS).max(area.height * 2 / 5) } else { compact_table };
         let (table, details) = layout::top(area, table_height);
         let (bans, address_book) = match (is_full, has_addresses) {
             (true, true) => layout::left(lower, layout::share(lower.width, 38)),

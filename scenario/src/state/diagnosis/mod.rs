@@ -4,8 +4,8 @@
 //! race until the next block, not a split.
 
 use super::model::{
-    Ban, ExpectationLine, FaultKind, FaultLine, Node, NodeState, Outbox, Peer, Problem, ProblemKind, ReputationChange, Severity,
-    Snapshot, Subject, Verdict,
+    Ban, ExpectationLine, FaultKind, FaultLine, Node, NodeState, Outbox, Peer, Problem, ProblemKind, ReputationChange, RunKind,
+    Severity, Snapshot, Subject, Verdict,
 };
 use crate::values::format;
 use std::cmp::Reverse;
@@ -218,6 +218,10 @@ fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
                 (Severity::Warning, format!("{name} has not answered for {time}, but its peers still have a connection"))
             }
             true => (Severity::Warning, format!("{name} has not answered for {time}: {reason}")),
+            // Nobody knows since when.
+            false if snapshot.kind == RunKind::Watch && node.id.is_empty() => {
+                (Severity::Critical, format!("{name} is down: {reason}"))
+            }
             false => (Severity::Critical, format!("{name} down {time}: {reason}{back}")),
         };
         report_with_keys(problems, ProblemKind::NodeDown, severity, Subject::Node(node.index), text, &keys);

@@ -1,6 +1,5 @@
 //! Peers that are not connected.
 
-use super::ChainId;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -16,9 +15,9 @@ pub struct AbsentPeer {
     pub since: Duration,
     /// When the node dials it again, if that is known.
     pub next_attempt: Option<Duration>,
-    /// Its chain, if it was refused because that is another one.
+    /// It was refused because it is on another chain.
     #[serde(default)]
-    pub other_chain: Option<ChainId>,
+    pub has_other_chain: bool,
 }
 
 /// Why a peer is not connected.

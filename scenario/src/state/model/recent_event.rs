@@ -23,6 +23,18 @@ pub struct RecentEvent {
     pub time: Time,
 }
 
+impl RecentEvent {
+    /// Chooses the events for a list with few rows, from all with their times and whether they have a severity, newest first. Those of
+    /// the last [`TrackRecord::LENGTH`] that have one come before the others. Returns their positions in order.
+    pub fn choose(events: impl Iterator<Item = (Time, bool)>, rows: usize, now: Time) -> Vec<usize> {
+        let mut events: Vec<_> = events.enumerate().collect();
+        events.sort_by_key(|(_, (time, has_severity))| !(*has_severity && now.since(*time) < TrackRecord::LENGTH));
+        let mut positions: Vec<_> = events.into_iter().take(rows).map(|(position, _)| position).collect();
+        positions.sort_unstable();
+        positions
+    }
+}
+
 /// How a watched node has fared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TrackRecord {
@@ -47,4 +59,17 @@ pub struct Trouble {
     pub until: Duration,
     /// Critical while it did not run, a notice while it downloaded blocks, and otherwise a warning.
     pub severity: Severity,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn routine_does_not_displace_recent_trouble() {
+        let now = Time::from_millis(100 * 60_000);
+        let events = [(99, false), (98, false), (97, false), (90, true), (20, true)];
+        let events = events.into_iter().map(|(minute, has_severity)| (Time::from_millis(minute * 60_000), has_severity));
+        assert_eq!(RecentEvent::choose(events, 3, now), [0, 1, 3]);
+    }
 }

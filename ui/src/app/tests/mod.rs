@@ -89,6 +89,7 @@ mod problems;
 mod properties;
 mod selection;
 mod single_node;
+mod watch;
 
 const SIZES: [(u16, u16); 4] = [(120, 36), (80, 24), (60, 15), (10, 3)];
 

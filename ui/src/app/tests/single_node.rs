@@ -41,7 +41,7 @@ fn peer_that_left_says_why() {
         id: Some("ab".repeat(32)),
         address: "127.0.0.1:8082".to_owned(),
         absence: Absence::Left("no answer".to_owned()),
-        other_chain: None,
+        has_other_chain: false,
         since: now - Duration::from_secs(12),
         next_attempt: Some(now + Duration::from_secs(3)),
     }));

@@ -1,0 +1,53 @@
+//! The dashboard of watched nodes.
+
+use super::*;
+use rumormill_scenario::state::model::{Direction, RunKind};
+use rumormill_scenario::state::{Happening, Incident, NamedPeer, RunEvent};
+use rumormill_scenario::testing::run::{Run, id};
+
+/// Twenty minutes in which carol has crashed, alice has banned a peer, visitors have come and gone, and bob has fallen silent.
+fn watched() -> Snapshot {
+    let mut run = Run::of_kind(RunKind::Watch, &["alice", "bob", "carol"], 1_700_000_000);
+    (0..2).for_each(|node| run.started(0, node, 0));
+    let peer = NamedPeer { id: id(9), name: "mallory".to_owned() };
+    let ban = Happening::Banned { peer, reason: "sent an invalid block".to_owned(), is_by_user: false };
+    for (millis, node, what) in [(0, 2, Happening::Started), (300_000, 2, Happening::Crashed), (600_000, 0, ban)] {
+        run.apply(millis, RunEvent::Incidents { node, incidents: vec![Incident { at: run.now(millis), what }] });
+    }
+    run.started(384_000, 2, 0);
+    [(0, 1), (0, 2), (1, 2)].into_iter().zip(1..).for_each(|((node, peer), link)| run.connect(384_100, node, peer, link));
+    for visitor in 10..20 {
+        run.connect_end(u64::from(visitor) * 60_000, 0, id(visitor), visitor.into(), Direction::Inbound);
+        run.disconnect(u64::from(visitor) * 60_000 + 9_000, 0, visitor, visitor.into());
+    }
+    run.traffic(1_188_000, 1, &[]);
+    run.apply(1_192_000, RunEvent::Silent { node: 1, reason: "no answer within 3 s".to_owned() });
+    Arc::unwrap_or_clone(run.snapshot(1_200_000))
+}
+
+#[test]
+fn first_view() {
+    assert_pages("watch", &watched(), "");
+}
+
+#[test]
+fn visitors_do_not_displace_a_crash_on_a_small_screen() {
+    let page = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, watched()), 80, 24));
+    for line in
+        ["22:18:20  carol crashed or was killed", "22:23:20  mallory was banned by alice", "22:33:08  bob stopped answering"]
+    {
+        assert!(page.contains(line), "{line}\n{page}");
+    }
+}
+
+#[test]
+fn all_views_fit_any_screen() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Ascii, watched());
+    for (view, (width, height)) in
+        ViewId::ALL.iter().flat_map(|view| (0..140).step_by(7).map(move |width| (view, (width, width / 3))))
+    {
+        press(&mut app, &view.digit().to_string());
+        let page = text(&drawn(&mut app, width, height));
+        assert!(page.is_ascii(), "{page}");
+    }
+}
