@@ -4,6 +4,8 @@
 //! [class](rumormill_scenario::class) sends its events over the peer-to-peer network instead, and gets them from the run of its session.
 
 #[cfg(feature = "rpc")]
+mod commands;
+#[cfg(feature = "rpc")]
 pub(crate) mod dashboard;
 mod feed;
 #[cfg(feature = "rpc")]
@@ -13,4 +15,6 @@ mod tests;
 
 pub use crate::compat::moved_from_watch::*;
 #[cfg(feature = "rpc")]
-pub use remote::{NodeCommands, follow};
+pub use commands::NodeCommands;
+#[cfg(feature = "rpc")]
+pub use remote::follow;

@@ -1,18 +1,16 @@
 //! Follows nodes through their RPC servers.
 
+use super::NodeCommands;
 use crate::rpc::Endpoint;
 use crate::rpc::client::{Client, ClientError, Subscription};
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::node_command;
 use rumormill_scenario::recording::peek;
-use rumormill_scenario::state::model::{Snapshot, Transfer, UserCommand};
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
+use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
 /// First and longest time between two attempts to connect.
@@ -25,13 +23,6 @@ const ANSWER: Duration = Duration::from_millis(1_500);
 const END_OF_STATE: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
 /// Interval at which the list of the user's nodes is read.
 const SEARCH: Duration = Duration::from_secs(1);
-
-/// Sends commands to the nodes that this dashboard follows.
-#[derive(Clone, Default)]
-pub struct NodeCommands {
-    /// `None`: there is no connection at the moment.
-    clients: Arc<Mutex<BTreeMap<String, Option<Arc<Client>>>>>,
-}
 
 /// The user's running nodes on this machine, by port. Clusters have their own dashboards.
 pub(super) fn own_nodes() -> Vec<String> {
@@ -125,7 +116,9 @@ impl Watched {
     /// has happened meanwhile.
     async fn forward(&mut self, client: &Client) -> Result<(), ClientError> {
         let (state, mut events) = subscribe(client).await?;
-        self.was_local = client.endpoint.address.parse().is_ok_and(|address: SocketAddr| address.ip().is_loopback());
+        // A port on loopback can also be a tunnel to another machine.
+        let is_listed = Endpoint::all().iter().any(|own| own.address == client.endpoint.address);
+        self.was_local = is_listed || Path::new(&self.source.to_string()).is_dir();
         self.aggregator.attach(&self.source, &state.iter().map(|line| line.get()).collect::<Vec<_>>(), self.was_local);
         drop(state);
         self.outage = None;
@@ -162,51 +155,4 @@ async fn subscribe(client: &Client) -> Result<(Vec<Box<RawValue>>, Subscription)
         lines.push(line?);
     }
     Ok((lines, events))
-}
-
-impl NodeCommands {
-    async fn set(&self, node: &str, client: Option<Arc<Client>>) {
-        self.clients.lock().await.insert(node.to_owned(), client);
-    }
-
-    /// Carries out a command of the dashboard on the node that it is about. Returns a message for the user.
-    pub async fn run(&self, command: &UserCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
-        let (node, method, mut parameters) = translate(command)?;
-        let Some((source, index)) = aggregator.find(node) else { return Some("this node is not connected".to_owned()) };
-        let SourceName::Server(source) = source else {
-            return Some("nodes that joined with --join are controlled where they run".to_owned());
-        };
-        let client = self.clients.lock().await.get(&source).cloned().flatten();
-        let Some(client) = client else { return Some(format!("{source} does not answer")) };
-        if index > 0 {
-            // A cluster names its nodes by their numbers.
-            parameters["node"] = format!("n{index}").into();
-        }
-        let name = snapshot.node(node).map_or("", |node| &node.name);
-        Some(match client.call::<Value>(method, parameters).await {
-            Ok(_) => match node_command(command, |_| None) {
-                Some(Ok(command)) => format!("{name} {}", command.description),
-                _ => format!("{name}: done"),
-            },
-            Err(error) => format!("{name}: {error}"),
-        })
-    }
-}
-
-/// The node, method and parameters of a command; `None` if it does not concern the peers of a node.
-fn translate(command: &UserCommand) -> Option<(u32, &'static str, Value)> {
-    Some(match command {
-        UserCommand::Publish(node) => (*node, "net_publish", json!({ "protocol": "test", "kind": "message", "data": "test" })),
-        UserCommand::Pay { node, to, amount, fee, .. } => (*node, "node_pay", json!({ "to": to, "amount": amount, "fee": fee })),
-        UserCommand::Replace { node, transfer: Transfer { to, amount, fee, nonce, .. } } => {
-            (*node, "node_pay", json!({ "to": to, "amount": amount, "fee": fee, "replaces": nonce }))
-        }
-        UserCommand::Connect { node, address } => (*node, "net_connect", json!({ "address": address })),
-        UserCommand::Disconnect { node, id, .. } => (*node, "net_disconnect", json!({ "peer": id })),
-        UserCommand::Ban { node, id, duration, .. } => {
-            (*node, "net_ban", json!({ "peer": id, "seconds": duration.map(|duration| duration.as_secs()) }))
-        }
-        UserCommand::Unban { node, id, .. } => (*node, "net_unban", json!({ "peer": id })),
-        _ => return None,
-    })
 }
