@@ -218,9 +218,8 @@ impl LiveRun {
         let mut lines: Vec<_> = std::iter::once(header).chain(state.fold.current().map(|line| self.event_line(line))).collect();
         let at = self.clock.now();
         let history = with_history.then(|| state.fold.state.history(at)).flatten();
-        lines.extend(
-            history.map(|history| self.event_line(&Record::Control { at, control: RunEvent::History { node: 0, history } })),
-        );
+        let json = history.map(|history| Record::history_json(self.run.start, at, &history));
+        lines.extend(json.map(|json| EventLine { node: Some(0), name: "history", json: json.into() }));
         (lines, self.subscribers.subscribe())
     }
 

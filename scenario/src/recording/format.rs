@@ -124,6 +124,18 @@ impl Record {
         to_json(|out| self.write(start, out))
     }
 
+    /// The line of the [`RunEvent::History`](crate::state::RunEvent::History) of a single node, whose content is JSON already.
+    pub fn history_json(start: Time, at: Time, history: &RawValue) -> Box<RawValue> {
+        #[derive(Serialize)]
+        #[serde(tag = "control", rename = "history")]
+        struct Control<'a> {
+            node: u32,
+            history: &'a RawValue,
+        }
+        let (t, c) = (at.0.saturating_sub(start.0), Some(Control { node: 0, history }));
+        to_json(|out| append_line(&RawLine { t, n: None, e: None::<()>, c, before: None }, out))
+    }
+
     /// Returns `None` if the line is invalid.
     pub fn read(start: Time, line: &[u8]) -> Option<Self> {
         let RawLine { t, n, e, c, before } = serde_json::from_slice(line).ok()?;

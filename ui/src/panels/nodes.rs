@@ -223,7 +223,7 @@ impl Nodes {
         let (theme, ui) = (ctx.theme, ctx.ui);
         values.header(ctx.line(header).skip(SIGN + columns.iter().map(|column| column.width).sum::<usize>()), theme);
         let strip_at = |row: Rect| layout::inset(Rect { y: row.y, height: row.height, ..strips });
-        ctx.line(strip_at(header)).put(track_record::TITLE, theme.label);
+        track_record::header(ctx, strip_at(header));
         let rows = self.rows(ui);
         if rows.is_empty() {
             return ctx.placeholder(list, "no match; Esc clears the filter");

@@ -2,6 +2,7 @@
 
 use crate::app::state::RenderContext;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_scenario::state::model::{Severity, TrackRecord};
 use std::time::Duration;
 
@@ -28,18 +29,36 @@ fn periods(record: &TrackRecord, now: Duration, columns: u32) -> impl Iterator<I
     })
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, row: Rect, record: &TrackRecord) {
-    let (theme, now) = (ctx.theme, ctx.snapshot.clock.elapsed);
+fn symbol(ctx: &RenderContext<'_>, period: Period) -> (&'static str, Style) {
+    let theme = ctx.theme;
     let [unknown, well, notice, warning, critical] = ctx.glyphs.set.choose(["·", "▁", "▃", "▅", "▇"], [".", "_", "-", "!", "#"]);
+    match period {
+        Period::Unknown => (unknown, theme.border),
+        Period::Known(None) => (well, theme.ok),
+        Period::Known(Some(Severity::Notice)) => (notice, theme.busy),
+        Period::Known(Some(Severity::Warning)) => (warning, theme.warn),
+        Period::Known(Some(Severity::Critical)) => (critical, theme.bad),
+    }
+}
+
+/// The title, and as much of the legend as fits.
+pub(super) fn header(ctx: &mut RenderContext<'_>, row: Rect) {
+    let words = [(Severity::Critical, "down"), (Severity::Warning, "incident"), (Severity::Notice, "download")];
+    let (legend, label) = (words.map(|(severity, word)| (symbol(ctx, Period::Known(Some(severity))), word)), ctx.theme.label);
     let mut writer = ctx.line(row);
-    for period in periods(record, now, row.width.into()) {
-        let (symbol, style) = match period {
-            Period::Unknown => (unknown, theme.border),
-            Period::Known(None) => (well, theme.ok),
-            Period::Known(Some(Severity::Notice)) => (notice, theme.busy),
-            Period::Known(Some(Severity::Warning)) => (warning, theme.warn),
-            Period::Known(Some(Severity::Critical)) => (critical, theme.bad),
-        };
+    writer.put(TITLE, label);
+    for ((symbol, style), word) in legend {
+        if writer.room() >= word.len() + 4 {
+            writer.skip(2).put(symbol, style).skip(1).put(word, label);
+        }
+    }
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, row: Rect, record: &TrackRecord) {
+    let symbols: Vec<_> =
+        periods(record, ctx.snapshot.clock.elapsed, row.width.into()).map(|period| symbol(ctx, period)).collect();
+    let mut writer = ctx.line(row);
+    for (symbol, style) in symbols {
         writer.put(symbol, style);
     }
 }

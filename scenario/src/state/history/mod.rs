@@ -17,6 +17,7 @@ use rumormill_node::proto::{Event, KindCount, Time};
 use rumormill_node::util::sanitize;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -53,8 +54,9 @@ pub(super) struct Attaching {
 }
 
 impl RunState {
-    /// The content of a [`RunEvent::History`](super::RunEvent::History); `None` unless this is the run of a single node.
-    pub fn history(&mut self, now: Time) -> Option<Value> {
+    /// The content of a [`RunEvent::History`](super::RunEvent::History); `None` unless this is the run of a single node. It is text,
+    /// because a tree of JSON values would take ten times the memory.
+    pub fn history(&mut self, now: Time) -> Option<Box<RawValue>> {
         let at = self.run_time(now);
         self.tick(at);
         let view = self.nodes.get(&0).filter(|_| self.base.kind == RunKind::Node)?;
@@ -77,7 +79,7 @@ impl RunState {
             totals: self.base.totals,
             messages: self.messages.clone(),
         };
-        serde_json::to_value(history).ok()
+        serde_json::value::to_raw_value(&history).ok()
     }
 
     /// Applies an event from before the subscription, which says how things are but is no news.

@@ -66,7 +66,7 @@ fn attach(watcher: &mut Run, second: u64, index: u32, history: Value) {
 }
 
 fn history(run: &mut Run, second: u64) -> Value {
-    run.run_state.history(run.now(second * 1_000)).unwrap()
+    serde_json::from_str(run.run_state.history(run.now(second * 1_000)).unwrap().get()).unwrap()
 }
 
 fn texts(snapshot: &Snapshot) -> Vec<&str> {
@@ -193,7 +193,7 @@ fn history_of_a_day_is_as_small_as_that_of_an_hour() {
     let mut size_after = |seconds: std::ops::RangeInclusive<u64>| {
         let end = *seconds.end();
         seconds.for_each(|second| live(&mut node, second));
-        history(&mut node, end).to_string().len()
+        node.run_state.history(node.now(end * 1_000)).unwrap().get().len()
     };
     let (hours, day) = (size_after(1..=3 * 3_600), size_after(3 * 3_600 + 1..=86_400));
     assert!(day < hours * 5 / 4 && day < 3 << 20, "{hours} bytes, then {day}");

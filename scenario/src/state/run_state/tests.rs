@@ -1,5 +1,6 @@
 use super::*;
 use crate::state::limits;
+use crate::state::model::LinkEnd;
 use crate::state::model::{
     self, ClockMode, ExpectationLine, FaultLine, LinkConditions, Outbox, RelayKind, TimelineLine, Verdict,
 };
