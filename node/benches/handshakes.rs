@@ -164,7 +164,7 @@ fn resident_memory() -> u64 {
 
 fn memory() {
     println!("\nresident memory of the node for each of {OPEN} idle peers");
-    for transport in Transport::OVER_TCP {
+    for transport in Transport::VARIANTS {
         let program = std::env::current_exe().unwrap();
         assert!(Command::new(program).args(["node", &transport.to_string()]).status().unwrap().success());
     }

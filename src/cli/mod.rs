@@ -31,6 +31,7 @@ pub use crate::config::configuration_table;
 pub use crate::error::CliError;
 
 use crate::output::{check_stdout, has_lost_output, write_stderr};
+use crate::session::open_files;
 use crate::session::shutdown::{self, Shutdown};
 use clap::{CommandFactory, FromArgMatches, Parser};
 use rumormill_node::proto::ProtocolFactories;
@@ -155,6 +156,8 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         std::process::exit(if has_lost_output() { 1 } else { error.exit_code() })
     });
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    // Commands that know what they need say so if that is too much.
+    open_files::raise(open_files::USUAL);
     let shutdown = Shutdown::new();
     shutdown::install_panic_hook(shutdown.clone());
     let result = match arguments.subcommand {

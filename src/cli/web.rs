@@ -5,6 +5,7 @@ use crate::output::write_stdout;
 use crate::page;
 use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{signals, start_runtime, thread_count};
+use rumormill_node::net::bind_tcp;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -34,7 +35,7 @@ pub fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCode, Cli
     let runtime = start_runtime(thread_count())?;
     let _context = runtime.enter();
     signals::listen(shutdown.clone())?;
-    let listener = runtime.block_on(TcpListener::bind(arguments.listen));
+    let listener = bind_tcp(arguments.listen).and_then(TcpListener::from_std);
     let failed = |error| {
         CliError::Runtime(format!("cannot listen on {}: {error}. Choose another address with --listen", arguments.listen))
     };

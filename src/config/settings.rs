@@ -124,7 +124,7 @@ pub struct Settings {
     #[serde(skip)]
     no_kademlia: bool,
 
-    /// Behind a router, connect to other such nodes by hole punching; introduce such peers to each other. Not over QUIC
+    /// Behind a router, connect to other such nodes by hole punching; introduce such peers to each other. Not over QUIC, on loopback or on Windows
     #[arg(long, hide = true, default_value = "true", overrides_with = "no_hole_punching")]
     pub hole_punching: bool,
 

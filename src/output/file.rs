@@ -59,7 +59,7 @@ impl Replacement {
 
     fn finish(mut self, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
         write(self.file.as_file_mut())?;
-        self.file.as_file().sync_all()?;
+        rumormill_node::store::directory::sync_file(self.file.as_file())?;
         Ok(self.file.persist(self.path)?)
     }
 }

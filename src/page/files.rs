@@ -53,10 +53,8 @@ fn file(request: &Request<()>, path: &Path, kind: &str) -> io::Result<Answer> {
     content.hash(&mut hasher);
     // A weak tag, because it is the same with and without compression.
     let tag = format!("W/\"{:016x}\"", hasher.finish());
-    let lists = |name, item: &str| {
-        let values = request.headers().get_all(name).iter().filter_map(|value| value.to_str().ok());
-        values.flat_map(|value| value.split(',')).any(|listed| listed.trim() == item)
-    };
+    // The weak comparison of RFC 9110, 8.8.3.2.
+    let is_known = items(request, header::IF_NONE_MATCH).any(|known| known == "*" || known.trim_start_matches("W/") == &tag[2..]);
     let response = Response::builder()
         .header(header::CONTENT_TYPE, kind)
         .header(header::X_CONTENT_TYPE_OPTIONS, "nosniff")
@@ -64,9 +62,9 @@ fn file(request: &Request<()>, path: &Path, kind: &str) -> io::Result<Answer> {
         .header(header::CACHE_CONTROL, "no-cache")
         .header(header::VARY, "accept-encoding")
         .header(header::ETAG, &tag);
-    let response = if lists(header::IF_NONE_MATCH, &tag) {
+    let response = if is_known {
         response.status(StatusCode::NOT_MODIFIED).body(Full::default())
-    } else if lists(header::ACCEPT_ENCODING, "gzip") {
+    } else if accepts_gzip(request) {
         // A whole class asks at the same moment.
         let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
         encoder.write_all(&content)?;
@@ -75,6 +73,25 @@ fn file(request: &Request<()>, path: &Path, kind: &str) -> io::Result<Answer> {
         response.body(content.into())
     };
     response.map_err(io::Error::other)
+}
+
+/// The items of a header that is a list. It can have several lines.
+fn items(request: &Request<()>, name: header::HeaderName) -> impl Iterator<Item = &str> {
+    let lines = request.headers().get_all(name).into_iter().filter_map(|value| value.to_str().ok());
+    lines.flat_map(|line| line.split(',')).map(str::trim)
+}
+
+/// RFC 9110, 12.5.3: a coding has a weight, where 0 refuses it, and `*` stands for those that are not named.
+fn accepts_gzip(request: &Request<()>) -> bool {
+    let weight = |names: &[&str]| {
+        items(request, header::ACCEPT_ENCODING).find_map(|item| {
+            let (coding, weight) = item.split_once(';').unwrap_or((item, "q=1"));
+            let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok()).unwrap_or(0.0);
+            names.iter().any(|name| name.eq_ignore_ascii_case(coding.trim())).then_some(weight)
+        })
+    };
+    let gzip = weight(&["gzip", "x-gzip"]).or_else(|| weight(&["*"])).unwrap_or(0.0);
+    gzip > 0.0 && weight(&["identity"]).is_none_or(|plain| gzip >= plain)
 }
 
 #[cfg(test)]
@@ -116,9 +133,16 @@ mod tests {
         let tag = answer.headers()[header::ETAG].to_str().unwrap().to_owned();
         assert_eq!(answer.headers()[header::CONTENT_ENCODING], "gzip");
         assert_eq!(io::read_to_string(flate2::read::GzDecoder::new(&body(answer)[..])).unwrap(), "first");
-        assert_eq!(body(get(header::ACCEPT_ENCODING, "gzip;q=0")), "first");
+        for accepted in ["gzip;q=1.0", "GZIP ; Q=0.5, br", "x-gzip", "*"] {
+            assert_eq!(get(header::ACCEPT_ENCODING, accepted).headers()[header::CONTENT_ENCODING], "gzip", "{accepted}");
+        }
+        for refused in ["gzip;q=0", "*, gzip;q=0.000", "br", "", "identity, gzip;q=0.1"] {
+            assert_eq!(body(get(header::ACCEPT_ENCODING, refused)), "first", "{refused}");
+        }
 
-        assert_eq!(get(header::IF_NONE_MATCH, &tag).status(), 304);
+        for known in [&tag, &tag[2..], "*", &format!("\"other\", {tag}")] {
+            assert_eq!(get(header::IF_NONE_MATCH, known).status(), 304, "{known}");
+        }
         write("other");
         assert_eq!(body(get(header::IF_NONE_MATCH, &tag)), "other");
     }

@@ -153,11 +153,20 @@ fn is_dead(listed: &Path) -> bool {
         Ok(lock) => lock.try_lock_shared().is_ok(),
         // Earlier versions have no lock.
         Err(_) => {
-            let process = listed.file_name().and_then(|name| name.to_str()?.split('-').next()?.parse::<u32>().ok());
-            let runs = |process| Path::new("/proc").join(format!("{process}")).exists();
-            Path::new("/proc/self").exists() && process.is_some_and(|process| !runs(process))
+            let process = listed.file_name().and_then(|name| name.to_str()?.split('-').next()?.parse().ok());
+            process.is_some_and(has_ended)
         }
     }
+}
+
+/// Whether it is known that no process has this id.
+#[cfg_attr(not(unix), expect(unused_variables, reason = "it is not known there"))]
+fn has_ended(process: i32) -> bool {
+    #[cfg(unix)]
+    return rustix::process::Pid::from_raw(process)
+        .is_some_and(|id| rustix::process::test_kill_process(id) == Err(rustix::io::Errno::SRCH));
+    #[cfg(not(unix))]
+    false
 }
 
 /// Whether only the owner can read a file.

@@ -41,11 +41,11 @@ pub use without_server::{RpcServer, is_server, request_move};
 
 use crate::session::LiveRun;
 use crate::session::log::SetLevel;
-use rumormill_node::net::is_without_ipv6;
+use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::Command;
 use rumormill_scenario::{CommandRequest, NodeClients};
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 
@@ -87,19 +87,11 @@ pub struct ListenAddress {
 
 impl ListenAddress {
     pub fn bind(&self) -> io::Result<TcpListener> {
-        if self.address.ip() == Ipv6Addr::UNSPECIFIED
-            && std::net::TcpListener::bind((Ipv6Addr::UNSPECIFIED, 0)).is_err_and(|error| is_without_ipv6(&self.address, &error))
-        {
-            // `::` stands for all addresses, also on systems without IPv6.
-            let address = SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), self.address.port());
-            return Self { address, ..*self }.bind();
-        }
         let any = SocketAddr::new(self.address.ip(), 0);
-        let listener = match std::net::TcpListener::bind(self.address) {
-            Err(error) if self.any_port && error.kind() == io::ErrorKind::AddrInUse => std::net::TcpListener::bind(any),
+        let listener = match bind_tcp(self.address) {
+            Err(error) if self.any_port && error.kind() == io::ErrorKind::AddrInUse => bind_tcp(any),
             result => result,
         }?;
-        listener.set_nonblocking(true)?;
         TcpListener::from_std(listener)
     }
 

@@ -2,6 +2,7 @@
 
 use super::display::DisplayArguments;
 use super::invitation::Invitation;
+use super::open_files;
 use super::rpc::start_for_cluster;
 use super::shutdown::{Reason, Shutdown};
 use super::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
@@ -12,6 +13,7 @@ use crate::program::Protocols;
 use crate::rpc;
 use crate::study::runs;
 use rumormill_node::net::Workers;
+use rumormill_node::proto::Config;
 use rumormill_node::proto::Time;
 use rumormill_node::store::StoreError;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
@@ -139,6 +141,9 @@ impl Cluster<'_> {
         if preset.chain.blocks >= LONG_CHAIN {
             write_stderr(format_args!("mining the first {} blocks of the chain…", preset.chain.blocks));
         }
+        if preset.engine == EngineKind::Sockets {
+            raise_file_limit(preset, self.processes);
+        }
         Ok(match preset.engine {
             EngineKind::Simulation => Box::new(runs::simulation(preset, self.protocols)),
             EngineKind::Sockets if self.processes => Box::new(start_processes(preset)?),
@@ -168,6 +173,21 @@ impl Cluster<'_> {
             pauses: !headless,
             allows_play: !headless && self.duration.is_none() && !self.reports.has_junit(),
         }
+    }
+}
+
+/// Warns if the nodes of a cluster on sockets may not get their links. With `has_processes`, this process has only pipes to them.
+fn raise_file_limit(preset: &Preset, has_processes: bool) {
+    let nodes = u64::from(preset.nodes.count);
+    let sought = if preset.nodes.seek_peers() { nodes * (Config::default().max_outbound as u64).min(nodes / 2) } else { 0 };
+    let links = if has_processes { 0 } else { sought.max(preset.edges().len() as u64) };
+    // Both ends of each link are here. A node also has its listener, and a connection that is being replaced.
+    let needed = 2 * links + 3 * nodes + open_files::BESIDE_CONNECTIONS;
+    if let Some(allowed) = open_files::raise(needed) {
+        write_stderr(format_args!(
+            "warning: {nodes} nodes on sockets need up to {needed} open files, but this system allows {allowed}, so links may be missing. \
+             Raise the limit (ulimit -n {needed}), or use fewer nodes or --engine simulation"
+        ));
     }
 }
 

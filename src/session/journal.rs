@@ -44,10 +44,16 @@ impl Keeper {
         };
         directory.iter().for_each(|directory| add(earlier_runs(directory, run.info().start)));
         let mut files = directory.map(Files::new);
+        if let Some(files) = &mut files {
+            // A node that crashes within its first second has started too, although its event may still be on its way.
+            let mut journal = run.journal();
+            journal.retain(|incident| incident.at <= run.info().start);
+            journal.push(Incident { at: system_time(), what: Happening::Started });
+            files.update(journal);
+        }
         let (end, ended) = mpsc::channel();
         let keep = move || {
             let is_clean = loop {
-                files.iter_mut().for_each(|files| files.update(run.journal()));
                 let before = (Instant::now(), system_time());
                 match ended.recv_timeout(BEAT) {
                     Err(RecvTimeoutError::Timeout) => {
@@ -55,6 +61,7 @@ impl Keeper {
                     }
                     end => break end.unwrap_or(true),
                 }
+                files.iter_mut().for_each(|files| files.update(run.journal()));
             };
             files.into_iter().for_each(|files| files.finish(run.journal(), is_clean));
         };

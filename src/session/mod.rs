@@ -10,6 +10,7 @@ mod journal;
 mod live_run;
 pub mod log;
 pub(crate) mod node;
+pub(crate) mod open_files;
 pub(crate) mod replay;
 pub(crate) mod rpc;
 mod runtime;

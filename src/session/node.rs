@@ -6,7 +6,7 @@ use super::log::{EventLog, LogGuard};
 use super::rpc::{free_address, start_for_node};
 use super::shutdown::{Reason, Shutdown};
 use super::traffic::{Traffic, parse_rate};
-use super::{RunClock, Session, invitation, signals, start_runtime, thread_count};
+use super::{RunClock, Session, invitation, open_files, signals, start_runtime, thread_count};
 use crate::config::values::ChainName;
 use crate::config::{Configuration, Settings, chain_spec, data_directories};
 use crate::error::CliError;
@@ -16,13 +16,14 @@ use crate::timer;
 use clap::ValueEnum;
 use rumormill_node::Node;
 use rumormill_node::chain::{KeyPair, NodeId, PlotSource};
+use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
 use rumormill_node::net::{NodeClient, StartError, StopError, Upnp, Workers};
 use rumormill_node::proto::{Command, Counters, Failure, ProtocolFactories};
 use rumormill_node::store::plot_file::{self, PlotFile};
 use rumormill_node::store::{DataDirectory, StoreError, identity};
 use rumormill_node::util::lock;
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
-use rumormill_scenario::state::model::{Abilities, RunKind, UserCommand};
+use rumormill_scenario::state::model::{Abilities, LogLevel, RunKind, UserCommand};
 use rumormill_scenario::state::{Names, RunEvent, RunInfo, agent_with_name, default_name, diagnosis, tee};
 use rumormill_scenario::{NodeClients, NodeCommand, node_command, system_time};
 use std::num::NonZeroUsize;
@@ -70,7 +71,6 @@ pub fn run(
                         with `cargo build --release --features upnp`";
     failures.extend(Failure::PORT_MAPPING, (settings.upnp && !cfg!(feature = "upnp")).then(|| without_upnp.to_owned()));
     arguments.display.check()?;
-    #[cfg(unix)]
     failures.extend(diagnosis::OPEN_FILES, raise_file_limit(settings.max_inbound.0 + settings.max_outbound.0));
     let runtime = start_runtime(thread_count())?;
     let result = runtime.block_on(run_node(configuration, arguments, failures, protocols, shutdown));
@@ -92,19 +92,9 @@ impl Failures {
 }
 
 /// Raises the limit on open files for this many connections. Returns a warning if the system does not allow it.
-#[cfg(unix)]
 fn raise_file_limit(connections: u64) -> Option<String> {
-    use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    /// Database, lock, log, terminal, DNS lookups, query connections and the runtime.
-    const OTHER_FILES: u64 = 64;
-    let needed = connections + (PENDING_INBOUND + PENDING_DIALS) as u64 + OTHER_FILES;
-    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let current = current.filter(|current| *current < needed)?;
-    let raised = maximum.map_or(needed, |maximum| maximum.min(needed));
-    let result = setrlimit(Resource::Nofile, Rlimit { current: Some(raised), maximum });
-    let allowed = if result.is_ok() { raised } else { current };
-    (allowed < needed).then(|| {
+    let needed = connections + (PENDING_INBOUND + PENDING_DIALS) as u64 + open_files::BESIDE_CONNECTIONS;
+    open_files::raise(needed).map(|allowed| {
         format!(
             "{connections} connections (--max-inbound plus --max-outbound) need up to {needed} open files, but this system allows \
              {allowed}. Raise the limit (ulimit -n {needed}, or LimitNOFILE= in a systemd unit), or allow fewer connections"
@@ -276,6 +266,12 @@ async fn start(
     let follower = Follower::new(config.mining);
     let (listen, occupied) = free_address(settings.listen_address()).await;
     failures.extend("port", occupied);
+    if cfg!(windows) && settings.hole_punching && !listen.ip().is_loopback() {
+        let text =
+            "there is no hole punching on Windows: behind a router, this node has only the peers that it can dial".to_owned();
+        write_stderr(format_args!("{text}"));
+        session.outputs.control(RunEvent::Log { level: LogLevel::Info, node: Some(0), target: "net".to_owned(), text });
+    }
     config.bootstrap.extend(cluster.map(|cluster| cluster.address));
     let mut builder = Node::builder(spec)
         .config(config)

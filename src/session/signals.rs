@@ -102,12 +102,17 @@ fn handle_signal(kind: SignalKind, handler: impl Fn() + Send + 'static) -> Resul
     Ok(())
 }
 
-/// Whether this process was started with SIGHUP ignored, as `nohup` does. Only Linux reports it, in the lowest bit of a mask.
+/// Whether this process was started with SIGHUP ignored, as `nohup` does. Linux reports it in the lowest bit of a mask. Elsewhere only
+/// unsafe code could ask, but a child inherits it, and then survives the signal.
 #[cfg(unix)]
 fn ignores_hang_up() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 == 1)
+    match status.lines().find_map(|line| line.strip_prefix("SigIgn:")) {
+        Some(mask) => u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 == 1),
+        None => {
+            std::process::Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).output().is_ok_and(|child| child.status.success())
+        }
+    }
 }
 
 #[cfg(not(unix))]

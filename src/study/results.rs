@@ -164,11 +164,7 @@ impl Results {
 
     /// Waits until the rows are on the disk: some file systems report only then that it is full.
     pub fn sync(&self) -> Result<(), CliError> {
-        match self.file.sync_data() {
-            // Some file systems cannot do it.
-            Err(error) if error.kind() != ErrorKind::InvalidInput => Err(self.error(&error)),
-            _ => Ok(()),
-        }
+        rumormill_node::store::directory::sync_file(&self.file).map_err(|error| self.error(&error))
     }
 
     fn error(&self, error: &io::Error) -> CliError {

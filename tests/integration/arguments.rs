@@ -254,3 +254,18 @@ fn the_variable_of_the_build_is_not_a_setting() {
     let mut command = assert_cmd::Command::from_std(crate::common::rumormill());
     command.env("RUMORMILL_COMMIT", "abcd1234").args(["node", "--ephemeral", "--print-config"]).assert().success();
 }
+
+#[cfg(unix)]
+#[test]
+fn cluster_raises_the_limit_on_open_files_or_explains_it() {
+    let cluster = format!("exec {} cluster mesh-16 --engine sockets --headless --duration 2s", env!("CARGO_BIN_EXE_rumormill"));
+    let errors = |limit: &str| {
+        let mut command = std::process::Command::new("sh");
+        command.args(["-c", &format!("ulimit {limit} && {cluster}")]);
+        let (_, output, errors) = crate::common::run(command);
+        output + &errors
+    };
+    let raised = errors("-S -n 100");
+    assert!(raised.contains("new peer") && !raised.contains("open files"), "{raised}");
+    assert!(errors("-n 200").contains("but this system allows 200, so links may be missing. Raise the limit (ulimit -n "));
+}

@@ -243,12 +243,14 @@ impl NodeBuilder {
 
     async fn start(self) -> Result<Node, StartError> {
         let Self { spec, mut config, transport, origins, seed, event_sink, behavior, .. } = self;
-        if transport == Transport::Quic && config.traversal == NatTraversal::Punching {
+        // Punching needs a TCP port that dials share. Windows allows that only if any other program may take the port too.
+        let is_hidden = self.listen.is_some_and(|address| address.ip().is_loopback());
+        if (transport == Transport::Quic || is_hidden || cfg!(windows)) && config.traversal == NatTraversal::Punching {
             config.traversal = NatTraversal::Checks;
         }
         // Before the store is opened: a port in use is the more likely mistake, and found faster.
         let listener = match self.listen {
-            Some(address) => Some(Listener::bind(address, transport, config.traversal).await?),
+            Some(address) => Some(Listener::bind(address, transport, config.traversal)?),
             None => None,
         };
         let address = listener.as_ref().map(|listener| listener.address);
@@ -273,8 +275,8 @@ impl NodeBuilder {
         let store = store.map_err(|error| StartError::System(format!("thread for the store: {error}")))?;
 
         let seed = seed.map_or_else(getrandom::u64, Ok).map_err(SecureError::from)?;
-        let carrier = Carrier::new(Credentials::new(transport, &keys)?, address, origins)?;
-        let listener = listener.map(|listener| carrier.listen(listener)).transpose()?;
+        let carrier = Carrier::new(Credentials::new(transport, &keys)?, address, origins, config.timing.pong)?;
+        let listener = listener.map(|listener| carrier.listen(listener, &keys)).transpose()?;
         let clock = self.clock.unwrap_or_else(Clock::of_process);
         let (timing, bandwidth) = (config.timing, config.bandwidth);
         let mut state = State::new(config, keys, ledger, seed, clock.now());

@@ -6,11 +6,13 @@ use super::StartError;
 use super::limits::QUIC_PORT_TRIES;
 use super::listener::{self, Source};
 use super::secure::{Credentials, Refusal, SecureError, Secured, Transport, secure_until};
-use super::shared_port;
 use super::stream::Stream;
+use super::{shared_port, sockets};
+use crate::chain::KeyPair;
 use crate::proto::{Direction, NatTraversal};
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
+use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 
 /// Makes and secures the connections of a node.
@@ -41,15 +43,15 @@ pub enum Incoming {
 
 impl Listener {
     /// Takes the port: for TCP, and with QUIC for UDP too.
-    pub async fn bind(wanted: SocketAddr, transport: Transport, traversal: NatTraversal) -> Result<Self, StartError> {
+    pub fn bind(wanted: SocketAddr, transport: Transport, traversal: NatTraversal) -> Result<Self, StartError> {
         let mut tries_left = if wanted.port() == 0 { QUIC_PORT_TRIES } else { 1 };
         loop {
-            let (tcp, address) = listener::bind(wanted).await?;
+            let (tcp, address) = listener::bind(wanted)?;
             if traversal == NatTraversal::Punching {
                 shared_port::share(&tcp);
             }
             tries_left -= 1;
-            match (transport == Transport::Quic).then(|| UdpSocket::bind(address)).transpose() {
+            match (transport == Transport::Quic).then(|| sockets::bind_udp(address)).transpose() {
                 Ok(udp) => return Ok(Self { address, tcp, udp }),
                 Err(source) if tries_left == 0 => return Err(StartError::Listen { address, source }),
                 Err(_) => {}
@@ -67,11 +69,18 @@ pub struct Acceptor {
 }
 
 impl Carrier {
-    pub fn new(credentials: Credentials, listening: Option<SocketAddr>, origins: Vec<String>) -> Result<Self, SecureError> {
+    /// `pong` is the node's timeout of a pong.
+    #[cfg_attr(not(feature = "quic"), expect(unused_variables, reason = "for QUIC"))]
+    pub fn new(
+        credentials: Credentials,
+        listening: Option<SocketAddr>,
+        origins: Vec<String>,
+        pong: Duration,
+    ) -> Result<Self, SecureError> {
         Ok(Self {
             #[cfg(feature = "quic")]
             quic: if let Credentials::Quic(identity) = &credentials {
-                Some(super::quic::Endpoints::new(identity)?)
+                Some(super::quic::Endpoints::new(identity, pong)?)
             } else {
                 None
             },
@@ -81,13 +90,14 @@ impl Carrier {
         })
     }
 
-    pub fn listen(&self, listener: Listener) -> Result<Acceptor, StartError> {
+    #[cfg_attr(not(feature = "quic"), expect(unused_variables, reason = "for QUIC"))]
+    pub fn listen(&self, listener: Listener, keys: &KeyPair) -> Result<Acceptor, StartError> {
         let address = listener.address;
         Ok(Acceptor {
             address,
             tcp: listener.tcp,
             #[cfg(feature = "quic")]
-            quic: (self.quic.as_ref().zip(listener.udp).map(|(endpoints, udp)| endpoints.listen(udp)).transpose())
+            quic: (self.quic.as_ref().zip(listener.udp).map(|(endpoints, udp)| endpoints.listen(udp, keys)).transpose())
                 .map_err(|source| StartError::Listen { address, source })?,
         })
     }

@@ -162,6 +162,10 @@ const _: () = assert!(STATE_SHUTDOWN.as_millis() + CONNECTION_SHUTDOWN.as_millis
 /// Bytes on their way in one direction of a QUIC connection: enough for 10 MiB/s with a round trip of 100 ms.
 pub const QUIC_WINDOW: u32 = 1 << 20;
 
+/// Bytes of a QUIC connection id, all of them random: among 10,000 connections, a new one collides with a chance of 1 in 10^15.
+#[cfg(feature = "quic")]
+pub(super) const QUIC_CONNECTION_ID: usize = 8;
+
 /// Interval between packets on an idle QUIC connection. Many routers forget a UDP flow after 30 s.
 pub const QUIC_KEEP_ALIVE: Duration = Duration::from_secs(15);
 

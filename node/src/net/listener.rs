@@ -5,12 +5,13 @@ use super::limits::{ACCEPT_RECOVERY, ACCEPT_RETRY, FULL_REFUSAL_READ, REFERRALS}
 use super::pause_control::PauseControl;
 use super::pending_inbound::{PendingInbound, PendingSlot};
 use super::secure::Refusal;
+use super::sockets::bind_tcp;
 use crate::proto::{Admission, Time, canonical, host};
 use crate::util::{TokenBucket, lock};
 use std::collections::HashMap;
 use std::future::Future;
 use std::io::{self, Read, Write};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -28,22 +29,12 @@ pub struct Accepted<S = TcpStream> {
     pub address_slot: AddressSlot,
 }
 
-/// Binds `address`, and returns the bound address too. `::` stands for all addresses, also on systems without IPv6.
-pub async fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
+/// Binds `address`, and returns the bound address too.
+pub fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
     let failed = |source| StartError::Listen { address, source };
-    let listener = match TcpListener::bind(address).await {
-        Err(error) if is_without_ipv6(&address, &error) => TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await,
-        result => result,
-    };
-    let listener = listener.map_err(failed)?;
+    let listener = bind_tcp(address).and_then(TcpListener::from_std).map_err(failed)?;
     let bound = listener.local_addr().map_err(failed)?;
     Ok((listener, bound))
-}
-
-/// Whether listening on `::` failed because the system has no IPv6.
-pub fn is_without_ipv6(address: &SocketAddr, error: &io::Error) -> bool {
-    let is_taken = matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::PermissionDenied);
-    address.ip() == Ipv6Addr::UNSPECIFIED && !is_taken
 }
 
 /// Where connections come from: a [`TcpListener`], or a test.

@@ -42,6 +42,7 @@ pub(crate) mod quic;
 #[doc(hidden)] // For clients in tests.
 pub mod secure;
 mod shared_port;
+mod sockets;
 mod store_thread;
 pub(crate) mod stream;
 #[doc(hidden)] // For the fuzz targets.
@@ -51,9 +52,9 @@ mod workers;
 pub use builder::{NodeBuilder, StartError};
 pub use clock::{catch_up_with, node_time};
 pub use dns::{DnsResolver, NameError};
-pub use listener::is_without_ipv6;
 pub use node::Events;
 pub use node::{Node, NodeClient, RequestError, SimulatedClients, StopError};
 pub use port_mapping::{Upnp, UpnpError};
 pub use secure::{SecureError, Transport, UnknownTransport};
+pub use sockets::{bind_tcp, is_without_ipv6};
 pub use workers::Workers;

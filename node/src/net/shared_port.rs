@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 ///
 /// The option is set only after the listener is bound, and no other listener sets it before it binds. So a port that a node has taken
 /// is still an error for the next one, which would otherwise get half of its connections.
-#[cfg_attr(not(unix), expect(unused_variables, reason = "there, the option of the dial is enough"))]
+#[cfg_attr(not(unix), expect(unused_variables, reason = "nodes do not punch there"))]
 pub fn share(listener: &TcpListener) {
     // Without it, dials use other ports.
     #[cfg(unix)]
@@ -48,15 +48,15 @@ mod tests {
 
     #[tokio::test]
     async fn dials_share_the_port_and_a_second_listener_does_not() {
-        let (own, listening) = listener::bind((Ipv4Addr::LOCALHOST, 0).into()).await.unwrap();
-        let (other, address) = listener::bind((Ipv4Addr::LOCALHOST, 0).into()).await.unwrap();
+        let (own, listening) = listener::bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+        let (other, address) = listener::bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
         assert!(connect(listening, address).await.is_none(), "the port is not shared yet");
 
         share(&own);
         let _stream = connect(listening, address).await.unwrap().unwrap();
         assert_eq!(other.accept().await.unwrap().1, listening);
         assert!(connect(listening, address).await.is_none(), "these ports are connected already");
-        let second = listener::bind(listening).await;
+        let second = listener::bind(listening);
         assert!(matches!(second, Err(StartError::Listen { source, .. }) if source.kind() == io::ErrorKind::AddrInUse));
     }
 }

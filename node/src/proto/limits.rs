@@ -51,6 +51,10 @@ pub const DUPLICATE_KEY_RETRY: Duration = Duration::from_secs(600);
 /// A peer that refuses this node as a duplicate for more than this many timeouts of a pong is connected to another node with the same
 /// key.
 pub const DUPLICATE_KEY_PONGS: u32 = 3;
+/// How long a connection may stay silent after a ping if its peer has connected again. A lost packet is sent twice more in this time.
+pub(super) const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
+/// A node that is refused as a duplicate dials again after at most this time, by which a dead connection has failed that test.
+pub(super) const DUPLICATE_REDIAL: Duration = Duration::from_secs(6);
 /// After a connection with slow answers, refusals as a duplicate do not count for this long.
 pub const SLOW_PEER_REFUSALS: Duration = Duration::from_secs(60);
 /// Remembered peers that refuse this node as a duplicate.

@@ -125,7 +125,7 @@ pub fn replace_file(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     options.write(true).create_new(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let written = options.open(&temporary).and_then(|mut file| file.write_all(bytes).and_then(|()| file.sync_all()));
+    let written = options.open(&temporary).and_then(|mut file| file.write_all(bytes).and_then(|()| sync_file(&file)));
     if let Err(error) = written.and_then(|()| std::fs::rename(&temporary, path)) {
         // It would only take space on a disk that may be full.
         let _ = std::fs::remove_file(&temporary);
@@ -134,10 +134,31 @@ pub fn replace_file(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     path.parent().map_or(Ok(()), sync_directory)
 }
 
+/// Waits until a file is on its disk, as far as its file system can tell. macOS asks for a full sync, which SMB and exFAT lack.
+///
+/// # Errors
+/// If the data cannot be written, as on a full disk.
+pub fn sync_file(file: &File) -> std::io::Result<()> {
+    let result = file.sync_all();
+    #[cfg(unix)]
+    if result.as_ref().is_err_and(is_unsupported) {
+        return rustix::fs::fsync(file)
+            .map_err(std::io::Error::from)
+            .or_else(|error| if is_unsupported(&error) { Ok(()) } else { Err(error) });
+    }
+    result
+}
+
+#[cfg(unix)]
+fn is_unsupported(error: &std::io::Error) -> bool {
+    use rustix::io::Errno;
+    Errno::from_io_error(error).is_some_and(|code| [Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY, Errno::INVAL].contains(&code))
+}
+
 /// Makes created and renamed files in a directory survive a crash. Does nothing on systems where directories cannot be opened.
 pub(super) fn sync_directory(path: &Path) -> std::io::Result<()> {
     match File::open(path) {
-        Ok(directory) if cfg!(unix) => directory.sync_all(),
+        Ok(directory) if cfg!(unix) => sync_file(&directory),
         _ => Ok(()),
     }
 }
@@ -152,6 +173,14 @@ pub(super) fn lock_holder(path: &Path) -> Option<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    #[cfg(unix)]
+    fn file_that_cannot_be_synced_is_saved_all_the_same() {
+        let (_reader, writer) = std::io::pipe().unwrap();
+        let file = File::from(std::os::fd::OwnedFd::from(writer));
+        assert!(file.sync_all().is_err() && sync_file(&file).is_ok());
+    }
 
     #[test]
     fn directory_is_private_and_locked_by_one_process() {

@@ -99,7 +99,7 @@ impl PlotFile {
         let mut file = lock(&self.file);
         file.seek(SeekFrom::Start(HEADER_BYTES + self.runs * RUN_BYTES))?;
         file.write_all(&bytes)?;
-        file.sync_data()?;
+        super::directory::sync_file(&file)?;
         self.runs += 1;
         Ok(())
     }

@@ -43,7 +43,11 @@ impl RawPeer {
         let keys = KeyPair::from_seed(seed);
         let hello = encode(&Message::Handshake { hello: hello(spec, keys.node_id()) });
         let credentials = Credentials::new(transport, &keys).unwrap();
-        let quic = if let Credentials::Quic(identity) = &credentials { Some(Endpoints::new(identity).unwrap()) } else { None };
+        let quic = if let Credentials::Quic(identity) = &credentials {
+            Some(Endpoints::new(identity, crate::proto::Timing::PUBLIC.pong).unwrap())
+        } else {
+            None
+        };
         Self { credentials, quic, hello }
     }
 

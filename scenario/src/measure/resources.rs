@@ -1,28 +1,28 @@
-//! Resource usage of this process, from `/proc` on Linux (on other systems it is unknown), and the speed of a run.
+//! Resource usage of this process, which is unknown on Windows and in a browser, and the speed of a run.
 
 use crate::state::limits::{MIN_SPEED_TIME, SPEED_WINDOW};
 use crate::state::model::Load;
 use std::collections::VecDeque;
 use std::fmt;
+use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Clock ticks a second in `/proc/self/stat`: 100 on every architecture that Linux supports (`USER_HZ`, see proc_pid_stat(5)).
-const TICKS_PER_SECOND: u64 = 100;
-/// Minimum time for a measurement, since a tick takes 10 ms.
+/// Minimum time for a measurement, so that the figure does not jump with each block.
 const MIN_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Measures the CPU usage between two readings.
 #[derive(Debug)]
 pub struct LoadMeter {
     since: Instant,
-    ticks: Option<u64>,
+    used: Option<Duration>,
     cpu_percent: Option<f64>,
 }
 
 impl Default for LoadMeter {
     fn default() -> Self {
-        Self { since: Instant::now(), ticks: cpu_ticks(), cpu_percent: None }
+        Self { since: Instant::now(), used: cpu_time(), cpu_percent: None }
     }
 }
 
@@ -30,12 +30,10 @@ impl LoadMeter {
     pub fn read(&mut self, lag: Duration) -> Load {
         let interval = self.since.elapsed();
         if interval >= MIN_INTERVAL {
-            let ticks = cpu_ticks();
-            self.cpu_percent = self.ticks.zip(ticks).map(|(before, now)| {
-                let seconds = now.saturating_sub(before) as f64 / TICKS_PER_SECOND as f64;
-                seconds / interval.as_secs_f64() * 100.0
-            });
-            self.ticks = ticks;
+            let used = cpu_time();
+            self.cpu_percent =
+                self.used.zip(used).map(|(before, now)| now.saturating_sub(before).div_duration_f64(interval) * 100.0);
+            self.used = used;
             self.since = Instant::now();
         }
         Load { cpu_percent: self.cpu_percent, lag }
@@ -65,22 +63,26 @@ impl SpeedMeter {
 }
 
 /// CPU time of all threads.
-fn cpu_ticks() -> Option<u64> {
-    parse_ticks(&std::fs::read_to_string("/proc/self/stat").ok()?)
-}
-
-/// Adds user and system time. The second field, the program's name in parentheses, can contain spaces and parentheses.
-fn parse_ticks(stat: &str) -> Option<u64> {
-    let (_, fields) = stat.rsplit_once(')')?;
-    let mut fields = fields.split_ascii_whitespace().skip(11);
-    let user: u64 = fields.next()?.parse().ok()?;
-    let system: u64 = fields.next()?.parse().ok()?;
-    user.checked_add(system)
+fn cpu_time() -> Option<Duration> {
+    #[cfg(unix)]
+    return rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime).try_into().ok();
+    #[cfg(not(unix))]
+    None
 }
 
 /// Resident memory of a process in bytes. `process` is its id, or `self`.
 pub fn resident_memory(process: impl fmt::Display) -> Option<u64> {
-    parse_memory(&std::fs::read_to_string(format!("/proc/{process}/status")).ok()?)
+    if Path::new("/proc/self").exists() {
+        return parse_memory(&std::fs::read_to_string(format!("/proc/{process}/status")).ok()?);
+    }
+    if cfg!(unix) { memory_from_ps(&process.to_string()) } else { None }
+}
+
+/// The way on macOS and the BSDs. It starts a process, so it is slower.
+fn memory_from_ps(process: &str) -> Option<u64> {
+    let id = if process == "self" { std::process::id().to_string() } else { process.to_owned() };
+    let output = Command::new("ps").args(["-o", "rss=", "-p", &id]).output().ok()?;
+    std::str::from_utf8(&output.stdout).ok()?.trim().parse::<u64>().ok()?.checked_mul(1_024)
 }
 
 fn parse_memory(status: &str) -> Option<u64> {
@@ -94,11 +96,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cpu_time_is_parsed_after_any_program_name() {
-        let stat = "12 (ru) mor (x) S 1 2 3 4 5 6 7 8 9 10 250 50 0 0 20 0 1 0";
-        assert_eq!(parse_ticks(stat), Some(300));
-        assert_eq!(parse_ticks("12 (short) S 1"), None);
-        assert_eq!(parse_ticks(""), None);
+    #[cfg(unix)]
+    fn ps_tells_the_memory_too() {
+        match Command::new("ps").output() {
+            Ok(_) => assert!(memory_from_ps("self").is_some_and(|bytes| bytes > 100_000)),
+            Err(error) => println!("skipped part: ps: {error}"),
+        }
     }
 
     #[test]

@@ -7,18 +7,24 @@ mod tasks;
 
 pub use stream::QuicStream;
 
-use super::limits::{QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_KEEP_ALIVE, QUIC_WINDOW};
+use super::limits::{QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_CONNECTION_ID, QUIC_KEEP_ALIVE, QUIC_WINDOW};
 use super::secure::{Channel, SecureError, Secured, TlsIdentity};
 use super::shared_port::any_source;
 use super::stream::Stream;
+use crate::chain::KeyPair;
+use crate::proto::Timing;
+use crate::proto::limits::LONGEST_PONG;
 use crate::util::lock;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, EndpointConfig, ServerConfig, TransportConfig};
+use quinn_proto::RandomConnectionIdGenerator;
+use ring::hmac;
 use rustls::pki_types::CertificateDer;
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tasks::Tasks;
 
 /// The first byte of the stream. A listener learns of a stream only when something arrives on it.
@@ -34,37 +40,52 @@ pub struct Endpoints {
     tasks: Arc<Tasks>,
 }
 
+/// The node's pings decide whether a peer is dead, so this outlasts the longest wait for a pong. It still ends what the node has
+/// forgotten. Both ends use the shorter of their two timeouts, so it is never less than that of the public profile.
+fn idle_timeout(pong: Duration) -> Duration {
+    pong.max(Timing::PUBLIC.pong).saturating_add(LONGEST_PONG + QUIC_KEEP_ALIVE)
+}
+
 /// `streams` is the number of streams that the peer may open.
-fn transport(streams: u8) -> Arc<TransportConfig> {
+fn transport(streams: u8, pong: Duration) -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
     config.max_concurrent_bidi_streams(streams.into()).max_concurrent_uni_streams(0u8.into()).datagram_receive_buffer_size(None);
     config.stream_receive_window(QUIC_WINDOW.into()).send_window(QUIC_WINDOW.into());
-    // The node's pings find dead peers, as over TCP.
-    config.max_idle_timeout(None).keep_alive_interval(Some(QUIC_KEEP_ALIVE));
+    config.max_idle_timeout(idle_timeout(pong).try_into().ok()).keep_alive_interval(Some(QUIC_KEEP_ALIVE));
     Arc::new(config)
 }
 
+/// The key with which a listener resets the connections of its last run (RFC 9000, 10.3.2). Endpoints that share one could be made to
+/// reset each other's connections (21.11), so it depends on the address, and those that dial have a random one.
+fn reset_key(keys: &KeyPair, address: SocketAddr) -> hmac::Key {
+    let secret = hmac::Key::new(hmac::HMAC_SHA256, &*keys.seed());
+    hmac::Key::new(hmac::HMAC_SHA256, hmac::sign(&secret, format!("rumormill quic reset {address}").as_bytes()).as_ref())
+}
+
 impl Endpoints {
-    /// Opens no socket yet.
+    /// Opens no socket yet. `pong` is the node's timeout of a pong.
     ///
     /// # Errors
     /// If the identity lacks the cipher that QUIC begins with.
-    pub fn new(identity: &TlsIdentity) -> Result<Self, SecureError> {
+    pub fn new(identity: &TlsIdentity, pong: Duration) -> Result<Self, SecureError> {
         let client = QuicClientConfig::try_from(Arc::clone(&identity.client)).map_err(io::Error::other)?;
         let server = QuicServerConfig::try_from(Arc::clone(&identity.server)).map_err(io::Error::other)?;
         let (mut client, mut server) = (ClientConfig::new(Arc::new(client)), ServerConfig::with_crypto(Arc::new(server)));
-        client.transport_config(transport(0));
+        client.transport_config(transport(0, pong));
         // Bans and limits apply to the address that a peer came from.
-        server.transport_config(transport(1)).migration(false).retry_token_lifetime(QUIC_ADDRESS_PROOF);
+        server.transport_config(transport(1, pong)).migration(false).retry_token_lifetime(QUIC_ADDRESS_PROOF);
         Ok(Self { client, server, open: Mutex::default(), tasks: Arc::default() })
     }
 
-    fn endpoint(&self, socket: UdpSocket, server: Option<ServerConfig>) -> io::Result<Endpoint> {
-        Endpoint::new(EndpointConfig::default(), server, socket, Arc::clone(&self.tasks) as _)
+    fn endpoint(&self, socket: UdpSocket, mut config: EndpointConfig, server: Option<ServerConfig>) -> io::Result<Endpoint> {
+        // The default ids have only 24 random bits, and a checksum for which a restarted listener would drop packets without a reset.
+        config.cid_generator(|| Box::new(RandomConnectionIdGenerator::new(QUIC_CONNECTION_ID)));
+        Endpoint::new(config, server, socket, Arc::clone(&self.tasks) as _)
     }
 
-    pub(super) fn listen(&self, socket: UdpSocket) -> io::Result<Endpoint> {
-        let endpoint = self.endpoint(socket, Some(self.server.clone()))?;
+    pub(super) fn listen(&self, socket: UdpSocket, keys: &KeyPair) -> io::Result<Endpoint> {
+        let config = EndpointConfig::new(Arc::new(reset_key(keys, socket.local_addr()?)));
+        let endpoint = self.endpoint(socket, config, Some(self.server.clone()))?;
         lock(&self.open).insert(None, endpoint.clone());
         Ok(endpoint)
     }
@@ -77,7 +98,9 @@ impl Endpoints {
         let source = any_source(address);
         let endpoint = match lock(&self.open).entry(Some(source)) {
             Entry::Occupied(open) => open.get().clone(),
-            Entry::Vacant(place) => place.insert(self.endpoint(UdpSocket::bind((source, 0))?, None)?).clone(),
+            Entry::Vacant(place) => {
+                place.insert(self.endpoint(UdpSocket::bind((source, 0))?, EndpointConfig::default(), None)?).clone()
+            }
         };
         let connecting = endpoint.connect_with(self.client.clone(), address, TlsIdentity::SERVER_NAME);
         let connection = connecting.map_err(io::Error::other)?.await?;
@@ -142,5 +165,44 @@ impl From<ConnectionError> for SecureError {
             }
             other => Self::Io(other.into()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::net::secure::{Credentials, Transport};
+    use tokio::io::AsyncWriteExt;
+
+    fn endpoints(keys: &KeyPair) -> Endpoints {
+        let Ok(Credentials::Quic(identity)) = Credentials::new(Transport::Quic, keys) else { panic!("no certificate") };
+        Endpoints::new(&identity, Timing::PUBLIC.pong).unwrap()
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn restarted_listener_resets_the_connections_of_its_last_run() {
+        let (keys, socket) = (KeyPair::from_seed([1; 32]), UdpSocket::bind("127.0.0.1:0").unwrap());
+        let (first, dialer) = (endpoints(&keys), endpoints(&KeyPair::from_seed([2; 32])));
+        let listening = first.listen(socket.try_clone().unwrap(), &keys).unwrap();
+        let accepting = async { accept(next_incoming(&listening).await.unwrap()).await.unwrap() };
+        let (dialed, _accepted) = tokio::join!(dialer.connect(socket.local_addr().unwrap()), accepting);
+        let (mut stream, _) = dialed.unwrap();
+        // As after a kill, it sends nothing any more.
+        first.tasks.end().await;
+
+        let second = endpoints(&keys);
+        second.listen(socket, &keys).unwrap();
+        // This fails if an acknowledgement has caused the reset already.
+        let _ = stream.write_all(b"are you there?").await;
+        let Stream::Quic(stream) = stream else { panic!("another transport") };
+        assert_eq!(tokio::time::timeout(Duration::from_secs(60), stream.connection.closed()).await, Ok(ConnectionError::Reset));
+    }
+
+    #[test]
+    fn reset_key_depends_on_the_node_and_its_address() {
+        let token = |seed, port| {
+            hmac::sign(&reset_key(&KeyPair::from_seed([seed; 32]), ([127, 0, 0, 1], port).into()), b"id").as_ref().to_vec()
+        };
+        assert!(token(1, 80) != token(2, 80) && token(1, 80) != token(1, 81));
     }
 }

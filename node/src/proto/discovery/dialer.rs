@@ -249,6 +249,7 @@ impl Discovery {
             Direction::Outbound if peer.listens.is_none() => {}
             Direction::Outbound => {
                 book.ended(cx, peer.address, connection_end(peer, cx.now), peers.last_online());
+                self.redial_if_refused(peer, cx.now);
             }
             // It may now be reachable from this side only.
             Direction::Inbound => peer.listens.into_iter().for_each(|listens| book.note_inbound_lost(cx, listens)),

@@ -5,7 +5,7 @@
 use super::Discovery;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
-use crate::proto::limits::{DUPLICATE_KEY_PONGS, DUPLICATE_KEY_RETRY, REFUSING_PEERS, SLOW_PEER_REFUSALS};
+use crate::proto::limits::{DUPLICATE_KEY_PONGS, DUPLICATE_KEY_RETRY, DUPLICATE_REDIAL, REFUSING_PEERS, SLOW_PEER_REFUSALS};
 use crate::proto::peers::{EndedBy, Peer, Peers, Stage};
 use crate::proto::timers::Timer;
 use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Time};
@@ -26,8 +26,8 @@ impl DuplicateKey {
     fn report(&mut self, cx: &mut Context, place: &str, then: &str) {
         if let Some(more) = self.warnings.check(cx.now) {
             cx.warn(format!(
-                "duplicate node key: another node with this node's key {place}{more}. Stop one of the two, delete identity.key in its \
-                 data directory and start it again{then}"
+                "duplicate node key: another node with this node's key {place}{more}. Stop one of the two. To run both, start one with an \
+                 empty --data-dir, where it gets a key of its own. Keep identity.key: it holds the coins{then}"
             ));
         }
     }
@@ -94,6 +94,14 @@ impl Discovery {
             if slow.len() < REFUSING_PEERS {
                 slow.insert(peer.id, now + SLOW_PEER_REFUSALS);
             }
+        }
+    }
+
+    /// A connection that this node dialed has ended. If the peer has just begun to refuse this node as a duplicate, it may hold a
+    /// connection from before a restart, which only a dial replaces. That must not wait for a long back-off.
+    pub(super) fn redial_if_refused(&mut self, peer: &Peer, now: Time) {
+        if self.duplicate_key.refusing.get(&peer.id).is_some_and(|since| now.since(*since) <= DUPLICATE_REDIAL) {
+            self.book.hasten(&peer.address, now + DUPLICATE_REDIAL);
         }
     }
 

@@ -5,7 +5,7 @@
 use super::peer::EndedBy;
 use super::{Peer, Peers};
 use crate::proto::context::Context;
-use crate::proto::limits::CLOCK_WARNING;
+use crate::proto::limits::{CLOCK_WARNING, SIGN_OF_LIFE};
 use crate::proto::{ChainTag, CloseReason, ConnectionId, Direction, DisconnectReason, Misbehavior};
 use crate::util::sanitize;
 use crate::wire::limits::{VERSION_HIGHEST, VERSION_LOWEST};
@@ -54,14 +54,17 @@ impl Peers {
     }
 
     /// Closes one of two connections with the same peer. Both sides choose the same one: the connection dialed by the smaller
-    /// node id stays. But one with an overdue pong is replaced in any case, because the other node may have crashed and
-    /// restarted. Query connections do not count. Returns whether the `new` connection stays.
+    /// node id stays. But one that does not answer is replaced in any case, because the other node may have restarted or
+    /// moved. Query connections do not count. Returns whether the `new` connection stays.
     fn close_duplicate(&mut self, cx: &mut Context, new: ConnectionId) -> bool {
         let Some(peer) = self.get(&new) else { return false };
         let (id, direction) = (peer.id, peer.direction);
         let old = self.iter().find(|(connection, peer)| **connection != new && peer.id == id && peer.is_known_permanent());
         let overdue_after = cx.config.timing.ping.min(cx.config.timing.pong);
-        let old = old.map(|(connection, peer)| (*connection, peer.direction, peer.ping.is_overdue(cx.now, overdue_after)));
+        let is_dead = |peer: &Peer| {
+            peer.ping.is_overdue(cx.now, overdue_after) || peer.ping.silence(cx.now, peer.times.received) > SIGN_OF_LIFE
+        };
+        let old = old.map(|(connection, peer)| (*connection, peer.direction, is_dead(peer)));
         let Some((old, old_direction, overdue)) = old else { return true };
         let dialed_by_smaller = |direction| (direction == Direction::Outbound) == (cx.id < id);
         let new_stays = overdue || (direction != old_direction && dialed_by_smaller(direction));
@@ -69,7 +72,7 @@ impl Peers {
         tracing::debug!(?closed, ?kept, peer = %id, "two connections with one peer");
         self.disconnect(cx, closed, DisconnectReason::Duplicate);
         if !new_stays {
-            // If the other node restarted after a crash, the missing pong ends its old connection.
+            // If the old connection is dead, the missing pong lets the next one replace it.
             self.ping_if_idle(cx, old);
         }
         new_stays

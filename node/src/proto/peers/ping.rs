@@ -46,6 +46,11 @@ impl PingState {
         self.pending.as_ref().is_some_and(|ping| now.since(ping.at) > time)
     }
 
+    /// For how long nothing has arrived although a ping is pending. `received` is when the peer last sent something.
+    pub(super) fn silence(&self, now: Time, received: Time) -> Duration {
+        self.pending.as_ref().map_or(Duration::ZERO, |ping| now.since(ping.at.max(received)))
+    }
+
     pub(super) fn extend_deadlines(&mut self, pause: Duration) {
         if let Some(ping) = &mut self.pending {
             (ping.at, ping.deadline) = (ping.at + pause, ping.deadline + pause);

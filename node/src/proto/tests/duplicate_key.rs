@@ -14,7 +14,7 @@ impl TestNode {
     }
 
     fn duplicate_key_warnings(&self) -> usize {
-        let is_one = |event: &&Event| matches!(event, Event::Warning { text } if text.starts_with("duplicate node key") && text.contains("delete identity.key"));
+        let is_one = |event: &&Event| matches!(event, Event::Warning { text } if text.starts_with("duplicate node key") && text.contains("Keep identity.key"));
         self.events.iter().filter(is_one).count()
     }
 }
@@ -116,4 +116,69 @@ fn refusal_long_after_a_slow_answer_is_the_first_one() {
     test.connected_to(2, Direction::Inbound, peer_keys(1).node_id());
     test.receive(2, Message::Goodbye { reason: GoodbyeReason::Duplicate });
     assert_eq!(test.duplicate_key_warnings(), 0);
+}
+
+/// Peer 1 is connected with the public profile, and has answered the first ping.
+fn with_public_peer() -> TestNode {
+    let mut test = TestNode::new(Config { timing: Timing::PUBLIC, ..Config::default() });
+    test.complete_handshake(1);
+    test.answer_ping();
+    test
+}
+
+impl TestNode {
+    fn answer_ping(&mut self) {
+        let nonce = |message: &Arc<Message>| if let Message::Ping { nonce, .. } = **message { Some(nonce) } else { None };
+        let nonce = self.take_sent(1).iter().find_map(nonce).unwrap();
+        self.receive(1, Message::Pong { nonce, time: 0 });
+    }
+
+    /// Peer 1 connects once more. Returns whether that connection stays.
+    fn connects_again(&mut self, n: u64) -> bool {
+        self.connected_to(n, Direction::Inbound, peer_keys(1).node_id());
+        let hello = self.hello(1, 0, 0);
+        self.receive(n, Message::Handshake { hello });
+        !self.was_closed(n)
+    }
+}
+
+#[test]
+fn silent_connection_gives_way_to_a_new_one_within_seconds() {
+    let mut test = with_public_peer();
+    assert!(!test.connects_again(2));
+    test.wait(limits::DUPLICATE_REDIAL);
+    assert!(test.connects_again(3) && test.was_closed(1));
+}
+
+#[test]
+fn connection_that_answers_stays() {
+    let mut test = with_public_peer();
+    assert!(!test.connects_again(2));
+    test.answer_ping();
+    test.wait(limits::DUPLICATE_REDIAL);
+    assert!(!test.connects_again(3));
+    // On a slow line, the pong waits behind other messages.
+    test.wait(4 * SECOND);
+    test.receive(1, Message::Ping { nonce: 1, time: 0 });
+    test.wait(4 * SECOND);
+    assert!(!test.connects_again(4) && !test.was_closed(1));
+}
+
+#[test]
+fn node_that_was_offline_for_long_dials_soon_after_a_refusal() {
+    let mut test = TestNode::new(Config { timing: Timing::PUBLIC, bootstrap: vec![OTHER.into()], ..Config::default() });
+    let wait_for_dial = |test: &mut TestNode, count: usize| {
+        while test.dialed.len() < count {
+            test.wait(SECOND);
+        }
+    };
+    for count in 1..10 {
+        wait_for_dial(&mut test, count);
+        test.handle(Input::DialFailed { address: OTHER.into(), error: DialError::TimedOut });
+    }
+    wait_for_dial(&mut test, 10);
+    test.connected_to(1, Direction::Outbound, peer_keys(1).node_id());
+    test.receive(1, Message::Goodbye { reason: GoodbyeReason::Duplicate });
+    test.wait(limits::DUPLICATE_REDIAL + SECOND);
+    assert_eq!(test.dialed.len(), 11);
 }

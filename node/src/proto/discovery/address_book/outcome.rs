@@ -97,6 +97,11 @@ impl AddressBook {
         });
     }
 
+    /// The address may be dialed at this time at the latest.
+    pub(crate) fn hasten(&mut self, address: &SocketAddr, at: Time) {
+        self.update(address, |entry| entry.next = entry.next.min(at));
+    }
+
     /// A dial failed. Returns the time until the next one, or `None` if the address was removed. `online` is when the network was
     /// last known to work; see [`AddressBook::count_failure`].
     pub(crate) fn failed(&mut self, cx: &mut Context, address: SocketAddr, online: Time) -> Option<Duration> {
