@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A node moves to another address without a goodbye, on each transport. Its peer has the long timeouts of the public profile, and takes
+# A node moves to another address without a goodbye, on each encrypted transport. Its peer has the long timeouts of the public profile, and takes
 # it back all the same.
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 need ip iproute2
@@ -19,7 +19,8 @@ ip -n "$seed" addr add 10.78.0.1/24 dev eth0
 ip -n "$laptop" addr add 10.78.0.2/24 dev eth0
 for host in "$seed" "$laptop"; do ip -n "$host" link set eth0 up && ip -n "$host" link set lo up; done
 
-transports=(noise tls plain quic)
+# The public profile does not allow the transport plain.
+transports=(noise tls quic)
 # node HOST NUMBER LOG PEER...
 node() {
     start "$3-$2.log" ip netns exec "$1" "$rumormill" node "808$2" "${@:4}" --transport "${transports[$2]}" --profile public \
@@ -46,4 +47,4 @@ for number in "${!transports[@]}"; do
     until_ok logged "new peer .* at 10.78.0.3" "seed-$number.log"
     ! logged "duplicate node key" "after-$number.log" || fail "a false warning over ${transports[$number]}"
 done
-echo "a node with a new address is taken back on all transports"
+echo "a node with a new address is taken back over Noise, TLS and QUIC"
