@@ -70,7 +70,7 @@ fn folders_of_scenario_use_only_those_below_them() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 25] = [
+const PROTO: [&str; 27] = [
     "limits",
     "time",
     "outbox",
@@ -83,11 +83,13 @@ const PROTO: [&str; 25] = [
     "counters",
     "io",
     "config",
+    "dials",
     "context",
     "scope",
     "peer_data",
     "peers",
     "discovery",
+    "traversal",
     "storage",
     "report",
     "miner",

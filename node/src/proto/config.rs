@@ -1,6 +1,6 @@
 //! Configuration of a node.
 
-use super::limits::{BODIES_PER_PEER, INITIAL_DOWNLOAD, REFUSAL};
+use super::limits::{BODIES_PER_PEER, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, REFUSAL};
 use super::{HostPeer, canonical};
 use crate::chain::{AccountId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -327,6 +327,36 @@ impl Timing {
         report: (Duration::from_secs(1), Duration::from_secs(10)),
         traversal: (Duration::from_secs(15), Duration::from_secs(1_800)),
     };
+
+    /// Interval between requests for introductions.
+    pub(super) const fn introduction_interval(&self) -> Duration {
+        self.traversal.0
+    }
+
+    /// Interval at which a peer may request checks of its address.
+    pub(super) const fn dial_back_interval(&self) -> Duration {
+        self.traversal.0
+    }
+
+    /// Pause before a check of this node's address is requested again, if it had no result.
+    pub(super) fn check_retry(&self) -> Duration {
+        self.traversal.0 * CHECK_RETRY_INTERVALS
+    }
+
+    /// Interval between checks of this node's address.
+    pub(super) const fn check_interval(&self) -> Duration {
+        self.traversal.1
+    }
+
+    /// Pause after hole punching with a node has failed repeatedly.
+    pub(super) const fn punch_pause(&self) -> Duration {
+        self.traversal.1
+    }
+
+    /// Time in which the budgets of dials after introductions fill up again.
+    pub(super) const fn budget_period(&self) -> Duration {
+        self.traversal.1
+    }
 }
 
 impl Config {

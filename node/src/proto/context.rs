@@ -1,13 +1,15 @@
 //! What every component needs to handle an input.
 
 use super::counters::Metrics;
+use super::dials::{DialPurpose, Dials};
 use super::timers::{Timer, Timers};
-use super::{Config, ConnectionId, DropReason, Event, Output, Time};
+use super::{Config, ConnectionId, Direction, DropReason, Event, Output, Time};
 use crate::chain::{BlockId, ChainId, Hash256, Header, KeyPair, NodeId};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 /// The time of the current input, the node's identity and configuration, and where outputs go.
@@ -28,6 +30,7 @@ pub(super) struct Context {
     pub(super) is_idle: bool,
     pub(super) rng: ChaCha8Rng,
     pub(super) timers: Timers,
+    pub(super) dials: Dials,
     pub(super) metrics: Metrics,
     /// What fails at the moment: parts with their errors, as in [`Failure`](super::Failure).
     pub(super) failures: BTreeMap<Cow<'static, str>, String>,
@@ -51,6 +54,7 @@ impl Context {
             is_idle: false,
             rng: ChaCha8Rng::seed_from_u64(seed),
             timers: Timers::default(),
+            dials: Dials::default(),
             metrics: Metrics::default(),
             failures: BTreeMap::new(),
             out: Vec::new(),
@@ -73,6 +77,18 @@ impl Context {
         if self.config.reports_transfers && !to.is_empty() {
             self.event(Event::Relayed { id, to: to.to_vec() });
         }
+    }
+
+    /// Dials an address from any port.
+    pub(super) fn dial(&mut self, address: SocketAddr, purpose: DialPurpose) {
+        self.dials.begin(address, purpose);
+        self.out.push(Output::Dial(address));
+    }
+
+    /// Dials an address from the listening port, as the dialer of the handshakes.
+    pub(super) fn dial_from_port(&mut self, address: SocketAddr, purpose: DialPurpose) {
+        self.dials.begin(address, purpose);
+        self.out.push(Output::DialFromPort { address, direction: Direction::Outbound });
     }
 
     /// Looks up the addresses of a host name.

@@ -3,13 +3,14 @@
 //! [`State::handle`] takes one [`Input`] and the current time, and appends [`Output`]s. Time is an argument, all randomness comes
 //! from one seeded generator, and no collection is iterated in hash order: the same inputs always give the same outputs.
 //!
-//! `State` owns seven components. Each has its own state and receives a `Context` (time, configuration, randomness, timers,
+//! `State` owns eight components. Each has its own state and receives a `Context` (time, configuration, randomness, timers,
 //! outputs) and the parts of the others that it needs.
 //!
 //! | Component | Topic |
 //! |---|---|
 //! | `peers` | connections, handshake, slots, health, reputation, bans |
-//! | `discovery` | address book, peer exchange, DNS seeds, Kademlia, dialer, NAT traversal |
+//! | `discovery` | address book, peer exchange, DNS seeds, Kademlia, dialer |
+//! | `traversal` | whether others can dial this node; connections between nodes behind routers |
 //! | `relay` | announces and serves blocks and transactions |
 //! | `payments` | keeps the payments of users, and reports what becomes of them |
 //! | `sync` | downloads and validates chains |
@@ -22,6 +23,7 @@ mod config;
 mod connection;
 mod context;
 mod counters;
+mod dials;
 mod discovery;
 mod event;
 mod io;
@@ -42,6 +44,7 @@ mod storage;
 mod sync;
 mod time;
 mod timers;
+mod traversal;
 mod value;
 
 pub use config::Mining;

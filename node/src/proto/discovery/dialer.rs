@@ -4,19 +4,19 @@
 //! needed. Its Hello says that it is a query connection, so it takes no inbound slot. (Feelers come from Bitcoin Core, where they
 //! look like other connections.)
 
-use super::Discovery;
 use super::address_book::{AddressBook, ConnectionEnd, Source};
 use super::exchange::announce;
-use super::traversal::Traversal;
+use super::{Discovery, Exposure};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
+use crate::proto::dials::DialPurpose;
 use crate::proto::limits::{HEALTHY_CONNECTION, USER_CONNECTIONS};
 use crate::proto::peer_data::Known;
 use crate::proto::peers::{Peer, Peers, Purpose};
 use crate::proto::scope::{canonical, group};
 use crate::proto::timers::Timer;
-use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, NatTraversal, Output, Time};
+use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, NatTraversal, Time};
 use crate::wire::{Capabilities, GoodbyeReason};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -51,21 +51,12 @@ impl Discovery {
         self.dialer.next = self.dialer.next.map(|next| next + pause);
     }
 
-    /// A dial succeeded. Returns what the connection is for. If an address is dialed for several purposes, each takes one result.
-    pub(crate) fn on_dialed(&mut self, cx: &mut Context, connection: ConnectionId, address: SocketAddr, id: NodeId) -> Purpose {
-        if self.kademlia.is_dialing(&address) {
-            return Purpose::OutboundQuery;
-        }
-        if self.is_checking(&address) {
-            return Purpose::Check;
-        }
-        if self.is_punching(address) {
-            return Purpose::Peer;
-        }
+    /// The dial of an address from the address book succeeded.
+    pub(crate) fn on_dialed(&mut self, cx: &mut Context, connection: ConnectionId, address: SocketAddr, id: NodeId) {
         if self.book.is_bootstrap(&address) {
             cx.metrics.count(Metric::BootstrapAnswers);
         }
-        if self.book.connected(address, connection, id) { Purpose::Feeler } else { Purpose::Peer }
+        self.book.connected(address, connection, id);
     }
 
     /// A peer sent `Goodbye`.
@@ -90,11 +81,10 @@ impl Discovery {
             (Direction::Inbound, Some(listens)) if !awaits_check => self.learn_from_inbound(cx, peers, connection, listens, id),
             _ => {}
         }
-        self.request_due_check(cx, peers, connection);
     }
 
     /// Stores and announces the address at which an inbound peer listens.
-    pub(super) fn learn_from_inbound(
+    pub(crate) fn learn_from_inbound(
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
@@ -113,6 +103,11 @@ impl Discovery {
         self.dial_due(cx, peers);
     }
 
+    /// Outbound slots that connections have taken, or dials have reserved.
+    pub(crate) fn taken_slots(&self, cx: &Context, peers: &Peers) -> usize {
+        peers.outbound_slots() + self.book.dials() + cx.dials.reserved_slots
+    }
+
     /// Dials until every outbound slot is taken or reserved by a dial: first anchors, then bootstrap addresses, then other known
     /// ones.
     ///
@@ -122,8 +117,7 @@ impl Discovery {
         if cx.stopping {
             return;
         }
-        let taken = peers.outbound_slots() + self.book.dials() + self.traversal.reserved_slots();
-        let mut free = cx.config.connection_limits().0.saturating_sub(taken);
+        let mut free = cx.config.connection_limits().0.saturating_sub(self.taken_slots(cx, peers));
         if free == 0 {
             return;
         }
@@ -152,7 +146,7 @@ impl Discovery {
         for address in due {
             free -= 1;
             groups.extend(group(address.ip()));
-            dial(cx, book, &mut self.dialer, &self.traversal, address, false);
+            dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Peer);
         }
         let permanent = peers.values().filter(|peer| peer.is_permanent()).count();
         let mut too_few = neighbors.is_some() || permanent + book.dials() < cx.config.min_peers;
@@ -164,7 +158,7 @@ impl Discovery {
             let Some(address) = chosen else { break };
             free -= 1;
             groups.extend(group(address.ip()));
-            dial(cx, book, &mut self.dialer, &self.traversal, address, false);
+            dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Peer);
             too_few = neighbors.is_some() || (too_few && permanent + book.dials() < cx.config.min_peers);
         }
         if free > 0 {
@@ -200,19 +194,20 @@ impl Discovery {
             // The query connection ends soon.
             return;
         } else {
-            return dial(cx, book, &mut self.dialer, &self.traversal, address, false);
+            return dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Peer);
         };
         cx.warn(format!("{address} is not dialed yet: {reason}"));
     }
 
-    pub(crate) fn on_dial_failed(&mut self, cx: &mut Context, peers: &mut Peers, address: SocketAddr, error: DialError) {
-        if self.on_query_dial_failed(cx, peers, &address) {
-            // Meanwhile the address could not be dialed for a connection.
-            return self.dial_soon(cx);
-        }
-        if self.on_check_failed(cx, peers, address, &error) || self.on_punch_failed(cx, address, &error) {
-            return self.dial_due(cx, peers);
-        }
+    /// The dial of an address from the address book failed.
+    pub(crate) fn on_dial_failed(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        address: SocketAddr,
+        purpose: DialPurpose,
+        error: DialError,
+    ) {
         let book = &mut self.book;
         if book.is_bootstrap(&address) {
             cx.metrics.count(Metric::BootstrapFailures);
@@ -220,10 +215,9 @@ impl Discovery {
         if matches!(error, DialError::Incompatible(_)) {
             book.refused(cx, address);
         }
-        let is_feeler = book.has_feeler(address);
         let online = peers.last_online();
         if let Some(retry_in) = book.failed(cx, address, online)
-            && !is_feeler
+            && purpose != DialPurpose::Feeler
         {
             cx.event(Event::DialFailed { address, reason: error, retry_in });
         }
@@ -273,7 +267,8 @@ impl Discovery {
     pub(crate) fn on_feeler_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
         self.schedule_feeler(cx);
         let book = &mut self.book;
-        if cx.stopping || book.has_feelers() || peers.values().any(|peer| peer.purpose == Purpose::Feeler) {
+        let is_dialing = cx.dials.iter().any(|(_, purpose)| purpose == DialPurpose::Feeler);
+        if cx.stopping || is_dialing || peers.values().any(|peer| peer.purpose == Purpose::Feeler) {
             return;
         }
         let (kademlia, own, now) = (&self.kademlia, cx.id, cx.now);
@@ -283,7 +278,7 @@ impl Discovery {
         };
         if let Some(address) = book.choose_feeler(now, cx.config.timing.feeler.is_some(), &wanted) {
             cx.metrics.count(Metric::Feelers);
-            dial(cx, book, &mut self.dialer, &self.traversal, address, true);
+            dial(cx, book, &mut self.dialer, self.exposure, address, DialPurpose::Feeler);
         }
     }
 
@@ -298,19 +293,30 @@ impl Discovery {
 }
 
 /// Dials an address. A feeler is not reported: it is no connection to a peer, and its failure no problem.
-fn dial(cx: &mut Context, book: &mut AddressBook, dialer: &mut Dialer, traversal: &Traversal, address: SocketAddr, feeler: bool) {
+fn dial(
+    cx: &mut Context,
+    book: &mut AddressBook,
+    dialer: &mut Dialer,
+    exposure: Exposure,
+    address: SocketAddr,
+    purpose: DialPurpose,
+) {
     if book.is_bootstrap(&address) {
         cx.metrics.count(Metric::BootstrapDials);
         if !dialer.bootstrap_dialed.insert(address) {
             cx.metrics.count(Metric::BootstrapRedials);
         }
     }
-    book.dialing(address, feeler);
-    if !feeler {
+    let is_feeler = purpose == DialPurpose::Feeler;
+    book.dialing(address, is_feeler);
+    if !is_feeler {
         cx.event(Event::Connecting { address });
     }
-    let from_port = !feeler && traversal.dials_from_port(cx, address);
-    cx.out.push(if from_port { Output::DialFromPort { address, direction: Direction::Outbound } } else { Output::Dial(address) });
+    if !is_feeler && exposure.dials_from_port(cx, address) {
+        cx.dial_from_port(address, purpose)
+    } else {
+        cx.dial(address, purpose)
+    }
 }
 
 /// How a connection that this node dialed ended.

@@ -4,8 +4,8 @@ use super::Discovery;
 use crate::proto::context::Context;
 use crate::proto::limits::OWN_ADDRESS_VOTES;
 use crate::proto::peers::Peers;
-use crate::proto::scope::{GROUP, span};
-use crate::proto::{AddressScope, ConnectionId, Direction, Event, Failure};
+use crate::proto::scope::{GROUP, Range, span};
+use crate::proto::{AddressScope, ConnectionId, Direction, Event, Failure, NatTraversal, Time};
 use crate::wire::mapped;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
@@ -16,6 +16,28 @@ pub(super) struct ExternalAddress {
     mapped: Option<SocketAddr>,
     /// The IP address that several peers observed.
     observed: Option<IpAddr>,
+}
+
+/// What NAT traversal has found out about this node's address.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Exposure {
+    /// The widest range from which nodes are known to reach this node at the port that it names.
+    pub(crate) reachable_from: Option<Range>,
+    /// Until then the node must not sign its address.
+    pub(crate) hidden_until: Time,
+}
+
+impl Exposure {
+    pub(crate) fn is_reachable_from(self, range: Range) -> bool {
+        Some(range) <= self.reachable_from
+    }
+
+    /// Whether a peer is dialed from the listening port, so that it sees the port which the router gives to that.
+    pub(super) fn dials_from_port(self, cx: &Context, address: SocketAddr) -> bool {
+        let range = Range::of(address.ip());
+        let may_need_it = range != Range::Machine && !self.is_reachable_from(range);
+        cx.config.traversal == NatTraversal::Punching && cx.config.port != 0 && may_need_it
+    }
 }
 
 impl Discovery {
@@ -61,7 +83,6 @@ impl Discovery {
             self.book.remove_own(&old);
         }
         if self.own_address(cx) != before {
-            self.traversal.check_soon();
             self.announce_address(cx);
         }
     }

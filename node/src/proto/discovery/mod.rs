@@ -19,7 +19,6 @@
 //! | `seeds` | DNS seeds |
 //! | `kademlia` | lookups of nodes by their ids |
 //! | `external_address` | this node's own address as others reach it |
-//! | `traversal` | whether others can dial this node; hole punching |
 //! | `duplicate_key` | connections to this node's own id: to itself, or to a node with a copy of its key |
 //! | `persistence` | saves the address book |
 
@@ -32,7 +31,8 @@ mod hosts;
 pub(crate) mod kademlia;
 mod persistence;
 mod seeds;
-mod traversal;
+
+pub(crate) use external_address::Exposure;
 
 use super::context::Context;
 use super::counters::Metric;
@@ -52,13 +52,12 @@ use kademlia::Kademlia;
 use persistence::AddressBookSaver;
 use seeds::Seed;
 use std::net::SocketAddr;
-use traversal::Traversal;
 
 /// Finds and dials other nodes.
 pub(crate) struct Discovery {
     pub(crate) book: AddressBook,
     external: ExternalAddress,
-    traversal: Traversal,
+    pub(crate) exposure: Exposure,
     dialer: Dialer,
     answers: Answers,
     hosts: Vec<Host>,
@@ -73,7 +72,7 @@ impl Discovery {
         Self {
             book: AddressBook::new(config, seed, now),
             external: ExternalAddress::default(),
-            traversal: Traversal::default(),
+            exposure: Exposure::default(),
             dialer: Dialer::default(),
             answers: Answers::default(),
             hosts: if config.discovery.bootstrap { hosts::hosts(&config.hosts, now) } else { Vec::new() },
@@ -95,7 +94,7 @@ impl Discovery {
     }
 
     /// Whether this node may dial an address: it is in scope and not its own.
-    fn is_wanted(&self, cx: &Context, address: &SocketAddr) -> bool {
+    pub(crate) fn is_wanted(&self, cx: &Context, address: &SocketAddr) -> bool {
         cx.config.address_scope.takes(address) && self.own_address(cx) != Some(*address)
     }
 
@@ -115,8 +114,8 @@ impl Discovery {
         true
     }
 
-    /// Starts every source that is turned on.
-    pub(crate) fn start(&mut self, cx: &mut Context, peers: &mut Peers) {
+    /// Sets the timers of all that is repeated.
+    pub(crate) fn start_timers(&mut self, cx: &mut Context, peers: &Peers) {
         self.start_saving(cx, peers);
         self.schedule_feeler(cx);
         cx.set_timer(cx.config.timing.peer_exchange, Timer::Exchange);
@@ -124,7 +123,10 @@ impl Discovery {
             cx.set_timer(cx.config.timing.gossip.0, Timer::Gossip);
         }
         self.kademlia.start(cx);
-        self.start_traversal(cx);
+    }
+
+    /// Dials the known addresses, and resolves the given names.
+    pub(crate) fn start_dialing(&mut self, cx: &mut Context, peers: &mut Peers) {
         self.dial_due(cx, peers);
         self.on_hosts_timer(cx, peers);
         self.start_seeds(cx, peers);
@@ -137,7 +139,7 @@ impl Discovery {
             ("addresses announced to one peer", gossip, GOSSIP_KNOWN),
             ("addresses in an answer", self.answers.longest(), MAX_PEERS),
         ];
-        own.into_iter().chain(self.kademlia.sizes()).chain(self.book.sizes()).chain(self.traversal.sizes())
+        own.into_iter().chain(self.kademlia.sizes()).chain(self.book.sizes())
     }
 }
 

@@ -1,4 +1,5 @@
 use super::*;
+use crate::proto::dials::DialPurpose;
 use crate::proto::testing::{Fixture, peer_keys};
 use crate::proto::{ConnectionId, Direction, Event, Output};
 use crate::wire::{Message, NodeRecord, PeerAddress, mapped};
@@ -7,7 +8,8 @@ use std::time::Duration;
 fn start(config: Config) -> (Fixture, Discovery) {
     let mut fixture = Fixture::new(config);
     let mut discovery = Discovery::new(&fixture.cx.config, fixture.cx.id, 1, fixture.cx.now);
-    discovery.start(&mut fixture.cx, &mut fixture.peers);
+    discovery.start_timers(&mut fixture.cx, &fixture.peers);
+    discovery.start_dialing(&mut fixture.cx, &mut fixture.peers);
     (fixture, discovery)
 }
 
@@ -35,10 +37,9 @@ fn outbound_slots_limit_dials() {
     assert_eq!(dials(&mut fixture), bootstrap[..3]);
     // A connected peer keeps its slot. A failed dial frees one.
     fixture.add_peer(1, Direction::Outbound);
-    let purpose = discovery.on_dialed(&mut fixture.cx, ConnectionId(1), bootstrap[0], peer_keys(1).node_id());
-    assert_eq!(purpose, crate::proto::peers::Purpose::Peer);
+    discovery.on_dialed(&mut fixture.cx, ConnectionId(1), bootstrap[0], peer_keys(1).node_id());
     let error = crate::proto::DialError::Refused;
-    discovery.on_dial_failed(&mut fixture.cx, &mut fixture.peers, bootstrap[1], error);
+    discovery.on_dial_failed(&mut fixture.cx, &mut fixture.peers, bootstrap[1], DialPurpose::Peer, error);
     assert_eq!(dials(&mut fixture), [bootstrap[3]]);
 }
 

@@ -1,13 +1,15 @@
-//! New, completed and ended connections, which concern several components.
+//! Dials, and new, completed and ended connections, which concern several components.
 
 use super::{Miner, State};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
+use crate::proto::dials::DialPurpose;
+use crate::proto::discovery::Discovery;
 use crate::proto::limits::ANNOUNCE_TO_NEW;
 use crate::proto::peers::{Peer, Peers, Purpose, Stage};
 use crate::proto::report::report_balances;
 use crate::proto::timers::Timer;
-use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Event, Misbehavior, canonical};
+use crate::proto::{CloseReason, ConnectionId, DialError, Direction, DisconnectReason, Event, Misbehavior, canonical};
 use crate::util::sanitize;
 use crate::wire::limits::{VERSION_HIGHEST, VERSION_LOWEST};
 use crate::wire::{Capabilities, Hello, Message, mapped};
@@ -16,27 +18,38 @@ use std::net::SocketAddr;
 
 impl State {
     pub(super) fn on_connected(&mut self, connection: ConnectionId, address: SocketAddr, direction: Direction, id: NodeId) {
-        let Self { cx, peers, discovery, .. } = self;
-        let (address, purpose) = match direction {
+        let Self { cx, peers, discovery, traversal, .. } = self;
+        let (address, dial) = match direction {
             // A peer has one address, whether it arrives as IPv4 or mapped into IPv6. A dialed address stays as the address book
             // has it.
-            Direction::Inbound => (canonical(address), Purpose::Peer),
-            Direction::Outbound => (address, discovery.on_dialed(cx, connection, address, id)),
+            Direction::Inbound => (canonical(address), None),
+            Direction::Outbound => (address, Some(cx.dials.end(address))),
+        };
+        let purpose = match dial {
+            Some(DialPurpose::Query) => Purpose::OutboundQuery,
+            Some(DialPurpose::Check(_)) => Purpose::Check,
+            Some(DialPurpose::Feeler) => Purpose::Feeler,
+            Some(DialPurpose::Punch(_) | DialPurpose::Peer) | None => Purpose::Peer,
         };
         peers.insert(connection, Peer::new(id, address, direction, purpose, cx.now));
         if purpose.is_reported() {
             cx.event(Event::Connected { connection, address, direction, peer: id });
         }
-        let is_expected = match purpose {
-            Purpose::OutboundQuery => discovery.on_query_connected(connection, &address, &id) || id == cx.id,
-            Purpose::Check => discovery.on_check_connected(cx, peers, address, id),
-            _ => discovery.on_punch_connected(cx, peers, connection),
+        let is_expected = match dial {
+            Some(DialPurpose::Query) => discovery.on_query_connected(connection, &address, &id) || id == cx.id,
+            Some(DialPurpose::Check(asking)) => traversal.on_check_connected(cx, peers, asking, address.port(), id),
+            Some(DialPurpose::Punch(attempt)) => traversal.on_punch_connected(cx, peers, connection, attempt),
+            Some(DialPurpose::Feeler | DialPurpose::Peer) => {
+                discovery.on_dialed(cx, connection, address, id);
+                true
+            }
+            None => {
+                traversal.on_accepted(cx, peers, connection, id);
+                true
+            }
         };
         if !is_expected {
             return peers.close(cx, connection, CloseReason::Abrupt(DisconnectReason::UnexpectedNode));
-        }
-        if direction == Direction::Inbound {
-            discovery.note_dialed_by(peers, id);
         }
         if let Some(expected) =
             cx.config.pinned_at(address).filter(|expected| direction == Direction::Outbound && *expected != id)
@@ -64,10 +77,32 @@ impl State {
         }
     }
 
+    pub(super) fn on_dial_failed(&mut self, address: SocketAddr, error: DialError) {
+        let Self { cx, peers, discovery, traversal, .. } = self;
+        match cx.dials.end(address) {
+            DialPurpose::Query => return discovery.on_query_dial_failed(cx, peers, &address),
+            DialPurpose::Check(asking) => traversal.on_check_failed(cx, peers, asking, address.port(), &error),
+            DialPurpose::Punch(attempt) => traversal.on_punch_failed(cx, attempt, error),
+            purpose @ (DialPurpose::Feeler | DialPurpose::Peer) => {
+                return discovery.on_dial_failed(cx, peers, address, purpose, error);
+            }
+        }
+        discovery.dial_due(cx, peers);
+    }
+
+    /// Runs what may change the address at which others reach this node. Peers have to check a new one.
+    pub(super) fn change_address(&mut self, change: impl FnOnce(&mut Discovery, &mut Context)) {
+        let before = self.own_address();
+        change(&mut self.discovery, &mut self.cx);
+        if self.own_address() != before {
+            self.traversal.check_soon();
+        }
+    }
+
     /// This node's Hello.
     fn hello(&mut self, connection: ConnectionId, purpose: Purpose) -> Hello {
         let cx = &mut self.cx;
-        let (port, traversal) = self.discovery.introduce_self(cx, &self.peers, connection);
+        let (port, traversal) = self.traversal.offer(cx, &self.peers, &self.discovery, connection);
         let dht = if cx.config.discovery.kademlia { Capabilities::DHT.0 } else { 0 };
         let compact = if cx.config.relay.compact_blocks { Capabilities::COMPACT_BLOCKS.0 } else { 0 };
         let mixed = if cx.config.relay.is_mixed() { Capabilities::ANNOUNCE_ONLY.0 } else { 0 };
@@ -128,7 +163,7 @@ impl State {
                 };
                 match purpose {
                     Purpose::OutboundQuery => discovery.on_query_ready(cx, peers, connection, hello),
-                    Purpose::Check => discovery.on_check_ready(cx, peers, connection),
+                    Purpose::Check => self.traversal.on_check_ready(cx, peers, discovery, connection),
                     Purpose::Feeler => discovery.on_feeler_ready(cx, peers, connection),
                     Purpose::Peer | Purpose::InboundQuery => {
                         discovery.on_observed_ip(cx, peers, connection, *seen);
@@ -160,6 +195,7 @@ impl State {
         }
         let (id, direction, address) = (peer.id, peer.direction, peer.listens.unwrap_or(peer.address));
         discovery.on_new_peer(cx, peers, connection);
+        self.traversal.on_new_peer(cx, peers, discovery, connection);
         peers.update_admission(cx);
         peers.note_found(cx, id);
         peers.update_shortage(cx);
@@ -200,7 +236,7 @@ impl State {
         }
         self.release_requests(connection);
         let Self { cx, peers, discovery, .. } = self;
-        discovery.forget_connection(connection);
+        self.traversal.on_disconnected(discovery, connection);
         let Some(peer) = peers.remove(&connection) else { return };
         let Stage::Closing(reason) = &peer.stage else { return };
         let mut reason = reason.clone();

@@ -43,7 +43,7 @@ impl State {
 
     /// Routes a message from a peer.
     fn on_message(&mut self, connection: ConnectionId, message: &Message) {
-        let Self { cx, peers, discovery, relay, sync, mempool, .. } = self;
+        let Self { cx, peers, discovery, traversal, relay, sync, mempool, .. } = self;
         if is_news(message) && peers.get(&connection).is_some_and(|peer| cx.config.ignored.contains(&peer.id)) {
             return;
         }
@@ -56,12 +56,12 @@ impl State {
             Message::GetPeers => discovery.on_get_peers(cx, peers, connection, usize::MAX, &[]),
             Message::GetPeersExcept { limit, known } => discovery.on_get_peers(cx, peers, connection, *limit as usize, known),
             Message::Peers { answer, addresses } => discovery.on_peers(cx, peers, connection, *answer, addresses),
-            Message::CheckAddress { port } => discovery.on_check_address(cx, peers, connection, *port),
+            Message::CheckAddress { port } => traversal.on_check_address(cx, peers, connection, *port),
             Message::AddressChecked { ip, port, reachable } => {
-                discovery.on_address_checked(cx, peers, connection, unmapped(*ip, *port), *reachable);
+                traversal.on_address_checked(cx, peers, discovery, connection, unmapped(*ip, *port), *reachable);
             }
-            Message::GetIntroduction { except } => discovery.on_get_introduction(cx, peers, connection, except),
-            Message::Introduce { introduction } => discovery.on_introduce(cx, peers, connection, *introduction),
+            Message::GetIntroduction { except } => traversal.on_get_introduction(cx, peers, connection, except),
+            Message::Introduce { introduction } => traversal.on_introduce(cx, peers, discovery, connection, *introduction),
             Message::GetHeaders { locator } => {
                 let headers = sync.ledger.headers_after(locator, MAX_HEADERS);
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });

@@ -27,6 +27,7 @@ use super::report::{Report, report_balances, report_transfers, set_report_timer}
 use super::storage::Storage;
 use super::sync::Sync;
 use super::timers::Timer;
+use super::traversal::Traversal;
 use super::{
     Command, Config, ConnectionId, Counters, DropReason, Event, Failure, Input, LookedUp, Mining, Output, Reachability, Time,
     VerifiedRecords,
@@ -44,6 +45,7 @@ pub struct State {
     pub(super) mempool: Mempool,
     pub(super) peers: Peers,
     pub(super) discovery: Discovery,
+    traversal: Traversal,
     pub(super) relay: Relay,
     pub(super) sync: Sync,
     payments: Payments,
@@ -67,6 +69,7 @@ impl State {
             mempool: Mempool::new(ledger.state().clone()),
             peers: Peers::new(seed),
             discovery: Discovery::new(&config, keys.node_id(), seed, now),
+            traversal: Traversal::default(),
             relay: Relay::new(now),
             payments: Payments::default(),
             protocols: Protocols::default(),
@@ -130,7 +133,7 @@ impl State {
 
     /// Whether others can dial this node, as far as its peers have tested that.
     pub fn reachability(&self) -> Reachability {
-        self.discovery.reachability()
+        self.traversal.reachability()
     }
 
     /// The address book: where nodes listen, their ids, and when they were last seen.
@@ -246,10 +249,10 @@ impl State {
             Input::Shortened { connection, message } => peers.on_shortened(cx, connection, &message),
             Input::Unknown { connection, bytes, .. } => peers.on_unknown(cx, connection, bytes),
             Input::Disconnected { connection, reason } => self.on_disconnected(connection, reason),
-            Input::DialFailed { address, error } => self.discovery.on_dial_failed(cx, peers, address, error),
+            Input::DialFailed { address, error } => self.on_dial_failed(address, error),
             Input::Resolved { name, addresses } => self.discovery.on_resolved(cx, peers, &name, addresses),
-            Input::Mapped { address } => self.discovery.on_mapped(cx, address),
-            Input::Unmapped => self.discovery.on_unmapped(cx),
+            Input::Mapped { address } => self.change_address(|discovery, cx| discovery.on_mapped(cx, address)),
+            Input::Unmapped => self.change_address(Discovery::on_unmapped),
             Input::MappingFailed(error) => {
                 let error = format!("no port mapping by UPnP: {error}; trying again, and running without");
                 cx.fail(Failure::PORT_MAPPING, error);
@@ -317,8 +320,8 @@ impl State {
             Timer::Feeler => self.discovery.on_feeler_timer(cx, peers),
             Timer::SaveAddresses => self.discovery.on_save_timer(cx, peers),
             Timer::Gossip => self.discovery.on_gossip_timer(cx, peers),
-            Timer::Traversal => self.discovery.on_traversal_timer(cx, peers),
-            Timer::Punch(number) => self.discovery.on_punch_timer(cx, number),
+            Timer::Traversal => self.traversal.on_timer(cx, peers, &mut self.discovery),
+            Timer::Punch(number) => self.traversal.on_punch_timer(cx, number),
             Timer::Hosts => self.discovery.on_hosts_timer(cx, peers),
             Timer::Seeds => self.discovery.on_seeds_timer(cx, peers),
             Timer::Lookup => self.discovery.on_refresh_timer(cx, peers),
@@ -523,8 +526,8 @@ impl State {
         ];
         let sizes =
             sizes.into_iter().chain(self.relay.sizes(&self.peers)).chain(self.sync.sizes(&self.peers, &self.cx.config.sync));
-        let exceeded =
-            sizes.chain(self.discovery.sizes(&self.peers)).chain(self.payments.sizes()).find(|(_, count, limit)| count > limit);
+        let sizes = sizes.chain(self.discovery.sizes(&self.peers)).chain(self.traversal.sizes(&self.cx));
+        let exceeded = sizes.chain(self.payments.sizes()).find(|(_, count, limit)| count > limit);
         exceeded.map(|(what, count, limit)| format!("{count} {what}, the limit is {limit}"))
     }
 
@@ -560,7 +563,9 @@ impl NodeBehavior for State {
             state.run_miner(Miner::start);
             state.peers.update_admission(&mut state.cx);
             state.cx.set_timer(MEMPOOL_EXPIRY_CHECK, Timer::ExpireMempool);
-            state.discovery.start(&mut state.cx, &mut state.peers);
+            state.discovery.start_timers(&mut state.cx, &state.peers);
+            Traversal::start(&mut state.cx);
+            state.discovery.start_dialing(&mut state.cx, &mut state.peers);
             state.report.knows_others = state.discovery.knows_others();
             // Stored blocks of other branches may complete a better chain.
             state.sync.advance(&mut state.cx);

@@ -32,15 +32,9 @@ impl AddressBook {
         self.update(&address, |entry| entry.connection = ConnectionState::Dialing { feeler });
     }
 
-    /// A dial succeeded, and `node` is there. Returns whether it was a feeler.
-    pub(crate) fn connected(&mut self, address: SocketAddr, connection: ConnectionId, node: NodeId) -> bool {
-        let was_feeler = self.update(&address, |entry| {
-            let feeler = matches!(entry.connection, ConnectionState::Dialing { feeler: true });
-            entry.connection = ConnectionState::Connected(connection);
-            entry.node = Some(node);
-            feeler
-        });
-        was_feeler.unwrap_or(false)
+    /// A dial succeeded, and `node` is there.
+    pub(crate) fn connected(&mut self, address: SocketAddr, connection: ConnectionId, node: NodeId) {
+        self.update(&address, |entry| (entry.connection, entry.node) = (ConnectionState::Connected(connection), Some(node)));
     }
 
     /// The handshake of a dialed connection completed.

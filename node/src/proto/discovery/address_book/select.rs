@@ -72,11 +72,6 @@ impl AddressBook {
         self.choose_of(Kind::New, wanted)
     }
 
-    /// Whether there is a feeler.
-    pub(crate) fn has_feelers(&self) -> bool {
-        self.entries.values().any(|entry| entry.connection == ConnectionState::Dialing { feeler: true })
-    }
-
     fn promote_due(&mut self, now: Time) {
         let entries = &self.entries;
         self.index.idle.promote_due(now, |address| entries.get(address).map(|entry| (entry.kind(), entry.order)));
@@ -95,11 +90,6 @@ impl AddressBook {
     /// Addresses that are being dialed for a connection.
     pub(crate) fn dialed(&self) -> impl Iterator<Item = SocketAddr> + '_ {
         self.index.dialing.iter().copied()
-    }
-
-    /// Whether a feeler is dialing an address.
-    pub(crate) fn has_feeler(&self, address: SocketAddr) -> bool {
-        self.entry(&address).is_some_and(|entry| entry.connection == ConnectionState::Dialing { feeler: true })
     }
 
     /// The node that is expected at an address.

@@ -4,10 +4,11 @@ use super::Kademlia;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
+use crate::proto::dials::DialPurpose;
 use crate::proto::discovery::Discovery;
 use crate::proto::limits::QUERY_CONNECTIONS;
 use crate::proto::peers::{Peers, Stage};
-use crate::proto::{ConnectionId, Direction, DisconnectReason, Output};
+use crate::proto::{ConnectionId, Direction, DisconnectReason};
 use crate::wire::{Capabilities, GoodbyeReason, Hello, NodeRecord};
 use std::net::SocketAddr;
 
@@ -26,11 +27,6 @@ impl Kademlia {
     /// Whether there is a query connection with an address. Nothing else dials it meanwhile.
     pub(crate) fn is_querying(&self, address: &SocketAddr) -> bool {
         self.connections.contains_key(address)
-    }
-
-    /// Whether this node is dialing an address for a query.
-    pub(crate) fn is_dialing(&self, address: &SocketAddr) -> bool {
-        self.connections.get(address).is_some_and(|query| query.connection.is_none())
     }
 
     /// Closes a connection if it is a query connection.
@@ -99,20 +95,18 @@ impl Discovery {
             .connections
             .insert(address, QueryConnection { node: record.node, lookup, connection: None, is_alive: false });
         cx.metrics.count(Metric::QueryConnections);
-        cx.out.push(Output::Dial(address));
+        cx.dial(address, DialPurpose::Query);
         true
     }
 
-    /// A dial failed. Returns false if it was not for a query connection.
-    pub(crate) fn on_query_dial_failed(&mut self, cx: &mut Context, peers: &mut Peers, address: &SocketAddr) -> bool {
-        if !self.kademlia.is_dialing(address) {
-            return false;
-        }
+    /// The dial for a query connection failed.
+    pub(crate) fn on_query_dial_failed(&mut self, cx: &mut Context, peers: &mut Peers, address: &SocketAddr) {
         if let Some(query) = self.kademlia.connections.remove(address) {
             self.kademlia.query_failed(cx, &query.node, query.lookup, query.is_alive);
         }
         self.continue_lookups(cx, peers);
-        true
+        // Meanwhile the address could not be dialed for a connection.
+        self.dial_soon(cx);
     }
 
     /// The handshake of a query connection completed: sends the query.

@@ -27,7 +27,7 @@ pub(super) enum RecordCheck {
 impl Discovery {
     /// This node's own record, if it knows where it can be dialed. It is signed again when the address changed and at intervals.
     pub(crate) fn own_record(&mut self, cx: &Context) -> Option<NodeRecord> {
-        let address = self.own_address(cx).filter(|_| !self.traversal.hides_address(cx.now))?;
+        let address = self.own_address(cx).filter(|_| self.exposure.hidden_until <= cx.now)?;
         let clock = cx.clock() / 1_000;
         let old = self.kademlia.record;
         if let Some(record) = old

@@ -6,8 +6,8 @@
 use super::Traversal;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
-use crate::proto::discovery::Discovery;
-use crate::proto::limits::{CHECK_RETRY_INTERVALS, CHECKING_PEERS};
+use crate::proto::discovery::{Discovery, Exposure};
+use crate::proto::limits::CHECKING_PEERS;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::scope::Range;
 use crate::proto::{ConnectionId, Direction, Event, NatTraversal, Reachability, Time};
@@ -42,41 +42,45 @@ pub(super) struct Verdict {
     address: SocketAddr,
 }
 
-impl Traversal {
-    /// Whether nodes in this range are known to reach this node at the port that it names.
-    pub(super) fn is_reachable_from(&self, range: Range) -> bool {
-        self.verdict.is_some_and(|verdict| verdict.is_reachable && verdict.keeps_port && range <= verdict.range)
-    }
-
-    /// Whether nodes in this range are known not to reach this node.
-    pub(super) fn is_blocked_from(&self, range: Range) -> bool {
-        self.verdict.is_some_and(|verdict| !verdict.is_reachable && range >= verdict.range)
-    }
-
-    fn awaits_check(&self, now: Time) -> bool {
-        self.peers.values().any(|peer| matches!(peer.check, Check::Requested { deadline, .. } if now < deadline))
-    }
-
-    /// Whether the node must not sign its address. If no peer can check the address, the node signs it on trust.
-    pub(in crate::proto::discovery) fn hides_address(&self, now: Time) -> bool {
-        self.verdict.map_or_else(|| self.awaits_check(now), |verdict| !(verdict.is_reachable && verdict.keeps_port))
-    }
-
-    /// The node's address or port has changed.
-    pub(in crate::proto::discovery) fn check_soon(&mut self) {
-        self.next_checks = Time(0);
-    }
-}
-
 /// Whether this node listens where a peer could dial it, unless something is in between.
 fn listens_for(cx: &Context, peer: &Peer) -> bool {
     let is_on_loopback = cx.config.address.is_some_and(|address| address.ip().is_loopback());
     cx.config.port != 0 && (!is_on_loopback || peer.range() == Range::Machine)
 }
 
-impl Discovery {
+impl Traversal {
+    /// Whether nodes in this range are known not to reach this node.
+    pub(super) fn is_blocked_from(&self, range: Range) -> bool {
+        self.verdict.is_some_and(|verdict| !verdict.is_reachable && range >= verdict.range)
+    }
+
+    /// The last deadline of the checks that have no result.
+    fn checks_deadline(&self) -> Time {
+        let deadlines = self.peers.values().filter_map(|peer| match peer.check {
+            Check::Requested { deadline, .. } => Some(deadline),
+            _ => None,
+        });
+        deadlines.max().unwrap_or(Time(0))
+    }
+
+    /// What discovery has to know of the checks. If no peer can check the address, the node signs it on trust.
+    pub(super) fn exposure(&self) -> Exposure {
+        match self.verdict {
+            None => Exposure { reachable_from: None, hidden_until: self.checks_deadline() },
+            Some(Verdict { is_reachable: true, keeps_port: true, range, .. }) => {
+                Exposure { reachable_from: Some(range), hidden_until: Time(0) }
+            }
+            Some(_) => Exposure { reachable_from: None, hidden_until: Time::MAX },
+        }
+    }
+
+    /// The node's address or port has changed.
+    pub(crate) fn check_soon(&mut self) {
+        self.next_checks = Time(0);
+    }
+
     pub(crate) fn reachability(&self) -> Reachability {
-        match self.traversal.verdict {
+        match self.verdict {
             None => Reachability::Unknown,
             Some(Verdict { is_reachable: true, address, .. }) => Reachability::Reachable { address },
             Some(Verdict { address, keeps_port, .. }) => Reachability::BehindRouter { address, keeps_port },
@@ -84,59 +88,60 @@ impl Discovery {
     }
 
     /// The port and the capabilities that a Hello to this peer has.
-    pub(crate) fn introduce_self(&mut self, cx: &Context, peers: &Peers, connection: ConnectionId) -> (u16, Capabilities) {
-        let port = self.port(cx);
+    pub(crate) fn offer(
+        &mut self,
+        cx: &Context,
+        peers: &Peers,
+        discovery: &Discovery,
+        connection: ConnectionId,
+    ) -> (u16, Capabilities) {
+        let port = discovery.port(cx);
         let offered = match cx.config.traversal {
             NatTraversal::Off => return (port, Capabilities::default()),
             NatTraversal::Checks => Capabilities::ADDRESS_CHECKS,
             NatTraversal::Punching => Capabilities(Capabilities::ADDRESS_CHECKS.0 | Capabilities::PUNCHING.0),
         };
-        let traversal = &mut self.traversal;
-        let Some(peer) = peers.get(&connection).filter(|peer| listens_for(cx, peer) && !traversal.is_punched(connection)) else {
+        let Some(peer) = peers.get(&connection).filter(|peer| listens_for(cx, peer) && !self.is_punched(connection)) else {
             return (0, offered);
         };
-        if traversal.is_reachable_from(peer.range()) {
+        if discovery.exposure.is_reachable_from(peer.range()) {
             return (port, offered);
         }
-        traversal.peer(connection).check = Check::Due;
-        let port = if traversal.is_blocked_from(peer.range()) { 0 } else { port };
+        self.peer(connection).check = Check::Due;
+        let port = if self.is_blocked_from(peer.range()) { 0 } else { port };
         (port, Capabilities(offered.0 | Capabilities::UNCHECKED_PORT.0))
     }
 
-    /// Asks a new peer for a check, if this node's Hello left the question open.
-    pub(in crate::proto::discovery) fn request_due_check(
+    pub(super) fn request_check(
         &mut self,
         cx: &mut Context,
         peers: &mut Peers,
+        discovery: &mut Discovery,
         connection: ConnectionId,
     ) {
-        if self.traversal.peers.get(&connection).is_some_and(|peer| peer.check == Check::Due) {
-            self.request_check(cx, peers, connection);
-        }
-    }
-
-    fn request_check(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         let Some(peer) = peers.get(&connection).filter(|peer| peer.capabilities.has(Capabilities::ADDRESS_CHECKS)) else {
             return;
         };
         let timing = &cx.config.timing;
         let deadline = cx.now + timing.connect + timing.handshake * 2;
-        self.traversal.next_checks = deadline + timing.traversal.0 * CHECK_RETRY_INTERVALS;
-        self.traversal.peer(connection).check = Check::Requested { has_dialed: peer.direction == Direction::Inbound, deadline };
-        let port = self.port(cx);
+        self.next_checks = deadline + timing.check_retry();
+        self.peer(connection).check = Check::Requested { has_dialed: peer.direction == Direction::Inbound, deadline };
+        discovery.exposure = self.exposure();
+        let port = discovery.port(cx);
         peers.send(cx, connection, Message::CheckAddress { port });
     }
 
     /// Repeats the checks at long intervals, because a user can forward the port at any time.
-    pub(super) fn renew_checks(&mut self, cx: &mut Context, peers: &mut Peers) {
+    pub(super) fn renew_checks(&mut self, cx: &mut Context, peers: &mut Peers, discovery: &mut Discovery) {
         // A peer may have missed its deadline.
-        self.update_verdict(cx, peers);
-        if cx.now < self.traversal.next_checks {
+        self.update_verdict(cx, peers, discovery);
+        if cx.now < self.next_checks {
             return;
         }
-        self.traversal.peers.values_mut().filter(|peer| peer.check != Check::Due).for_each(|peer| peer.check = Check::None);
+        self.peers.values_mut().filter(|peer| peer.check != Check::Due).for_each(|peer| peer.check = Check::None);
+        discovery.exposure = self.exposure();
         let can_check = |connection: ConnectionId, peer: &Peer| {
-            peer.capabilities.has(Capabilities::ADDRESS_CHECKS) && listens_for(cx, peer) && !self.traversal.is_punched(connection)
+            peer.capabilities.has(Capabilities::ADDRESS_CHECKS) && listens_for(cx, peer) && !self.is_punched(connection)
         };
         let able = peers.ready().filter(|(connection, peer)| can_check(**connection, peer));
         // Only a peer that this node dialed makes a new connection for the check.
@@ -144,13 +149,13 @@ impl Discovery {
             able.map(|(connection, peer)| (Reverse(peer.range()), peer.direction == Direction::Inbound, *connection)).collect();
         ranked.sort_unstable();
         for (.., connection) in ranked.into_iter().take(CHECKING_PEERS) {
-            self.request_check(cx, peers, connection);
+            self.request_check(cx, peers, discovery, connection);
         }
     }
 
     /// A node has dialed this one, perhaps for a check.
-    pub(crate) fn note_dialed_by(&mut self, peers: &Peers, node: NodeId) {
-        for (connection, state) in &mut self.traversal.peers {
+    pub(super) fn note_dialed_by(&mut self, peers: &Peers, node: NodeId) {
+        for (connection, state) in &mut self.peers {
             if let Check::Requested { has_dialed, .. } = &mut state.check {
                 *has_dialed |= peers.get(connection).is_some_and(|peer| peer.id == node);
             }
@@ -162,39 +167,44 @@ impl Discovery {
         &mut self,
         cx: &mut Context,
         peers: &Peers,
+        discovery: &mut Discovery,
         connection: ConnectionId,
         address: SocketAddr,
         is_reachable: bool,
     ) {
-        let keeps_port = address.port() == if is_reachable { self.port(cx) } else { cx.config.port };
-        let (Some(peer), Some(state)) = (peers.get(&connection), self.traversal.peers.get_mut(&connection)) else { return };
+        let keeps_port = address.port() == if is_reachable { discovery.port(cx) } else { cx.config.port };
+        let (Some(peer), Some(state)) = (peers.get(&connection), self.peers.get_mut(&connection)) else { return };
         let Check::Requested { has_dialed, .. } = state.check else { return };
         let verdict = Verdict { range: peer.range(), is_reachable, keeps_port, address };
         state.check = if is_reachable == has_dialed { Check::Done(verdict) } else { Check::None };
         if is_reachable == has_dialed {
-            self.traversal.next_checks = cx.now + cx.config.timing.traversal.1;
+            self.next_checks = cx.now + cx.config.timing.check_interval();
         }
-        self.update_verdict(cx, peers);
+        self.update_verdict(cx, peers, discovery);
     }
 
-    fn update_verdict(&mut self, cx: &mut Context, peers: &Peers) {
-        let traversal = &self.traversal;
-        let results =
-            traversal.peers.values().filter_map(|peer| if let Check::Done(verdict) = peer.check { Some(verdict) } else { None });
-        let Some(best) = results.max().filter(|best| traversal.verdict.is_none_or(|old| best.range >= old.range)) else { return };
-        let was_dialed = |(connection, peer): (&ConnectionId, &Peer)| {
-            peer.direction == Direction::Inbound && peer.range() >= best.range && !traversal.is_punched(*connection)
-        };
-        if !best.is_reachable && (traversal.awaits_check(cx.now) || peers.ready().any(was_dialed)) {
-            return;
-        }
+    fn update_verdict(&mut self, cx: &mut Context, peers: &Peers, discovery: &mut Discovery) {
         // A router with random ports shows each peer another one, which is no news.
         let news = |verdict: Verdict| (verdict.is_reachable, verdict.keeps_port, verdict.address.ip());
-        if self.traversal.verdict.replace(best).map(news) != Some(news(best)) {
+        if let Some(best) = self.conclude(cx, peers)
+            && self.verdict.replace(best).map(news) != Some(news(best))
+        {
             cx.event(Event::Reachability { reachability: self.reachability() });
             if best.is_reachable {
-                self.announce_address(cx);
+                discovery.announce_address(cx);
             }
         }
+        discovery.exposure = self.exposure();
+    }
+
+    /// The verdict that the current results support, if they support one.
+    fn conclude(&self, cx: &Context, peers: &Peers) -> Option<Verdict> {
+        let results =
+            self.peers.values().filter_map(|peer| if let Check::Done(verdict) = peer.check { Some(verdict) } else { None });
+        let best = results.max().filter(|best| self.verdict.is_none_or(|old| best.range >= old.range))?;
+        let was_dialed = |(connection, peer): (&ConnectionId, &Peer)| {
+            peer.direction == Direction::Inbound && peer.range() >= best.range && !self.is_punched(*connection)
+        };
+        (best.is_reachable || (self.checks_deadline() <= cx.now && !peers.ready().any(was_dialed))).then_some(best)
     }
 }

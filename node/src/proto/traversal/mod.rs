@@ -12,26 +12,26 @@ mod introduction;
 mod punching;
 mod reachability;
 
-use super::Discovery;
+use crate::chain::NodeId;
 use crate::proto::context::Context;
+use crate::proto::discovery::Discovery;
 use crate::proto::limits::{DIAL_BACKS, PUNCH_BUDGET};
 use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, NatTraversal, Time};
 use crate::util::TokenBucket;
-use dial_back::DialBacks;
 use punching::Punching;
 use reachability::{Check, Verdict};
 use std::collections::BTreeMap;
 
+/// Finds out who can dial this node, and connects it to other nodes behind routers.
 #[derive(Default)]
-pub(super) struct Traversal {
+pub(crate) struct Traversal {
     peers: BTreeMap<ConnectionId, PeerState>,
     /// What the checks of this node's address have shown. It outlasts the peers that made them.
     verdict: Option<Verdict>,
     /// When the address is checked again.
     next_checks: Time,
-    dial_backs: DialBacks,
     punching: Punching,
 }
 
@@ -64,31 +64,50 @@ impl Traversal {
     }
 
     /// Sizes against their limits: name, size, limit.
-    pub(super) fn sizes(&self) -> [(&'static str, usize, usize); 2] {
+    pub(crate) fn sizes(&self, cx: &Context) -> [(&'static str, usize, usize); 2] {
         [
-            ("checks of addresses", self.dial_backs.len(), DIAL_BACKS),
+            ("checks of addresses", cx.dials.checks().count(), DIAL_BACKS),
             ("attempts at hole punching", self.punching.len(), PUNCH_BUDGET as usize),
         ]
     }
-}
 
-impl Discovery {
-    pub(super) fn start_traversal(&mut self, cx: &mut Context) {
+    pub(crate) fn start(cx: &mut Context) {
         if cx.config.traversal != NatTraversal::Off {
             // Two nodes that ask for each other at the same moment would both be initiators.
-            let first = cx.jitter(cx.config.timing.traversal.0);
+            let first = cx.jitter(cx.config.timing.introduction_interval());
             cx.set_timer(first, Timer::Traversal);
         }
     }
 
-    pub(crate) fn on_traversal_timer(&mut self, cx: &mut Context, peers: &mut Peers) {
-        cx.set_timer_with_jitter(cx.config.timing.traversal.0, Timer::Traversal);
-        self.renew_checks(cx, peers);
-        self.request_introduction(cx, peers);
+    pub(crate) fn on_timer(&mut self, cx: &mut Context, peers: &mut Peers, discovery: &mut Discovery) {
+        cx.set_timer_with_jitter(cx.config.timing.introduction_interval(), Timer::Traversal);
+        self.renew_checks(cx, peers, discovery);
+        self.request_introduction(cx, peers, discovery);
+    }
+
+    /// There is a new inbound connection.
+    pub(crate) fn on_accepted(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, node: NodeId) {
+        self.on_punch_accepted(cx, peers, connection);
+        self.note_dialed_by(peers, node);
+    }
+
+    /// A handshake completed: there is a new peer.
+    pub(crate) fn on_new_peer(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        discovery: &mut Discovery,
+        connection: ConnectionId,
+    ) {
+        if self.peers.get(&connection).is_some_and(|peer| peer.check == Check::Due) {
+            self.request_check(cx, peers, discovery, connection);
+        }
     }
 
     /// A connection has ended.
-    pub(crate) fn forget_connection(&mut self, connection: ConnectionId) {
-        self.traversal.peers.remove(&connection);
+    pub(crate) fn on_disconnected(&mut self, discovery: &mut Discovery, connection: ConnectionId) {
+        if self.peers.remove(&connection).is_some() {
+            discovery.exposure = self.exposure();
+        }
     }
 }

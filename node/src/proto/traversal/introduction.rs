@@ -1,15 +1,15 @@
 //! The common peer of hole punching. It names to each of two peers the address at which it sees the other, and relays nothing else.
 
+use super::Traversal;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
-use crate::proto::discovery::Discovery;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, NatTraversal};
 use crate::wire::{Capabilities, Introduction, Message, mapped};
 use rand::seq::IndexedRandom;
 use std::time::Duration;
 
-impl Discovery {
+impl Traversal {
     /// A peer asks for another one. This node chooses it, among those that it has failed to dial.
     pub(crate) fn on_get_introduction(
         &mut self,
@@ -24,7 +24,7 @@ impl Discovery {
         let now = cx.now;
         let blocked_port = |connection: &ConnectionId, peer: &Peer| {
             let is_willing = peer.capabilities.has(Capabilities::PUNCHING);
-            self.traversal.peers.get(connection).filter(|state| is_willing && state.introduced_until <= now)?.blocked_port
+            self.peers.get(connection).filter(|state| is_willing && state.introduced_until <= now)?.blocked_port
         };
         let blocked =
             || peers.ready().filter_map(|(connection, peer)| Some((*connection, peer, blocked_port(connection, peer)?)));
@@ -48,7 +48,7 @@ impl Discovery {
             (to, introduction)
         });
         for (to, introduction) in introductions {
-            self.traversal.peer(to).introduced_until = now + cx.config.timing.traversal.0 / 2;
+            self.peer(to).introduced_until = now + cx.config.timing.introduction_interval() / 2;
             peers.send(cx, to, Message::Introduce { introduction });
         }
     }

@@ -1,0 +1,70 @@
+//! The dials that have no result yet, each with its purpose.
+//!
+//! A driver names only the address in its result. If an address is dialed for several purposes at once, each takes one result, in the
+//! order of [`DialPurpose`].
+
+use super::ConnectionId;
+use std::net::SocketAddr;
+
+/// Why an address is dialed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum DialPurpose {
+    /// To send one query of a lookup.
+    Query,
+    /// To test for the peer on this connection whether it can be dialed.
+    Check(ConnectionId),
+    /// For the attempt at hole punching with this number.
+    Punch(u64),
+    /// To test whether an address of the address book answers.
+    Feeler,
+    /// For a permanent connection with an address of the address book.
+    Peer,
+}
+
+#[derive(Default)]
+pub(super) struct Dials {
+    pending: Vec<(SocketAddr, DialPurpose)>,
+    /// Outbound slots that are held for dials outside of the address book, from before they begin.
+    pub(super) reserved_slots: usize,
+}
+
+impl Dials {
+    pub(super) fn begin(&mut self, address: SocketAddr, purpose: DialPurpose) {
+        self.pending.push((address, purpose));
+    }
+
+    /// Ends a dial of this address. One that a wrapper around the state machine has begun counts as that of a peer.
+    pub(super) fn end(&mut self, address: SocketAddr) -> DialPurpose {
+        let same = self.pending.iter().enumerate().filter(|(_, (dialed, _))| *dialed == address);
+        let first = same.min_by_key(|(_, (_, purpose))| *purpose).map(|(index, _)| index);
+        first.map_or(DialPurpose::Peer, |index| self.pending.swap_remove(index).1)
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = (SocketAddr, DialPurpose)> + '_ {
+        self.pending.iter().copied()
+    }
+
+    /// The addresses that are dialed to check them for peers.
+    pub(super) fn checks(&self) -> impl Iterator<Item = SocketAddr> + '_ {
+        self.iter().filter(|(_, purpose)| matches!(purpose, DialPurpose::Check(_))).map(|(address, _)| address)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_dial_of_an_address_takes_one_result() {
+        let (address, other) = (([10, 0, 0, 1], 80).into(), ([10, 0, 0, 2], 80).into());
+        let mut dials = Dials::default();
+        dials.begin(address, DialPurpose::Feeler);
+        dials.begin(other, DialPurpose::Query);
+        dials.begin(address, DialPurpose::Punch(7));
+        assert_eq!(
+            [address; 3].map(|address| dials.end(address)),
+            [DialPurpose::Punch(7), DialPurpose::Feeler, DialPurpose::Peer]
+        );
+        assert_eq!(dials.end(other), DialPurpose::Query);
+    }
+}

@@ -1,0 +1,220 @@
+//! TCP hole punching (Ford, Srisuresh and Kegel 2005, *Peer-to-Peer Communication Across Network Address Translators*).
+//!
+//! A router lets in what answers a packet from inside. So two nodes dial each other at the same moment, from their listening ports, and
+//! each router takes the other node's packet for an answer. TCP makes one connection of the two dials. A common peer has told both the
+//! address, the moment, and which of them begins the handshake.
+//!
+//! The common peer may lie. So each attempt that fails is paid from two budgets: that of the peer, and one for all peers.
+
+use super::Traversal;
+use crate::chain::NodeId;
+use crate::proto::context::Context;
+use crate::proto::dials::DialPurpose;
+use crate::proto::discovery::Discovery;
+use crate::proto::limits::{PUNCH_ATTEMPTS, PUNCH_BUDGET, PUNCH_BUDGET_OF_PEER};
+use crate::proto::peers::{Peer, Peers};
+use crate::proto::scope::Range;
+use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, DialError, Direction, Event, NatTraversal, Output, PunchError, Time};
+use crate::util::{Rate, TokenBucket};
+use crate::wire::limits::MAX_IDS;
+use crate::wire::{Capabilities, Introduction, Message};
+use rand::seq::IndexedRandom;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+#[derive(Default)]
+pub(super) struct Punching {
+    /// By the number of their timers.
+    attempts: BTreeMap<u64, Attempt>,
+    /// Failed attempts with each node, and when they are forgotten.
+    failures: BTreeMap<NodeId, (u32, Time)>,
+    budget: TokenBucket,
+}
+
+struct Attempt {
+    introduction: Introduction,
+    /// The connection with the common peer, and its id.
+    via: (ConnectionId, NodeId),
+    /// When the dial began.
+    dialed: Option<Time>,
+}
+
+impl Punching {
+    pub(super) fn len(&self) -> usize {
+        self.attempts.len()
+    }
+
+    fn find(&self, matches: impl Fn(&Attempt) -> bool) -> Option<u64> {
+        self.attempts.iter().find(|(_, attempt)| matches(attempt)).map(|(number, _)| *number)
+    }
+
+    /// Ends an attempt, and frees its outbound slot.
+    fn end(&mut self, cx: &mut Context, number: u64) -> Option<Attempt> {
+        let attempt = self.attempts.remove(&number)?;
+        cx.dials.reserved_slots -= usize::from(attempt.introduction.initiator);
+        Some(attempt)
+    }
+
+    /// Nodes with which no further attempt is made for now.
+    fn paused(&self) -> impl Iterator<Item = NodeId> {
+        self.failures.iter().filter(|(_, (count, _))| *count >= PUNCH_ATTEMPTS).map(|(node, _)| *node)
+    }
+}
+
+fn budget(cx: &Context, attempts: u64) -> Rate {
+    Rate { burst: attempts, count: attempts, per: cx.config.timing.budget_period() }
+}
+
+fn direction(introduction: &Introduction) -> Direction {
+    if introduction.initiator { Direction::Outbound } else { Direction::Inbound }
+}
+
+impl Traversal {
+    /// Whether this node needs hole punching, and a peer can introduce it to others.
+    fn is_introducer(&self, cx: &Context, connection: ConnectionId, peer: &Peer) -> bool {
+        let is_wanted = cx.config.traversal == NatTraversal::Punching && cx.config.neighbors.is_none();
+        let sees_this_node = peer.direction == Direction::Outbound && !self.is_punched(connection);
+        is_wanted && sees_this_node && peer.capabilities.has(Capabilities::PUNCHING) && self.is_blocked_from(peer.range())
+    }
+
+    /// Whether both budgets allow an attempt that this peer causes.
+    fn has_budget(&self, cx: &Context, connection: ConnectionId) -> bool {
+        let is_left = |bucket: &TokenBucket, most| bucket.used(&budget(cx, most), cx.now) < most;
+        let of_peer = self.peers.get(&connection).is_none_or(|peer| is_left(&peer.punches, PUNCH_BUDGET_OF_PEER));
+        of_peer && is_left(&self.punching.budget, PUNCH_BUDGET) && self.punching.len() < PUNCH_BUDGET as usize
+    }
+
+    /// An attempt has failed.
+    pub(crate) fn on_punch_failed(&mut self, cx: &mut Context, number: u64, error: DialError) {
+        let Some(Attempt { introduction, via: (_, via), .. }) = self.punching.end(cx, number) else { return };
+        let pause = cx.config.timing.punch_pause();
+        let failures = self.punching.failures.entry(introduction.node).or_default();
+        *failures = (failures.0 + 1, cx.now + pause);
+        let pause = (failures.0 >= PUNCH_ATTEMPTS).then_some(pause);
+        let reason = match self.verdict {
+            Some(verdict) if !verdict.keeps_port => PunchError::OwnPortChanges,
+            _ if !introduction.keeps_port => PunchError::OtherPortChanges,
+            _ => PunchError::Dial(error),
+        };
+        let (peer, address, direction) = (introduction.node, introduction.socket(), direction(&introduction));
+        cx.event(Event::PunchFailed { peer, address, direction, via, reason, pause });
+    }
+
+    /// Whether an outbound slot is free for hole punching. Half of them are left for nodes that can introduce this one.
+    fn has_slot_to_punch(&self, cx: &Context, peers: &Peers, discovery: &Discovery) -> bool {
+        let (slots, reserved) = (cx.config.max_outbound, cx.dials.reserved_slots);
+        let punched = peers.iter().filter(|(connection, peer)| peer.takes_outbound_slot() && self.is_punched(**connection));
+        punched.count() + reserved < slots / 2 && discovery.taken_slots(cx, peers) < slots
+    }
+
+    /// Asks one peer for an introduction, if this node is behind a router and has room.
+    pub(super) fn request_introduction(&mut self, cx: &mut Context, peers: &mut Peers, discovery: &Discovery) {
+        self.punching.failures.retain(|_, (_, until)| *until > cx.now);
+        let able = peers.ready().filter(|(connection, peer)| self.is_introducer(cx, **connection, peer));
+        let able: Vec<_> =
+            able.map(|(connection, _)| *connection).filter(|connection| self.has_budget(cx, *connection)).collect();
+        if !self.has_slot_to_punch(cx, peers, discovery) {
+            return;
+        }
+        let Some(&connection) = able.choose(&mut cx.rng) else { return };
+        // The other peers are not named, because they would help an attacker to surround this node.
+        let punched = peers.iter().filter(|(connection, _)| self.is_punched(**connection)).map(|(_, peer)| peer.id);
+        let attempted = self.punching.attempts.values().map(|attempt| attempt.introduction.node);
+        let except = punched.chain(attempted).chain(self.punching.paused()).take(MAX_IDS).collect();
+        self.peer(connection).awaits_introduction = true;
+        peers.send(cx, connection, Message::GetIntroduction { except });
+    }
+
+    /// A peer introduces another node.
+    pub(crate) fn on_introduce(
+        &mut self,
+        cx: &mut Context,
+        peers: &Peers,
+        discovery: &Discovery,
+        connection: ConnectionId,
+        introduction: Introduction,
+    ) {
+        let Some(via) = peers.get(&connection).filter(|peer| self.is_introducer(cx, connection, peer)) else { return };
+        let (node, address, timeout) = (introduction.node, introduction.socket(), cx.config.timing.connect);
+        if introduction.initiator
+            && !(std::mem::take(&mut self.peer(connection).awaits_introduction) && self.has_slot_to_punch(cx, peers, discovery))
+        {
+            return;
+        }
+        // A peer on the Internet must not direct this node to its own network.
+        let may_dial = discovery.is_wanted(cx, &address) && Range::of(address.ip()) >= via.range();
+        let is_banned = peers.is_banned(&node, cx.now) || peers.is_address_banned(&address.ip(), cx.now);
+        if !may_dial || is_banned || node == cx.id || peers.values().any(|peer| peer.id == node && peer.is_known_permanent()) {
+            return;
+        }
+
+        let is_same = |attempt: &Attempt| attempt.introduction.node == node || attempt.introduction.socket() == address;
+        // The initiator learns sooner that a dial has failed, and may try again already.
+        let is_over =
+            |attempt: &Attempt| !attempt.introduction.initiator && attempt.dialed.is_some_and(|at| at + timeout <= cx.now);
+        if let Some(number) = self.punching.find(|attempt| is_same(attempt) && is_over(attempt)) {
+            self.on_punch_failed(cx, number, DialError::TimedOut);
+        }
+        let is_paused = self.punching.paused().any(|paused| paused == node);
+        if is_paused || self.punching.find(is_same).is_some() || !self.has_budget(cx, connection) {
+            return;
+        }
+        self.peer(connection).punches.take(1, &budget(cx, PUNCH_BUDGET_OF_PEER), cx.now);
+        self.punching.budget.take(1, &budget(cx, PUNCH_BUDGET), cx.now);
+        cx.dials.reserved_slots += usize::from(introduction.initiator);
+        let number = cx.next_request();
+        self.punching.attempts.insert(number, Attempt { introduction, via: (connection, via.id), dialed: None });
+        cx.set_timer(Duration::from_millis(introduction.delay.into()).min(timeout), Timer::Punch(number));
+    }
+
+    /// The moment of an attempt has come, or its deadline.
+    pub(crate) fn on_punch_timer(&mut self, cx: &mut Context, number: u64) {
+        let Some(attempt) = self.punching.attempts.get_mut(&number).filter(|_| !cx.stopping) else { return };
+        if attempt.dialed.replace(cx.now).is_some() {
+            return self.on_punch_failed(cx, number, DialError::TimedOut);
+        }
+        let address = attempt.introduction.socket();
+        if attempt.introduction.initiator {
+            return cx.dial_from_port(address, DialPurpose::Punch(number));
+        }
+        // This dial has no result of its own: its connection arrives as an inbound one.
+        cx.out.push(Output::DialFromPort { address, direction: Direction::Inbound });
+        cx.set_timer(cx.config.timing.connect + cx.config.timing.handshake, Timer::Punch(number));
+    }
+
+    /// Ends the attempt that a new inbound connection belongs to, if there is one.
+    pub(super) fn on_punch_accepted(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
+        let Some(peer) = peers.get(&connection) else { return };
+        let number = self.punching.find(|Attempt { introduction, .. }| {
+            !introduction.initiator && introduction.node == peer.id && introduction.socket() == peer.address
+        });
+        if let Some(number) = number {
+            self.on_punch_connected(cx, peers, connection, number);
+        }
+    }
+
+    /// An attempt has made a connection. Returns false if it has reached another node.
+    pub(crate) fn on_punch_connected(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        number: u64,
+    ) -> bool {
+        let Some(peer) = peers.get_mut(&connection) else { return false };
+        self.peer(connection).is_punched = true;
+        peer.listens = None;
+        if self.punching.attempts.get(&number).is_none_or(|attempt| attempt.introduction.node != peer.id) {
+            self.on_punch_failed(cx, number, DialError::Failed("another node answers at this address".to_owned()));
+            return false;
+        }
+        if let Some(Attempt { via: (common, via), .. }) = self.punching.end(cx, number) {
+            self.punching.failures.remove(&peer.id);
+            self.punching.budget.give_back(1);
+            self.peers.get_mut(&common).into_iter().for_each(|common| common.punches.give_back(1));
+            cx.event(Event::Punched { connection, peer: peer.id, direction: peer.direction, via });
+        }
+        true
+    }
+}
