@@ -170,6 +170,10 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
         match status.reachability.as_deref() {
             Some("reachable") => format!("reachable at {external}"),
             Some("behind-router") => format!("behind a router or firewall, seen as {external}"),
+            Some("blocked") => format!("blocked, seen as {external}: check the firewall and --listen"),
+            Some("wrong-family") => {
+                "its peers use the IP version on which it does not listen: use --listen :: for both".to_owned()
+            }
             _ => "unknown: no peer has tested whether the node can be dialed".to_owned(),
         },
     );

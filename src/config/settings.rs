@@ -1,7 +1,7 @@
 //! The configuration of a node: each field of [`Settings`] and each [`SharedKey`] is a key of `node.toml`, an argument and a variable.
 
 use super::NetworkName;
-use super::values::{self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, PeerAddress};
+use super::values::{self, ChainName, DnsSeed, MaxPerIp, NodeName, Number, OuterAddress, PeerAddress};
 use crate::rpc::{ListenAddress, PORT_OFFSET};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
@@ -47,6 +47,11 @@ pub struct Settings {
     /// Address of this machine to listen on; 0.0.0.0 accepts connections from other machines
     #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
     pub listen: IpAddr,
+
+    /// Outer address of this node, as host:port, such as that of a router that forwards a port with another number. A name is resolved
+    /// again at intervals
+    #[arg(long, value_name = "HOST:PORT")]
+    pub announce: Option<OuterAddress>,
 
     /// Encryption of connections: noise, tls, quic (over UDP) or plain (none, for labs). Both ends must use the same
     #[arg(long, value_name = "NAME", default_value = "noise")]
@@ -176,7 +181,8 @@ pub struct Settings {
 }
 
 /// The defaults that are no plain values, in words.
-const DEFAULTS_IN_WORDS: [(&str, &str); 5] = [
+const DEFAULTS_IN_WORDS: [(&str, &str); 6] = [
+    ("announce", "the address that peers see, with PORT"),
     ("plot", "the one in the data directory, or a small one in memory"),
     ("data_dir", "one for each port, in the platform's data directory"),
     ("name", "the node's short id"),
@@ -260,16 +266,18 @@ impl Settings {
                 true => NatTraversal::Punching,
                 false => NatTraversal::Checks,
             },
+            announce: self.announce.as_ref().map(|OuterAddress(address)| (address.host.clone(), address.port)),
             ..Config::default()
         }
     }
 
     /// A valid combination that is probably a mistake.
     pub fn warning(&self) -> Option<String> {
-        let unreachable = self.profile == NetworkProfile::Public && self.listen.is_loopback();
-        unreachable.then(|| {
+        let is_public = (self.profile == NetworkProfile::Public).then_some("the profile is public");
+        let intent = is_public.or(self.announce.as_ref().map(|_| "the node announces an outer address"));
+        intent.filter(|_| self.listen.is_loopback()).map(|intent| {
             format!(
-                "the profile is public, but only this machine can reach {}. Use --listen 0.0.0.0 to accept connections from others",
+                "{intent}, but only this machine can reach {}. Use --listen 0.0.0.0 to accept connections from others",
                 self.listen
             )
         })

@@ -65,6 +65,35 @@ impl FromStr for DnsSeed {
     }
 }
 
+/// Where others reach a node: `host:port`.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(try_from = "String")]
+pub struct OuterAddress(pub PeerAddress);
+
+impl FromStr for OuterAddress {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        const FORMAT: &str = "write the outer host and port, as in 203.0.113.7:9000 or home.example.org:9000";
+        if text.contains('@') || !text.contains(':') {
+            return Err(format!("expected host:port: {FORMAT}"));
+        }
+        let address = text.parse::<PeerAddress>().map_err(|error| error.replace(PEER_FORMAT, FORMAT))?;
+        if address.socket_address().is_some_and(|address| address.ip().is_unspecified() || address.ip().is_multicast()) {
+            return Err(format!("nobody can dial {}: {FORMAT}", address.host));
+        }
+        Ok(Self(address))
+    }
+}
+
+impl TryFrom<String> for OuterAddress {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
 /// A node's name on the dashboard.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct NodeName(#[serde(deserialize_with = "checked::<NodeName, _>")] pub String);
@@ -278,6 +307,14 @@ mod tests {
         assert_eq!("8080".parse::<PeerAddress>().unwrap().to_string(), "127.0.0.1:8080");
         assert_eq!("localhost:1".parse::<PeerAddress>().unwrap().to_string(), "localhost:1");
         assert_eq!("[::1]:1".parse::<PeerAddress>().unwrap().to_string(), "[::1]:1");
+    }
+
+    #[test]
+    fn outer_address_has_a_host_that_can_be_dialed() {
+        assert_eq!("home.example.org:9000".parse::<OuterAddress>().unwrap().0.port, 9_000);
+        let errors =
+            [("9000", "host:port"), ("home.example.org", "host:port"), ("0.0.0.0:9000", "nobody can dial"), ("a:0", "range")];
+        assert_errors(str::parse::<OuterAddress>, &errors);
     }
 
     #[test]

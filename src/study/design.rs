@@ -26,7 +26,7 @@ const VERSION: &str = "version";
 const HASH: &str = "preset_hash";
 
 /// Values of a report that a row does not have. The hash there is that of one setting. Several runs share the memory of the process.
-/// Without the commit, a study can be continued by another build of the same version. The kinds of events that version 0.1.1 added
+/// Without the commit, a study can be continued by another build of the same version. The kinds of events that later versions added
 /// would move the columns behind them.
 const LEFT_OUT: &[&str] = &[
     VERSION,
@@ -41,6 +41,7 @@ const LEFT_OUT: &[&str] = &[
     "events_punched",
     "events_punch_failed",
     "events_value",
+    "events_address_forgotten",
 ];
 
 /// The version in new rows.

@@ -54,6 +54,7 @@ fn translate(command: &UserCommand) -> Option<(u32, &'static str, Value)> {
             (*node, "node_pay", json!({ "to": to, "amount": amount, "fee": fee, "replaces": nonce }))
         }
         UserCommand::Connect { node, address } => (*node, "net_connect", json!({ "address": address })),
+        UserCommand::Forget { node, address } => (*node, "net_forget", json!({ "address": address })),
         UserCommand::Disconnect { node, id, .. } => (*node, "net_disconnect", json!({ "peer": id })),
         UserCommand::Ban { node, id, duration, .. } => {
             (*node, "net_ban", json!({ "peer": id, "seconds": duration.map(|duration| duration.as_secs()) }))

@@ -258,6 +258,7 @@ impl NodeBuilder {
         if config.port == 0 {
             config.port = address.map_or(0, |address| address.port());
         }
+        config.listen = address.map(|address| address.ip());
         // A node that listens on all addresses does not know at which one others reach it.
         config.address = config.address.or(address.filter(|address| !address.ip().is_unspecified()));
 
@@ -278,7 +279,7 @@ impl NodeBuilder {
         let carrier = Carrier::new(Credentials::new(transport, &keys)?, address, origins, config.timing.pong)?;
         let listener = listener.map(|listener| carrier.listen(listener, &keys)).transpose()?;
         let clock = self.clock.unwrap_or_else(Clock::of_process);
-        let (timing, bandwidth) = (config.timing, config.bandwidth);
+        let (timing, bandwidth, traversal) = (config.timing, config.bandwidth, config.traversal);
         let mut state = State::new(config, keys, ledger, seed, clock.now());
         state.restore_payments(payments);
         if let Some(addresses) = addresses {
@@ -305,6 +306,7 @@ impl NodeBuilder {
             chain,
             largest_block,
             timing,
+            traversal,
             clock,
             workers,
             dns: self.dns.unwrap_or_else(DnsResolver::system),

@@ -2,7 +2,7 @@
 
 use socket2::{Domain, Socket, Type};
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
 
 /// Connections that wait to be accepted. Systems lower it to their own limit.
 const BACKLOG: i32 = 1_024;
@@ -22,6 +22,13 @@ pub fn bind_tcp(address: SocketAddr) -> io::Result<TcpListener> {
 
 pub(super) fn bind_udp(address: SocketAddr) -> io::Result<UdpSocket> {
     bind(address, Type::DGRAM).map(UdpSocket::from)
+}
+
+/// The IP address from which the system sends to `address`. It is the same for all transports, and no packet is sent to find it.
+pub(super) fn source_for(address: SocketAddr) -> io::Result<IpAddr> {
+    let socket = UdpSocket::bind((super::shared_port::any_source(address), 0))?;
+    socket.connect(address)?;
+    Ok(socket.local_addr()?.ip())
 }
 
 fn bind(address: SocketAddr, kind: Type) -> io::Result<Socket> {

@@ -4,7 +4,7 @@ use super::limits::{BODIES_PER_PEER, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, RE
 use super::{HostPeer, canonical};
 use crate::chain::{AccountId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -62,6 +62,10 @@ pub struct Config {
     pub timing: Timing,
     /// What the node does about routers between it and others.
     pub traversal: NatTraversal,
+    /// The IP address that the node listens on, which may be unspecified. The driver on sockets sets it.
+    pub listen: Option<IpAddr>,
+    /// The IP address or host name, and the port, at which others reach the node from outside its network.
+    pub announce: Option<(String, u16)>,
 }
 
 /// What a node does about network address translation, for itself and for its peers.
@@ -70,7 +74,8 @@ pub enum NatTraversal {
     /// Nothing: it assumes that all nodes can dial each other.
     #[default]
     Off,
-    /// It has peers check whether it can be dialed, and spreads no address that fails such a check.
+    /// It has peers check whether it can be dialed, and spreads no address that fails such a check. It connects to nodes behind its own
+    /// router over the local network.
     Checks,
     /// In addition, it connects to other nodes behind routers by hole punching. That takes TCP.
     Punching,
@@ -343,7 +348,7 @@ impl Timing {
         self.traversal.0 * CHECK_RETRY_INTERVALS
     }
 
-    /// Interval between checks of this node's address.
+    /// Interval between checks of this node's address, lookups of the name that it announces, and local introductions of a peer.
     pub(super) const fn check_interval(&self) -> Duration {
         self.traversal.1
     }
@@ -409,6 +414,8 @@ impl Default for Config {
             reports_transfers: false,
             timing: Timing::LAB,
             traversal: NatTraversal::Off,
+            listen: None,
+            announce: None,
         }
     }
 }

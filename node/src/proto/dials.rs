@@ -4,6 +4,7 @@
 //! order of [`DialPurpose`].
 
 use super::ConnectionId;
+use crate::chain::NodeId;
 use std::net::SocketAddr;
 
 /// Why an address is dialed.
@@ -15,6 +16,8 @@ pub(super) enum DialPurpose {
     Check(ConnectionId),
     /// For the attempt at hole punching with this number.
     Punch(u64),
+    /// For a permanent connection with a node behind the same router, which the peer on `via` has introduced.
+    Local { node: NodeId, via: ConnectionId },
     /// To test whether an address of the address book answers.
     Feeler,
     /// For a permanent connection with an address of the address book.

@@ -539,6 +539,11 @@ pub enum Event {
         /// Those that the user gave, then those that have answered, then the others.
         entries: Vec<BookEntry>,
     },
+    /// The user has removed an address from the address book.
+    AddressForgotten {
+        /// The address.
+        address: SocketAddr,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {

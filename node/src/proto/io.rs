@@ -133,6 +133,11 @@ pub enum Command {
     DoubleSpend(DoubleSpend),
     /// Disconnects from all peers and stops. [`Event::Stopped`] is the last event.
     Shutdown,
+    /// Removes an address from the address book, also one that was given, together with a host name that has led to it. A connection
+    /// with it stays open.
+    Forget(SocketAddr),
+    /// The same for a host name and all of its addresses. The node id does not matter.
+    ForgetHost(HostPeer),
 }
 
 /// The parameters of an attempt to spend coins twice.
@@ -277,6 +282,14 @@ pub enum Input {
     /// The driver knows that it will find the block of the last [`Output::Mine`] at this time, as a simulation does. From then on, the
     /// node selects transactions only shortly before such a time.
     BlockDue(Time),
+    /// The address from which this machine has dialed a connection. It may follow `Connected`. If the peer sees another one, a router is
+    /// in between.
+    LocalAddress {
+        /// The connection.
+        connection: ConnectionId,
+        /// The IP address of this machine.
+        ip: IpAddr,
+    },
 }
 
 /// An output of the state machine.

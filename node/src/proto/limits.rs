@@ -446,8 +446,11 @@ pub const DIAL_BACK_BURST: u64 = 2;
 /// Attempts at hole punching with one node before a long pause. If the routers allow it at all, the first one usually succeeds.
 pub const PUNCH_ATTEMPTS: u32 = 3;
 
-/// Failed attempts that one common peer can cause at once, and in each long pause: all those with two nodes.
+/// Failed dials that one common peer can cause at once, and in each long pause: all attempts at hole punching with two nodes.
 pub const PUNCH_BUDGET_OF_PEER: u64 = 2 * PUNCH_ATTEMPTS as u64;
 
 /// The same for all peers together, because a peer that connects again has a new budget.
 pub const PUNCH_BUDGET: u64 = 3 * PUNCH_BUDGET_OF_PEER;
+
+/// How long peers cannot bring back an address that the user has removed.
+pub(crate) const FORGOTTEN_ADDRESS: Duration = Duration::from_secs(86_400);

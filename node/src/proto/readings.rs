@@ -81,12 +81,22 @@ pub enum Reachability {
         /// Where.
         address: SocketAddr,
     },
-    /// Peers have failed to dial the node. A firewall has the same effect as a router.
+    /// Peers have failed to dial the node, and see it at another address than its own.
     BehindRouter {
         /// Where a peer sees the node's connection come from.
         address: SocketAddr,
         /// Whether that is the port on which the node listens.
         keeps_port: bool,
+    },
+    /// Peers have failed to dial the node, although they see it at its own address. A firewall may be the cause.
+    Blocked {
+        /// Where a peer sees the node's connection come from.
+        address: SocketAddr,
+    },
+    /// No peer can test it, because the node listens on IPv4 and reaches its peers over IPv6, or the other way round.
+    WrongFamily {
+        /// Where the node listens.
+        address: SocketAddr,
     },
 }
 
@@ -97,18 +107,20 @@ impl Reachability {
             Self::Unknown => "unknown",
             Self::Reachable { .. } => "reachable",
             Self::BehindRouter { .. } => "behind-router",
+            Self::Blocked { .. } => "blocked",
+            Self::WrongFamily { .. } => "wrong-family",
         }
     }
 
     /// The address at which peers see the node.
     pub const fn address(&self) -> Option<SocketAddr> {
         match self {
-            Self::Unknown => None,
-            Self::Reachable { address } | Self::BehindRouter { address, .. } => Some(*address),
+            Self::Unknown | Self::WrongFamily { .. } => None,
+            Self::Reachable { address } | Self::Blocked { address } | Self::BehindRouter { address, .. } => Some(*address),
         }
     }
 
-    /// Whether peers have failed to dial the node.
+    /// Whether peers have failed to dial the node through a router.
     pub const fn is_behind_router(&self) -> bool {
         matches!(self, Self::BehindRouter { .. })
     }
@@ -120,6 +132,16 @@ impl fmt::Display for Reachability {
             Self::Unknown => f.write_str("unknown: no peer has tested it"),
             Self::Reachable { address } => write!(f, "reachable at {address}"),
             Self::BehindRouter { address, .. } => write!(f, "behind a router or firewall at {}", address.ip()),
+            Self::Blocked { address } => {
+                write!(f, "peers cannot dial this node at {}: check its firewall and --listen", address.ip())
+            }
+            Self::WrongFamily { address } => {
+                let (own, other) = if address.is_ipv4() { (4, 6) } else { (6, 4) };
+                write!(
+                    f,
+                    "peers cannot dial this node: it listens on IPv{own} only, and they use IPv{other}. Use --listen :: for both"
+                )
+            }
         }
     }
 }
@@ -152,6 +174,8 @@ impl Failure {
     pub const SEEDS: &str = "dns-seeds";
     /// Forwarding of the port by a gateway.
     pub const PORT_MAPPING: &str = "port-mapping";
+    /// Finding a usable address for what the node is to announce.
+    pub const ANNOUNCE: &str = "announce";
 }
 
 /// Traffic of one connection since it was made.

@@ -332,6 +332,9 @@ pub enum PunchError {
     /// Both routers keep the port, and the dial failed all the same.
     #[error("{0}")]
     Dial(DialError),
+    /// The common peer sees both nodes at one IP address.
+    #[error("it is behind the same router, which does not loop traffic back: connect to its address in the local network")]
+    SameRouter,
 }
 
 /// Why a submitted transaction was rejected.

@@ -32,6 +32,11 @@ impl Range {
             _ => Self::Internet,
         }
     }
+
+    /// Whether an address may travel over a connection of this range. One of a narrower range would mean nothing at the other end.
+    pub(crate) fn carries(self, ip: IpAddr) -> bool {
+        Self::of(ip) >= self
+    }
 }
 
 impl AddressScope {
@@ -90,6 +95,20 @@ pub(crate) fn is_dialable(address: SocketAddr) -> bool {
     let broadcast = matches!(ip, IpAddr::V4(v4) if v4.is_broadcast());
     let without_interface = matches!(address, SocketAddr::V6(v6) if v6.ip().is_unicast_link_local() && v6.scope_id() == 0);
     address.port() != 0 && !ip.is_unspecified() && !ip.is_multicast() && !broadcast && !without_interface
+}
+
+/// Whether a router may have given the address to a machine behind it. That excludes loopback and link-local addresses.
+pub(crate) fn is_private(ip: IpAddr) -> bool {
+    let is_link_local = match ip.to_canonical() {
+        IpAddr::V4(v4) => v4.is_link_local(),
+        IpAddr::V6(v6) => v6.is_unicast_link_local(),
+    };
+    Range::of(ip) == Range::PrivateNetwork && !is_link_local
+}
+
+/// Whether a socket that listens on `listen` takes connections of the address family of `ip`. On `::` it takes both.
+pub(crate) fn accepts_family(listen: IpAddr, ip: IpAddr) -> bool {
+    listen == Ipv6Addr::UNSPECIFIED || listen.to_canonical().is_ipv4() == ip.to_canonical().is_ipv4()
 }
 
 fn is_local(ip: IpAddr) -> bool {

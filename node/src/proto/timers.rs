@@ -90,6 +90,8 @@ pub(super) enum Timer {
     Traversal,
     /// The moment or the deadline of this attempt at hole punching.
     Punch(u64),
+    /// Resolves the name that the node announces.
+    AnnouncedName,
 }
 
 #[derive(Default)]

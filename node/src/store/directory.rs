@@ -149,10 +149,18 @@ pub fn sync_file(file: &File) -> std::io::Result<()> {
     result
 }
 
-#[cfg(unix)]
-fn is_unsupported(error: &std::io::Error) -> bool {
-    use rustix::io::Errno;
-    Errno::from_io_error(error).is_some_and(|code| [Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY, Errno::INVAL].contains(&code))
+/// Whether a sync has failed because the file system has none of this kind.
+pub(super) fn is_unsupported(error: &std::io::Error) -> bool {
+    #[cfg(unix)]
+    {
+        use rustix::io::Errno;
+        Errno::from_io_error(error)
+            .is_some_and(|code| [Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY, Errno::INVAL].contains(&code))
+    }
+    #[cfg(not(unix))]
+    {
+        error.kind() == std::io::ErrorKind::Unsupported
+    }
 }
 
 /// Makes created and renamed files in a directory survive a crash. Does nothing on systems where directories cannot be opened.

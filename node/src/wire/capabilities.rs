@@ -35,6 +35,8 @@ impl Capabilities {
     pub const UNCHECKED_PORT: Self = Self(1 << 13);
     /// Takes part in hole punching, and introduces its peers to each other.
     pub const PUNCHING: Self = Self(1 << 14);
+    /// Exchanges local addresses through a common peer, and introduces peers that it sees at one IP address.
+    pub const LOCAL_ADDRESSES: Self = Self(1 << 15);
     /// What every peer of this version supports.
     pub const PEER: Self = Self(
         Self::RELAY.0

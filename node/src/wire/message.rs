@@ -499,6 +499,22 @@ messages! {
         introduction: Introduction,
     } = 0x5b { name: "introduce", max_payload: 54, priority: Critical, unrequested: Always, request: false }
 
+    /// Tells the receiver that the sender sees another node at its IP address, and asks for a [`LocalAddress`](Message::LocalAddress).
+    GetLocalAddress {
+        /// The other node.
+        node: NodeId,
+    } = 0x5c { name: "get-local-address", max_payload: 32, priority: Normal, unrequested: Always, request: false }
+
+    /// Where a node listens in its local network. The node sends it to a common peer, which passes it on to the other node.
+    LocalAddress {
+        /// The node that it is for, or from the common peer, the node that it is from.
+        node: NodeId,
+        /// A private IP address, in the form of a [`PeerAddress`].
+        ip: [u8; 16],
+        /// The port; 0 if the node does not listen there.
+        port: u16,
+    } = 0x5d { name: "local-address", max_payload: 50, priority: Normal, unrequested: Always, request: false }
+
     /// The last message before the sender closes a connection that has no error.
     Goodbye {
         /// Why it closes.

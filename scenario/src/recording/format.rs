@@ -203,6 +203,7 @@ mod tests {
             Event::Mapped { address },
             Event::Unmapped { address },
             Event::Connecting { address },
+            Event::AddressForgotten { address },
             Event::DialFailed { address, reason: DialError::Failed(text.clone()), retry_in: time },
             Event::Connected { connection, address, direction: Direction::Inbound, peer: id },
             Event::NewPeer { connection, peer: id, address, agent: text.clone(), version: 1, height: 3 },

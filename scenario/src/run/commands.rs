@@ -8,7 +8,7 @@ use crate::state::model::{Abilities, UserCommand};
 use crate::values::format::coins;
 use crate::values::{PEER_FORMAT, PeerAddress, Selection, Speed};
 use rumormill_node::chain::{NodeId, Transfer};
-use rumormill_node::proto::Command;
+use rumormill_node::proto::{Command, HostPeer};
 use rumormill_node::store::{MemoryStore, SharedStore, Store};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -208,6 +208,13 @@ pub fn node_command(command: &UserCommand, address: impl Fn(u32) -> Option<Socke
         UserCommand::Connect { node, address: text } => {
             let connect = |address| (Command::Connect(address), format!("connects to {address}, and reconnects if it has to"));
             (node, parse_address(text, address).map(connect))
+        }
+        UserCommand::Forget { node, address: text } => {
+            let forget = parse_address(text, address).map(Command::Forget).or_else(|error| match text.parse() {
+                Ok(PeerAddress { host, port, id }) => Ok(Command::ForgetHost(HostPeer { host, port, node: id })),
+                Err(_) => Err(error),
+            });
+            (node, forget.map(|command| (command, format!("forgets {text}"))))
         }
         UserCommand::Disconnect { node, id, name } => {
             (node, parse_id(id).map(|peer| (Command::Disconnect(peer), format!("disconnects from {}", called(&peer, name)))))

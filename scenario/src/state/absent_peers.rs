@@ -37,6 +37,7 @@ pub(super) fn update(view: &mut NodeView, at: Duration, event: &Event) {
                 AbsentPeer { id, next_attempt, ..dialed(address, Absence::Refused(format!("hole punching failed: {reason}"))) },
             );
         }
+        Event::AddressForgotten { address } => absent.retain(|known| known.address != address.to_string()),
         Event::NewPeer { peer, address, .. } => {
             let (id, address) = (Some(peer.to_string()), address.to_string());
             absent.retain(|known| known.id != id && known.address != address);

@@ -6,7 +6,7 @@ use super::names::{Names, split_agent};
 use super::payments::describe_payment;
 use crate::values::format::{coins, plural};
 use rumormill_node::chain::PaymentStatus;
-use rumormill_node::proto::{ConnectionId, Direction, DoubleSpendStage, Event, SyncPhase, host_name};
+use rumormill_node::proto::{ConnectionId, Direction, DoubleSpendStage, Event, Reachability, SyncPhase, host_name};
 use rumormill_node::util::sanitize;
 use serde_json::Value;
 use std::time::Duration;
@@ -24,6 +24,8 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
     Some(match event {
         Event::Started { .. } | Event::Stopped | Event::Statistics { .. } => (Info, "node"),
         Event::Warning { .. } => (Warn, "node"),
+        Event::Reachability { reachability: Reachability::Blocked { .. } | Reachability::WrongFamily { .. } } => (Warn, "net"),
+        Event::AddressForgotten { .. } => (Info, "peers"),
         Event::Listening { .. } | Event::Mapped { .. } | Event::Reachability { .. } | Event::Punched { .. } => (Info, "net"),
         Event::PunchFailed { pause, .. } => (if pause.is_some() { Warn } else { Info }, "net"),
         Event::Unmapped { .. } | Event::DialFailed { .. } => (Warn, "net"),
@@ -100,6 +102,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
             let pause = pause.map_or_else(String::new, |pause| format!("; trying again in {}", duration(pause)));
             format!("hole punching to {} ({address}) failed: {reason}{pause}", names.peer(peer))
         }
+        Event::AddressForgotten { address } => format!("forgot the address {address}"),
         Event::Connecting { address } => format!("connecting to {address}"),
         Event::DialFailed { address, reason, retry_in } => {
             format!("cannot connect to {address}: {reason}; trying again in {}", duration(*retry_in))

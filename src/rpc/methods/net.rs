@@ -4,7 +4,7 @@ use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{NodeId, decode_hex};
-use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer};
+use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
 use rumormill_node::wire::limits::MAX_DATA;
 use rumormill_scenario::state::model::{Ban, KnownAddress, Peer};
 use rumormill_scenario::values::format;
@@ -21,6 +21,7 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add("net_bans", Read, "Lists banned peers and IP addresses.", bans);
     methods.add_direct("net_addresses", Read, "Lists the address book, up to 1,000 entries, the newest first.", addresses);
     methods.add_direct("net_connect", Write, "Dials an address, and dials it again when the connection is lost.", connect);
+    methods.add_direct("net_forget", Write, "Removes an address from the address book, so that it is not dialed again.", forget);
     methods.add_direct("net_disconnect", Write, "Closes the connections with a peer. It may connect again.", disconnect);
     methods.add_direct("net_ban", Write, "Bans a peer or an IP address.", ban);
     methods.add_direct("net_unban", Write, "Ends the ban of a peer or an IP address.", unban);
@@ -194,6 +195,30 @@ async fn connect(call: Call<Address>) -> Result<bool, RpcError> {
         client.execute(Command::Pin(address, id)).await?;
     }
     call.execute(Command::Connect(address)).await?;
+    Ok(true)
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct KnownPeer {
+    /// An address of `net_addresses` with `all`, or a host name and port that the node was given. A connection with it stays open.
+    address: String,
+}
+
+async fn forget(call: Call<KnownPeer>) -> Result<bool, RpcError> {
+    let (client, text) = (call.client()?, &call.parameters.address);
+    let peer: PeerAddress = text.parse().map_err(|error| RpcError::Parameters(format!("address {text:?}: {error}")))?;
+    let command = match peer.socket_address().map(canonical) {
+        Some(address) => {
+            let book = client.query(|state| state.address_book(system_time())).await?;
+            book.iter().any(|entry| entry.address == address).then_some(Command::Forget(address))
+        }
+        None => {
+            let is_named = move |host: &&HostPeer| host.host == peer.host && host.port == peer.port;
+            client.query(|state| state.given_hosts().find(is_named).cloned()).await?.map(Command::ForgetHost)
+        }
+    };
+    call.execute(command.ok_or_else(|| RpcError::Rejected(format!("{text} is not in the address book")))?).await?;
     Ok(true)
 }
 

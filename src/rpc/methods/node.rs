@@ -76,10 +76,11 @@ pub struct NodeStatus {
     pub agent: String,
     /// The address that it listens on.
     pub address: String,
-    /// Whether others can dial it: `reachable`, `behind-router` or `unknown`.
+    /// Whether others can dial it: `reachable`, `behind-router`, `unknown`, `blocked` without a router in between, or `wrong-family` if it
+    /// listens on IPv4 and its peers use IPv6, or the other way round.
     #[serde(default)]
     pub reachability: Option<String>,
-    /// Where a peer has dialed it, or behind a router, where a peer sees its connection come from.
+    /// Where a peer has dialed it, or if that has failed, where a peer sees its connection come from.
     #[serde(default)]
     pub external_address: Option<String>,
     /// Connected peers that it has reached by hole punching.

@@ -95,7 +95,7 @@ pub fn text(snapshot: &Snapshot) -> String {
     });
     text.add("rumormill_peers", "Connected peers.", peers);
     let reachability = snapshot.nodes.iter().flat_map(|node| {
-        ["reachable", "behind-router", "unknown"].map(|state| {
+        ["reachable", "behind-router", "unknown", "blocked", "wrong-family"].map(|state| {
             (vec![("node", node.stable_name()), ("state", state)], f64::from(u8::from(node.reachability.name() == state)))
         })
     });

@@ -150,6 +150,13 @@ async fn node_is_controlled_at_run_time() {
     }
     let address = format!("{}@localhost:{}", "ab".repeat(32), server.rpc.address().port());
     assert!(client.call::<bool>("net_connect", json!({ "address": address })).await.unwrap());
+    let other = format!("127.0.0.2:{}", server.rpc.address().port());
+    client.call::<bool>("net_connect", json!({ "address": other })).await.unwrap();
+    for address in [address, other] {
+        assert!(client.call::<bool>("net_forget", json!({ "address": address })).await.unwrap());
+        let again = client.call::<bool>("net_forget", json!({ "address": address })).await;
+        assert!(matches!(&again, Err(ClientError::Failed(text)) if text.contains("not in the address book")), "{again:?}");
+    }
     for (method, parameters) in [
         ("node_pay", json!({ "to": "ab".repeat(32), "amount": 0 })),
         ("mining_start", json!({ "hashes_per_second": 99_999_999_999_u64 })),

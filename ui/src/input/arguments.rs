@@ -98,6 +98,15 @@ impl<'a> Arguments<'a> {
         std::iter::from_fn(|| self.take(Kind::Node, find_nodes)).flatten().collect()
     }
 
+    /// The last argument of `command` as an address, which can be the name of a node.
+    pub fn address(&mut self, command: &str) -> Result<String, String> {
+        match self.words.pop() {
+            Some(text) if text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok() => Ok(text.to_owned()),
+            Some(text) => Err(format!("{text} has no port: write an address such as 127.0.0.1:8081")),
+            None => Err(format!("{command} needs an address, as in {command} n0 127.0.0.1:8081")),
+        }
+    }
+
     /// The id and the name of a peer of the selected node.
     pub fn peer(&mut self) -> Result<(String, String), String> {
         let peer = self.take(Kind::Peer, |text, ui| find_peer(text, ui).map(|peer| (peer.id.clone(), peer.name.clone())));

@@ -138,15 +138,12 @@ const COMMANDS: &[Command] = &[
     command("clear", "", Requires::Faults, "undoes all faults", |_| send(UserCommand::ClearFaults)),
     command("save", "", Requires::Cluster, "saves your changes as a preset", |_| send(UserCommand::SavePreset)),
     command("connect", "[NODE] ADDRESS", Requires::Peers, "connects a node to an address", |arguments| {
-        let is_address = |text: &str| text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok();
-        // The last argument is the address, which can be the name of a node.
-        match arguments.words.pop() {
-            Some(address) if is_address(address) => {
-                send(UserCommand::Connect { node: arguments.node(), address: address.to_owned() })
-            }
-            Some(address) => Err(format!("{address} has no port: write an address such as 127.0.0.1:8081")),
-            None => Err("connect needs an address, as in connect n0 127.0.0.1:8081".to_owned()),
-        }
+        let address = arguments.address("connect")?;
+        send(UserCommand::Connect { node: arguments.node(), address })
+    }),
+    command("forget", "[NODE] ADDRESS", Requires::Peers, "removes an address from the address book of a node", |arguments| {
+        let address = arguments.address("forget")?;
+        send(UserCommand::Forget { node: arguments.node(), address })
     }),
     command(
         "topology",
@@ -284,7 +281,12 @@ fn candidates(text: &str, ui: &UiState) -> Vec<Candidate> {
         let takes_ban = command.is_some_and(|command| command.name == "unban");
         let bans = ui.selected_node().into_iter().flat_map(|node| &node.bans).filter(|ban| takes_ban && starts(&ban.name));
         let bans = bans.map(|ban| (format!("{before}{}", ban.name), format!("banned: {}", ban.reason)));
-        let names = nodes.filter(|_| takes_node).chain(peers.filter(|_| takes_peer)).filter(|_| !word.is_empty()).chain(bans);
+        let forgets = command.is_some_and(|command| command.name == "forget");
+        let absent =
+            ui.selected_node().into_iter().flat_map(|node| &node.absent_peers).filter(|peer| forgets && starts(&peer.address));
+        let absent = absent.map(|peer| (format!("{before}{}", peer.address), "not connected".to_owned()));
+        let names = nodes.filter(|_| takes_node).chain(peers.filter(|_| takes_peer)).filter(|_| !word.is_empty());
+        let names = names.chain(bans).chain(absent);
         return names.take(MAX_CANDIDATES - 1).chain(usage).collect();
     }
     let commands = COMMANDS.iter().filter(|command| command.requires.is_met(&ui.snapshot) && starts(command.name));
@@ -429,6 +431,7 @@ mod tests {
         assert_eq!(sent("undo #2"), UserCommand::Undo(Some(2)));
         assert_eq!(sent("undo"), UserCommand::Undo(None));
         assert_eq!(sent("connect n2 127.0.0.1:8081"), UserCommand::Connect { node: 2, address: "127.0.0.1:8081".into() });
+        assert_eq!(sent("forget n2 8081"), UserCommand::Forget { node: 2, address: "8081".into() });
         assert!(matches!(sent("pay n1 n2 12.50"), UserCommand::Pay { node: 1, amount: 1_250, to, .. } if to.len() == 64));
         assert!(matches!(sent(&format!("pay {} 3", "ab".repeat(32))), UserCommand::Pay { node: 0, amount: 300, .. }));
         assert!(matches!(sent("ban n1 10m"), UserCommand::Ban { node: 0, duration: Some(_), id, .. } if id.len() == 64));

@@ -1,4 +1,4 @@
-//! The keys that connect a node to a peer, disconnect the selected peer, or ban it.
+//! The keys that connect a node to a peer, disconnect or ban the selected peer, or forget an address.
 
 use super::fault_keys::Outcome;
 use super::keys::Action;
@@ -13,6 +13,11 @@ pub(crate) fn outcome(action: Action, ui: &UiState, table: &Peers, has_focus: bo
     if action == Action::Connect {
         let command = UserCommand::Connect { node: node.index, address: String::new() };
         return Outcome::Prompt(PopUp::new(format!("Connect {} to a peer", node.name), command));
+    }
+    if action == Action::Forget {
+        let address = node.absent_peers.first().map(|peer| peer.address.clone()).unwrap_or_default();
+        let command = UserCommand::Forget { node: node.index, address };
+        return Outcome::Prompt(PopUp::new(format!("Let {} forget an address", node.name), command));
     }
     let Some(peer) = table.selected(ui).filter(|_| has_focus) else {
         return Outcome::Rejected("select a peer first".to_owned());

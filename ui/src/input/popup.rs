@@ -180,6 +180,10 @@ impl PopUp {
                 let address = Field::new("address", Unit::Text, None);
                 ("An address with a port, such as 127.0.0.1:8081; in a cluster also n5", Some(address))
             }
+            UserCommand::Forget { address, .. } => {
+                let address = Field { line: InputLine::new(address), ..Field::new("address", Unit::Text, None) };
+                ("It is not dialed again; an open connection stays", Some(address))
+            }
             UserCommand::Ban { .. } => ("Disconnected, and refused until the ban ends", None),
             UserCommand::Pay { .. } => ("A payment that is in a block cannot be taken back", None),
             UserCommand::Replace { .. } => ("An earlier version can still win, if a miner has it already", None),
@@ -283,7 +287,9 @@ impl PopUp {
             UserCommand::Inject(TimedFault { kind: Fault::DoubleSpend { attempt, .. }, .. }) => {
                 attempt.confirmations = self.number("victim waits")? as u32;
             }
-            UserCommand::Connect { address, .. } => *address = self.fields.first().map(Field::text).unwrap_or_default(),
+            UserCommand::Connect { address, .. } | UserCommand::Forget { address, .. } => {
+                *address = self.fields.first().map(Field::text).unwrap_or_default()
+            }
             _ => {}
         }
         Some(command)

@@ -34,6 +34,8 @@ pub(crate) fn address_details(node: &Node) -> Vec<String> {
         Reachability::Reachable { address } if address.to_string() == node.address => Some("reachable".to_owned()),
         Reachability::Reachable { .. } => Some(node.reachability.to_string()),
         Reachability::BehindRouter { .. } => Some("behind a router".to_owned()),
+        Reachability::Blocked { .. } => Some("cannot be dialed".to_owned()),
+        Reachability::WrongFamily { address } => Some(format!("listens on IPv{} only", if address.is_ipv4() { 4 } else { 6 })),
         Reachability::Unknown => None,
     };
     // In a simulation, no one can dial it.

@@ -66,7 +66,9 @@ impl View for NodePage {
                 return Outcome::Open(ViewId::Peers);
             }
             Action::Back => return Outcome::Back,
-            Action::Connect | Action::Ban => return peer_keys::outcome(action, ui, &self.peers, ui.focus == PEERS),
+            Action::Connect | Action::Ban | Action::Forget => {
+                return peer_keys::outcome(action, ui, &self.peers, ui.focus == PEERS);
+            }
             _ => return fault_keys::outcome(action, ui, Ok(None)),
         }
         Outcome::Nothing

@@ -97,7 +97,9 @@ impl View for Peers {
                 }
             }
             Action::Back => return Outcome::Back,
-            Action::Connect | Action::Disconnect | Action::Ban | Action::Unban => return self.manage_peer(action, ui),
+            Action::Connect | Action::Disconnect | Action::Ban | Action::Unban | Action::Forget => {
+                return self.manage_peer(action, ui);
+            }
             _ => return fault_keys::outcome(action, ui, self.selected_link(ui)),
         }
         Outcome::Nothing

@@ -25,8 +25,8 @@ use super::workers::Workers;
 use crate::chain::{Block, BlockId, ChainId, TxId};
 use crate::link::Packets;
 use crate::proto::{
-    CloseReason, Command, ConnectionId, DisconnectReason, Event, Failure, Input, NodeBehavior, OutboxStats, Output, Priority,
-    State, Time, Timing, shortened,
+    CloseReason, Command, ConnectionId, Direction, DisconnectReason, Event, Failure, Input, NatTraversal, NodeBehavior,
+    OutboxStats, Output, Priority, State, Time, Timing, shortened,
 };
 use crate::util::LogThrottle;
 use crate::wire::{Message, compress, encode};
@@ -61,6 +61,7 @@ pub struct Shared {
     /// Longest payload of a block on this chain, in bytes.
     pub largest_block: usize,
     pub timing: Timing,
+    pub traversal: NatTraversal,
     pub clock: Clock,
     pub workers: Workers,
     pub dns: DnsResolver,
@@ -329,6 +330,12 @@ impl Driver {
                         OpenConnection { handle, closing: false, outbox: OutboxStats::default(), packets: Packets::default() };
                     self.connections.insert(connection, entry);
                     self.handle(Input::Connected { connection, address, direction, peer });
+                    if direction == Direction::Outbound
+                        && self.shared.traversal != NatTraversal::Off
+                        && let Ok(ip) = super::sockets::source_for(address)
+                    {
+                        self.handle(Input::LocalAddress { connection, ip });
+                    }
                 }
                 Item::TransportMismatch { address, theirs } => self.warn_of_mismatch(address, theirs),
                 Item::Input(input) => self.on_connection_input(input),

@@ -59,6 +59,12 @@ impl Discovery {
         self.book.connected(address, connection, id);
     }
 
+    /// A dial outside of the address book has found a node, which can be dialed there again.
+    pub(crate) fn adopt(&mut self, cx: &mut Context, connection: ConnectionId, address: SocketAddr, id: NodeId) {
+        self.learn(cx, &Source::Record(id, address.ip()), address, Some(id), cx.now);
+        self.book.connected(address, connection, id);
+    }
+
     /// A peer sent `Goodbye`.
     pub(crate) fn on_goodbye(&mut self, cx: &mut Context, peers: &Peers, connection: ConnectionId, reason: GoodbyeReason) {
         self.kademlia.on_goodbye(connection, reason);
@@ -77,6 +83,7 @@ impl Discovery {
             (Direction::Outbound, Some(address)) => {
                 self.book.answered(address, cx.now);
                 self.settle_host(address);
+                peers.get_mut(&connection).into_iter().for_each(|peer| self.announce_to(cx, peer));
             }
             (Direction::Inbound, Some(listens)) if !awaits_check => self.learn_from_inbound(cx, peers, connection, listens, id),
             _ => {}

@@ -12,7 +12,7 @@ use crate::proto::counters::Metric;
 use crate::proto::limits::{GOSSIP_FRESH, GOSSIP_PEERS, PEERS_ANSWER_LEAST, PEERS_ANSWER_PERCENT, REFERRED_ADDRESSES};
 use crate::proto::peer_data::{Known, gossip_rate};
 use crate::proto::peers::{Peer, Peers, Purpose};
-use crate::proto::scope::group;
+use crate::proto::scope::Range;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DisconnectReason, Event, Time, canonical};
 use crate::wire::limits::MAX_PEERS;
@@ -35,8 +35,8 @@ struct Answer {
 #[derive(Default)]
 pub(super) struct Answers(BTreeMap<NetworkKind, Answer>);
 
-/// Whether it is IPv4; `None` for private networks.
-type NetworkKind = Option<bool>;
+/// The range, and whether it is IPv4 on the Internet.
+type NetworkKind = (Range, bool);
 
 impl Answers {
     pub(super) fn longest(&self) -> usize {
@@ -45,20 +45,25 @@ impl Answers {
 
     /// The answer for a kind of network. A new one is selected when it expires or when the address book has doubled since.
     fn get(&mut self, cx: &mut Context, book: &AddressBook, kind: NetworkKind) -> &[SocketAddr] {
-        let known = book.known().filter(|known| known.node != cx.id).count();
+        let known = candidates(cx, book, kind.0).count();
         let is_current = |answer: &Answer| cx.now < answer.until && known < answer.drawn_from.saturating_mul(2);
         if !self.0.get(&kind).is_some_and(is_current) {
             let time = cx.config.timing.answer;
             let until = cx.now + time + cx.jitter(time / 10);
-            self.0.insert(kind, Answer { addresses: draw(cx, book), drawn_from: known, until });
+            self.0.insert(kind, Answer { addresses: draw(cx, book, kind.0), drawn_from: known, until });
         }
         self.0.get(&kind).map_or(&[], |answer| &answer.addresses)
     }
 }
 
+/// The addresses that peers in this range may get.
+fn candidates(cx: &Context, book: &AddressBook, range: Range) -> impl Iterator<Item = SocketAddr> {
+    book.known().filter(move |known| known.node != cx.id && range.carries(known.address.ip())).map(|known| known.address)
+}
+
 /// A random share of the address book, and never all of a large one.
-fn draw(cx: &mut Context, book: &AddressBook) -> Vec<SocketAddr> {
-    let mut known: Vec<_> = book.known().filter(|known| known.node != cx.id).map(|known| known.address).collect();
+fn draw(cx: &mut Context, book: &AddressBook, range: Range) -> Vec<SocketAddr> {
+    let mut known: Vec<_> = candidates(cx, book, range).collect();
     let count = (known.len() * PEERS_ANSWER_PERCENT / 100).clamp(PEERS_ANSWER_LEAST, MAX_PEERS).min(known.len());
     // The first steps of a Fisher-Yates shuffle.
     for index in 0..count {
@@ -140,7 +145,7 @@ impl Discovery {
         except: &[PeerAddress],
     ) -> Option<Message> {
         let peer = peers.get(&connection)?;
-        let (id, kind) = (peer.id, group(peer.address.ip()).map(|group| group.is_ipv4()));
+        let (id, kind) = (peer.id, (peer.range(), peer.range() == Range::Internet && peer.address.is_ipv4()));
         let book = &self.book;
         let answer = self.answers.get(cx, book, kind);
         // The answer may be old, but the entries are current.
@@ -164,13 +169,14 @@ impl Discovery {
         if !cx.config.discovery.exchange {
             return;
         }
-        let source = Source::Peer(peer.id, peer.address.ip());
+        let (source, range) = (Source::Peer(peer.id, peer.address.ip()), peer.range());
         // An answer that was not requested is limited like gossip.
         let is_gossip = !(answer && std::mem::take(&mut peer.discovery.addresses_requested));
         let rate = peer.adapt(&gossip_rate(cx.config.timing.gossip.0));
         let accepted = if is_gossip { peer.discovery.gossip.accept(addresses.len(), &rate, cx.now) } else { addresses.len() };
         let mut any_new = false;
-        for entry in &addresses[..accepted] {
+        // Earlier releases send private addresses to everybody.
+        for entry in addresses[..accepted].iter().filter(|entry| range.carries(entry.socket().ip())) {
             let (address, node, age) = (entry.socket(), entry.node, Duration::from_secs(entry.age.into()));
             let seen = Time(cx.now.0.saturating_sub(age.as_micros() as u64));
             let is_new = self.learn(cx, &source, address, Some(node), seen);
@@ -237,7 +243,8 @@ pub(super) fn announce(cx: &mut Context, peers: &mut Peers, from: ConnectionId, 
     if !cx.config.discovery.exchange {
         return;
     }
-    let others = peers.ready().filter(|(connection, peer)| **connection != from && peer.id != announcement.node);
+    let is_interested = |peer: &Peer| peer.id != announcement.node && peer.range().carries(announcement.address.ip());
+    let others = peers.ready().filter(|(connection, peer)| **connection != from && is_interested(peer));
     let mut others: Vec<ConnectionId> = others.map(|(connection, _)| *connection).collect();
     for _ in 0..GOSSIP_PEERS {
         if others.is_empty() {

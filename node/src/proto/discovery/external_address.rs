@@ -1,10 +1,12 @@
-//! This node's own address as others reach it: reported by a gateway, configured, or observed by peers.
+//! This node's own address as others reach it: named by the user, reported by a gateway, configured, or observed by peers.
 
 use super::Discovery;
 use crate::proto::context::Context;
 use crate::proto::limits::OWN_ADDRESS_VOTES;
-use crate::proto::peers::Peers;
+use crate::proto::peer_data::Known;
+use crate::proto::peers::{Peer, Peers};
 use crate::proto::scope::{GROUP, Range, span};
+use crate::proto::timers::Timer;
 use crate::proto::{AddressScope, ConnectionId, Direction, Event, Failure, NatTraversal, Time};
 use crate::wire::mapped;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +14,8 @@ use std::net::{IpAddr, SocketAddr};
 
 #[derive(Default)]
 pub(super) struct ExternalAddress {
+    /// Where [`Config::announce`](crate::proto::Config) leads.
+    announced: Option<SocketAddr>,
     /// The address that a gateway forwards to this node.
     mapped: Option<SocketAddr>,
     /// The IP address that several peers observed.
@@ -44,13 +48,60 @@ impl Discovery {
     /// Where others can dial this node, if that is known and in scope.
     pub(crate) fn own_address(&self, cx: &Context) -> Option<SocketAddr> {
         let observed = || self.external.observed.map(|ip| SocketAddr::new(ip, cx.config.port));
-        let address = self.external.mapped.or(cx.config.address).or_else(observed)?;
+        let address = self.external.announced.or(self.external.mapped).or(cx.config.address).or_else(observed)?;
         cx.config.address_scope.takes(&address).then_some(address)
     }
 
-    /// The port that peers can dial.
-    pub(crate) fn port(&self, cx: &Context) -> u16 {
-        self.external.mapped.map_or(cx.config.port, |address| address.port())
+    /// The port that peers in this range can dial. Those inside the router's network do not use the port that it forwards.
+    pub(crate) fn port(&self, cx: &Context, range: Range) -> u16 {
+        let outer = self.external.announced.or(self.external.mapped).map(|address| (Range::of(address.ip()), address.port()));
+        // The port of a name is known before its address.
+        let outer = outer.or(cx.config.announce.as_ref().map(|(_, port)| (Range::Internet, *port)));
+        outer.filter(|(outside, _)| range >= *outside).map_or(cx.config.port, |(_, port)| port)
+    }
+
+    /// Finds the address that the user wants announced. A name is resolved at intervals, because it may be one of dynamic DNS.
+    pub(crate) fn resolve_announced(&mut self, cx: &mut Context, peers: &mut Peers) {
+        let Some((host, _)) = cx.config.announce.clone() else { return };
+        if let Ok(ip) = host.parse() {
+            return self.on_announced_resolved(cx, peers, &host, &Ok(vec![ip]));
+        }
+        cx.resolve(&host);
+        let timing = &cx.config.timing;
+        cx.set_timer(if self.external.announced.is_some() { timing.check_interval() } else { timing.dns }, Timer::AnnouncedName);
+    }
+
+    pub(super) fn on_announced_resolved(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        name: &str,
+        answer: &Result<Vec<IpAddr>, String>,
+    ) {
+        let Some((_, port)) = cx.config.announce.as_ref().filter(|(host, _)| host == name) else { return };
+        let found = answer.as_ref().map_err(|error| format!("{error}. The node keeps trying")).and_then(|ips| {
+            let usable =
+                ips.iter().map(|ip| SocketAddr::new(*ip, *port)).filter(|address| cx.config.address_scope.takes(address));
+            // Routers forward ports of IPv4.
+            usable.min_by_key(|address| (address.is_ipv6(), *address)).ok_or("it cannot be dialed from outside".to_owned())
+        });
+        cx.report(Failure::ANNOUNCE.into(), found.as_ref().err().map(|error| format!("cannot announce {name}: {error}")));
+        let Some(address) = found.ok().filter(|address| self.external.announced != Some(*address)) else { return };
+        if let Some(old) = self.external.announced.replace(address) {
+            self.book.remove_own(&old);
+        }
+        self.book.add_own(&address);
+        self.announce_address(cx);
+        peers.iter_mut().for_each(|(_, peer)| self.announce_to(cx, peer));
+    }
+
+    /// Tells a peer the announced address, if it sees this node at another IP address. Otherwise its check finds that address.
+    pub(super) fn announce_to(&self, cx: &Context, peer: &mut Peer) {
+        let is_unknown = |address: &SocketAddr| peer.discovery.observed_ip.is_some_and(|seen| seen != address.ip());
+        if let Some(address) = self.external.announced.filter(|address| is_unknown(address) && peer.range().carries(address.ip()))
+        {
+            peer.discovery.gossip.push(Known { address, node: cx.id, seen: cx.now });
+        }
     }
 
     /// A gateway forwards a port to this node.

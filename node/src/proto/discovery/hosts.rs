@@ -59,6 +59,30 @@ impl Discovery {
         self.on_hosts_timer(cx, peers);
     }
 
+    pub(crate) fn given_hosts(&self) -> impl Iterator<Item = &HostPeer> {
+        self.hosts.iter().map(|host| &host.peer)
+    }
+
+    /// Removes the host names that match, by themselves or by their addresses. Returns their addresses, if there was any such name.
+    pub(super) fn remove_hosts(
+        &mut self,
+        cx: &mut Context,
+        matches: impl Fn(&HostPeer, &[SocketAddr]) -> bool,
+    ) -> Option<Vec<SocketAddr>> {
+        let removed: Vec<_> = self.hosts.extract_if(.., |host| matches(&host.peer, &host.addresses)).collect();
+        self.report_host_errors(cx);
+        (!removed.is_empty()).then(|| removed.into_iter().flat_map(|host| host.addresses).collect())
+    }
+
+    fn report_host_errors(&self, cx: &mut Context) {
+        let errors: Vec<_> = self.hosts.iter().filter_map(|host| host.error.as_deref()).collect();
+        if errors.is_empty() {
+            cx.failures.remove(Failure::NAMES);
+        } else {
+            cx.failures.insert(Failure::NAMES.into(), errors.join("; "));
+        }
+    }
+
     /// Notes which host names lead to the peers at given addresses.
     pub(crate) fn note_given_hosts(&self, peers: &mut Peers) {
         for peer in peers.iter_mut().map(|(_, peer)| peer).filter(|_| !self.hosts.is_empty()) {
@@ -128,12 +152,7 @@ impl Discovery {
             any_new |= !found.is_empty();
             host.addresses = found;
         }
-        let errors: Vec<_> = self.hosts.iter().filter_map(|host| host.error.as_deref()).collect();
-        if errors.is_empty() {
-            cx.failures.remove(Failure::NAMES);
-        } else {
-            cx.failures.insert(Failure::NAMES.into(), errors.join("; "));
-        }
+        self.report_host_errors(cx);
         self.note_given_hosts(peers);
         if any_new {
             self.dial_due(cx, peers);

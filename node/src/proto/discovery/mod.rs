@@ -20,6 +20,7 @@
 //! | `kademlia` | lookups of nodes by their ids |
 //! | `external_address` | this node's own address as others reach it |
 //! | `duplicate_key` | connections to this node's own id: to itself, or to a node with a copy of its key |
+//! | `forgetting` | addresses that the user removes |
 //! | `persistence` | saves the address book |
 
 pub(crate) mod address_book;
@@ -27,6 +28,7 @@ mod dialer;
 mod duplicate_key;
 mod exchange;
 mod external_address;
+mod forgetting;
 mod hosts;
 pub(crate) mod kademlia;
 mod persistence;
@@ -127,6 +129,7 @@ impl Discovery {
 
     /// Dials the known addresses, and resolves the given names.
     pub(crate) fn start_dialing(&mut self, cx: &mut Context, peers: &mut Peers) {
+        self.resolve_announced(cx, peers);
         self.dial_due(cx, peers);
         self.on_hosts_timer(cx, peers);
         self.start_seeds(cx, peers);

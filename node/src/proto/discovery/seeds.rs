@@ -86,6 +86,7 @@ impl Discovery {
 
     pub(crate) fn on_resolved(&mut self, cx: &mut Context, peers: &mut Peers, name: &str, answer: Result<Vec<IpAddr>, String>) {
         let answer = answer.and_then(|all| if all.is_empty() { Err("it has no address".to_owned()) } else { Ok(all) });
+        self.on_announced_resolved(cx, peers, name, &answer);
         self.on_host_resolved(cx, peers, name, &answer);
         let dns = cx.config.timing.dns;
         let Some(seed) = self.seeds.iter_mut().find(|seed| seed.queried && seed.host == name) else { return };

@@ -28,6 +28,14 @@ impl State {
             Command::Pin(address, id) => cx.config.pin(address, id),
             Command::Connect(address) => self.discovery.connect(cx, peers, address),
             Command::ConnectHost(peer) => self.discovery.connect_host(cx, peers, peer),
+            Command::Forget(address) => {
+                self.discovery.forget(cx, peers, address);
+                self.on_forgotten();
+            }
+            Command::ForgetHost(host) => {
+                self.discovery.forget_host(cx, peers, &host);
+                self.on_forgotten();
+            }
             Command::Neighbors(neighbors) => self.discovery.set_neighbors(cx, peers, neighbors),
             Command::Ignore(peers) => cx.config.ignored = peers,
             Command::Disconnect(peer) => peers.disconnect_all(cx, &DisconnectReason::UserRequest, |other| other.id == peer),
@@ -59,6 +67,12 @@ impl State {
             }
             Command::Shutdown => self.shut_down(),
         }
+    }
+
+    /// A node that has lost its only address is the first of its network again, and waits for nobody.
+    fn on_forgotten(&mut self) {
+        self.report.knows_others &= self.discovery.knows_others();
+        self.run_miner(Miner::start);
     }
 
     pub(super) fn unban(&mut self, peer: NodeId, lift: bool) {

@@ -29,7 +29,7 @@ impl State {
             Some(DialPurpose::Query) => Purpose::OutboundQuery,
             Some(DialPurpose::Check(_)) => Purpose::Check,
             Some(DialPurpose::Feeler) => Purpose::Feeler,
-            Some(DialPurpose::Punch(_) | DialPurpose::Peer) | None => Purpose::Peer,
+            Some(DialPurpose::Punch(_) | DialPurpose::Local { .. } | DialPurpose::Peer) | None => Purpose::Peer,
         };
         peers.insert(connection, Peer::new(id, address, direction, purpose, cx.now));
         if purpose.is_reported() {
@@ -39,6 +39,14 @@ impl State {
             Some(DialPurpose::Query) => discovery.on_query_connected(connection, &address, &id) || id == cx.id,
             Some(DialPurpose::Check(asking)) => traversal.on_check_connected(cx, peers, asking, address.port(), id),
             Some(DialPurpose::Punch(attempt)) => traversal.on_punch_connected(cx, peers, connection, attempt),
+            Some(DialPurpose::Local { node, via }) => {
+                traversal.on_local_dial(cx, peers, via, node, id == node);
+                if id == node {
+                    discovery.adopt(cx, connection, address, id);
+                }
+                // Behind a carrier's router, another home may use this node's own address.
+                id == node || id == cx.id
+            }
             Some(DialPurpose::Feeler | DialPurpose::Peer) => {
                 discovery.on_dialed(cx, connection, address, id);
                 true
@@ -83,6 +91,7 @@ impl State {
             DialPurpose::Query => return discovery.on_query_dial_failed(cx, peers, &address),
             DialPurpose::Check(asking) => traversal.on_check_failed(cx, peers, asking, address.port(), &error),
             DialPurpose::Punch(attempt) => traversal.on_punch_failed(cx, attempt, error),
+            DialPurpose::Local { node, via } => traversal.on_local_dial(cx, peers, via, node, false),
             purpose @ (DialPurpose::Feeler | DialPurpose::Peer) => {
                 return discovery.on_dial_failed(cx, peers, address, purpose, error);
             }
@@ -91,9 +100,9 @@ impl State {
     }
 
     /// Runs what may change the address at which others reach this node. Peers have to check a new one.
-    pub(super) fn change_address(&mut self, change: impl FnOnce(&mut Discovery, &mut Context)) {
+    pub(super) fn change_address(&mut self, change: impl FnOnce(&mut Discovery, &mut Context, &mut Peers)) {
         let before = self.own_address();
-        change(&mut self.discovery, &mut self.cx);
+        change(&mut self.discovery, &mut self.cx, &mut self.peers);
         if self.own_address() != before {
             self.traversal.check_soon();
         }

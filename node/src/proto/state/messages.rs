@@ -62,6 +62,10 @@ impl State {
             }
             Message::GetIntroduction { except } => traversal.on_get_introduction(cx, peers, connection, except),
             Message::Introduce { introduction } => traversal.on_introduce(cx, peers, discovery, connection, *introduction),
+            Message::GetLocalAddress { node } => traversal.send_local_address(cx, peers, connection, *node),
+            Message::LocalAddress { node, ip, port } => {
+                traversal.on_local_address(cx, peers, discovery, connection, *node, unmapped(*ip, *port));
+            }
             Message::GetHeaders { locator } => {
                 let headers = sync.ledger.headers_after(locator, MAX_HEADERS);
                 peers.serve(cx, connection, Message::Headers { answer: true, headers });

@@ -146,6 +146,11 @@ impl State {
         self.discovery.book.list(now, usize::MAX)
     }
 
+    /// The peers that the node was given by their host names.
+    pub fn given_hosts(&self) -> impl Iterator<Item = &super::HostPeer> {
+        self.discovery.given_hosts()
+    }
+
     /// The result of the last [`Command::LookUp`].
     pub fn looked_up(&self) -> Option<LookedUp> {
         self.discovery.kademlia.result
@@ -250,9 +255,12 @@ impl State {
             Input::Unknown { connection, bytes, .. } => peers.on_unknown(cx, connection, bytes),
             Input::Disconnected { connection, reason } => self.on_disconnected(connection, reason),
             Input::DialFailed { address, error } => self.on_dial_failed(address, error),
-            Input::Resolved { name, addresses } => self.discovery.on_resolved(cx, peers, &name, addresses),
-            Input::Mapped { address } => self.change_address(|discovery, cx| discovery.on_mapped(cx, address)),
-            Input::Unmapped => self.change_address(Discovery::on_unmapped),
+            Input::Resolved { name, addresses } => {
+                self.change_address(|discovery, cx, peers| discovery.on_resolved(cx, peers, &name, addresses))
+            }
+            Input::LocalAddress { connection, ip } => self.traversal.note_local_ip(peers, connection, ip),
+            Input::Mapped { address } => self.change_address(|discovery, cx, _| discovery.on_mapped(cx, address)),
+            Input::Unmapped => self.change_address(|discovery, cx, _| discovery.on_unmapped(cx)),
             Input::MappingFailed(error) => {
                 let error = format!("no port mapping by UPnP: {error}; trying again, and running without");
                 cx.fail(Failure::PORT_MAPPING, error);
@@ -322,6 +330,7 @@ impl State {
             Timer::Gossip => self.discovery.on_gossip_timer(cx, peers),
             Timer::Traversal => self.traversal.on_timer(cx, peers, &mut self.discovery),
             Timer::Punch(number) => self.traversal.on_punch_timer(cx, number),
+            Timer::AnnouncedName => self.discovery.resolve_announced(cx, peers),
             Timer::Hosts => self.discovery.on_hosts_timer(cx, peers),
             Timer::Seeds => self.discovery.on_seeds_timer(cx, peers),
             Timer::Lookup => self.discovery.on_refresh_timer(cx, peers),

@@ -171,10 +171,16 @@ fn lost_port_mapping_is_no_longer_announced() {
     test.handle(Input::Unmapped);
     assert_eq!(announced(&mut test), (None, None), "there is no mapping");
     test.handle(Input::Mapped { address: mapped });
-    assert_eq!((announced(&mut test), test.node.discovery.port(&test.node.cx)), ((Some(mapped), Some(mapped)), 1_000));
+    assert_eq!(
+        (announced(&mut test), test.node.discovery.port(&test.node.cx, crate::proto::scope::Range::Internet)),
+        ((Some(mapped), Some(mapped)), 1_000)
+    );
     let first = test.own_record().unwrap();
     test.handle(Input::Unmapped);
-    assert_eq!((announced(&mut test), test.node.discovery.port(&test.node.cx)), ((None, None), 8_080));
+    assert_eq!(
+        (announced(&mut test), test.node.discovery.port(&test.node.cx, crate::proto::scope::Range::Internet)),
+        ((None, None), 8_080)
+    );
     // The observed address counts again.
     test.handle(Input::Mapped { address: mapped });
     (1..=2).for_each(|n| test.dialed(n, [1, 2, 3, 4]));
@@ -280,7 +286,7 @@ impl TestNode {
     /// Adds `count` addresses to the address book, beginning with number `first`.
     fn add_known_addresses(&mut self, first: u16, count: u16) {
         for n in first..first + count {
-            let address = SocketAddr::from(([10, 0, (n >> 8) as u8, n as u8], 1));
+            let address = SocketAddr::from(([11 + (n >> 8) as u8, n as u8, 0, 1], 1));
             let node = Some(peer_keys(50).node_id());
             assert!(self.node.discovery.book.learn(&Source::Bootstrap, address, node, self.now, self.now));
         }

@@ -164,3 +164,36 @@ fn later_node_id_corrects_that_of_a_name() {
     test.answer_dial(1, "10.0.0.1:9000");
     assert_eq!(test.node.ready_peers(), [peer_keys(1).node_id()]);
 }
+
+#[test]
+fn forgotten_address_is_neither_dialed_nor_saved() {
+    let address: SocketAddr = "10.0.0.1:9000".parse().unwrap();
+    let mut test = TestNode::new(Config { bootstrap: vec![address], ..Config::default() });
+    test.handle(Input::DialFailed { address, error: DialError::Refused });
+    test.complete_handshake(1);
+    test.handle(Input::Command(Command::Forget(address)));
+    assert!(test.events.contains(&Event::AddressForgotten { address }));
+    assert!(test.saved.last().is_some_and(|saved| saved.addresses.is_empty()));
+    test.take_dialed();
+    let addresses = vec![crate::wire::PeerAddress::new(address, peer_keys(2).node_id(), 0)];
+    test.receive(1, Message::Peers { answer: true, addresses });
+    test.wait_with_pongs(30 * SECOND, &[1]);
+    assert_eq!(test.take_dialed(), [""; 0], "a peer does not bring it back");
+    test.handle(Input::Command(Command::Connect(address)));
+    assert_eq!(test.take_dialed(), ["10.0.0.1:9000"], "the user does");
+}
+
+#[test]
+fn host_is_forgotten_by_its_name_or_by_an_address() {
+    let by_name = Command::ForgetHost(HostPeer { host: NAME.to_owned(), port: 9_000, node: None });
+    for command in [by_name, Command::Forget("10.0.0.2:9000".parse().unwrap())] {
+        let mut test = with_host(Some(peer_keys(1).node_id()));
+        test.resolve(&["10.0.0.1", "10.0.0.2"]);
+        test.handle(Input::Command(command.clone()));
+        test.resolved.clear();
+        test.wait(60 * SECOND);
+        assert_eq!((test.node.address_book(test.now).len(), test.resolved.len(), test.node.cx.config.pinned.len()), (0, 0, 0));
+        test.handle(Input::Command(command));
+        assert!(matches!(test.events.last(), Some(Event::Warning { text }) if text.starts_with("cannot forget")));
+    }
+}

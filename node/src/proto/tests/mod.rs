@@ -20,6 +20,7 @@ mod faults;
 mod handshake;
 mod hostile;
 mod hosts;
+mod local_network;
 mod misbehavior;
 mod neighbors;
 mod outbound;
@@ -145,7 +146,7 @@ impl TestNode {
 
     fn own_record(&mut self) -> Option<NodeRecord> {
         self.node.cx.now = self.now;
-        self.node.discovery.own_record(&self.node.cx)
+        self.node.discovery.own_record(&self.node.cx, crate::proto::scope::Range::Machine)
     }
 
     fn receive(&mut self, from: u64, message: Message) {

@@ -2,11 +2,12 @@
 
 use super::*;
 use crate::wire::{Introduction, mapped};
+use std::net::IpAddr;
 
-const OWN: ([u8; 4], u16) = ([30, 0, 0, 1], 8_080);
+pub(super) const OWN: ([u8; 4], u16) = ([30, 0, 0, 1], 8_080);
 const ALL: Capabilities = Capabilities(Capabilities::RELAY.0 | Capabilities::ADDRESS_CHECKS.0 | Capabilities::PUNCHING.0);
 
-fn public(n: u8, port: u16) -> SocketAddr {
+pub(super) fn public(n: u8, port: u16) -> SocketAddr {
     SocketAddr::from(([40, n, 0, 1], port))
 }
 
@@ -16,10 +17,16 @@ fn node() -> TestNode {
 
 impl TestNode {
     fn dial_public(&mut self, n: u8) {
-        let (address, peer) = (public(n, 8_080), peer_keys(n).node_id());
+        self.dial_from(n, public(n, 8_080), None, ALL);
+    }
+
+    /// Dials a peer from the address `local` of this machine. The peer sees the node at [`OWN`].
+    pub(super) fn dial_from(&mut self, n: u8, address: SocketAddr, local: Option<IpAddr>, capabilities: Capabilities) {
+        let (connection, peer) = (connection(n.into()), peer_keys(n).node_id());
         self.handle(Input::Command(Command::Connect(address)));
-        self.handle(Input::Connected { connection: connection(n.into()), address, direction: Direction::Outbound, peer });
-        let hello = Hello { capabilities: ALL, ..self.hello(n, 0, 0) };
+        self.handle(Input::Connected { connection, address, direction: Direction::Outbound, peer });
+        local.into_iter().for_each(|ip| self.handle(Input::LocalAddress { connection, ip }));
+        let hello = Hello { capabilities, ..self.hello(n, 0, 0) };
         self.receive(n.into(), Message::HandshakeAck { hello, version: 1, seen: mapped(OWN.0.into()) });
         self.dialed.clear();
     }
@@ -139,4 +146,60 @@ fn punched_connection_with_another_node_is_closed() {
     let (address, peer) = (public(2, 8_080), peer_keys(3).node_id());
     test.handle(Input::Connected { connection: connection(2), address, direction: Direction::Outbound, peer });
     assert_eq!(test.closed, [(connection(2), CloseReason::Abrupt(DisconnectReason::UnexpectedNode))]);
+}
+
+#[test]
+fn router_is_blamed_only_if_peers_see_another_address() {
+    for (local, state) in [([192, 168, 1, 2], "behind-router"), (OWN.0, "blocked")] {
+        let mut test = node();
+        test.dial_from(1, public(1, 8_080), Some(local.into()), ALL);
+        test.report_check(1, false);
+        assert_eq!(test.node.reachability().name(), state);
+    }
+}
+
+#[test]
+fn node_is_told_that_it_listens_on_the_wrong_address_family() {
+    for (listen, state, port) in [("0.0.0.0", "wrong-family", 0), ("::", "unknown", OWN.1)] {
+        let listen = listen.parse().ok();
+        let mut test = TestNode::new(Config { port: OWN.1, listen, traversal: NatTraversal::Checks, ..Config::default() });
+        test.dial_from(1, "[2a00::1]:8080".parse().unwrap(), None, ALL);
+        assert_eq!(test.node.reachability().name(), state);
+        assert!(test.take_sent(1).iter().any(|message| matches!(&**message, Message::Handshake { hello } if hello.port == port)));
+    }
+}
+
+#[test]
+fn failure_behind_one_router_is_not_blamed_on_its_ports() {
+    let mut test = node();
+    test.dial_public(1);
+    test.receive(1, Message::AddressChecked { ip: mapped(OWN.0.into()), port: 61_000, reachable: false });
+    test.introduce(1, 2, OWN.into(), false);
+    test.wait_with_pongs(5 * SECOND, &[1]);
+    assert!(test.events.iter().any(|event| matches!(event, Event::PunchFailed { reason: PunchError::SameRouter, .. })));
+}
+
+#[test]
+fn announced_port_is_named_only_outside_and_a_name_follows_its_address() {
+    let announce = Some(("home.test".to_owned(), 9_000));
+    let mut test = TestNode::new(Config { port: OWN.1, announce, traversal: NatTraversal::Checks, ..Config::default() });
+    let resolve = |test: &mut TestNode, addresses| test.handle(Input::Resolved { name: "home.test".to_owned(), addresses });
+    resolve(&mut test, Err("no such name".to_owned()));
+    assert!(test.node.cx.failures[Failure::ANNOUNCE].contains("home.test: no such name"));
+    for (n, address, port) in [(1, public(1, 8_080), 9_000), (2, ([192, 168, 1, 3], 8_080).into(), OWN.1)] {
+        test.dial_from(n, address, None, ALL);
+        assert!(test.sent.contains(&(connection(n.into()), Arc::new(Message::CheckAddress { port }))), "{address}");
+    }
+    for ip in [OWN.0, [30, 0, 0, 2]] {
+        test.resolved.clear();
+        test.wait_with_pongs(Timing::LAB.check_interval(), &[1, 2]);
+        assert!(!test.resolved.is_empty());
+        resolve(&mut test, Ok(vec![ip.into()]));
+        assert_eq!(test.node.own_address(), Some((ip, 9_000).into()));
+    }
+    assert!(test.node.cx.failures.is_empty());
+    // No check finds an IP address other than that of the connection.
+    test.wait_with_pongs(Timing::LAB.gossip.0 * 2, &[1, 2]);
+    let is_own = |message: &Message| matches!(message, Message::Peers { addresses, .. } if addresses[0].socket() == ([30, 0, 0, 2], 9_000).into());
+    assert!(test.take_sent(1).iter().any(|message| is_own(message)));
 }

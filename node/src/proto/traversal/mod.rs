@@ -6,9 +6,13 @@
 //! | `dial_back` | this node does that for its peers |
 //! | `punching` | this node connects through its router |
 //! | `introduction` | this node tells two of its peers where and when to dial each other |
+//! | `local_network` | two nodes behind one router exchange their private addresses |
+//! | `budget` | limits the dials that other nodes can cause |
 
+mod budget;
 mod dial_back;
 mod introduction;
+mod local_network;
 mod punching;
 mod reachability;
 
@@ -20,9 +24,11 @@ use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, NatTraversal, Time};
 use crate::util::TokenBucket;
+use local_network::LocalIntroduction;
 use punching::Punching;
 use reachability::{Check, Verdict};
 use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
 
 /// Finds out who can dial this node, and connects it to other nodes behind routers.
 #[derive(Default)]
@@ -32,7 +38,11 @@ pub(crate) struct Traversal {
     verdict: Option<Verdict>,
     /// When the address is checked again.
     next_checks: Time,
+    /// Where this node listens, if it has had a peer that uses the other address family.
+    wrong_family: Option<SocketAddr>,
     punching: Punching,
+    /// Dials that peers have caused, and that have not succeeded.
+    budget: TokenBucket,
 }
 
 /// What is remembered about one connection.
@@ -48,10 +58,13 @@ struct PeerState {
     introduced_until: Time,
     /// Whether this node has asked the peer for an introduction.
     awaits_introduction: bool,
-    /// Attempts that the peer has caused, and that have not succeeded.
-    punches: TokenBucket,
+    /// Dials that the peer has caused, and that have not succeeded.
+    budget: TokenBucket,
     /// Whether hole punching made the connection.
     is_punched: bool,
+    /// The address from which this machine has dialed the connection, if the driver knows it.
+    local_ip: Option<IpAddr>,
+    local: LocalIntroduction,
 }
 
 impl Traversal {
@@ -83,12 +96,21 @@ impl Traversal {
         cx.set_timer_with_jitter(cx.config.timing.introduction_interval(), Timer::Traversal);
         self.renew_checks(cx, peers, discovery);
         self.request_introduction(cx, peers, discovery);
+        for connection in peers.ready().map(|(connection, _)| *connection).collect::<Vec<_>>() {
+            self.introduce_locally(cx, peers, connection);
+        }
     }
 
     /// There is a new inbound connection.
     pub(crate) fn on_accepted(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, node: NodeId) {
         self.on_punch_accepted(cx, peers, connection);
         self.note_dialed_by(peers, node);
+    }
+
+    pub(crate) fn note_local_ip(&mut self, peers: &Peers, connection: ConnectionId, ip: IpAddr) {
+        if peers.get(&connection).is_some() {
+            self.peer(connection).local_ip = Some(ip.to_canonical());
+        }
     }
 
     /// A handshake completed: there is a new peer.
@@ -102,6 +124,8 @@ impl Traversal {
         if self.peers.get(&connection).is_some_and(|peer| peer.check == Check::Due) {
             self.request_check(cx, peers, discovery, connection);
         }
+        peers.get(&connection).into_iter().for_each(|peer| self.note_family(cx, peer));
+        self.introduce_locally(cx, peers, connection);
     }
 
     /// A connection has ended.

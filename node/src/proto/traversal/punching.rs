@@ -3,20 +3,16 @@
 //! A router lets in what answers a packet from inside. So two nodes dial each other at the same moment, from their listening ports, and
 //! each router takes the other node's packet for an answer. TCP makes one connection of the two dials. A common peer has told both the
 //! address, the moment, and which of them begins the handshake.
-//!
-//! The common peer may lie. So each attempt that fails is paid from two budgets: that of the peer, and one for all peers.
 
 use super::Traversal;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::dials::DialPurpose;
 use crate::proto::discovery::Discovery;
-use crate::proto::limits::{PUNCH_ATTEMPTS, PUNCH_BUDGET, PUNCH_BUDGET_OF_PEER};
+use crate::proto::limits::PUNCH_ATTEMPTS;
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::scope::Range;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DialError, Direction, Event, NatTraversal, Output, PunchError, Time};
-use crate::util::{Rate, TokenBucket};
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Introduction, Message};
 use rand::seq::IndexedRandom;
@@ -29,7 +25,6 @@ pub(super) struct Punching {
     attempts: BTreeMap<u64, Attempt>,
     /// Failed attempts with each node, and when they are forgotten.
     failures: BTreeMap<NodeId, (u32, Time)>,
-    budget: TokenBucket,
 }
 
 struct Attempt {
@@ -62,10 +57,6 @@ impl Punching {
     }
 }
 
-fn budget(cx: &Context, attempts: u64) -> Rate {
-    Rate { burst: attempts, count: attempts, per: cx.config.timing.budget_period() }
-}
-
 fn direction(introduction: &Introduction) -> Direction {
     if introduction.initiator { Direction::Outbound } else { Direction::Inbound }
 }
@@ -78,13 +69,6 @@ impl Traversal {
         is_wanted && sees_this_node && peer.capabilities.has(Capabilities::PUNCHING) && self.is_blocked_from(peer.range())
     }
 
-    /// Whether both budgets allow an attempt that this peer causes.
-    fn has_budget(&self, cx: &Context, connection: ConnectionId) -> bool {
-        let is_left = |bucket: &TokenBucket, most| bucket.used(&budget(cx, most), cx.now) < most;
-        let of_peer = self.peers.get(&connection).is_none_or(|peer| is_left(&peer.punches, PUNCH_BUDGET_OF_PEER));
-        of_peer && is_left(&self.punching.budget, PUNCH_BUDGET) && self.punching.len() < PUNCH_BUDGET as usize
-    }
-
     /// An attempt has failed.
     pub(crate) fn on_punch_failed(&mut self, cx: &mut Context, number: u64, error: DialError) {
         let Some(Attempt { introduction, via: (_, via), .. }) = self.punching.end(cx, number) else { return };
@@ -92,7 +76,8 @@ impl Traversal {
         let failures = self.punching.failures.entry(introduction.node).or_default();
         *failures = (failures.0 + 1, cx.now + pause);
         let pause = (failures.0 >= PUNCH_ATTEMPTS).then_some(pause);
-        let reason = match self.verdict {
+        let reason = match self.verdict.filter(|verdict| verdict.is_translated) {
+            Some(verdict) if verdict.address.ip() == introduction.socket().ip() => PunchError::SameRouter,
             Some(verdict) if !verdict.keeps_port => PunchError::OwnPortChanges,
             _ if !introduction.keeps_port => PunchError::OtherPortChanges,
             _ => PunchError::Dial(error),
@@ -143,7 +128,7 @@ impl Traversal {
             return;
         }
         // A peer on the Internet must not direct this node to its own network.
-        let may_dial = discovery.is_wanted(cx, &address) && Range::of(address.ip()) >= via.range();
+        let may_dial = discovery.is_wanted(cx, &address) && via.range().carries(address.ip());
         let is_banned = peers.is_banned(&node, cx.now) || peers.is_address_banned(&address.ip(), cx.now);
         if !may_dial || is_banned || node == cx.id || peers.values().any(|peer| peer.id == node && peer.is_known_permanent()) {
             return;
@@ -160,8 +145,7 @@ impl Traversal {
         if is_paused || self.punching.find(is_same).is_some() || !self.has_budget(cx, connection) {
             return;
         }
-        self.peer(connection).punches.take(1, &budget(cx, PUNCH_BUDGET_OF_PEER), cx.now);
-        self.punching.budget.take(1, &budget(cx, PUNCH_BUDGET), cx.now);
+        self.charge(cx, connection);
         cx.dials.reserved_slots += usize::from(introduction.initiator);
         let number = cx.next_request();
         self.punching.attempts.insert(number, Attempt { introduction, via: (connection, via.id), dialed: None });
@@ -211,8 +195,7 @@ impl Traversal {
         }
         if let Some(Attempt { via: (common, via), .. }) = self.punching.end(cx, number) {
             self.punching.failures.remove(&peer.id);
-            self.punching.budget.give_back(1);
-            self.peers.get_mut(&common).into_iter().for_each(|common| common.punches.give_back(1));
+            self.refund(common);
             cx.event(Event::Punched { connection, peer: peer.id, direction: peer.direction, via });
         }
         true

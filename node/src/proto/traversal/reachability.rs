@@ -3,13 +3,13 @@
 //! A connection that arrives is a proof, and a reported failure is only a claim. So one success outweighs any number of failures, and
 //! a peer cannot hide a node that others reach.
 
-use super::Traversal;
+use super::{Traversal, local_network};
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::discovery::{Discovery, Exposure};
 use crate::proto::limits::CHECKING_PEERS;
 use crate::proto::peers::{Peer, Peers};
-use crate::proto::scope::Range;
+use crate::proto::scope::{Range, accepts_family};
 use crate::proto::{ConnectionId, Direction, Event, NatTraversal, Reachability, Time};
 use crate::wire::{Capabilities, Message};
 use std::cmp::Reverse;
@@ -39,13 +39,20 @@ pub(super) struct Verdict {
     /// Whether `address` has the port that this node names to its peers.
     pub(super) keeps_port: bool,
     /// Where the peer dialed this node, or else where it sees this node's connection come from.
-    address: SocketAddr,
+    pub(super) address: SocketAddr,
+    /// Whether that is not the address of this machine, so that a router is in between. If the driver does not tell, one is assumed.
+    pub(super) is_translated: bool,
+}
+
+/// Whether this node listens far enough out for a peer: on loopback, it does so only for peers on its machine.
+fn listens_in_range(cx: &Context, peer: &Peer) -> bool {
+    let is_on_loopback = cx.config.listen.or(cx.config.address.map(|address| address.ip())).is_some_and(|ip| ip.is_loopback());
+    cx.config.port != 0 && (!is_on_loopback || peer.range() == Range::Machine)
 }
 
 /// Whether this node listens where a peer could dial it, unless something is in between.
 fn listens_for(cx: &Context, peer: &Peer) -> bool {
-    let is_on_loopback = cx.config.address.is_some_and(|address| address.ip().is_loopback());
-    cx.config.port != 0 && (!is_on_loopback || peer.range() == Range::Machine)
+    listens_in_range(cx, peer) && cx.config.listen.is_none_or(|listen| accepts_family(listen, peer.address.ip()))
 }
 
 impl Traversal {
@@ -81,9 +88,19 @@ impl Traversal {
 
     pub(crate) fn reachability(&self) -> Reachability {
         match self.verdict {
-            None => Reachability::Unknown,
+            None => self.wrong_family.map_or(Reachability::Unknown, |address| Reachability::WrongFamily { address }),
             Some(Verdict { is_reachable: true, address, .. }) => Reachability::Reachable { address },
-            Some(Verdict { address, keeps_port, .. }) => Reachability::BehindRouter { address, keeps_port },
+            Some(Verdict { is_translated: true, address, keeps_port, .. }) => Reachability::BehindRouter { address, keeps_port },
+            Some(Verdict { address, .. }) => Reachability::Blocked { address },
+        }
+    }
+
+    /// Reports that a new peer cannot dial this node for its address family, unless other peers have checked the node.
+    pub(super) fn note_family(&mut self, cx: &mut Context, peer: &Peer) {
+        let is_wrong = cx.config.traversal != NatTraversal::Off && listens_in_range(cx, peer) && !listens_for(cx, peer);
+        if is_wrong && self.reachability() == Reachability::Unknown {
+            self.wrong_family = cx.config.listen.map(|ip| SocketAddr::new(ip, cx.config.port));
+            cx.event(Event::Reachability { reachability: self.reachability() });
         }
     }
 
@@ -95,15 +112,18 @@ impl Traversal {
         discovery: &Discovery,
         connection: ConnectionId,
     ) -> (u16, Capabilities) {
-        let port = discovery.port(cx);
-        let offered = match cx.config.traversal {
+        let Some(peer) = peers.get(&connection) else { return (0, Capabilities::default()) };
+        let port = discovery.port(cx, peer.range());
+        let punching = match cx.config.traversal {
             NatTraversal::Off => return (port, Capabilities::default()),
-            NatTraversal::Checks => Capabilities::ADDRESS_CHECKS,
-            NatTraversal::Punching => Capabilities(Capabilities::ADDRESS_CHECKS.0 | Capabilities::PUNCHING.0),
+            NatTraversal::Checks => 0,
+            NatTraversal::Punching => Capabilities::PUNCHING.0,
         };
-        let Some(peer) = peers.get(&connection).filter(|peer| listens_for(cx, peer) && !self.is_punched(connection)) else {
+        let local = if local_network::is_enabled(cx) { Capabilities::LOCAL_ADDRESSES.0 } else { 0 };
+        let offered = Capabilities(Capabilities::ADDRESS_CHECKS.0 | punching | local);
+        if !listens_for(cx, peer) || self.is_punched(connection) {
             return (0, offered);
-        };
+        }
         if discovery.exposure.is_reachable_from(peer.range()) {
             return (port, offered);
         }
@@ -127,7 +147,7 @@ impl Traversal {
         self.next_checks = deadline + timing.check_retry();
         self.peer(connection).check = Check::Requested { has_dialed: peer.direction == Direction::Inbound, deadline };
         discovery.exposure = self.exposure();
-        let port = discovery.port(cx);
+        let port = discovery.port(cx, peer.range());
         peers.send(cx, connection, Message::CheckAddress { port });
     }
 
@@ -172,10 +192,11 @@ impl Traversal {
         address: SocketAddr,
         is_reachable: bool,
     ) {
-        let keeps_port = address.port() == if is_reachable { discovery.port(cx) } else { cx.config.port };
         let (Some(peer), Some(state)) = (peers.get(&connection), self.peers.get_mut(&connection)) else { return };
         let Check::Requested { has_dialed, .. } = state.check else { return };
-        let verdict = Verdict { range: peer.range(), is_reachable, keeps_port, address };
+        let keeps_port = address.port() == if is_reachable { discovery.port(cx, peer.range()) } else { cx.config.port };
+        let is_translated = state.local_ip != Some(address.ip());
+        let verdict = Verdict { range: peer.range(), is_reachable, keeps_port, address, is_translated };
         state.check = if is_reachable == has_dialed { Check::Done(verdict) } else { Check::None };
         if is_reachable == has_dialed {
             self.next_checks = cx.now + cx.config.timing.check_interval();

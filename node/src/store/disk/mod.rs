@@ -2,15 +2,16 @@
 //!
 //! The state is written as its difference to that of the last batch. `layout` describes the tables.
 
+mod file;
 mod payments;
 
 use super::directory::{create_private, lock_holder, sync_directory};
 use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
-use super::limits::{CACHE_BYTES, CHAIN_FILE, FORMAT};
+use super::limits::{CHAIN_FILE, FORMAT};
 use super::{Batch, ChainMark, Store, StoreError};
 use crate::chain::{AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored};
 use crate::util::catch_panic;
-use redb::{Builder, Database, DatabaseError, ReadableDatabase, ReadableTable, Table, TableDefinition, TableError};
+use redb::{Database, DatabaseError, ReadableDatabase, ReadableTable, Table, TableDefinition, TableError};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -66,11 +67,11 @@ impl DiskStore {
                 _ => {}
             }
             let path = temporary.clone();
-            Self::with_opener(Box::new(move || builder().create(&path)), directory, spec)?;
+            Self::with_opener(Box::new(move || file::open(&path, true)), directory, spec)?;
             std::fs::rename(&temporary, &file).map_err(io_error)?;
             sync_directory(directory).map_err(io_error)?;
         }
-        Self::with_opener(Box::new(move || builder().open(&file)), directory, spec)
+        Self::with_opener(Box::new(move || file::open(&file, false)), directory, spec)
     }
 
     /// What the user should know if an earlier version wrote the file.
@@ -362,12 +363,6 @@ impl From<StoreError> for DatabaseFailure {
     fn from(error: StoreError) -> Self {
         Self::Store(error)
     }
-}
-
-fn builder() -> Builder {
-    let mut builder = Builder::new();
-    builder.set_cache_size(CACHE_BYTES);
-    builder
 }
 
 fn damaged(reason: String) -> DatabaseFailure {

@@ -118,6 +118,8 @@ pub fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: usize) -
                 delay: number as u16,
             },
         },
+        Message::GetLocalAddress { node: NodeId(id) },
+        Message::LocalAddress { node: NodeId(id), ip: [number as u8; 16], port: number as u16 },
         Message::Goodbye { reason: GoodbyeReason::Idle },
         Message::Error { code: ErrorCode::BadMessage, text: "x".repeat(elements) },
     ];

@@ -116,7 +116,7 @@ impl Class {
                 let own = || format!("{} has banned it itself: only its user can end that", snapshot.node_name(*node));
                 if ended { Ok(format!("{} unbans {}", snapshot.node_name(*node), name(&peer, snapshot))) } else { Err(own()) }
             }
-            UserCommand::Connect { node, .. } | UserCommand::Disconnect { node, .. } => {
+            UserCommand::Connect { node, .. } | UserCommand::Forget { node, .. } | UserCommand::Disconnect { node, .. } => {
                 self.member(*node, snapshot)?;
                 Err("the topology decides how members are linked: type :topology ring, or cut a link with c".to_owned())
             }

@@ -100,6 +100,12 @@ pub enum UserCommand {
         /// What takes its place, with the same nonce and a higher fee.
         transfer: Transfer,
     },
+    /// Remove an address from a node's address book.
+    Forget {
+        node: u32,
+        /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
+        address: String,
+    },
 }
 
 impl UserCommand {

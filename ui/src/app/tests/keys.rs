@@ -397,6 +397,23 @@ fn check_run_key(app: &mut App, action: Action) {
             assert!(page(app).contains("10.0.0.1:80"));
             assert_eq!(act(app, Action::Confirm), Some(UserCommand::Connect { node: 3, address: "10.0.0.1:80".into() }));
         }
+        Action::Forget => {
+            let mut snapshot = Snapshot::clone(&app.ui.snapshot);
+            let address = "127.0.0.1:9999".to_owned();
+            snapshot.nodes[0].absent_peers = vec![Arc::new(rumormill_scenario::state::model::AbsentPeer {
+                name: ":9999".into(),
+                id: None,
+                address: address.clone(),
+                absence: rumormill_scenario::state::model::Absence::Dialing,
+                since: Duration::ZERO,
+                next_attempt: None,
+                has_other_chain: false,
+            })];
+            app.set_snapshot(Arc::new(snapshot));
+            act(app, Action::Show(ViewId::Peers));
+            assert_eq!(act(app, action), None, "it opens a pop-up");
+            assert_eq!(act(app, Action::Confirm), Some(UserCommand::Forget { node: 0, address }));
+        }
         Action::Disconnect => {
             act(app, Action::Show(ViewId::Peers));
             assert!(matches!(act(app, action), Some(UserCommand::Disconnect { node: 0, id, .. }) if id.len() == 64));

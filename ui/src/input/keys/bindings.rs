@@ -209,6 +209,10 @@ static TABLE: &[KeyBinding] = &[
     single(Action::Connect, "connect", &[ch('a')]).help("Connects a single node to an address"),
     single(Action::Ban, "ban", &[ch('B')]).help("Bans the selected peer of a single node"),
     peer(Action::Unban, "unban", &[ch('n')]).help("Lifts the selected ban, or the only one; bans are listed below the peers"),
+    bind(Action::Forget, "forget", &[ch('F')])
+        .views(&[ViewId::Node, ViewId::Peers])
+        .requires(Peers)
+        .help("Removes an address from the address book; proposes that of the first missing peer"),
     fault(Action::Kill, "kill", &[ch('x')]).requires(Cluster).help("Kills the selected node, like kill -9"),
     fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node with its own store"),
     fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all links of the selected node"),

@@ -94,6 +94,7 @@ pub(crate) enum Action {
     Disconnect,
     Ban,
     Unban,
+    Forget,
     Pause,
     Step,
     Faster,

@@ -1,6 +1,6 @@
 //! The address book: addresses that can be dialed, and when.
 //!
-//! Bootstrap addresses are never removed. Other addresses are *new* until they answer, and *tried* from then on. Both kinds have
+//! Only the user removes bootstrap addresses. Other addresses are *new* until they answer, and *tried* from then on. Both kinds have
 //! their own limits, so that a flood of new addresses cannot replace working ones. Each new address counts against the limit
 //! of its source. If the book is full, the largest source loses its worst address, so that a flood replaces itself. The idea is
 //! that of Bitcoin Core's address manager (Heilman et al. 2015, *Eclipse Attacks on Bitcoin's Peer-to-Peer Network*), with exact
@@ -26,10 +26,11 @@ pub(crate) use entry::Source;
 pub(crate) use outcome::ConnectionEnd;
 
 use crate::chain::NodeId;
+use crate::proto::context::Context;
 use crate::proto::limits::{
     ADDRESSES_PER_GROUP, ADDRESSES_PER_SOURCE, ADDRESSES_PER_SUBNET, BOOK_ADDRESSES, DATES_SAVED, DROPPED_ADDRESSES,
-    NEW_ADDRESSES, OWN_ADDRESSES, PREVIOUS_SOURCES, SEEN_STEP, STALE_NEW, STALE_TRIED, TRIED_ADDRESSES, TRIED_CHALLENGES,
-    TRIED_PER_GROUP,
+    FORGOTTEN_ADDRESS, NEW_ADDRESSES, OWN_ADDRESSES, PREVIOUS_SOURCES, SEEN_STEP, STALE_NEW, STALE_TRIED, TRIED_ADDRESSES,
+    TRIED_CHALLENGES, TRIED_PER_GROUP,
 };
 use crate::proto::peer_data::Known;
 use crate::proto::scope::{self, GROUP, Prefix, SUBNET};
@@ -59,7 +60,7 @@ pub(crate) struct AddressBook {
     index: Index,
     /// This node's own addresses, at most [`OWN_ADDRESSES`].
     own: BTreeSet<SocketAddr>,
-    /// Addresses removed because they did not answer, and until when they cannot be added again.
+    /// Addresses removed by the user or because they did not answer, and until when they cannot be added again.
     dropped: BTreeMap<SocketAddr, Time>,
     /// Tried addresses to be tested, each with the new address that would replace it.
     challenges: BTreeMap<SocketAddr, SocketAddr>,
@@ -156,6 +157,15 @@ impl AddressBook {
         } else {
             self.remove(&address);
         }
+    }
+
+    /// Removes any address. Peers cannot bring it back for a while. Returns whether it was there.
+    pub(crate) fn forget(&mut self, cx: &Context, address: SocketAddr) -> bool {
+        let was_there = self.remove(&address).is_some();
+        if was_there {
+            self.block(address, cx.now + FORGOTTEN_ADDRESS);
+        }
+        was_there
     }
 
     /// Whether this node may know and dial an address.

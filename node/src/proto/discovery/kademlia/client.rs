@@ -189,7 +189,7 @@ impl Discovery {
         self.kademlia.queries.insert(nonce, Query { lookup, node: peer.id, connection, deadline });
         cx.timers.set(deadline, Timer::FindNode(nonce));
         cx.metrics.count(Metric::LookupQueries);
-        let own = self.own_record(cx);
+        let own = self.own_record(cx, peer.range());
         peers.send(cx, connection, Message::FindNode { nonce, target, own });
     }
 
@@ -206,10 +206,11 @@ impl Discovery {
             lookup.answered(&node);
         }
         self.kademlia.table.alive(&node);
-        let Some(source) = peers.get(&connection).map(|peer| Source::Lookup(node, peer.address.ip())) else { return };
+        let Some(peer) = peers.get(&connection) else { return };
+        let (source, range) = (Source::Lookup(node, peer.address.ip()), peer.range());
         // A node that sends a wrong record of itself is not trusted about others.
         let honest = own.as_ref().is_none_or(|own| self.take_peer_record(cx, peers, connection, own));
-        for record in records.iter().filter(|_| honest) {
+        for record in records.iter().filter(|record| honest && range.carries(record.socket().ip())) {
             match self.check_record(cx, record) {
                 RecordCheck::Invalid => {
                     peers.penalize(cx, connection, Misbehavior::InvalidRecord);

@@ -9,6 +9,7 @@ use crate::proto::discovery::Discovery;
 use crate::proto::discovery::address_book::Source;
 use crate::proto::limits::{BUCKET, QUERY_CONNECTIONS, RECORD_AHEAD, RECORD_RENEWAL};
 use crate::proto::peers::Peers;
+use crate::proto::scope::Range;
 use crate::proto::{ConnectionId, DropReason, Misbehavior, Time};
 use crate::util::{RecentMap, lock};
 use crate::wire::{Message, NodeRecord, mapped};
@@ -25,9 +26,11 @@ pub(super) enum RecordCheck {
 }
 
 impl Discovery {
-    /// This node's own record, if it knows where it can be dialed. It is signed again when the address changed and at intervals.
-    pub(crate) fn own_record(&mut self, cx: &Context) -> Option<NodeRecord> {
-        let address = self.own_address(cx).filter(|_| self.exposure.hidden_until <= cx.now)?;
+    /// This node's own record, if it knows where a peer in this range can dial it. It is signed again when the address changed and at
+    /// intervals.
+    pub(crate) fn own_record(&mut self, cx: &Context, range: Range) -> Option<NodeRecord> {
+        let address =
+            self.own_address(cx).filter(|address| self.exposure.hidden_until <= cx.now && range.carries(address.ip()))?;
         let clock = cx.clock() / 1_000;
         let old = self.kademlia.record;
         if let Some(record) = old
@@ -52,16 +55,16 @@ impl Discovery {
         if !peer.may_find_node(cx.now) {
             return cx.metrics.count_drop(DropReason::RateLimited);
         }
-        let id = peer.id;
+        let (id, range) = (peer.id, peer.range());
         if let Some(own) = own
             && !self.take_peer_record(cx, peers, connection, own)
         {
             return;
         }
         let mut records = self.kademlia.table.closest(target, BUCKET + 1);
-        records.retain(|record| record.node != id);
+        records.retain(|record| record.node != id && range.carries(record.socket().ip()));
         records.truncate(BUCKET);
-        let own = self.own_record(cx);
+        let own = self.own_record(cx, range);
         cx.metrics.count(Metric::QueriesAnswered);
         peers.send(cx, connection, Message::Nodes { nonce: *nonce, own, records });
     }
