@@ -13,6 +13,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use strum::VariantNames;
+use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 
 pub const SUBSCRIBE: &str = "events_subscribe";
@@ -103,21 +104,35 @@ impl Selection {
     }
 }
 
-/// Sends events until the subscriber is too slow or the node stops. Returns the reason.
-pub async fn forward(methods: &Methods, selection: &Selection, session: &Session, number: u64) -> &'static str {
-    let (current, mut lines) = methods.server.run.subscribe_with(selection.history);
-    let send = async |line: &EventLine| session.notify(number, line.json.get(), SUBSCRIBER_TIMEOUT).await;
-    for line in current.iter().filter(|line| selection.state && selection.matches(line)) {
-        if !send(line).await {
-            return TOO_SLOW;
-        }
+/// The events for a subscriber. It collects them from before the answer, so that none is lost that the subscriber then causes.
+pub struct Feed {
+    selection: Selection,
+    current: Vec<EventLine>,
+    lines: Receiver<EventLine>,
+}
+
+impl Feed {
+    pub fn open(methods: &Methods, selection: Selection) -> Self {
+        let (current, lines) = methods.server.run.subscribe_with(selection.history);
+        Self { selection, current, lines }
     }
-    loop {
-        match lines.recv().await {
-            Ok(line) if selection.matches(&line) && !send(&line).await => return TOO_SLOW,
-            Ok(_) => {}
-            Err(RecvError::Lagged(_)) => return TOO_SLOW,
-            Err(RecvError::Closed) => return "the node has stopped",
+
+    /// Sends events until the subscriber is too slow or the node stops. Returns the reason.
+    pub async fn forward(self, session: &Session, number: u64) -> &'static str {
+        let Self { selection, current, mut lines } = self;
+        let send = async |line: &EventLine| session.notify(number, line.json.get(), SUBSCRIBER_TIMEOUT).await;
+        for line in current.into_iter().filter(|line| selection.state && selection.matches(line)) {
+            if !send(&line).await {
+                return TOO_SLOW;
+            }
+        }
+        loop {
+            match lines.recv().await {
+                Ok(line) if selection.matches(&line) && !send(&line).await => return TOO_SLOW,
+                Ok(_) => {}
+                Err(RecvError::Lagged(_)) => return TOO_SLOW,
+                Err(RecvError::Closed) => return "the node has stopped",
+            }
         }
     }
 }

@@ -13,7 +13,7 @@ pub(super) mod overview;
 pub mod payments;
 mod positions;
 
-pub use events::{SUBSCRIBE, Selection, UNSUBSCRIBE, forward};
+pub use events::{Feed, SUBSCRIBE, UNSUBSCRIBE};
 
 use super::Context;
 use super::limits::SUBSCRIPTIONS;

@@ -4,7 +4,7 @@ use super::connections::ConnectionSlot;
 use super::json_rpc::{Caller, answer, long_request};
 use super::stopped;
 use crate::rpc::limits::{CLOSE_TIMEOUT, CONNECTION_MESSAGES, PING, REQUEST_BYTES, REQUESTS, SUBSCRIPTIONS};
-use crate::rpc::methods::{Methods, RpcError, Selection, forward};
+use crate::rpc::methods::{Feed, Methods, RpcError};
 use crate::timer;
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt, StreamExt};
@@ -44,12 +44,6 @@ struct Subscriptions {
     open: BTreeMap<u64, Option<AbortHandle>>,
 }
 
-/// A subscription that has a number, and has not started.
-pub struct Subscription {
-    methods: Arc<Methods>,
-    selection: Selection,
-}
-
 impl Session {
     /// Queues a message. It is lost if the connection has ended.
     pub async fn send(&self, message: String) {
@@ -64,7 +58,7 @@ impl Session {
     }
 
     /// Checks a subscription, and gives it a number.
-    pub fn subscribe(&self, methods: &Arc<Methods>, params: Option<&str>) -> Result<(u64, Subscription), RpcError> {
+    pub fn subscribe(&self, methods: &Methods, params: Option<&str>) -> Result<(u64, Feed), RpcError> {
         let selection = methods.selection(params)?;
         let mut subscriptions = lock(&self.subscriptions);
         if subscriptions.open.len() >= SUBSCRIPTIONS {
@@ -73,15 +67,16 @@ impl Session {
         subscriptions.last += 1;
         let number = subscriptions.last;
         subscriptions.open.insert(number, None);
-        Ok((number, Subscription { methods: Arc::clone(methods), selection }))
+        drop(subscriptions);
+        Ok((number, Feed::open(methods, selection)))
     }
 
     /// Sends the events of a subscription until it ends.
-    pub fn start(self: &Arc<Self>, number: u64, subscription: Subscription) {
+    pub fn start(self: &Arc<Self>, number: u64, feed: Feed) {
         let session = Arc::clone(self);
         let task = tokio::spawn(async move {
             let _busy = session.slot.busy();
-            let reason = forward(&subscription.methods, &subscription.selection, &session, number).await;
+            let reason = feed.forward(&session, number).await;
             let params = json!({ "subscription": number, "error": reason });
             session.send(json!({ "jsonrpc": "2.0", "method": "events", "params": params }).to_string()).await;
             lock(&session.subscriptions).open.remove(&number);
