@@ -1,7 +1,5 @@
 //! The error of a subcommand, and its exit code.
 
-#[cfg(feature = "export")]
-use crate::export::ExportError;
 use rumormill_node::store::StoreError;
 use rumormill_scenario::PresetError;
 use std::process::ExitCode;
@@ -22,13 +20,6 @@ pub enum CliError {
 impl From<PresetError> for CliError {
     fn from(error: PresetError) -> Self {
         Self::Usage(format!("PRESET: {error}"))
-    }
-}
-
-#[cfg(feature = "export")]
-impl From<ExportError> for CliError {
-    fn from(error: ExportError) -> Self {
-        Self::Runtime(error.to_string())
     }
 }
 

@@ -11,12 +11,14 @@ mod config;
 mod error;
 #[cfg(feature = "export")]
 pub mod export;
+mod live_run;
 mod output;
 #[cfg(feature = "rpc")]
 mod page;
 mod program;
 pub mod rpc;
 pub mod session;
+mod shutdown;
 mod study;
 mod timer;
 #[cfg(feature = "wallet")]

@@ -62,6 +62,7 @@ fn job(spec: &Arc<ChainSpec>, genesis: &Block, state: &State, transactions: Vec<
         transactions,
         clock_skew: 0,
         tries_per_second: 0,
+        plot_entries: 1,
     }
 }
 

@@ -10,6 +10,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+/// For hashes that are stored or compared between runs. Rust does not promise to keep the algorithm of its `DefaultHasher`.
+pub type FixedHasher = siphasher::sip::SipHasher13;
+
 /// Capacity and refill rate of a [`TokenBucket`]: `count` tokens in each `per`.
 #[derive(Clone, Copy, Debug)]
 pub struct Rate {

@@ -23,7 +23,7 @@ const RECENT: Duration = Duration::from_secs(24 * 3_600);
 const NOTES: usize = 10;
 
 #[derive(Debug, clap::Args)]
-pub struct AccountArguments {
+pub(super) struct AccountArguments {
     /// The account; the first 8 digits are enough if the node knows it [default: that of the wallet]
     #[arg(value_name = "ACCOUNT")]
     account: Option<TypedId>,
@@ -37,7 +37,7 @@ pub struct AccountArguments {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct HistoryArguments {
+pub(super) struct HistoryArguments {
     /// Also list the payments that are in no block: waiting, replaced and reversed ones
     #[arg(long)]
     all: bool,
@@ -45,7 +45,7 @@ pub struct HistoryArguments {
     account: AccountArguments,
 }
 
-pub fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
+pub(super) fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
     let typed = TypedId::or_wallet(arguments.account.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
@@ -80,7 +80,7 @@ pub fn balance(arguments: &AccountArguments) -> Result<ExitCode, CliError> {
 }
 
 /// Prints the whole history, as it arrives.
-pub fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) -> Result<ExitCode, CliError> {
+pub(super) fn history(HistoryArguments { all, account: arguments }: &HistoryArguments) -> Result<ExitCode, CliError> {
     let typed = TypedId::or_wallet(arguments.account.as_ref(), &arguments.file)?;
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;

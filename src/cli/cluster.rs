@@ -8,8 +8,8 @@ use crate::output::report::ReportArguments;
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::Cluster;
 use crate::session::display::DisplayArguments;
-use crate::session::shutdown::Shutdown;
 use crate::session::{signals, start_runtime, thread_count};
+use crate::shutdown::Shutdown;
 use crate::study;
 use crate::study::seed_list::Seeds;
 use rumormill_node::proto::ProtocolFactories;
@@ -21,7 +21,7 @@ use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
-pub struct ClusterArguments {
+pub(super) struct ClusterArguments {
     /// Name of a built-in preset (see `rumormill preset list`), or path of a preset file
     #[arg(value_name = "PRESET", default_value = DEFAULT)]
     preset: String,
@@ -90,7 +90,7 @@ fn engine(text: &str) -> Result<EngineKind, String> {
     text.parse().map_err(|_| "choose simulation or sockets".to_owned())
 }
 
-pub fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
     if arguments.processes && !protocols.is_empty() {
         return Err(CliError::Usage(

@@ -13,20 +13,20 @@ use std::process::ExitCode;
 Examples:
   rumormill completions bash > ~/.local/share/bash-completion/completions/rumormill
   rumormill completions fish > ~/.config/fish/completions/rumormill.fish")]
-pub struct CompletionArguments {
+pub(super) struct CompletionArguments {
     /// The shell
     #[arg(value_enum, value_name = "SHELL")]
     shell: Shell,
 }
 
 #[derive(Debug, clap::Args)]
-pub struct ManArguments {
+pub(super) struct ManArguments {
     /// Directory for the pages
     #[arg(value_name = "DIR")]
     directory: PathBuf,
 }
 
-pub fn completions(arguments: &CompletionArguments) -> ExitCode {
+pub(super) fn completions(arguments: &CompletionArguments) -> ExitCode {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut Arguments::command(), "rumormill", &mut script);
     write_stdout(&String::from_utf8_lossy(&script));
@@ -34,7 +34,7 @@ pub fn completions(arguments: &CompletionArguments) -> ExitCode {
 }
 
 /// Writes a manual page for the program and each subcommand.
-pub fn manual(arguments: &ManArguments) -> Result<ExitCode, CliError> {
+pub(super) fn manual(arguments: &ManArguments) -> Result<ExitCode, CliError> {
     let directory = &arguments.directory;
     let written = std::fs::create_dir_all(directory).and_then(|()| clap_mangen::generate_to(Arguments::command(), directory));
     written.map_err(|error| CliError::Runtime(format!("DIR {}: {error}", directory.display())))?;

@@ -4,7 +4,7 @@ use clap::{Arg, Command};
 use std::fmt::Write;
 
 /// The subcommands by what users want to do.
-pub const GROUPS: [(&str, &[&str]); 4] = [
+pub(super) const GROUPS: [(&str, &[&str]); 4] = [
     ("Run", &["node", "cluster", "watch", "status", "web"]),
     ("Pay", &["wallet", "faucet", "pay", "bump", "cancel", "balance", "history"]),
     ("Experiment", &["lesson", "preset", "protocol", "sweep", "compare", "replay"]),
@@ -15,7 +15,7 @@ pub const GROUPS: [(&str, &[&str]); 4] = [
 const NAME_COLUMNS: usize = 13;
 
 /// Lists the subcommands in groups. Clap has only one heading for them.
-pub fn group_commands(program: Command) -> Command {
+pub(super) fn group_commands(program: Command) -> Command {
     let (heading, literal) = (*program.get_styles().get_header(), *program.get_styles().get_literal());
     let mut template = "{about-with-newline}\n{usage-heading} {usage}\n\n".to_owned();
     for (title, names) in GROUPS {
@@ -33,7 +33,7 @@ pub fn group_commands(program: Command) -> Command {
 }
 
 /// Shows an argument in `-h` only if it has one of these short texts. `--help` keeps all arguments with their whole texts.
-pub fn shorten(argument: Arg, texts: &[(&str, &'static str)]) -> Arg {
+pub(super) fn shorten(argument: Arg, texts: &[(&str, &'static str)]) -> Arg {
     let text = texts.iter().find(|(id, _)| argument.get_id() == id).map(|(_, text)| *text);
     match text.zip(argument.get_help().cloned()) {
         Some((short, whole)) => argument.long_help(whole).help(short),

@@ -11,7 +11,7 @@ use std::process::{Command, ExitCode, Stdio};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
-pub struct LessonArguments {
+pub(super) struct LessonArguments {
     /// The number of a lesson. Without it, the lessons are listed
     #[arg(value_name = "LESSON")]
     lesson: Option<usize>,
@@ -33,7 +33,7 @@ Examples:
 
 A lesson takes a few minutes and needs no knowledge of blockchains.";
 
-pub fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
     let Some(number) = arguments.lesson else {
         let lessons = (1..).zip(lessons::ALL.iter().filter_map(Lesson::parse));
         let lines = lessons.map(|(number, lesson)| format!("{number}  {}\n{}\n", lesson.title, text(lesson.question, "   ")));

@@ -32,7 +32,7 @@ pub use crate::error::CliError;
 
 use crate::output::{check_stdout, has_lost_output, write_stderr};
 use crate::session::open_files;
-use crate::session::shutdown::{self, Shutdown};
+use crate::shutdown::{self, Shutdown};
 use clap::{CommandFactory, FromArgMatches, Parser};
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::CHILD_COMMAND;

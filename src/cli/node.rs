@@ -6,7 +6,7 @@ use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::node::{self, OutputArguments};
-use crate::session::shutdown::Shutdown;
+use crate::shutdown::Shutdown;
 use clap::ArgMatches;
 use rumormill_node::proto::ProtocolFactories;
 use std::path::PathBuf;
@@ -15,7 +15,7 @@ use std::process::ExitCode;
 #[derive(Debug, clap::Args)]
 #[command(help_template = TEMPLATE, before_help = EXAMPLES, after_long_help = DETAILS)]
 #[command(mut_args = |argument| help::shorten(argument, &SHORT_HELP))]
-pub struct NodeArguments {
+pub(super) struct NodeArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[command(flatten)]
@@ -64,7 +64,7 @@ Configuration:
   --hole-punching.
   All keys: docs/reference/configuration.md";
 
-pub fn run(
+pub(super) fn run(
     arguments: NodeArguments,
     matches: &ArgMatches,
     protocols: ProtocolFactories,

@@ -19,7 +19,7 @@ Examples:
   rumormill node 8080 --chain space        mines with this plot
 
 The plot belongs to the account of the node. To continue after an interruption, run the same command again.")]
-pub struct PlotArguments {
+pub(super) struct PlotArguments {
     /// Port of the node that will mine with the plot
     #[arg(value_name = "PORT", value_parser = values::port, default_value = "8080")]
     port: u16,
@@ -40,7 +40,7 @@ pub struct PlotArguments {
 /// Interval between two lines of progress without a terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(5);
 
-pub fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: &PlotArguments) -> Result<ExitCode, CliError> {
     let directory = match &arguments.data_dir {
         Some(path) => DataDirectory::open(path)?,
         None => DataDirectory::open_first(&data_directories(arguments.network.as_ref(), arguments.port)?)?,

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Subcommand)]
-pub enum PresetCommand {
+pub(super) enum PresetCommand {
     /// List the built-in presets
     #[command(after_help = "Examples:\n  rumormill preset list")]
     List,
@@ -58,14 +58,14 @@ docs/reference/deploy.md describes how to build the image, and docs/reference/ne
     Schema,
 }
 
-pub const EXAMPLES: &str = "\
+pub(super) const EXAMPLES: &str = "\
 Examples:
   rumormill preset list                                  the built-in presets
   rumormill preset show partition-heal > mine.toml       a template for your own
   rumormill preset check mine.toml                       all errors, with line and column
   rumormill preset schema > preset.schema.json           for completion and checks in an editor";
 
-pub fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
+pub(super) fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
     match command {
         PresetCommand::List => write_stdout(&list()?),
         PresetCommand::Show { preset } => write_document(&Preset::text(preset)?),
@@ -113,7 +113,7 @@ fn list() -> Result<String, PresetError> {
 }
 
 /// Prints what the columns of its network have become, and the warnings of a preset.
-pub fn print_remarks(preset: &Preset) {
+pub(super) fn print_remarks(preset: &Preset) {
     if let Some(file) = preset.topology.file() {
         let name = file.without_directory();
         file.columns().iter().for_each(|column| write_stderr(format_args!("{}: {column}", name.path().display())));
@@ -122,7 +122,7 @@ pub fn print_remarks(preset: &Preset) {
 }
 
 /// Rejects stories that open a view which the dashboard does not have.
-pub fn check_story(preset: &Preset) -> Result<(), String> {
+pub(super) fn check_story(preset: &Preset) -> Result<(), String> {
     let names = rumormill_ui::view_names();
     let view = preset.scenes().filter_map(|scene| scene.view.as_deref()).find(|view| names.clone().all(|name| name != *view));
     let Some(view) = view else { return Ok(()) };

@@ -7,7 +7,7 @@ use std::io::Write;
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Subcommand)]
-pub enum ProtocolCommand {
+pub(super) enum ProtocolCommand {
     /// Write a protocol in Python, a preset for it, and the module that it imports, into the current directory
     #[command(after_help = EXAMPLES)]
     New {
@@ -20,7 +20,7 @@ pub enum ProtocolCommand {
     },
 }
 
-pub const EXAMPLES: &str = "\
+pub(super) const EXAMPLES: &str = "\
 Examples:
   rumormill protocol new chat                               chat.py, chat.toml and rumormill.py
   rumormill cluster chat.toml --protocol \"python3 chat.py\"  runs it on a cluster
@@ -29,7 +29,7 @@ Examples:
 docs/guide/protocols.md goes from here to a protocol under a partition.";
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
-pub enum Example {
+pub(super) enum Example {
     /// A small protocol to change
     Start,
     /// Flooding, with its cost and its latency; in JavaScript too
@@ -76,7 +76,7 @@ fn name(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-pub fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Result<ExitCode, CliError> {
+pub(super) fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Result<ExitCode, CliError> {
     let own = from.files().iter().map(|(extension, text)| (format!("{name}.{extension}"), *text));
     let mut files: Vec<_> = own.chain([(MODULE.0.to_owned(), MODULE.1)]).collect();
     files.retain(|(path, text)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));

@@ -7,7 +7,7 @@ use crate::session::start_runtime;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, clap::Args)]
-pub struct RemoteArguments {
+pub(super) struct RemoteArguments {
     /// The node: its port on this machine, HOST:PORT, or its data directory [default: the only one that runs]
     #[arg(long, value_name = "NODE")]
     pub node: Option<String>,
@@ -16,14 +16,14 @@ pub struct RemoteArguments {
 }
 
 #[derive(Clone, Debug, clap::Args)]
-pub struct TokenArguments {
+pub(super) struct TokenArguments {
     /// File with the token of a node on another machine, or of another user [default: RUMORMILL_RPC_TOKEN]
     #[arg(long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
 }
 
 impl TokenArguments {
-    pub fn read(&self) -> Result<Option<String>, CliError> {
+    pub(super) fn read(&self) -> Result<Option<String>, CliError> {
         let Some(path) = &self.token_file else { return Ok(token_variable()) };
         let token = read_line(path);
         token.map(Some).map_err(|error| CliError::Usage(format!("--token-file {}: {error}", path.display())))
@@ -40,7 +40,7 @@ impl From<ClientError> for CliError {
 }
 
 /// Connects to a node and runs `work`.
-pub fn with_client<T>(
+pub(super) fn with_client<T>(
     node: Option<&str>,
     token: &TokenArguments,
     work: impl AsyncFnOnce(Client) -> Result<T, CliError>,

@@ -4,8 +4,8 @@ use crate::config::values;
 use crate::error::CliError;
 use crate::session::display::DisplayArguments;
 use crate::session::replay::Replay;
-use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{signals, start_runtime, thread_count};
+use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::Speed;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -13,7 +13,7 @@ use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
-pub struct ReplayArguments {
+pub(super) struct ReplayArguments {
     /// The recording, also compressed with gzip; `-` reads standard input
     #[arg(value_name = "FILE")]
     file: PathBuf,
@@ -40,7 +40,7 @@ Examples:
   rumormill replay run.jsonl.gz --shiviz run.log         for https://bestchai.bitbucket.io/shiviz/
   ssh host cat run.jsonl | rumormill replay -";
 
-pub fn run(arguments: &ReplayArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: &ReplayArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let ReplayArguments { file, shiviz, speed, at, display } = arguments;
     let replay = Replay::open(file, *speed, at.unwrap_or_default())?;
     if let Some(path) = shiviz {

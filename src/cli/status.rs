@@ -19,7 +19,7 @@ use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
-pub struct StatusArguments {
+pub(super) struct StatusArguments {
     /// The node: its port on this machine, HOST:PORT, or its data directory [default: the only one that runs]
     #[arg(value_name = "NODE")]
     node: Option<String>,
@@ -57,7 +57,7 @@ struct Peer {
     rate_out: Option<u64>,
 }
 
-pub fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
     with_client(arguments.node.as_deref(), &arguments.token, async |client| {
         let status: Value = client.call("node_status", json!({})).await?;
         let parsed = serde_json::from_value::<NodeStatus>(status.clone());
@@ -183,6 +183,7 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
     let tip = status.tip.parse::<BlockId>().map_or_else(|_| status.tip.clone(), |id| id.short());
     let age = status.block_age.map(|age| format!(", mined {} ago", seconds(age)));
     line("tip", format!("block {} {tip}{}", status.height, age.unwrap_or_default()));
+    status.final_height.into_iter().for_each(|height| line("final", format!("block {height}")));
     line(
         "sync",
         match sync.phase.as_str() {

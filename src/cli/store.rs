@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Subcommand)]
-pub enum StoreCommand {
+pub(super) enum StoreCommand {
     /// Verify all stored blocks and accounts
     #[command(after_help = "\
 Examples:
@@ -18,10 +18,17 @@ Examples:
     Check(Target),
     /// Return unused space of the database to the file system
     Compact(Target),
+    /// Forget which block a custom protocol has made final, so that the node may choose any branch again
+    #[command(after_help = "\
+All blocks stay. Correct the protocol first, or it makes the same block final again.
+
+Examples:
+  rumormill store clear-finality --port 8081")]
+    ClearFinality(Target),
 }
 
 #[derive(Debug, clap::Args)]
-pub struct Target {
+pub(super) struct Target {
     /// Data directory of the node [default: the one for --port]
     #[arg(value_name = "DIR")]
     directory: Option<PathBuf>,
@@ -53,7 +60,7 @@ impl Target {
     }
 }
 
-pub fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
+pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
     match command {
         StoreCommand::Check(target) => {
             let (_directory, mut store) = target.open()?;
@@ -71,6 +78,15 @@ pub fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
                 missing => format!(", {missing} older blocks are not stored"),
             };
             write_stdout(&format!("the chain is intact: {blocks} blocks up to height {}{missing}\n", checked.height));
+        }
+        StoreCommand::ClearFinality(target) => {
+            let (_directory, mut store) = target.open()?;
+            write_stdout(&match store.clear_finality()? {
+                Some(id) => {
+                    format!("block {} is no longer final: the node will follow the branch with the most work\n", id.short())
+                }
+                None => "no block is final\n".to_owned(),
+            });
         }
         StoreCommand::Compact(target) => {
             let (_directory, mut store) = target.open()?;

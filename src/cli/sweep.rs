@@ -5,8 +5,8 @@ use crate::error::CliError;
 use crate::output::guard::{Files, Force};
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
-use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{signals, start_runtime};
+use crate::shutdown::{Reason, Shutdown};
 use crate::study::design::{Shard, Study};
 use crate::study::results;
 use crate::study::seed_list::Seeds;
@@ -20,7 +20,7 @@ use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
-pub struct SweepArguments {
+pub(super) struct SweepArguments {
     /// Name of a built-in preset (see `rumormill preset list`), or path of a preset file
     #[arg(value_name = "PRESET")]
     preset: String,
@@ -82,7 +82,7 @@ Exit codes:
   1    a run missed an expectation, or a runtime error
   130  the sweep was interrupted: its complete runs are in the file";
 
-pub fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
     let mut study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone())?;
     let presets = study.presets_by_network();
     presets.iter().for_each(|preset| print_remarks(preset));
@@ -126,10 +126,10 @@ fn print_job(arguments: &SweepArguments, study: &Study) -> Result<ExitCode, CliE
     let set = arguments.set.iter().flat_map(|set| ["--set".to_owned(), set.clone()]);
     let seeds = ["--seeds".to_owned(), study.seeds.to_string()];
     let options = vary.chain(set).chain(seeds).collect();
-    let manifests = crate::export::sweep_job(&study.base, &text, options, arguments.pods)?;
-    crate::output::write_document(&manifests);
-    if manifests.starts_with(crate::export::SERVER_SIDE) {
-        crate::output::write_stderr(format_args!("{}", crate::export::SERVER_SIDE.trim_matches(['#', ' ', '\n'])));
+    let manifests = crate::export::job_manifests(&study.base, &text, options, arguments.pods)?;
+    crate::output::write_document(&manifests.text);
+    if manifests.is_large {
+        crate::output::write_stderr(format_args!("the Job is too large for a plain `kubectl apply`: add --server-side"));
     }
     Ok(ExitCode::SUCCESS)
 }

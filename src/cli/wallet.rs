@@ -21,7 +21,7 @@ Examples:
   rumormill wallet              creates a key, and asks for a passphrase
   rumormill wallet --plain      creates a key that any program of this user can read
   RUMORMILL_PASSPHRASE=... rumormill wallet")]
-pub struct WalletArguments {
+pub(super) struct WalletArguments {
     /// Store the new key without encryption
     #[arg(long)]
     plain: bool,
@@ -39,7 +39,7 @@ Examples:
 
 TO is an account: 64 hexadecimal digits, or the first 8 if the node knows it. The id of a node is also its account. On a terminal, TO \
 can also be what the dashboard calls a peer, such as bob or :8081. Hexadecimal digits always mean an account.")]
-pub struct PayArguments {
+pub(super) struct PayArguments {
     /// The account of the recipient, or the name of a peer
     #[arg(value_name = "TO")]
     to: Receiver,
@@ -61,7 +61,7 @@ pub struct PayArguments {
 }
 
 #[derive(Debug, clap::Args)]
-pub struct FaucetArguments {
+pub(super) struct FaucetArguments {
     /// The amount in coins
     #[arg(value_name = "AMOUNT", value_parser = coins, default_value = "100", allow_negative_numbers = true)]
     amount: u64,
@@ -86,7 +86,7 @@ Examples:
 Both replace the payment by one with the same nonce and a higher fee. An earlier version can still win if a miner has it already. With \
 --wait, bump succeeds if any version that pays the receiver is confirmed, and cancel if a cancellation is.
 The payment is one of the wallet, of the faucet or of the node.")]
-pub struct ReplaceArguments {
+pub(super) struct ReplaceArguments {
     /// The id of any version of the payment, as `pay` and `history --all` print it; the first 8 digits are enough
     #[arg(value_name = "PAYMENT")]
     id: TypedId,
@@ -153,7 +153,7 @@ impl WaitArgument {
 }
 
 /// Creates a wallet, or shows the account of an existing one.
-pub fn create(arguments: &WalletArguments) -> Result<ExitCode, CliError> {
+pub(super) fn create(arguments: &WalletArguments) -> Result<ExitCode, CliError> {
     if let Some(path) = arguments.file.create(arguments.plain)? {
         write_stderr(format_args!("created {}", path.display()));
     }
@@ -161,7 +161,7 @@ pub fn create(arguments: &WalletArguments) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-pub fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
+pub(super) fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
     let &PayArguments { amount, fee, yes, .. } = arguments;
     let name = if let Receiver::Name(name) = &arguments.to { Some(name) } else { None };
     if let Some(name) = name.filter(|_| !is_interactive()) {
@@ -198,7 +198,7 @@ pub fn pay(arguments: &PayArguments) -> Result<ExitCode, CliError> {
 }
 
 /// Pays from the account whose key is public on lab chains.
-pub fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> {
+pub(super) fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> {
     let to = Receiver::Account(TypedId::or_wallet(arguments.to.as_ref(), &arguments.file)?);
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         warn_of_lag(&client).await?;
@@ -215,14 +215,14 @@ pub fn faucet(arguments: &FaucetArguments) -> Result<ExitCode, CliError> {
 
 /// What takes the place of a waiting payment.
 #[derive(Clone, Copy)]
-pub enum Replacement {
+pub(super) enum Replacement {
     /// The same payment with a higher fee.
     Bump,
     /// A payment of nothing to the payer.
     Cancel,
 }
 
-pub fn replace(arguments: &ReplaceArguments, replacement: Replacement) -> Result<ExitCode, CliError> {
+pub(super) fn replace(arguments: &ReplaceArguments, replacement: Replacement) -> Result<ExitCode, CliError> {
     with_client(arguments.remote.node.as_deref(), &arguments.remote.token, async |client| {
         let is_behind = warn_of_lag(&client).await?;
         let id = arguments.id.payment(&client).await?;

@@ -6,8 +6,8 @@ use crate::error::CliError;
 use crate::output::guard::Force;
 use crate::rpc::client;
 use crate::session::display::DisplayArguments;
-use crate::session::shutdown::Shutdown;
 use crate::session::{start_runtime, thread_count};
+use crate::shutdown::Shutdown;
 use crate::watch::dashboard::{self, Watch};
 use rumormill_scenario::state::model::ClassTopology;
 use std::path::PathBuf;
@@ -15,7 +15,7 @@ use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
-pub struct WatchArguments {
+pub(super) struct WatchArguments {
     /// Nodes to show: ports on this machine, HOST:PORT or data directories [default: all of your nodes on this machine, also those that start later]
     #[arg(value_name = "NODE")]
     nodes: Vec<String>,
@@ -74,7 +74,7 @@ fn origin(text: &str) -> Result<String, &'static str> {
     Ok(text.strip_suffix(port).unwrap_or(text).to_owned())
 }
 
-pub fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     arguments.display.check()?;
     let token = arguments.token.read()?;
     for node in &arguments.nodes {

@@ -3,8 +3,8 @@
 use crate::error::CliError;
 use crate::output::write_stdout;
 use crate::page;
-use crate::session::shutdown::{Reason, Shutdown};
 use crate::session::{signals, start_runtime, thread_count};
+use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::net::bind_tcp;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use tokio::net::TcpListener;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
-pub struct WebArguments {
+pub(super) struct WebArguments {
     /// Address to listen on; 0.0.0.0:8000 lets others in this network open the page
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8000")]
     listen: SocketAddr,
@@ -30,7 +30,7 @@ Examples:
 
 The page simulates a network in the browser. This program only sends it the files.";
 
-pub fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let site = page::Site::find(arguments.directory.clone())?;
     let runtime = start_runtime(thread_count())?;
     let _context = runtime.enter();

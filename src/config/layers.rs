@@ -23,7 +23,7 @@ use toml::de::{DeTable, DeValue};
 const FILE_NAME: &str = "node.toml";
 const CONFIG_VARIABLE: &str = "RUMORMILL_CONFIG";
 /// The variable with the passphrase of a wallet, for scripts.
-pub const PASSPHRASE: &str = "RUMORMILL_PASSPHRASE";
+pub(crate) const PASSPHRASE: &str = "RUMORMILL_PASSPHRASE";
 /// Variables that are not part of the configuration, because they contain secrets.
 const SECRETS: [&str; 2] = [TOKEN_VARIABLE, PASSPHRASE];
 /// In bytes: a file with a hundred peers and comments has 10 kB.
@@ -31,7 +31,7 @@ const MAX_FILE_SIZE: u64 = 256 * 1024;
 
 /// Where a value comes from. A later source overrides an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Source {
+pub(super) enum Source {
     Default,
     Profile,
     File,
@@ -40,7 +40,7 @@ pub enum Source {
 }
 
 #[derive(Debug)]
-pub struct Setting {
+pub(super) struct Setting {
     pub key: Key,
     /// Null if there is neither a value nor a default.
     pub value: Value,
@@ -67,7 +67,7 @@ struct File {
 
 /// The merged layers and the errors in them.
 #[derive(Debug)]
-pub struct Layers {
+pub(super) struct Layers {
     pub entries: Vec<Setting>,
     file: Option<File>,
     file_errors: Report,
@@ -76,7 +76,7 @@ pub struct Layers {
 
 impl Layers {
     /// Merges all layers. `matches` contains the given arguments, and `default_data_dir` returns the data directory for a network and a port.
-    pub fn read(
+    pub(super) fn read(
         arguments: &Settings,
         matches: &ArgMatches,
         config: Option<PathBuf>,
@@ -101,7 +101,7 @@ impl Layers {
         layers
     }
 
-    pub fn entry(&self, name: &str) -> Option<&Setting> {
+    pub(super) fn entry(&self, name: &str) -> Option<&Setting> {
         self.entries.iter().find(|entry| entry.key.name() == name)
     }
 
@@ -109,30 +109,30 @@ impl Layers {
         self.entry(name).and_then(|entry| entry.value.as_str())
     }
 
-    pub fn source(&self, name: &str) -> Source {
+    pub(super) fn source(&self, name: &str) -> Source {
         self.entry(name).map_or(Source::Default, |entry| entry.source)
     }
 
     /// Sets a value, unless a source that overrides this one has set the key.
-    pub fn set(&mut self, name: &str, value: Value, source: Source) {
+    pub(super) fn set(&mut self, name: &str, value: Value, source: Source) {
         if let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.name() == name) {
             entry.set(value, source, None);
         }
     }
 
     /// All values as an object.
-    pub fn values(&self) -> Value {
+    pub(super) fn values(&self) -> Value {
         self.entries.iter().map(|entry| (entry.key.name(), entry.value.clone())).collect()
     }
 
     /// The values of the keys that presets have too.
-    pub fn tuning(&self) -> Result<Tuning, serde_json::Error> {
+    pub(super) fn tuning(&self) -> Result<Tuning, serde_json::Error> {
         let given = self.entries.iter().filter(|entry| !entry.value.is_null());
         Tuning::from_values(given.filter_map(|entry| Some((entry.key.shared?, entry.value.clone()))))
     }
 
     /// Reports an error at the key in the file, or as a sentence if the value does not come from there.
-    pub fn error(&mut self, key: &str, problem: String, fix: &str) {
+    pub(super) fn error(&mut self, key: &str, problem: String, fix: &str) {
         match self.entry(key).and_then(|entry| entry.span.clone()) {
             Some(span) => self.file_errors.add(Diagnostic::new(span, problem).label(fix)),
             None => self.errors.push(format!("{problem}: {fix}")),
@@ -140,7 +140,7 @@ impl Layers {
     }
 
     /// Fails if there are errors, with all of them as text: those in the file in its order, then the others.
-    pub fn check(mut self) -> Result<Self, CliError> {
+    pub(super) fn check(mut self) -> Result<Self, CliError> {
         if self.errors.is_empty() && self.file_errors.is_empty() {
             return Ok(self);
         }
@@ -155,7 +155,7 @@ impl Layers {
     }
 
     /// Where the value of a key comes from, in words.
-    pub fn describe_source(&self, Setting { key, value, source, span }: &Setting) -> String {
+    pub(super) fn describe_source(&self, Setting { key, value, source, span }: &Setting) -> String {
         match (source, &self.file) {
             (Source::Argument, _) => key.argument(value),
             (Source::Environment, _) => key.variable(),
@@ -169,7 +169,7 @@ impl Layers {
     }
 
     /// The setting as the user wrote it: `--no-mine`, `RUMORMILL_MINE=false` or `mine = false (node.toml:3)`.
-    pub fn describe(&self, name: &str) -> String {
+    pub(super) fn describe(&self, name: &str) -> String {
         let Some(entry) = self.entry(name) else { return name.to_owned() };
         let (value, source) = (entry.key.to_toml(&entry.value), self.describe_source(entry));
         match entry.source {
@@ -335,7 +335,7 @@ fn read_arguments(mut values: Value, matches: &ArgMatches) -> Vec<Setting> {
 }
 
 /// Reads a configuration file. Returns `None` if it does not exist.
-pub fn read_file(path: &Path) -> Result<Option<String>, String> {
+pub(crate) fn read_file(path: &Path) -> Result<Option<String>, String> {
     match read_text(path, MAX_FILE_SIZE) {
         Ok(text) => Ok(Some(text)),
         // A data directory that is a file is reported when it is opened.
@@ -351,7 +351,7 @@ fn parse<'de, V: IntoDeserializer<'de, E>, E: de::Error>(key: &str, value: V) ->
 }
 
 /// Parses a variable. A list has commas, and a switch can be yes or no, on or off, 1 or 0.
-pub fn parse_variable(key: &Key, text: &str) -> Result<Value, String> {
+pub(super) fn parse_variable(key: &Key, text: &str) -> Result<Value, String> {
     let text = text.trim();
     match key.shared {
         Some(shared) => shared.parse(text).map_err(|error| format!("{text:?}: {error}")),

@@ -5,15 +5,16 @@
 
 mod layers;
 mod network;
-pub mod preferences;
+pub(crate) mod preferences;
 mod settings;
-pub mod values;
+pub(crate) mod values;
 
 #[cfg(feature = "wallet")]
-pub use layers::PASSPHRASE;
-pub use layers::read_file;
-pub use network::{NetworkName, chain_spec, data_directories};
-pub use settings::{Settings, configuration_table};
+pub(crate) use layers::PASSPHRASE;
+pub(crate) use layers::read_file;
+pub(crate) use network::{NetworkName, chain_spec, data_directories};
+pub(crate) use settings::Settings;
+pub use settings::configuration_table;
 
 use crate::error::CliError;
 use clap::{ArgMatches, Args};
@@ -42,7 +43,7 @@ const COMMENT_COLUMN: usize = 36;
 /// The arguments of `rumormill node` that configure it.
 #[derive(Debug, Args)]
 #[command(mut_args = settings::mention_default)]
-pub struct ConfigArguments {
+pub(crate) struct ConfigArguments {
     #[command(flatten)]
     settings: Settings,
     #[command(flatten)]
@@ -57,7 +58,7 @@ pub struct ConfigArguments {
 
 /// A valid configuration.
 #[derive(Debug)]
-pub struct Configuration {
+pub(crate) struct Configuration {
     layers: Layers,
     pub settings: Settings,
     /// The keys that presets have too.
@@ -68,7 +69,7 @@ pub struct Configuration {
 
 impl Configuration {
     /// Reads and merges all sources. The error lists all mistakes.
-    pub fn load(
+    pub(crate) fn load(
         arguments: ConfigArguments,
         matches: &ArgMatches,
         variables: impl Iterator<Item = (OsString, OsString)>,
@@ -92,14 +93,14 @@ impl Configuration {
     }
 
     /// The configuration of the protocol.
-    pub fn protocol(&self) -> Config {
+    pub(crate) fn protocol(&self) -> Config {
         let mut config = self.settings.protocol();
         self.tuning.apply(&mut config);
         config
     }
 
     /// The configuration as a `node.toml`, with the source of each value.
-    pub fn print(&self) -> String {
+    pub(crate) fn print(&self) -> String {
         // A valid configuration has no other conflicts than unused keys.
         let unused = self.settings.conflicts();
         let mut text = PRINTED_HEADER.to_owned();

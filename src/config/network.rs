@@ -17,7 +17,7 @@ const NETWORK_BIT: u32 = 1 << 31;
 
 /// The name of a network. It is part of a path, so it has no capitals, which some file systems do not tell apart.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct NetworkName(#[serde(deserialize_with = "checked::<NetworkName, _>")] String);
+pub(crate) struct NetworkName(#[serde(deserialize_with = "checked::<NetworkName, _>")] String);
 
 impl FromStr for NetworkName {
     type Err = String;
@@ -39,7 +39,7 @@ impl fmt::Display for NetworkName {
 
 /// The chain of a network. Its number follows from the name, and is part of the genesis block and of every signature. So nodes of
 /// different networks refuse each other, and a payment is valid in one of them only.
-pub fn chain_spec(chain: ChainName, network: Option<&NetworkName>) -> ChainSpec {
+pub(crate) fn chain_spec(chain: ChainName, network: Option<&NetworkName>) -> ChainSpec {
     let spec = chain.spec();
     let Some(NetworkName(name)) = network else { return spec };
     let hash = Sha256::new().chain_update(spec.chain.0.to_le_bytes()).chain_update(name).finalize();
@@ -47,7 +47,7 @@ pub fn chain_spec(chain: ChainName, network: Option<&NetworkName>) -> ChainSpec 
 }
 
 /// The default data directories of the node on a port. Nodes on any free port have several.
-pub fn data_directories(network: Option<&NetworkName>, port: u16) -> Result<Vec<PathBuf>, StoreError> {
+pub(crate) fn data_directories(network: Option<&NetworkName>, port: u16) -> Result<Vec<PathBuf>, StoreError> {
     let folder = network.map_or_else(|| DEFAULT_FOLDER.to_owned(), |NetworkName(name)| format!("network-{name}"));
     directory::default_paths(&folder, port)
 }

@@ -17,7 +17,7 @@ const FRAME_RATES: std::ops::RangeInclusive<u64> = 1..=60;
 type Value<'a> = Spanned<DeValue<'a>>;
 
 /// Applies `rumormill/config.toml` in the platform's configuration directory, such as `~/.config`, to the defaults if it exists.
-pub fn load(defaults: Options) -> Result<Options, CliError> {
+pub(crate) fn load(defaults: Options) -> Result<Options, CliError> {
     let Ok(base) = etcetera::choose_base_strategy() else { return Ok(defaults) };
     let path = base.config_dir().join("rumormill").join("config.toml");
     match read_file(&path).map_err(CliError::Usage)? {

@@ -15,7 +15,7 @@ use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
 
 /// Start of the names of all variables.
-pub const PREFIX: &str = "RUMORMILL_";
+pub(super) const PREFIX: &str = "RUMORMILL_";
 
 /// Each connection of a node takes about 100 kB and an open file.
 type Peers = Number<0, 10_000>;
@@ -24,7 +24,7 @@ type Peers = Number<0, 10_000>;
 // shows the one that changes the default.
 #[derive(Debug, Args, Deserialize, Serialize)]
 #[serde(default)]
-pub struct Settings {
+pub(crate) struct Settings {
     /// Network of the node: lab (loopback or a local network; short timeouts) or public (the Internet; long timeouts, only
     /// publicly routable addresses)
     #[arg(long, value_name = "NAME", default_value = "lab")]
@@ -199,7 +199,7 @@ fn meaning(argument: &Arg) -> String {
 }
 
 /// Ends the help of an argument with its default, as clap does it for those with a plain value.
-pub fn mention_default(argument: Arg) -> Arg {
+pub(super) fn mention_default(argument: Arg) -> Arg {
     let Some(default) = default_in_words(argument.get_id().as_str()) else { return argument };
     let help = format!("{} [default: {default}]", meaning(&argument));
     argument.help(help)
@@ -214,12 +214,12 @@ impl Default for Settings {
 }
 
 impl Settings {
-    pub fn listen_address(&self) -> SocketAddr {
+    pub(crate) fn listen_address(&self) -> SocketAddr {
         SocketAddr::new(self.listen, self.port)
     }
 
     /// Where the JSON-RPC server listens, if it does. Without the server, only a port that the user chose leads to an error.
-    pub fn rpc_address(&self) -> Option<ListenAddress> {
+    pub(crate) fn rpc_address(&self) -> Option<ListenAddress> {
         let default = if self.port == 0 { Some(0) } else { self.port.checked_add(PORT_OFFSET) };
         let port = self.rpc_port.or(default).unwrap_or(0);
         let listen = ListenAddress { address: SocketAddr::new(self.rpc_listen, port), any_port: self.rpc_port.is_none() };
@@ -227,7 +227,7 @@ impl Settings {
     }
 
     /// The configuration of the protocol, without the keys that presets have too.
-    pub fn protocol(&self) -> Config {
+    pub(crate) fn protocol(&self) -> Config {
         let given = self.peers.iter().filter(|_| self.bootstrap).chain(&self.join);
         let (mut bootstrap, mut pinned, mut hosts) = (Vec::new(), Vec::new(), Vec::new());
         for peer in given {
@@ -272,7 +272,7 @@ impl Settings {
     }
 
     /// A valid combination that is probably a mistake.
-    pub fn warning(&self) -> Option<String> {
+    pub(crate) fn warning(&self) -> Option<String> {
         let is_public = (self.profile == NetworkProfile::Public).then_some("the profile is public");
         let intent = is_public.or(self.announce.as_ref().map(|_| "the node announces an outer address"));
         intent.filter(|_| self.listen.is_loopback()).map(|intent| {
@@ -284,7 +284,7 @@ impl Settings {
     }
 
     /// All pairs of keys whose values do not fit together.
-    pub fn conflicts(&self) -> Vec<Conflict> {
+    pub(crate) fn conflicts(&self) -> Vec<Conflict> {
         let unused_peers = !self.bootstrap && !self.peers.is_empty();
         let readable = self.profile == NetworkProfile::Public && self.transport == Transport::Plain;
         let unreachable = self.upnp && self.listen.is_loopback();
@@ -306,7 +306,7 @@ impl Settings {
 }
 
 /// Two keys that cannot be used together.
-pub struct Conflict {
+pub(crate) struct Conflict {
     pub key: &'static str,
     pub with: &'static str,
     /// The first key only has no effect. That is allowed if the second one comes from a source with higher precedence.
@@ -317,7 +317,7 @@ pub struct Conflict {
 
 /// The arguments for the keys that presets have too. [`Layers`](super::layers::Layers) takes their values from the matches.
 #[derive(Debug)]
-pub struct SharedArguments;
+pub(super) struct SharedArguments;
 
 impl Args for SharedArguments {
     fn augment_args(command: Command) -> Command {
@@ -351,7 +351,7 @@ fn argument(key: SharedKey) -> Arg {
 
 /// A key with the argument that sets it.
 #[derive(Debug)]
-pub struct Key {
+pub(super) struct Key {
     argument: Arg,
     /// Presets have the key too.
     pub shared: Option<SharedKey>,
@@ -359,23 +359,23 @@ pub struct Key {
 
 impl Key {
     /// All keys, in the order of the printed configuration.
-    pub fn all() -> Vec<Self> {
+    pub(super) fn all() -> Vec<Self> {
         let command = Settings::augment_args(Command::new("node"));
         let is_key = |argument: &&Arg| !argument.get_id().as_str().starts_with("no_");
         let own = command.get_arguments().filter(is_key).map(|argument| Self { argument: argument.clone(), shared: None });
         own.chain(SharedKey::all().map(|key| Self { argument: argument(key), shared: Some(key) })).collect()
     }
 
-    pub fn name(&self) -> &str {
+    pub(super) fn name(&self) -> &str {
         self.argument.get_id().as_str()
     }
 
-    pub fn variable(&self) -> String {
+    pub(super) fn variable(&self) -> String {
         format!("{PREFIX}{}", self.name().to_ascii_uppercase())
     }
 
     /// The argument that sets this value: `--mine`, `--no-mine` or `PORT`.
-    pub fn argument(&self, value: &Value) -> String {
+    pub(super) fn argument(&self, value: &Value) -> String {
         match self.argument.get_long() {
             Some(long) if *value == Value::Bool(false) => format!("--no-{long}"),
             Some(long) => format!("--{long}"),
@@ -388,12 +388,12 @@ impl Key {
     }
 
     /// A value as `node.toml` has it.
-    pub fn to_toml(&self, value: &Value) -> String {
+    pub(super) fn to_toml(&self, value: &Value) -> String {
         self.shared.map_or_else(|| to_toml(value), |shared| shared.to_toml(value))
     }
 
     /// What the key means, and its default in words.
-    pub fn help(&self) -> (String, String) {
+    pub(super) fn help(&self) -> (String, String) {
         if let Some(shared) = self.shared {
             return shared.help();
         }

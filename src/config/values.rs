@@ -2,7 +2,7 @@
 
 use rumormill_node::chain::limits::{COIN, DEFAULT_TRIES_PER_SECOND};
 use rumormill_node::chain::{ChainId, ChainSpec, SealKind, Stream};
-pub use rumormill_scenario::PeerAddress;
+pub(crate) use rumormill_scenario::PeerAddress;
 use rumormill_scenario::class::{MAX_NAME, is_in_name};
 use rumormill_scenario::limits::{MAX_CONNECTIONS, MAX_TRIES};
 use rumormill_scenario::state::limits::SPEEDS;
@@ -22,7 +22,7 @@ pub(super) fn checked<'de, T: FromStr<Err = String>, D: Deserializer<'de>>(deser
 }
 
 /// A port to listen on; 0 lets the system choose a free one.
-pub fn port(text: &str) -> Result<u16, String> {
+pub(crate) fn port(text: &str) -> Result<u16, String> {
     text.parse().map_err(|_| {
         let is_number = !text.is_empty() && text.trim_start_matches(['-', '+']).bytes().all(|byte| byte.is_ascii_digit());
         let error = if text.contains(':') {
@@ -38,13 +38,13 @@ pub fn port(text: &str) -> Result<u16, String> {
 
 /// An amount of coins, in hundredths.
 #[cfg(feature = "wallet")]
-pub fn coins(text: &str) -> Result<u64, String> {
+pub(crate) fn coins(text: &str) -> Result<u64, String> {
     rumormill_scenario::values::parse_coins(text).map_err(str::to_owned)
 }
 
 /// A host name that resolves to addresses of nodes: `host` or `host:port`.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct DnsSeed(#[serde(deserialize_with = "checked::<DnsSeed, _>")] pub String);
+pub(crate) struct DnsSeed(#[serde(deserialize_with = "checked::<DnsSeed, _>")] pub String);
 
 impl FromStr for DnsSeed {
     type Err = String;
@@ -68,7 +68,7 @@ impl FromStr for DnsSeed {
 /// Where others reach a node: `host:port`.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(try_from = "String")]
-pub struct OuterAddress(pub PeerAddress);
+pub(crate) struct OuterAddress(pub PeerAddress);
 
 impl FromStr for OuterAddress {
     type Err = String;
@@ -96,7 +96,7 @@ impl TryFrom<String> for OuterAddress {
 
 /// A node's name on the dashboard.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct NodeName(#[serde(deserialize_with = "checked::<NodeName, _>")] pub String);
+pub(crate) struct NodeName(#[serde(deserialize_with = "checked::<NodeName, _>")] pub String);
 
 impl FromStr for NodeName {
     type Err = String;
@@ -114,7 +114,7 @@ impl FromStr for NodeName {
 }
 
 /// An IP address to listen on, without a port.
-pub fn listen_address(text: &str) -> Result<IpAddr, String> {
+pub(crate) fn listen_address(text: &str) -> Result<IpAddr, String> {
     const FORMAT: &str = "write an address of this machine, as in 127.0.0.1, 0.0.0.0 (all IPv4) or :: (all)";
     let address = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(text);
     let without_interface = address.split('%').next().unwrap_or(address);
@@ -130,7 +130,7 @@ pub fn listen_address(text: &str) -> Result<IpAddr, String> {
 /// An integer from `MIN` to `MAX`.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 #[serde(try_from = "u64")]
-pub struct Number<const MIN: u64, const MAX: u64>(pub u64);
+pub(crate) struct Number<const MIN: u64, const MAX: u64>(pub u64);
 
 impl<const MIN: u64, const MAX: u64> TryFrom<u64> for Number<MIN, MAX> {
     type Error = String;
@@ -154,13 +154,13 @@ impl<const MIN: u64, const MAX: u64> FromStr for Number<MIN, MAX> {
 }
 
 /// Hashes per second of the miner.
-pub fn tries(text: &str) -> Result<Number<1, MAX_TRIES>, String> {
+pub(crate) fn tries(text: &str) -> Result<Number<1, MAX_TRIES>, String> {
     text.parse().map_err(|error| format!("{error}. To turn mining off, use --no-mine"))
 }
 
 /// The most inbound connections from one IP address; `None`: unlimited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MaxPerIp(pub Option<usize>);
+pub(crate) struct MaxPerIp(pub Option<usize>);
 
 const UNLIMITED: &str = "unlimited";
 
@@ -196,7 +196,7 @@ impl Serialize for MaxPerIp {
 }
 
 /// A duration, such as `30s`.
-pub fn duration(text: &str) -> Result<Duration, String> {
+pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     const FORMAT: &str = "write a number and a unit, as in 30s, 5m or 250ms";
     match parse_duration(text) {
         Some(Duration::ZERO) => Err(format!("the duration must be longer than 0: {FORMAT}")),
@@ -212,19 +212,19 @@ pub fn duration(text: &str) -> Result<Duration, String> {
 }
 
 /// A moment of a run, such as `1:10`.
-pub fn moment(text: &str) -> Result<Duration, String> {
+pub(crate) fn moment(text: &str) -> Result<Duration, String> {
     parse_moment(text).ok_or_else(|| "write a time since the start of the run, as in 1:10 or 70s".to_owned())
 }
 
 /// A size of a file, such as `100MB`.
-pub fn file_size(text: &str) -> Result<u64, String> {
+pub(crate) fn file_size(text: &str) -> Result<u64, String> {
     parse_size(text).filter(|size| *size > 0).ok_or_else(|| "write a size such as 100MB or 2GiB".to_owned())
 }
 
 /// The chains that single nodes can be on. Nodes on different ones cannot be peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
-pub enum ChainName {
+pub(crate) enum ChainName {
     /// Proof of work, a block every 4 s
     Lab,
     /// Proof of space: blocks are shared by the size of the miners' plots
@@ -236,7 +236,7 @@ pub enum ChainName {
 }
 
 impl ChainName {
-    pub fn spec(self) -> ChainSpec {
+    pub(crate) fn spec(self) -> ChainSpec {
         let (lab, tries) = (ChainSpec::lab(), DEFAULT_TRIES_PER_SECOND);
         match self {
             Self::Lab => lab,
@@ -260,12 +260,12 @@ impl ChainName {
 }
 
 /// The speed of a replay.
-pub fn replay_speed(text: &str) -> Result<Speed, String> {
+pub(crate) fn replay_speed(text: &str) -> Result<Speed, String> {
     let speed = text.parse().ok().filter(|speed: &Speed| (SPEEDS.0..=SPEEDS.1).contains(&speed.percent()));
     speed.ok_or_else(|| "write a factor from 0.1x to 100x, as in 0.5x or 10x".to_owned())
 }
 
-pub fn run_seed(text: &str) -> Result<u64, String> {
+pub(crate) fn run_seed(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("not a seed: write an integer from 0 to {}", u64::MAX))
 }
 

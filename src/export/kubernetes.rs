@@ -44,7 +44,7 @@ fn container_security() -> Value {
     json!({ "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": { "drop": ["ALL"] } })
 }
 
-pub fn files(preset: &Preset, token: &str) -> Result<BTreeMap<String, String>, ExportError> {
+pub(super) fn files(preset: &Preset, token: &str) -> Result<BTreeMap<String, String>, ExportError> {
     let name = &project_name(preset);
     // Each pod reads the file that is named after it.
     let configs = (0..).zip(node_files(preset, |node| format!("{name}-{node}.{name}"))?);
@@ -156,6 +156,16 @@ fn read_network(path: &Path, most: usize) -> Result<String, ExportError> {
 
 /// The manifests of a Job with `pods` pods. `text` is the file of the preset, and `options` are those of `rumormill sweep`.
 pub fn sweep_job(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -> Result<String, ExportError> {
+    job_manifests(preset, text, options, pods).map(|job| job.text)
+}
+
+pub(crate) struct JobManifests {
+    pub(crate) text: String,
+    /// Whether they are too large for a plain `kubectl apply`.
+    pub(crate) is_large: bool,
+}
+
+pub(crate) fn job_manifests(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -> Result<JobManifests, ExportError> {
     if text.len() > MAX_PRESET {
         return Err(ExportError::Format(format!("the preset has {} bytes, and a ConfigMap can have {MAX_PRESET}", text.len())));
     }
@@ -227,7 +237,8 @@ pub fn sweep_job(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -
         "volumes": [results],
     });
     let pod = format!("{name}-results");
-    let advice = if data.to_string().len() > MAX_APPLIED { SERVER_SIDE } else { "" };
+    let is_large = data.to_string().len() > MAX_APPLIED;
+    let advice = if is_large { SERVER_SIDE } else { "" };
     let manifests = [
         object("v1", "ConfigMap", &name, &name, ("data", data)),
         object("v1", "PersistentVolumeClaim", &name, &name, ("spec", claim)),
@@ -235,7 +246,7 @@ pub fn sweep_job(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -
         object("v1", "Pod", &pod, &pod, ("spec", reader)),
     ];
     let texts = manifests.iter().map(yaml).collect::<Result<Vec<_>, _>>()?;
-    Ok(advice.to_owned() + &texts.join("---\n"))
+    Ok(JobManifests { text: advice.to_owned() + &texts.join("---\n"), is_large })
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@
 
 mod kubernetes;
 
+pub(crate) use kubernetes::job_manifests;
 pub use kubernetes::{SERVER_SIDE, sweep_job};
 
 use crate::rpc::{TOKEN_VARIABLE, new_token};
@@ -38,6 +39,12 @@ pub enum Target {
     Graphml,
     /// The network, for spreadsheets.
     Csv,
+}
+
+impl From<ExportError> for crate::error::CliError {
+    fn from(error: ExportError) -> Self {
+        Self::Runtime(error.to_string())
+    }
 }
 
 #[derive(Debug, thiserror::Error)]

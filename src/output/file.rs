@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 
 /// Writes a file, or to a device or a pipe. Control characters are escaped as on standard output, because a terminal may show it.
-pub fn write(path: &Path, text: impl AsRef<str>) -> io::Result<()> {
+pub(crate) fn write(path: &Path, text: impl AsRef<str>) -> io::Result<()> {
     write_with(path, |file| unless_closed(file.write_all(escape_unprintable(text.as_ref()).as_bytes()))).map(drop)
 }
 
 /// The same with a function that writes. Returns the file, to which more can be added.
-pub fn write_with(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
+pub(crate) fn write_with(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
     let is_stream = destination::is_stream(path);
     if !is_stream && path.is_file() {
         match Replacement::new(path) {
@@ -33,12 +33,12 @@ pub fn write_with(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) 
 }
 
 /// Ignores the error of a pipe whose reader needs no more.
-pub fn unless_closed(written: io::Result<()>) -> io::Result<()> {
+pub(crate) fn unless_closed(written: io::Result<()>) -> io::Result<()> {
     written.or_else(|error| if super::is_lost(&error) { Err(error) } else { Ok(()) })
 }
 
 /// Replaces an existing file. Returns the new one.
-pub fn replace(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
+pub(crate) fn replace(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
     Replacement::new(path)?.finish(write)
 }
 

@@ -2,7 +2,6 @@
 
 use super::report::write_error;
 use crate::error::CliError;
-use crate::wallet::ENCRYPTED;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::Preset;
 use rumormill_scenario::recording::destination::is_stream;
@@ -12,11 +11,14 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+/// First word of the line with a wallet's encrypted key.
+pub(crate) const ENCRYPTED: &str = "argon2id-chacha20poly1305";
+
 /// How much of a file is read to recognize it.
 const BEGINNING: u64 = 64 << 10;
 
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
-pub struct Force {
+pub(crate) struct Force {
     /// Let a report replace an input of the command, or a preset, network, recording, sweep, wallet or key
     #[arg(long)]
     force: bool,
@@ -24,7 +26,7 @@ pub struct Force {
 
 /// The files that a command reads and writes.
 #[derive(Default)]
-pub struct Files<'a> {
+pub(crate) struct Files<'a> {
     inputs: Vec<PathBuf>,
     outputs: Vec<Output<'a>>,
 }
@@ -37,32 +39,32 @@ struct Output<'a> {
 }
 
 impl<'a> Files<'a> {
-    pub fn reads(mut self, paths: impl IntoIterator<Item = impl Into<PathBuf>>) -> Self {
+    pub(crate) fn reads(mut self, paths: impl IntoIterator<Item = impl Into<PathBuf>>) -> Self {
         self.inputs.extend(paths.into_iter().map(Into::into));
         self
     }
 
     /// The file of a preset with this name or path, and that of its network.
-    pub fn reads_preset(self, name: &str, preset: &Preset) -> Self {
+    pub(crate) fn reads_preset(self, name: &str, preset: &Preset) -> Self {
         let is_built_in = rumormill_scenario::BUILT_IN.iter().any(|(known, _)| *known == name);
         self.reads((!is_built_in).then_some(Path::new(name))).reads(preset.topology.file().map(|file| file.path()))
     }
 
     /// An output that replaces an existing file.
-    pub fn replaces(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
+    pub(crate) fn replaces(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
         self.outputs.extend(path.map(|path| Output { option, path, replaces: true }));
         self
     }
 
     /// An output whose writer continues or refuses an existing file.
-    pub fn writes(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
+    pub(crate) fn writes(mut self, option: &'static str, path: Option<&'a Path>) -> Self {
         self.outputs.extend(path.map(|path| Output { option, path, replaces: false }));
         self
     }
 
     /// # Errors
     /// An output would destroy something, or cannot be written.
-    pub fn check(&self, Force { force }: Force) -> Result<(), CliError> {
+    pub(crate) fn check(&self, Force { force }: Force) -> Result<(), CliError> {
         for (position, &Output { option, path, replaces }) in self.outputs.iter().enumerate() {
             let refusal = |reason: String| Err(CliError::Usage(format!("{option} {}: {reason}", path.display())));
             if is_stream(path) {

@@ -5,10 +5,10 @@
 //!
 //! Text from files, peers and servers can contain escape sequences, so both streams get it with its control characters escaped.
 
-pub mod file;
-pub mod guard;
-pub mod progress;
-pub mod report;
+pub(crate) mod file;
+pub(crate) mod guard;
+pub(crate) mod progress;
+pub(crate) mod report;
 pub(crate) mod time_zone;
 
 use rumormill_node::util::{escape_unprintable, lock};
@@ -20,7 +20,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 static IS_TERMINAL_FROZEN: AtomicBool = AtomicBool::new(false);
 
 /// Discards all later output to the terminal. Call it if the terminal takes no output, because a write would never return.
-pub fn abandon_terminal() {
+pub(crate) fn abandon_terminal() {
     IS_TERMINAL_FROZEN.store(true, Ordering::Relaxed);
 }
 
@@ -29,7 +29,7 @@ fn is_abandoned(stream: &impl IsTerminal) -> bool {
 }
 
 /// Like `eprintln!`, but does not panic if the terminal was closed.
-pub fn write_stderr(message: fmt::Arguments<'_>) {
+pub(crate) fn write_stderr(message: fmt::Arguments<'_>) {
     let mut out = io::stderr();
     if !is_abandoned(&out) {
         let _ = writeln!(out, "{}", escape_unprintable(&message.to_string()));
@@ -39,12 +39,12 @@ pub fn write_stderr(message: fmt::Arguments<'_>) {
 /// Why output is missing, for example because a disk is full. The program then exits with 1.
 static LOST_OUTPUT: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-pub fn has_lost_output() -> bool {
+pub(crate) fn has_lost_output() -> bool {
     !lock(&LOST_OUTPUT).is_empty()
 }
 
 /// Reports each reason for missing output once.
-pub fn report_lost_output(reason: String) {
+pub(crate) fn report_lost_output(reason: String) {
     let mut lost = lock(&LOST_OUTPUT);
     if !lost.contains(&reason) {
         write_stderr(format_args!("error: {reason}"));
@@ -53,22 +53,22 @@ pub fn report_lost_output(reason: String) {
 }
 
 /// Whether an error means that output is missing. The reader of a closed pipe needs no more.
-pub fn is_lost(error: &io::Error) -> bool {
+pub(crate) fn is_lost(error: &io::Error) -> bool {
     error.kind() != ErrorKind::BrokenPipe
 }
 
 /// Whether an error ends once somebody frees space.
-pub fn is_disk_full(error: &io::Error) -> bool {
+pub(crate) fn is_disk_full(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
 }
 
 /// Writes text for people, or JSON, to standard output, and ignores a closed pipe.
-pub fn write_stdout(text: &str) {
+pub(crate) fn write_stdout(text: &str) {
     write_unchanged(&escape_unprintable(text));
 }
 
 /// Writes the content of a file to standard output. It is unchanged unless a terminal shows it.
-pub fn write_document(text: &str) {
+pub(crate) fn write_document(text: &str) {
     if io::stdout().is_terminal() { write_stdout(text) } else { write_unchanged(text) }
 }
 
@@ -80,14 +80,14 @@ fn write_unchanged(text: &str) {
 }
 
 /// Reports that standard output could not be written, except to a closed pipe.
-pub fn check_stdout(result: io::Result<()>) {
+pub(crate) fn check_stdout(result: io::Result<()>) {
     if let Some(error) = result.err().filter(is_lost) {
         report_lost_output(format!("cannot write to standard output: {error}"));
     }
 }
 
 /// Aligns the cells of a table: to the right in the columns for which `is_right` returns true.
-pub fn align(rows: &[Vec<String>], is_right: impl Fn(usize) -> bool) -> String {
+pub(crate) fn align(rows: &[Vec<String>], is_right: impl Fn(usize) -> bool) -> String {
     let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or_default();
     let line = |row: &Vec<String>| {
         let cells = row.iter().enumerate().map(|(column, cell)| {

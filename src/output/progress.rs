@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 const BAR: usize = 20;
 
 /// Replaces the last line on a terminal. An empty text removes it, before others are printed.
-pub fn replace_line(text: &str) {
+pub(crate) fn replace_line(text: &str) {
     if stderr().is_terminal() {
         let _ = write!(stderr(), "\r{text}\x1b[K");
     }
 }
 
-pub struct Progress {
+pub(crate) struct Progress {
     start: Instant,
     shown: Instant,
     /// Time between two lines without a terminal.
@@ -29,12 +29,12 @@ pub struct Progress {
 }
 
 impl Progress {
-    pub fn new(before: u64, all: u64, interval: Duration, describe: fn(u64, u64, Option<f64>) -> String) -> Self {
+    pub(crate) fn new(before: u64, all: u64, interval: Duration, describe: fn(u64, u64, Option<f64>) -> String) -> Self {
         let now = Instant::now();
         Self { start: now, shown: now, interval, before, all, describe }
     }
 
-    pub fn show(&mut self, done: u64) {
+    pub(crate) fn show(&mut self, done: u64) {
         let text = self.text(done, self.start.elapsed());
         if stderr().is_terminal() {
             replace_line(&format!("{} {text}", progress_bar(BAR, done, self.all)));
@@ -45,7 +45,7 @@ impl Progress {
     }
 
     /// `60 of 180 runs, 2.5 per second, 48s left`
-    pub fn text(&self, done: u64, elapsed: Duration) -> String {
+    pub(crate) fn text(&self, done: u64, elapsed: Duration) -> String {
         let new = done.saturating_sub(self.before) as f64;
         let rate = (new > 0.0).then(|| new / elapsed.as_secs_f64().max(0.001));
         let text = (self.describe)(done, self.all, rate);

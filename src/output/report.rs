@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Reports")]
-pub struct ReportArguments {
+pub(crate) struct ReportArguments {
     /// Write a report after the run: JSON, HTML with charts if the name ends with .html, a line for each run if it ends with .csv, or
     /// the block tree for Graphviz if it ends with .dot
     #[arg(long, value_name = "FILE")]
@@ -36,18 +36,18 @@ pub struct ReportArguments {
 impl ReportArguments {
     /// A class has no expectations.
     #[cfg(feature = "rpc")]
-    pub fn of_class(report: Option<PathBuf>, force: Force) -> Self {
+    pub(crate) fn of_class(report: Option<PathBuf>, force: Force) -> Self {
         Self { report, junit: None, arrivals: None, force }
     }
 
     /// Whether a file is written for a program that grades the run.
-    pub fn has_junit(&self) -> bool {
+    pub(crate) fn has_junit(&self) -> bool {
         self.junit.is_some()
     }
 
     /// Checks before the run that the files can be written beside the `others` of the command, and warns if the report will not have
     /// the format that its name suggests.
-    pub fn check<'a>(&'a self, others: Files<'a>) -> Result<(), CliError> {
+    pub(crate) fn check<'a>(&'a self, others: Files<'a>) -> Result<(), CliError> {
         let own = [("--report", &self.report), ("--junit", &self.junit), (ARRIVALS, &self.arrivals)];
         own.into_iter().fold(others, |files, (option, path)| files.replaces(option, path.as_deref())).check(self.force)?;
         if let Some(path) = self.report.as_deref().filter(|path| ReportFormat::named_by(path).is_none()) {
@@ -61,19 +61,19 @@ impl ReportArguments {
     }
 
     /// Whether a report with charts is written.
-    pub fn has_charts(&self) -> bool {
+    pub(crate) fn has_charts(&self) -> bool {
         self.report.is_some()
     }
 
     /// Has a run keep what its files need.
-    pub fn prepare(&self, plan: &mut Plan) {
+    pub(crate) fn prepare(&self, plan: &mut Plan) {
         let format = self.report.as_deref().and_then(ReportFormat::named_by);
         plan.keeps_tree = matches!(format, Some(ReportFormat::Dot));
         plan.keeps_arrivals = self.arrivals.is_some();
     }
 
     /// Writes all files, as far as possible. Returns the first error.
-    pub fn write(&self, report: &Report<'_>) -> Result<(), CliError> {
+    pub(crate) fn write(&self, report: &Report<'_>) -> Result<(), CliError> {
         let junit = self
             .junit
             .as_ref()
@@ -83,7 +83,7 @@ impl ReportArguments {
     }
 
     /// Writes the arrivals of a run, or adds them to those of earlier ones. The caller keeps the file `open` between runs.
-    pub fn write_arrivals(
+    pub(crate) fn write_arrivals(
         &self,
         open: &mut Option<File>,
         write_run: impl FnOnce(&mut dyn Write) -> io::Result<()>,
@@ -102,12 +102,12 @@ impl ReportArguments {
     }
 
     /// Writes the report of one run, or of a class.
-    pub fn write_run(&self, run: &RunReport) -> Result<(), CliError> {
+    pub(crate) fn write_run(&self, run: &RunReport) -> Result<(), CliError> {
         self.write_report(std::slice::from_ref(run), || to_json(run))
     }
 
     /// Writes the reports of runs with different seeds. As JSON they are a list, even if there is only one.
-    pub fn write_runs(&self, runs: &[RunReport]) -> Result<(), CliError> {
+    pub(crate) fn write_runs(&self, runs: &[RunReport]) -> Result<(), CliError> {
         self.write_report(runs, || to_json(runs))
     }
 
@@ -148,16 +148,16 @@ impl ReportFormat {
 }
 
 /// What a page calls a run among those with the same settings.
-pub fn seed_name(run: &RunReport) -> String {
+pub(crate) fn seed_name(run: &RunReport) -> String {
     run.seed.map_or_else(|| run.title.clone(), |seed| format!("seed {seed}"))
 }
 
-pub fn write_error(name: &str, path: &Path, error: &std::io::Error) -> CliError {
+pub(crate) fn write_error(name: &str, path: &Path, error: &std::io::Error) -> CliError {
     CliError::Runtime(format!("{name} {}: cannot write: {error}", path.display()))
 }
 
 /// Prints the result after the last line of a run, or after the dashboard (no format), whose summary contains a common tip.
-pub fn print(format: Option<Format>, report: &Report<'_>) {
+pub(crate) fn print(format: Option<Format>, report: &Report<'_>) {
     write_stdout(&match format {
         None if report.outcome.nodes_agree() => format!("{}\n", report.text()),
         Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
@@ -166,7 +166,7 @@ pub fn print(format: Option<Format>, report: &Report<'_>) {
 }
 
 /// Prints a line when the dashboard has closed, with the last state that it has shown.
-pub fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) {
+pub(crate) fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) {
     write_stdout(&format!("{}\n", summary(last, log, recording)));
 }
 

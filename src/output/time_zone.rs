@@ -5,7 +5,7 @@ use rumormill_ui::TimeZone;
 use time::{OffsetDateTime, UtcOffset};
 
 /// UTC if the system does not tell it.
-pub const LOCAL: TimeZone = TimeZone(offset);
+pub(crate) const LOCAL: TimeZone = TimeZone(offset);
 
 fn offset(at: Time) -> i32 {
     let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(at.0) * 1_000).ok();

@@ -6,7 +6,8 @@ use http::header::{self, HeaderValue};
 use http::{Method, Request, Response, StatusCode};
 use http_body_util::Full;
 use hyper::body::Bytes;
-use std::hash::{DefaultHasher, Hash, Hasher};
+use rumormill_node::util::FixedHasher;
+use std::hash::{Hash, Hasher};
 use std::io::{self, Write};
 use std::path::Path;
 
@@ -49,7 +50,7 @@ pub(super) fn respond(request: &Request<()>, directory: &Path) -> Answer {
 
 fn file(request: &Request<()>, path: &Path, kind: &str) -> io::Result<Answer> {
     let content = std::fs::read(path)?;
-    let mut hasher = DefaultHasher::new();
+    let mut hasher = FixedHasher::default();
     content.hash(&mut hasher);
     // A weak tag, because it is the same with and without compression.
     let tag = format!("W/\"{:016x}\"", hasher.finish());

@@ -36,7 +36,7 @@ const CONNECTIONS: usize = 512;
 const HEADERS: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Debug)]
-pub struct Site {
+pub(crate) struct Site {
     directory: Arc<Path>,
     /// The port of the node that the page may connect to.
     node: Option<u16>,
@@ -46,7 +46,7 @@ pub struct Site {
 
 impl Site {
     /// The page in the given directory, or in one beside this program, where the archives have it.
-    pub fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
+    pub(crate) fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
         let beside = || Some(std::env::current_exe().ok()?.parent()?.join("web"));
         let directory = given.or_else(beside).unwrap_or_else(|| "web".into());
         match REQUIRED.iter().find(|name| !directory.join(name).is_file()) {
@@ -77,7 +77,7 @@ fn without_port(address: &str) -> &str {
 }
 
 /// Serves the page to the members of a class, whose node listens on this port. Returns the port of the page, or why there is none.
-pub async fn serve_class(node: u16, directory: Option<PathBuf>, origins: &[String]) -> Result<u16, CliError> {
+pub(crate) async fn serve_class(node: u16, directory: Option<PathBuf>, origins: &[String]) -> Result<u16, CliError> {
     let site = Site { node: Some(node), origins: origins.into(), ..Site::find(directory)? };
     let bind = |port| TcpListener::bind((Ipv4Addr::UNSPECIFIED, port));
     let failed = |error| CliError::Runtime(format!("cannot serve the page for browsers: {error}"));
@@ -91,7 +91,7 @@ pub async fn serve_class(node: u16, directory: Option<PathBuf>, origins: &[Strin
 }
 
 /// A QR code as text, with two rows of squares in a line. Its squares are dark on a light ground.
-pub fn qr_code(text: &str) -> String {
+pub(crate) fn qr_code(text: &str) -> String {
     // It fails for texts of thousands of characters.
     let Ok(code) = QrCode::with_error_correction_level(text, EcLevel::L) else { return String::new() };
     let lines = code.render::<Dense1x2>().dark_color(Dense1x2::Light).light_color(Dense1x2::Dark).build();
@@ -100,7 +100,7 @@ pub fn qr_code(text: &str) -> String {
     lines.lines().skip(1).take(count.saturating_sub(2)).collect::<Vec<_>>().join("\n")
 }
 
-pub async fn serve(listener: TcpListener, site: Site) {
+pub(crate) async fn serve(listener: TcpListener, site: Site) {
     let places = Arc::new(Semaphore::new(CONNECTIONS));
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(HEADERS);

@@ -2,7 +2,7 @@
 
 use super::Program;
 use super::limits::{ACTIONS, MAX_NAME, MESSAGES_PER_SECOND, SHOWN_LINES, TIMER_RANGE, TIMERS};
-use super::lines::{self, Action, Answer, Block, Event, EventLine, Payment};
+use super::lines::{self, Action, Answer, BlockFields, Event, EventLine, PaymentFields};
 use super::process::Process;
 use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
 use rumormill_node::proto::{ChainReorg, Protocol, ProtocolContext, ProtocolValue, Time};
@@ -38,7 +38,7 @@ enum State {
 }
 
 impl Shared {
-    pub fn new(program: Program, seed: Option<u64>, on_failure: impl Fn(String) + Send + Sync + 'static) -> Self {
+    pub(super) fn new(program: Program, seed: Option<u64>, on_failure: impl Fn(String) + Send + Sync + 'static) -> Self {
         Self { program, seed, began: OnceLock::new(), state: Mutex::new(State::NotStarted), on_failure: Box::new(on_failure) }
     }
 
@@ -80,7 +80,7 @@ pub(super) struct Bridge {
 }
 
 impl Bridge {
-    pub fn new(shared: Arc<Shared>) -> Self {
+    pub(super) fn new(shared: Arc<Shared>) -> Self {
         Self { shared, timers: BTreeMap::new(), last_timer: 0, messages: TokenBucket::default() }
     }
 
@@ -129,7 +129,7 @@ impl Bridge {
                         return Err(format!("it printed {}: ask for a block with either `height` or `id`", quoted()));
                     }
                     let id = id.or_else(|| cx.ledger().at_height(height?));
-                    process.write(&Answer { answer: id.and_then(|id| Block::find(cx, id)) })?;
+                    process.write(&Answer { answer: id.and_then(|id| BlockFields::find(cx, id)) })?;
                 }
                 Action::Balance { account } => {
                     process.write(&Answer { answer: cx.balance(&account.unwrap_or(cx.id().account())) })?
@@ -227,6 +227,6 @@ impl Protocol for Bridge {
 
     fn on_payment(&mut self, cx: &mut ProtocolContext<'_>, id: TxId, transfer: &Transfer, status: &PaymentStatus) {
         let height = if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
-        self.call(cx, &Event::Payment { payment: Payment::new(id, transfer), state: status.into(), height });
+        self.call(cx, &Event::Payment { payment: PaymentFields::new(id, transfer), state: status.into(), height });
     }
 }

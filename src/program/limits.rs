@@ -3,34 +3,34 @@
 use std::time::Duration;
 
 /// Time for the answer to an event.
-pub const ANSWER: Duration = Duration::from_secs(5);
+pub(crate) const ANSWER: Duration = Duration::from_secs(5);
 
 /// The same for the first event, before which an interpreter starts.
-pub const FIRST_ANSWER: Duration = Duration::from_secs(10);
+pub(crate) const FIRST_ANSWER: Duration = Duration::from_secs(10);
 
 /// Time for a program to exit after its input has closed.
-pub const EXIT: Duration = Duration::from_secs(1);
+pub(crate) const EXIT: Duration = Duration::from_secs(1);
 
 /// Actions for one event.
-pub const ACTIONS: usize = 10_000;
+pub(crate) const ACTIONS: usize = 10_000;
 
 /// Bytes of a line: the longest data of a message, with room for escapes.
-pub const MAX_LINE: usize = 256 << 10;
+pub(crate) const MAX_LINE: usize = 256 << 10;
 
 /// Bytes of standard error for one event.
-pub const MAX_STDERR: u64 = 1 << 20;
+pub(crate) const MAX_STDERR: u64 = 1 << 20;
 
 /// Lines at the end of standard error that the message about a failure has: enough for a traceback.
-pub const SHOWN_LINES: usize = 30;
+pub(crate) const SHOWN_LINES: usize = 30;
 
 /// Waiting timers of a node.
-pub const TIMERS: usize = 10_000;
+pub(crate) const TIMERS: usize = 10_000;
 
 /// Range of a timer. With no delay at all, timers that set timers would stop the time.
-pub const TIMER_RANGE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_secs(365 * 86_400));
+pub(crate) const TIMER_RANGE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_secs(365 * 86_400));
 
 /// Messages that a node sends in one second of the run.
-pub const MESSAGES_PER_SECOND: u64 = 5_000;
+pub(crate) const MESSAGES_PER_SECOND: u64 = 5_000;
 
 /// Bytes of the name of a protocol or of a kind of messages, as the wire allows.
-pub const MAX_NAME: usize = rumormill_node::wire::limits::MAX_TEXT;
+pub(crate) const MAX_NAME: usize = rumormill_node::wire::limits::MAX_TEXT;

@@ -48,7 +48,7 @@ pub(super) enum Event<'a> {
     Reorg(ChainReorg),
     Payment {
         #[serde(flatten)]
-        payment: Payment,
+        payment: PaymentFields,
         state: &'static str,
         height: Option<u64>,
     },
@@ -109,7 +109,7 @@ pub(super) struct Answer<T> {
 }
 
 #[derive(Serialize)]
-pub(super) struct Payment {
+pub(super) struct PaymentFields {
     id: TxId,
     from: AccountId,
     to: AccountId,
@@ -117,14 +117,14 @@ pub(super) struct Payment {
     fee: u64,
 }
 
-impl Payment {
-    pub fn new(id: TxId, &Transfer { from, to, amount, fee, .. }: &Transfer) -> Self {
+impl PaymentFields {
+    pub(super) fn new(id: TxId, &Transfer { from, to, amount, fee, .. }: &Transfer) -> Self {
         Self { id, from, to, amount, fee }
     }
 }
 
 #[derive(Serialize)]
-pub(super) struct Block {
+pub(super) struct BlockFields {
     id: BlockId,
     parent: BlockId,
     height: u64,
@@ -133,14 +133,15 @@ pub(super) struct Block {
     miner: AccountId,
     on_main_chain: bool,
     /// `None` if the body is not in memory.
-    payments: Option<Vec<Payment>>,
+    payments: Option<Vec<PaymentFields>>,
 }
 
-impl Block {
-    pub fn find(cx: &ProtocolContext<'_>, id: BlockId) -> Option<Self> {
+impl BlockFields {
+    pub(super) fn find(cx: &ProtocolContext<'_>, id: BlockId) -> Option<Self> {
         let header = cx.ledger().header(&id)?;
-        let payments =
-            cx.block(&id).map(|block| block.transactions.iter().map(|paid| Payment::new(paid.id(), &paid.transfer)).collect());
+        let payments = cx
+            .block(&id)
+            .map(|block| block.transactions.iter().map(|paid| PaymentFields::new(paid.id(), &paid.transfer)).collect());
         Some(Self {
             id,
             parent: header.parent,

@@ -11,22 +11,24 @@
 //! | `limits` | what a program may do |
 
 mod bridge;
-pub mod limits;
+pub(crate) mod limits;
 mod lines;
 mod process;
 
 use crate::error::CliError;
-use crate::session::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Reason, Shutdown};
 use bridge::{Bridge, Shared};
 use rumormill_node::proto::ProtocolFactories;
-use std::hash::{DefaultHasher, Hash, Hasher};
+use rumormill_node::util::FixedHasher;
+use rumormill_scenario::{NodeFactory, Preset, SimulationBackend};
+use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 
 /// The command of a protocol. Only the command line makes one: it has no form in any file.
 #[derive(Clone, Debug)]
-pub struct Program {
+pub(crate) struct Program {
     /// As the user wrote it.
     command: String,
     /// The program and its arguments; at least one word.
@@ -55,7 +57,7 @@ impl FromStr for Program {
 }
 
 #[derive(Debug, Default, clap::Args)]
-pub struct ProgramArguments {
+pub(crate) struct ProgramArguments {
     /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see `rumormill protocol --help`); can be repeated
     #[arg(long, value_name = "COMMAND")]
     pub protocol: Vec<Program>,
@@ -63,7 +65,7 @@ pub struct ProgramArguments {
 
 impl ProgramArguments {
     /// The existing files that the commands name: as a word, as the value of an option, in the command of a shell, or as a module of Python.
-    pub fn files(&self) -> Vec<PathBuf> {
+    pub(crate) fn files(&self) -> Vec<PathBuf> {
         let mut files = Vec::new();
         for Program { words, .. } in &self.protocol {
             for word in words {
@@ -81,7 +83,7 @@ impl ProgramArguments {
 
 /// All custom protocols of a command: those in this program, and those in others.
 #[derive(Clone)]
-pub struct Protocols {
+pub(crate) struct Protocols {
     compiled: ProtocolFactories,
     programs: Vec<Program>,
     /// The first failure of a program. It ends all runs.
@@ -90,17 +92,17 @@ pub struct Protocols {
 }
 
 impl Protocols {
-    pub fn new(compiled: ProtocolFactories, arguments: &ProgramArguments, shutdown: &Shutdown) -> Self {
+    pub(crate) fn new(compiled: ProtocolFactories, arguments: &ProgramArguments, shutdown: &Shutdown) -> Self {
         Self { compiled, programs: arguments.protocol.clone(), failure: Arc::default(), shutdown: shutdown.clone() }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.compiled.is_empty() && self.programs.is_empty()
     }
 
     /// The protocols of one run, which has its own processes. They start with its first node, and end when the result and the nodes are
     /// dropped.
-    pub fn for_run(&self, seed: Option<u64>) -> ProtocolFactories {
+    pub(crate) fn for_run(&self, seed: Option<u64>) -> ProtocolFactories {
         self.programs.iter().fold(self.compiled.clone(), |factories, program| {
             let (failure, shutdown) = (Arc::clone(&self.failure), self.shutdown.clone());
             let on_failure = move |message| {
@@ -114,13 +116,20 @@ impl Protocols {
 
     /// # Errors
     /// The failure of a program, if there was one. The results of the runs since then are worthless.
-    pub fn check(&self) -> Result<(), CliError> {
+    pub(crate) fn check(&self) -> Result<(), CliError> {
         self.failure.get().map_or(Ok(()), |message| Err(CliError::Runtime(message.clone())))
     }
 
+    /// Creates the nodes of a preset in a simulation, with these protocols.
+    pub(crate) fn simulation(&self, preset: &Preset) -> SimulationBackend {
+        let mut factory = NodeFactory::new(preset, None);
+        factory.protocols = self.for_run(Some(preset.seed));
+        SimulationBackend::new(&factory)
+    }
+
     /// Identifies the programs, with the contents of the files that their commands name; `None` without programs.
-    pub fn hash(&self) -> Option<String> {
-        let mut hasher = DefaultHasher::new();
+    pub(crate) fn hash(&self) -> Option<String> {
+        let mut hasher = FixedHasher::default();
         for word in self.programs.iter().flat_map(|program| &program.words) {
             (word, Path::new(word).is_file().then(|| std::fs::read(word).ok())).hash(&mut hasher);
         }
@@ -130,7 +139,7 @@ impl Protocols {
 
 #[cfg(test)]
 impl Protocols {
-    pub fn of(compiled: ProtocolFactories) -> Self {
+    pub(crate) fn of(compiled: ProtocolFactories) -> Self {
         Self::new(compiled, &ProgramArguments::default(), &Shutdown::new())
     }
 }

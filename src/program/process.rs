@@ -77,7 +77,7 @@ fn floods() -> String {
 }
 
 impl Process {
-    pub fn start(words: &[String]) -> Result<Self, String> {
+    pub(super) fn start(words: &[String]) -> Result<Self, String> {
         let no_file = |error| format!("cannot create a file for its standard error: {error}. Set TMPDIR to another directory");
         // Its name is removed when this function returns.
         let file = tempfile::Builder::new().append(true).tempfile().map_err(no_file)?;
@@ -112,12 +112,12 @@ impl Process {
         Ok(Self { input, output: BufReader::new(output), stderr, stderr_read: 0, limit: FIRST_ANSWER, watched })
     }
 
-    pub fn begin_event(&self) {
+    pub(super) fn begin_event(&self) {
         self.watched.allow(self.limit);
     }
 
     /// Returns what the program has written to standard error during the event.
-    pub fn finish_event(&mut self) -> Result<String, String> {
+    pub(super) fn finish_event(&mut self) -> Result<String, String> {
         self.watched.allow(Duration::ZERO);
         self.limit = ANSWER;
         let mut new = Vec::new();
@@ -135,7 +135,7 @@ impl Process {
         Ok(String::from_utf8_lossy(&new).into_owned())
     }
 
-    pub fn write(&mut self, value: &impl serde::Serialize) -> Result<(), String> {
+    pub(super) fn write(&mut self, value: &impl serde::Serialize) -> Result<(), String> {
         let mut line = serde_json::to_vec(value).map_err(|error| error.to_string())?;
         line.push(b'\n');
         // If the program has ended, its last output says more than this failure, and the next read returns it.
@@ -143,7 +143,7 @@ impl Process {
         Ok(())
     }
 
-    pub fn read_line(&mut self) -> Result<Vec<u8>, String> {
+    pub(super) fn read_line(&mut self) -> Result<Vec<u8>, String> {
         let mut line = Vec::new();
         let read = (&mut self.output).take(MAX_LINE as u64).read_until(b'\n', &mut line);
         match line.last() {
@@ -170,7 +170,7 @@ impl Process {
     }
 
     /// Ends the program after a failure. Returns the end of what it has written to standard error during the event.
-    pub fn abort(&mut self) -> String {
+    pub(super) fn abort(&mut self) -> String {
         const TAIL: u64 = 16 << 10;
         self.watched.end();
         let (length, mut tail) = (self.stderr.metadata().map_or(0, |file| file.len()), Vec::new());

@@ -39,8 +39,8 @@ pub use server::{Access, Caller, RpcServer, answer, request_move};
 #[cfg(not(feature = "rpc"))]
 pub use without_server::{RpcServer, is_server, request_move};
 
-use crate::session::LiveRun;
-use crate::session::log::SetLevel;
+use crate::live_run::LiveRun;
+use crate::live_run::SetLevel;
 use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::Command;
 use rumormill_scenario::{CommandRequest, NodeClients};

@@ -4,14 +4,13 @@ use super::display::DisplayArguments;
 use super::invitation::Invitation;
 use super::open_files;
 use super::rpc::start_for_cluster;
-use super::shutdown::{Reason, Shutdown};
 use super::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
 use crate::error::CliError;
 use crate::output::report::{self, ReportArguments};
 use crate::output::write_stderr;
 use crate::program::Protocols;
 use crate::rpc;
-use crate::study::runs;
+use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::net::Workers;
 use rumormill_node::proto::Config;
 use rumormill_node::proto::Time;
@@ -37,10 +36,10 @@ const LONG_CHAIN: u32 = 1_000;
 
 /// The exit code of a run with `--duration` or `--seeds`, or of a study, that the user ended before its verdict, as shells use it for
 /// Ctrl-C.
-pub const INTERRUPTED: u8 = 130;
+pub(crate) const INTERRUPTED: u8 = 130;
 
 /// How a preset runs. The arguments of `rumormill cluster` with the same names describe the fields.
-pub struct Cluster<'a> {
+pub(crate) struct Cluster<'a> {
     pub protocols: &'a Protocols,
     pub runtime: &'a Handle,
     pub processes: bool,
@@ -56,7 +55,7 @@ pub struct Cluster<'a> {
 
 impl Cluster<'_> {
     /// Runs until the end or the shutdown, and reports the result.
-    pub fn run(&self, preset: &Preset, mut backend: Box<dyn Backend>, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+    pub(crate) fn run(&self, preset: &Preset, mut backend: Box<dyn Backend>, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
         let mut plan = Plan::new(preset);
         self.reports.prepare(&mut plan);
         let start = backend.start_time();
@@ -137,7 +136,7 @@ impl Cluster<'_> {
         Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp)))
     }
 
-    pub fn create_backend(&self, preset: &Preset) -> Result<Box<dyn Backend>, CliError> {
+    pub(crate) fn create_backend(&self, preset: &Preset) -> Result<Box<dyn Backend>, CliError> {
         if preset.chain.blocks >= LONG_CHAIN {
             write_stderr(format_args!("mining the first {} blocks of the chain…", preset.chain.blocks));
         }
@@ -145,7 +144,7 @@ impl Cluster<'_> {
             raise_file_limit(preset, self.processes);
         }
         Ok(match preset.engine {
-            EngineKind::Simulation => Box::new(runs::simulation(preset, self.protocols)),
+            EngineKind::Simulation => Box::new(self.protocols.simulation(preset)),
             EngineKind::Sockets if self.processes => Box::new(start_processes(preset)?),
             EngineKind::Sockets => Box::new(SocketBackend::in_process(
                 preset,
@@ -160,7 +159,7 @@ impl Cluster<'_> {
         self.speed.unwrap_or(if headless { Speed::FULL } else { preset.dashboard_speed() })
     }
 
-    pub fn run_settings(&self, preset: &Preset, plan: &Plan, headless: bool, readers: Readers) -> RunSettings {
+    pub(crate) fn run_settings(&self, preset: &Preset, plan: &Plan, headless: bool, readers: Readers) -> RunSettings {
         let ends_by_itself = headless && (preset.engine == EngineKind::Simulation || !plan.expectations.is_empty());
         let duration = self.duration.or(plan.duration).or_else(|| ends_by_itself.then(|| plan.default_duration()));
         RunSettings {
@@ -192,7 +191,7 @@ fn raise_file_limit(preset: &Preset, has_processes: bool) {
 }
 
 /// The exit code of a run. `is_missing`: the user requested a verdict, but ended the run before.
-pub fn exit_code(has_failed: bool, is_missing: bool, reason: Reason) -> ExitCode {
+pub(crate) fn exit_code(has_failed: bool, is_missing: bool, reason: Reason) -> ExitCode {
     match reason {
         _ if has_failed => ExitCode::FAILURE,
         Reason::Signal | Reason::Quit if is_missing => ExitCode::from(INTERRUPTED),
@@ -218,7 +217,7 @@ fn start_processes(preset: &Preset) -> Result<SocketBackend, CliError> {
 }
 
 /// Runs one node of `cluster --processes` until its parent process stops it or ends.
-pub fn run_child(shutdown: Shutdown) -> Result<ExitCode, CliError> {
+pub(crate) fn run_child(shutdown: Shutdown) -> Result<ExitCode, CliError> {
     // Many of these processes share the machine.
     const THREADS: usize = 1;
     let runtime = start_runtime(THREADS)?;

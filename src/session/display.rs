@@ -1,11 +1,11 @@
 //! How to show a run: as a dashboard on a terminal, or as plain lines or JSON lines.
 
 use super::log::{self, LogError, LogGuard};
-use super::shutdown::{Reason, Shutdown};
 use super::{SnapshotSlot, signals};
 use crate::config::preferences;
 use crate::error::CliError;
 use crate::output::{abandon_terminal, write_stderr};
+use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::model::{LogLevel, UserCommand};
 use rumormill_scenario::state::{Format, Lines, Names, RunInfo};
@@ -22,7 +22,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Display")]
-pub struct DisplayArguments {
+pub(crate) struct DisplayArguments {
     /// Print plain lines instead of the dashboard, as without a terminal
     #[arg(long)]
     headless: bool,
@@ -53,12 +53,12 @@ fn log_filter(text: &str) -> Result<String, String> {
 
 impl DisplayArguments {
     /// The format of the lines, or `None` for the dashboard.
-    pub fn format(&self) -> Option<Format> {
+    pub(crate) fn format(&self) -> Option<Format> {
         self.format_with(false)
     }
 
     /// The same for a command that may read its data from standard input. The dashboard then reads keys from the terminal itself.
-    pub fn format_with(&self, reads_stdin: bool) -> Option<Format> {
+    pub(crate) fn format_with(&self, reads_stdin: bool) -> Option<Format> {
         let terminal = io::stdout().is_terminal() && (reads_stdin || io::stdin().is_terminal()) && is_in_foreground();
         if self.json {
             Some(Format::Json)
@@ -70,12 +70,12 @@ impl DisplayArguments {
     }
 
     /// Reports mistakes in the user's configuration of the dashboard before anything starts.
-    pub fn check(&self) -> Result<(), CliError> {
+    pub(crate) fn check(&self) -> Result<(), CliError> {
         if self.format().is_none() { self.dashboard_options().map(drop) } else { Ok(()) }
     }
 
     /// The options of the dashboard: arguments override the user's configuration. Fails if that is invalid.
-    pub fn dashboard_options(&self) -> Result<Options, CliError> {
+    pub(crate) fn dashboard_options(&self) -> Result<Options, CliError> {
         let mut options = preferences::load(Options::from_environment())?;
         options.theme = self.theme.unwrap_or(options.theme);
         options.mouse &= !self.no_mouse;
@@ -87,18 +87,18 @@ impl DisplayArguments {
     }
 
     /// Lines for standard output, with the events that a log with `--log-level` contains.
-    pub fn lines(&self, format: Format, run: &RunInfo) -> Lines<BufWriter<Stdout>> {
+    pub(crate) fn lines(&self, format: Format, run: &RunInfo) -> Lines<BufWriter<Stdout>> {
         Lines::new(BufWriter::new(io::stdout()), format, Names::of_run(run)).with_level(self.line_level())
     }
 
     /// The highest level of the events in log lines.
-    pub fn line_level(&self) -> LogLevel {
+    pub(crate) fn line_level(&self) -> LogLevel {
         let filter = self.log_level.as_deref().and_then(|level| log::parse_filter(level).ok());
         filter.map_or(LogLevel::Info, |filter| log::event_level(&filter))
     }
 
     /// The level of the dashboard's log: `--log-level` if it is a single level.
-    pub fn log_level(&self) -> LogLevel {
+    pub(crate) fn log_level(&self) -> LogLevel {
         self.log_level.as_deref().and_then(|level| level.parse().ok()).unwrap_or(LogLevel::Debug)
     }
 
@@ -106,7 +106,7 @@ impl DisplayArguments {
     ///
     /// # Errors
     /// The run can go on without a log.
-    pub fn open_log(&self, data_dir: Option<&Path>) -> Result<Option<LogGuard>, LogError> {
+    pub(crate) fn open_log(&self, data_dir: Option<&Path>) -> Result<Option<LogGuard>, LogError> {
         data_dir.map(|data_dir| log::init(&data_dir.join("logs"), self.log_level.as_deref())).transpose()
     }
 }
@@ -121,14 +121,14 @@ fn is_in_foreground() -> bool {
 
 /// Waits until all threads have ended that hold a sender, but not longer than [`CLOSE_TIMEOUT`], and restores the
 /// terminal.
-pub fn wait_for_threads(ended: &Receiver<()>) {
+pub(crate) fn wait_for_threads(ended: &Receiver<()>) {
     // Nothing is sent: this returns when the last guard is dropped.
     let _ = ended.recv_timeout(CLOSE_TIMEOUT);
     restore_terminal();
 }
 
 /// Restores the terminal, or abandons it if it takes no output for [`CLOSE_TIMEOUT`], as behind a stalled SSH connection.
-pub fn restore_terminal() {
+pub(crate) fn restore_terminal() {
     if !io::stdout().is_terminal() {
         return;
     }
@@ -147,7 +147,7 @@ pub fn restore_terminal() {
 }
 
 /// Starts the thread. When the dashboard ends for any reason, so does the run, because the user could neither see nor quit it.
-pub fn start_dashboard(
+pub(crate) fn start_dashboard(
     options: Options,
     slot: SnapshotSlot,
     shutdown: Shutdown,

@@ -26,26 +26,26 @@ struct Content {
 }
 
 /// Offers a cluster to other terminals, until it is dropped.
-pub struct Invitation {
+pub(super) struct Invitation {
     directory: RunDirectory,
     content: Content,
 }
 
 impl Invitation {
     /// `None` without a temporary directory: the cluster then runs for itself.
-    pub fn new(preset: &Preset, start_ms: u64) -> Option<Self> {
+    pub(super) fn new(preset: &Preset, start_ms: u64) -> Option<Self> {
         let directory = RunDirectory::create(&std::env::temp_dir()).ok()?;
         directory.remove_abandoned();
         Some(Self { directory, content: Content { preset: preset.to_toml(), start_ms, port: 0 } })
     }
 
     /// The command, in a sentence.
-    pub fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         format!("A node from another terminal joins with: rumormill node --cluster {}", std::process::id())
     }
 
     /// Writes the file when the first node listens.
-    pub fn sink(&self) -> EventSink {
+    pub(super) fn sink(&self) -> EventSink {
         let (path, content, once) = (self.directory.path.join(FILE), self.content.clone(), Once::new());
         Arc::new(move |event| {
             let Event::Listening { address } = event.event else { return };
@@ -61,7 +61,7 @@ impl Invitation {
 }
 
 /// What a node needs to join a cluster.
-pub struct Cluster {
+pub(super) struct Cluster {
     pub spec: Arc<ChainSpec>,
     /// Where one of its nodes listens.
     pub address: SocketAddr,
@@ -71,7 +71,7 @@ pub struct Cluster {
 }
 
 /// Finds the cluster that a process runs.
-pub fn accept(process: u32) -> Result<Cluster, CliError> {
+pub(super) fn accept(process: u32) -> Result<Cluster, CliError> {
     let text = RunDirectory::of_process(&std::env::temp_dir(), process)
         .find_map(|directory| read_text(&directory.join(FILE), MAX_FILE).ok());
     let Some(Content { preset, start_ms, port }) = text.and_then(|text| serde_json::from_str(&text).ok()) else {

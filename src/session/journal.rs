@@ -28,7 +28,7 @@ const BEAT: Duration = Duration::from_secs(1);
 const LATE_BEAT: Duration = Duration::from_secs(5);
 
 /// Ends cleanly when it is dropped.
-pub struct Keeper {
+pub(super) struct Keeper {
     /// Receives whether the run has ended cleanly.
     end: mpsc::Sender<bool>,
     thread: Option<JoinHandle<()>>,
@@ -36,7 +36,11 @@ pub struct Keeper {
 
 impl Keeper {
     /// Reports the earlier runs in a data directory, and follows this one. `report` adds a control to the run.
-    pub fn start(run: Arc<LiveRun>, directory: Option<PathBuf>, report: impl Fn(RunEvent) + Send + 'static) -> io::Result<Self> {
+    pub(super) fn start(
+        run: Arc<LiveRun>,
+        directory: Option<PathBuf>,
+        report: impl Fn(RunEvent) + Send + 'static,
+    ) -> io::Result<Self> {
         let add = move |incidents: Vec<Incident>| {
             if !incidents.is_empty() {
                 report(RunEvent::Incidents { node: 0, incidents });
@@ -69,7 +73,7 @@ impl Keeper {
     }
 
     /// The next run is to report this one as crashed.
-    pub fn fail(self) {
+    pub(super) fn fail(self) {
         // The thread has ended only if it has panicked.
         let _ = self.end.send(false);
     }

@@ -7,29 +7,27 @@ pub(crate) mod cluster;
 pub(crate) mod display;
 mod invitation;
 mod journal;
-mod live_run;
 pub mod log;
 pub(crate) mod node;
 pub(crate) mod open_files;
 pub(crate) mod replay;
 pub(crate) mod rpc;
 mod runtime;
-pub(crate) mod shutdown;
 pub(crate) mod signals;
 mod traffic;
 
-pub use live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
+pub use crate::live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};
 pub(crate) use runtime::{start_runtime, thread_count};
 
 use crate::error::CliError;
 use crate::output::{check_stdout, is_lost, report_lost_output, write_stderr};
+use crate::shutdown::{Reason, Shutdown};
 use display::{DisplayArguments, start_dashboard, wait_for_threads};
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
 use rumormill_scenario::recording::Recorder;
 use rumormill_scenario::state::model::{Abilities, LogLevel, Snapshot, UserCommand};
 use rumormill_scenario::state::{EventQueue, Format, Lines, RunEvent, RunInfo, affects_lines};
-use shutdown::{Reason, Shutdown};
 use std::io::{self, Write};
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -58,7 +56,7 @@ pub(crate) struct Outputs {
 
 impl Outputs {
     /// Sinks for the events of nodes.
-    pub fn sinks(&self) -> Vec<EventSink> {
+    pub(crate) fn sinks(&self) -> Vec<EventSink> {
         let state = self.state.as_ref().map(|state| state.sink());
         let lines = self.lines.as_ref().map(|lines| match self.line_level {
             Some(level) => lines.sink_for(move |event| affects_lines(event, level)),
@@ -68,16 +66,16 @@ impl Outputs {
     }
 
     /// Whether there is a dashboard, an RPC server or a recording.
-    pub fn records_state(&self) -> bool {
+    pub(crate) fn records_state(&self) -> bool {
         self.state.is_some() || lock(&self.recorder).is_some()
     }
 
     /// Reports a change that no event reports.
-    pub fn control(&self, control: RunEvent) {
+    pub(crate) fn control(&self, control: RunEvent) {
         self.control_at(self.clock.now(), control);
     }
 
-    pub fn control_at(&self, at: Time, control: RunEvent) {
+    pub(crate) fn control_at(&self, at: Time, control: RunEvent) {
         if let Some(recorder) = &*lock(&self.recorder) {
             recorder.control(at, control.clone());
         }
@@ -86,7 +84,7 @@ impl Outputs {
     }
 
     /// Blocks until all have processed so much that virtual time does not get ahead of them.
-    pub fn wait_until_caught_up(&self, cancelled: &AtomicBool) {
+    pub(crate) fn wait_until_caught_up(&self, cancelled: &AtomicBool) {
         if let Some(recorder) = &*lock(&self.recorder) {
             recorder.wait_for_room(cancelled);
         }
@@ -109,7 +107,7 @@ pub(crate) struct Session {
 
 impl Session {
     /// Opens everything but the display. `on_recording_failed` gets the reason when a recording ends early.
-    pub fn new(
+    pub(crate) fn new(
         info: RunInfo,
         clock: RunClock,
         display: &DisplayArguments,
@@ -140,12 +138,12 @@ impl Session {
     }
 
     /// Whether anybody reads the counters of connections and messages. Plain log lines do not contain them.
-    pub fn reads_traffic(&self) -> bool {
+    pub(crate) fn reads_traffic(&self) -> bool {
         self.format != Some(Format::Plain) || self.outputs.records_state()
     }
 
     /// Starts the dashboard or prints lines, in threads, so that a slow terminal or pipe does not delay a node.
-    pub fn show(
+    pub(crate) fn show(
         &mut self,
         display: &DisplayArguments,
         controls: Abilities,
@@ -172,7 +170,7 @@ impl Session {
     }
 
     /// Ends everything after the last event, and restores the terminal. Returns the last state that the dashboard has shown.
-    pub fn close(self, end: Time) -> Option<Arc<Snapshot>> {
+    pub(crate) fn close(self, end: Time) -> Option<Arc<Snapshot>> {
         let Outputs { state, lines, recorder, .. } = &*self.outputs;
         if let Some(Err(problem)) = lock(recorder).take().map(|recorder| recorder.finish(end)) {
             report_lost_output(format!("the recording is incomplete: {problem}"));

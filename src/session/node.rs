@@ -4,7 +4,6 @@ use super::display::DisplayArguments;
 use super::journal::Keeper;
 use super::log::{EventLog, LogGuard};
 use super::rpc::{free_address, start_for_node};
-use super::shutdown::{Reason, Shutdown};
 use super::traffic::{Traffic, parse_rate};
 use super::{RunClock, Session, invitation, open_files, signals, start_runtime, thread_count};
 use crate::config::values::ChainName;
@@ -12,9 +11,11 @@ use crate::config::{Configuration, Settings, chain_spec, data_directories};
 use crate::error::CliError;
 use crate::output::{report, write_stderr};
 use crate::rpc::{self, RpcServer};
+use crate::shutdown::{Reason, Shutdown};
 use crate::timer;
 use clap::ValueEnum;
 use rumormill_node::Node;
+use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
 use rumormill_node::chain::{KeyPair, NodeId, PlotSource};
 use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
 use rumormill_node::net::{NodeClient, StartError, StopError, Upnp, Workers};
@@ -44,7 +45,7 @@ const LOG: &str = "log";
 
 /// What concerns only this run of a node, and is no part of its configuration.
 #[derive(Debug, clap::Args)]
-pub struct OutputArguments {
+pub(crate) struct OutputArguments {
     /// Record the run to a new file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
@@ -58,7 +59,7 @@ pub struct OutputArguments {
     display: DisplayArguments,
 }
 
-pub fn run(
+pub(crate) fn run(
     configuration: Configuration,
     arguments: &OutputArguments,
     protocols: &ProtocolFactories,
@@ -262,6 +263,14 @@ async fn start(
     if let Some((mining, plot)) = config.mining.as_mut().zip(plot.as_ref()) {
         // An entry finds as many blocks as a try per second.
         mining.tries_per_second = plot.entries();
+    }
+    if settings.chain == ChainName::Space
+        && plot.is_none()
+        && config.mining.is_some_and(|mining| mining.tries_per_second > MAX_MEMORY_PLOT)
+    {
+        write_stderr(format_args!(
+            "warning: a plot in memory has only {MAX_MEMORY_PLOT} entries. Make a larger one with `rumormill plot`"
+        ));
     }
     let follower = Follower::new(config.mining);
     let (listen, occupied) = free_address(settings.listen_address()).await;

@@ -1,11 +1,11 @@
 //! Plays a recording: on the dashboard, as lines, or into a log for ShiViz.
 
 use super::display::{DisplayArguments, start_dashboard, wait_for_threads};
-use super::shutdown::{Reason, Shutdown};
 use super::{SNAPSHOT_INTERVAL, SnapshotSlot};
 use crate::error::CliError;
 use crate::output::report::{self, write_error};
 use crate::output::{is_lost, write_stderr};
+use crate::shutdown::{Reason, Shutdown};
 use flate2::bufread::MultiGzDecoder;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_node::util::lock;
@@ -33,7 +33,7 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A recording, and how it is played.
-pub struct Replay<'a> {
+pub(crate) struct Replay<'a> {
     /// The file as the user has named it; `-` is standard input.
     file: &'a Path,
     /// A plain copy of the file, if one is needed. It is removed at the end.
@@ -44,7 +44,7 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    pub fn open(file: &'a Path, speed: Option<Speed>, at: Duration) -> Result<Self, CliError> {
+    pub(crate) fn open(file: &'a Path, speed: Option<Speed>, at: Duration) -> Result<Self, CliError> {
         Ok(Self { file, unpacked: unpack(file)?, speed, at })
     }
 
@@ -53,7 +53,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Writes a log with vector clocks for ShiViz.
-    pub fn export(&self, path: &Path) -> Result<(), CliError> {
+    pub(crate) fn export(&self, path: &Path) -> Result<(), CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
         let is_printed = path == Path::new("-");
@@ -81,7 +81,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Prints the same lines as the recorded run.
-    pub fn print(&self, display: &DisplayArguments, format: Format, shutdown: &Shutdown) -> Result<Reason, CliError> {
+    pub(crate) fn print(&self, display: &DisplayArguments, format: Format, shutdown: &Shutdown) -> Result<Reason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut reader = Reader::open(self.path()).map_err(failed)?;
         let mut lines = display.lines(format, &reader.run);
@@ -133,7 +133,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Plays on the dashboard.
-    pub fn show(&self, display: &DisplayArguments, shutdown: &Shutdown) -> Result<Reason, CliError> {
+    pub(crate) fn show(&self, display: &DisplayArguments, shutdown: &Shutdown) -> Result<Reason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut player = Player::open(self.path(), display.log_level()).map_err(failed)?;
         player.speed = self.speed.unwrap_or(Speed::REAL);

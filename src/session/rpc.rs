@@ -13,7 +13,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
 
 /// Starts the server of a single node. If that is impossible, as in a build without it, the node reports that and runs without it.
-pub fn start_for_node(
+pub(crate) fn start_for_node(
     listen: ListenAddress,
     context: rpc::Context,
     settings: &Settings,
@@ -40,7 +40,7 @@ pub fn start_for_node(
 }
 
 /// Starts the server of a cluster, and says where it is.
-pub fn start_for_cluster(port: u16, context: rpc::Context, start: Time) -> Result<RpcServer, CliError> {
+pub(crate) fn start_for_cluster(port: u16, context: rpc::Context, start: Time) -> Result<RpcServer, CliError> {
     let run = context.run.clone();
     let listen = ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), any_port: false };
     let failed = |error| CliError::Runtime(format!("--rpc: cannot listen on port {port}: {error}"));
@@ -54,7 +54,7 @@ pub fn start_for_cluster(port: u16, context: rpc::Context, start: Time) -> Resul
 
 /// Where the node can listen for peers. The RPC server of another node does not prevent its start: one of this user leaves the port if
 /// it is there only by default. Otherwise the node listens on any free port, for the returned reason.
-pub async fn free_address(wanted: SocketAddr) -> (SocketAddr, Option<String>) {
+pub(crate) async fn free_address(wanted: SocketAddr) -> (SocketAddr, Option<String>) {
     let port = wanted.port();
     let is_in_use = || TcpListener::bind(wanted).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
     if port == 0 || !is_in_use() {

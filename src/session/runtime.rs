@@ -3,12 +3,12 @@
 use crate::error::CliError;
 
 /// Threads of the runtime, and of the worker pool. Other programs need the machine too.
-pub fn thread_count() -> usize {
+pub(crate) fn thread_count() -> usize {
     const MAX_THREADS: usize = 4;
     std::thread::available_parallelism().map_or(1, usize::from).min(MAX_THREADS)
 }
 
-pub fn start_runtime(threads: usize) -> Result<tokio::runtime::Runtime, CliError> {
+pub(crate) fn start_runtime(threads: usize) -> Result<tokio::runtime::Runtime, CliError> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(threads).enable_all().build();
     runtime.map_err(|error| CliError::Runtime(format!("cannot start the runtime: {error}")))
 }

@@ -1,8 +1,8 @@
 //! Signals: the first one shuts down gracefully, the second one exits immediately.
 
 use super::display::restore_terminal;
-use super::shutdown::{Reason, Shutdown};
 use crate::error::CliError;
+use crate::shutdown::{Reason, Shutdown};
 #[cfg(unix)]
 use rumormill_node::util::lock;
 use std::sync::OnceLock;
@@ -25,7 +25,7 @@ const SAME_REQUEST: Duration = Duration::from_millis(100);
 static RESUME_COUNT: (Mutex<u64>, Condvar) = (Mutex::new(0), Condvar::new());
 
 /// Handles the signals that end a program, while the runtime lives. Must be called within the runtime.
-pub fn listen(shutdown: Shutdown) -> Result<(), CliError> {
+pub(crate) fn listen(shutdown: Shutdown) -> Result<(), CliError> {
     let first = OnceLock::new();
     handle_end_signals(move |number| {
         let now = Instant::now();
@@ -50,7 +50,7 @@ pub fn listen(shutdown: Shutdown) -> Result<(), CliError> {
 
 /// Handles only SIGTERM, for a child process: Ctrl-C reaches the parent too, which then stops its children. Must be called within
 /// the runtime.
-pub fn listen_as_child(shutdown: Shutdown) -> Result<(), CliError> {
+pub(crate) fn listen_as_child(shutdown: Shutdown) -> Result<(), CliError> {
     const SIGTERM: i32 = 15;
     handle_end_signals(move |number| {
         if number == SIGTERM {
@@ -62,7 +62,7 @@ pub fn listen_as_child(shutdown: Shutdown) -> Result<(), CliError> {
 /// Stops this job until the shell resumes it. The dashboard restores the terminal before and sets it up after. The signal goes to
 /// the whole process group, as Ctrl-Z in a terminal does: under `cargo run` the shell waits for cargo. Does nothing without job
 /// control.
-pub fn suspend() {
+pub(crate) fn suspend() {
     #[cfg(unix)]
     {
         let (count, resumed) = &RESUME_COUNT;

@@ -17,12 +17,12 @@ const MAX_FEE: u64 = 3;
 const RESERVE: u64 = 1_000;
 
 /// Parses the payments a second.
-pub fn parse_rate(text: &str) -> Result<f64, String> {
+pub(super) fn parse_rate(text: &str) -> Result<f64, String> {
     let rate = text.strip_suffix("/s").unwrap_or(text).parse().ok().filter(|rate| RATES.contains(rate));
     rate.ok_or_else(|| format!("write the payments a second, from {} to {}, as in --traffic 0.5", RATES.start(), RATES.end()))
 }
 
-pub struct Traffic {
+pub(super) struct Traffic {
     rate: f64,
     /// `None` while it is off.
     timer: Option<Interval>,
@@ -32,7 +32,7 @@ pub struct Traffic {
 
 impl Traffic {
     /// Without a rate it is off.
-    pub fn new(rate: Option<f64>) -> Self {
+    pub(super) fn new(rate: Option<f64>) -> Self {
         let mut traffic = Self { rate: rate.unwrap_or(DEFAULT_RATE), timer: None, count: 0 };
         if rate.is_some() {
             traffic.toggle();
@@ -41,7 +41,7 @@ impl Traffic {
     }
 
     /// Starts or stops the payments. Returns the rest of a sentence about the node.
-    pub fn toggle(&mut self) -> String {
+    pub(super) fn toggle(&mut self) -> String {
         if self.timer.take().is_some() {
             return "stops its small payments".to_owned();
         }
@@ -50,7 +50,7 @@ impl Traffic {
     }
 
     /// Waits until the next payment is due.
-    pub async fn due(&mut self) {
+    pub(super) async fn due(&mut self) {
         match &mut self.timer {
             Some(timer) => drop(timer.tick().await),
             None => std::future::pending().await,
@@ -58,7 +58,7 @@ impl Traffic {
     }
 
     /// Pays the next peer, if the node has peers and coins.
-    pub async fn pay(&mut self, node: &Node) {
+    pub(super) async fn pay(&mut self, node: &Node) {
         let own = node.id().account();
         let (Ok(peers), Ok(account)) = (node.peers().await, node.account(own).await) else { return };
         let Ok(next_nonce) = node.query(move |state| state.next_nonce(&own)).await else { return };

@@ -81,7 +81,7 @@ impl Runs {
 }
 
 /// Prints the table of the reports in these files, and writes a page with their charts.
-pub fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError> {
+pub(crate) fn run(paths: &[PathBuf], page: Option<&Path>) -> Result<(), CliError> {
     let read = if page.is_some() { Runs::read } else { Runs::read_figures };
     let mut columns = paths.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
     let names: Vec<_> = columns.iter().map(|column| column.name.clone()).collect();
@@ -109,7 +109,7 @@ fn changes(run: &RunReport) -> String {
 }
 
 /// Formats a figure for people.
-pub type Format = fn(f64) -> String;
+pub(crate) type Format = fn(f64) -> String;
 
 fn count(value: f64) -> String {
     // The mean of a rare event.
@@ -128,8 +128,30 @@ fn bytes(value: f64) -> String {
     format::bytes(value as u64)
 }
 
+/// Whether a figure's row belongs to the last one before it that does not, and is indented below it.
+const fn is_detail(figure: Figure) -> bool {
+    use Figure::{
+        Blocks, BytesSent, Deliveries, DoubleSpendAttempts, Duplicates, LowestHeight, MessagesSent, PunchAttempts,
+        ReachableShare, Reorgs, Transactions,
+    };
+    !matches!(
+        figure,
+        Blocks
+            | Reorgs
+            | LowestHeight
+            | Transactions
+            | DoubleSpendAttempts
+            | MessagesSent
+            | BytesSent
+            | Deliveries
+            | Duplicates
+            | ReachableShare
+            | PunchAttempts
+    )
+}
+
 /// The title of a figure's row, and the format of its values.
-pub const fn style(figure: Figure) -> (&'static str, Format) {
+pub(crate) const fn style(figure: Figure) -> (&'static str, Format) {
     match figure {
         Figure::Blocks => ("blocks", count),
         Figure::ChainGrowth => ("  on the main chain", count),
@@ -215,7 +237,7 @@ fn figures(columns: &[Runs], shown: &[Figure]) -> Vec<Row> {
     for &figure in Figure::VARIANTS {
         let (title, format) = style(figure);
         let own = figure_row(columns, (title, format), &|run| run.figures.get(figure)).filter(|_| shown.contains(&figure));
-        if !title.starts_with(' ') {
+        if !is_detail(figure) {
             heading = own.is_none().then(|| row(title, columns.iter().map(|_| String::new())));
         }
         if let Some(own) = own {

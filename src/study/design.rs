@@ -42,17 +42,20 @@ const LEFT_OUT: &[&str] = &[
     "events_punch_failed",
     "events_value",
     "events_address_forgotten",
+    "events_finalized",
+    "events_block_built",
+    "events_decision_refused",
 ];
 
 /// The version in new rows.
-pub const THIS_VERSION: &str = env!("CARGO_PKG_VERSION");
+pub(crate) const THIS_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The verdict of a run that ended because of a mistake in the program.
-pub const CRASHED: &str = "crashed";
+pub(crate) const CRASHED: &str = "crashed";
 
 /// A part of a study: the runs whose number has this remainder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Shard {
+pub(crate) struct Shard {
     remainder: usize,
     count: usize,
 }
@@ -76,12 +79,12 @@ impl FromStr for Shard {
 }
 
 /// A combination of values.
-pub struct Setting {
+pub(crate) struct Setting {
     pub values: Vec<String>,
     pub preset: Preset,
 }
 
-pub struct Study {
+pub(crate) struct Study {
     /// The preset without varied values.
     pub base: Preset,
     pub hash: String,
@@ -102,7 +105,7 @@ pub struct Study {
 
 impl Study {
     /// Checks all settings.
-    pub fn new(preset: &str, set: &[String], vary: &[Vary], seeds: Option<Seeds>) -> Result<Self, CliError> {
+    pub(crate) fn new(preset: &str, set: &[String], vary: &[Vary], seeds: Option<Seeds>) -> Result<Self, CliError> {
         let mut base = Preset::find_with(preset, set)?;
         let seeds = seeds.unwrap_or_else(|| base.seed.into());
         // The results have the seed of each run.
@@ -151,7 +154,7 @@ impl Study {
 
     /// Makes the programs of protocols a part of the study's identity, and adds columns for the values that protocols set. The columns are
     /// needed before the first row, so they are those of an extra run with the first setting and seed, and those that expectations name.
-    pub fn add_protocols(&mut self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<(), CliError> {
+    pub(crate) fn add_protocols(&mut self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<(), CliError> {
         if protocols.is_empty() {
             return Ok(());
         }
@@ -173,7 +176,7 @@ impl Study {
     }
 
     /// Takes the columns of a file in which another version has varied the same keys, because each version can add columns.
-    pub fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
+    pub(crate) fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
         let keys = keys_of(&header);
         if keys == keys_of(&self.columns)
             && header.get(keys.len() + 1).is_some_and(|column| column == HASH)
@@ -185,7 +188,7 @@ impl Study {
     }
 
     /// The preset without varied values, and one setting for each other network file.
-    pub fn presets_by_network(&self) -> Vec<&Preset> {
+    pub(crate) fn presets_by_network(&self) -> Vec<&Preset> {
         let (mut seen, all) = (HashSet::new(), self.settings.iter().map(|setting| &setting.preset));
         [&self.base].into_iter().chain(all).filter(|preset| seen.insert(preset.topology.file().map(|file| file.path()))).collect()
     }
@@ -234,31 +237,31 @@ impl Study {
     }
 
     /// The number of all runs.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.settings.len() * self.seed_count()
     }
 
     /// The numbers of the runs of a shard. All settings run with the first seed, then with the next one, so that the first results
     /// show the whole study.
-    pub fn runs(&self, shard: Shard) -> impl Iterator<Item = usize> {
+    pub(crate) fn runs(&self, shard: Shard) -> impl Iterator<Item = usize> {
         let (settings, seeds) = (self.settings.len(), self.seed_count());
         let numbers = (0..seeds).flat_map(move |seed| (0..settings).map(move |setting| setting * seeds + seed));
         numbers.filter(move |run| shard.contains(*run))
     }
 
     /// The index of a run's setting.
-    pub fn setting(&self, run: usize) -> usize {
+    pub(crate) fn setting(&self, run: usize) -> usize {
         run / self.seed_count()
     }
 
     /// The preset of a run, with its seed.
-    pub fn preset(&self, run: usize) -> Preset {
+    pub(crate) fn preset(&self, run: usize) -> Preset {
         let seed = self.seeds.all()[run % self.seed_count()];
         Preset { seed, ..self.settings[self.setting(run)].preset.clone() }
     }
 
     /// The cells of a run. Without a report, it crashed.
-    pub fn row(&self, run: usize, report: Option<&RunReport>) -> Vec<String> {
+    pub(crate) fn row(&self, run: usize, report: Option<&RunReport>) -> Vec<String> {
         let known = match report {
             Some(report) => csv_cells(report),
             None => {
@@ -277,12 +280,12 @@ impl Study {
     }
 
     /// The content of a column in a row.
-    pub fn cell<'r>(&self, row: &'r [String], name: &str) -> &'r str {
+    pub(crate) fn cell<'r>(&self, row: &'r [String], name: &str) -> &'r str {
         self.columns.iter().position(|column| column == name).map_or("", |index| &row[index])
     }
 
     /// The version of the program that wrote a row.
-    pub fn version<'r>(&self, row: &'r [String]) -> &'r str {
+    pub(crate) fn version<'r>(&self, row: &'r [String]) -> &'r str {
         self.cell(row, VERSION)
     }
 
@@ -295,7 +298,7 @@ impl Study {
     }
 
     /// The run of a row; `None` if other values or seeds are requested now. Fails if the row is not from this study.
-    pub fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
+    pub(crate) fn find(&self, row: &[String]) -> Result<Option<usize>, String> {
         let (preset, name) = (self.cell(row, "preset"), &self.base.name);
         let hash = if self.version(row) == "0.1.0" && !self.has_programs { &self.hash_of_0_1_0 } else { &self.hash };
         if self.cell(row, HASH).split('+').next() != Some(hash) && !self.has_earlier_built_in(row) {
@@ -319,7 +322,7 @@ impl Study {
     }
 
     /// How a file with other columns differs.
-    pub fn difference(&self, found: &[String]) -> String {
+    pub(crate) fn difference(&self, found: &[String]) -> String {
         let keys = |columns: &[String]| {
             let mut keys = keys_of(columns).to_vec();
             // The column after a key may have its values as numbers.

@@ -3,7 +3,7 @@
 use rumormill_scenario::measure::Sample;
 
 /// The most important figures in their order, with their titles. A table in a terminal has only these.
-pub const MAIN: &[(&str, &str)] = &[
+pub(super) const MAIN: &[(&str, &str)] = &[
     ("nat_reachable_share", "Reachable nodes"),
     ("nat_punch_rate", "Successful hole punching"),
     ("double_spend_rate", "Successful double spends"),
@@ -17,7 +17,7 @@ pub const MAIN: &[(&str, &str)] = &[
 ];
 
 /// `Block propagation, p95`
-pub fn title(column: &str) -> String {
+pub(super) fn title(column: &str) -> String {
     if let Some((_, title)) = MAIN.iter().find(|(name, _)| *name == column) {
         return (*title).to_owned();
     }
@@ -41,7 +41,7 @@ pub fn title(column: &str) -> String {
 }
 
 /// The positions of all figures, the most important first.
-pub fn by_importance(columns: &[String]) -> Vec<usize> {
+pub(super) fn by_importance(columns: &[String]) -> Vec<usize> {
     let mut positions: Vec<_> = (0..columns.len()).collect();
     positions.sort_by_key(|position| MAIN.iter().position(|(name, _)| *name == columns[*position]).unwrap_or(MAIN.len()));
     positions
@@ -49,14 +49,14 @@ pub fn by_importance(columns: &[String]) -> Vec<usize> {
 
 /// The unit in which a figure is shown.
 #[derive(Clone, Copy)]
-pub struct Unit {
+pub(super) struct Unit {
     size: f64,
     suffix: &'static str,
 }
 
 impl Unit {
     /// The one that suits values of this size.
-    pub fn of(column: &str, value: f64) -> Self {
+    pub(super) fn of(column: &str, value: f64) -> Self {
         let units: &[_] = match column {
             _ if column.ends_with("_us") => &[(1e3, " ms"), (1e6, " s")],
             _ if column.ends_with("_rate") || column.ends_with("_share") => &[(0.01, "%")],
@@ -68,12 +68,12 @@ impl Unit {
     }
 
     /// A number with three digits, or with all digits before the point.
-    pub fn number(self, value: f64) -> String {
+    pub(super) fn number(self, value: f64) -> String {
         self.rounded(value, 3)
     }
 
     /// The same with more digits, because the ticks of an axis can be close to each other.
-    pub fn tick(self, value: f64) -> String {
+    pub(super) fn tick(self, value: f64) -> String {
         self.rounded(value, 4)
     }
 
@@ -85,7 +85,7 @@ impl Unit {
 }
 
 /// `233 ±12 ms`, with the digits that the interval needs, but at most three.
-pub fn mean(column: &str, sample: &Sample) -> String {
+pub(super) fn mean(column: &str, sample: &Sample) -> String {
     let unit @ Unit { size, suffix } = Unit::of(column, sample.mean);
     match sample.confidence().map(|half| half / size) {
         _ if sample.count == 0 => "--".to_owned(),

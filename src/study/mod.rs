@@ -3,14 +3,14 @@
 //! A sweep has a full factorial design. Its runs are simulated in parallel and appended to a CSV file, so that an interrupted sweep
 //! continues where it stopped. Means have Student's confidence interval, and a t-test says whether they differ by chance.
 
-pub mod compare;
-pub mod design;
+pub(crate) mod compare;
+pub(crate) mod design;
 mod figure_style;
 mod page;
-pub mod results;
-pub mod runs;
-pub mod seed_list;
-pub mod seeds;
+pub(crate) mod results;
+pub(crate) mod runs;
+pub(crate) mod seed_list;
+pub(crate) mod seeds;
 mod summary;
-pub mod sweep;
-pub mod vary;
+pub(crate) mod sweep;
+pub(crate) mod vary;

@@ -61,7 +61,7 @@ impl Axis {
 }
 
 /// `version` is that of the program that made the runs.
-pub fn html(study: &Study, groups: &[Group], version: &str) -> String {
+pub(super) fn html(study: &Study, groups: &[Group], version: &str) -> String {
     let axis = Axis::new(study);
     // The first key changes last.
     let lines = study.settings.len() / axis.labels.len();

@@ -18,7 +18,7 @@ const LONGEST_HEADER: u64 = 1 << 20;
 /// What spreadsheets write between cells.
 const SEPARATORS: [u8; 3] = *b",;\t";
 
-pub struct Results {
+pub(crate) struct Results {
     path: PathBuf,
     file: File,
     /// The pipe or device that gets a copy of each row, if the path names one.
@@ -32,7 +32,7 @@ pub struct Results {
 
 impl Results {
     /// Opens or creates the file. `compare` returns how the columns of an existing file differ from these.
-    pub fn open(path: &Path, columns: &[String], compare: impl FnOnce(&[String]) -> String) -> Result<Self, CliError> {
+    pub(crate) fn open(path: &Path, columns: &[String], compare: impl FnOnce(&[String]) -> String) -> Result<Self, CliError> {
         let failed = |error: io::Error| write_error("--out", path, &error);
         let header = csv_line(columns);
         // A pipe or a device cannot be read again, so a temporary file has the rows too.
@@ -73,12 +73,12 @@ impl Results {
         Ok(Self { path: path.to_owned(), file, stream, header, end: 0, unwanted: Vec::new() })
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// Reads all rows without changing the file. `keep` says whether a row is to stay when the file is [repaired](Self::repair).
-    pub fn read(&mut self, mut keep: impl FnMut(&[String]) -> Result<bool, CliError>) -> Result<(), CliError> {
+    pub(crate) fn read(&mut self, mut keep: impl FnMut(&[String]) -> Result<bool, CliError>) -> Result<(), CliError> {
         let failed = |error: io::Error| write_error("--out", &self.path, &error);
         let mut splitter = Splitter::new(b',');
         let columns = splitter.split(self.header.trim_end()).len();
@@ -115,7 +115,7 @@ impl Results {
 
     /// Removes the rows that the last reading did not keep, and everything that is not a row: blank lines, a header between the rows
     /// of files that were joined, and the half of a row that was being written when the program was killed.
-    pub fn repair(&mut self) -> Result<(), CliError> {
+    pub(crate) fn repair(&mut self) -> Result<(), CliError> {
         let failed = |error: io::Error| write_error("--out", &self.path, &error);
         if self.file.metadata().map_err(failed)?.len() > self.end {
             write_stderr(format_args!(
@@ -149,7 +149,7 @@ impl Results {
     }
 
     /// Adds a row to the repaired file. If that fails, the file keeps the complete ones.
-    pub fn append(&mut self, cells: &[impl AsRef<[u8]>]) -> Result<(), CliError> {
+    pub(crate) fn append(&mut self, cells: &[impl AsRef<[u8]>]) -> Result<(), CliError> {
         let row = csv_line(cells);
         let written = self.file.seek(SeekFrom::Start(self.end)).and_then(|_| self.file.write_all(row.as_bytes()));
         if let Err(error) = written {
@@ -163,7 +163,7 @@ impl Results {
     }
 
     /// Waits until the rows are on the disk: some file systems report only then that it is full.
-    pub fn sync(&self) -> Result<(), CliError> {
+    pub(crate) fn sync(&self) -> Result<(), CliError> {
         rumormill_node::store::directory::sync_file(&self.file).map_err(|error| self.error(&error))
     }
 
@@ -176,12 +176,12 @@ impl Results {
 }
 
 /// The error for a file with other results, which stays as it is.
-pub fn foreign_file(path: &Path, difference: &str) -> CliError {
+pub(crate) fn foreign_file(path: &Path, difference: &str) -> CliError {
     CliError::Usage(format!("--out {}: {difference}. Choose another file", path.display()))
 }
 
 /// The header and the first row of a file; `None` if it lacks them or cannot be read, which [`Results::open`] reports.
-pub fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
+pub(crate) fn peek(path: &Path) -> Option<(Vec<String>, Vec<String>)> {
     // Opening a pipe would wait for a writer.
     let file = path.is_file().then(|| File::open(path))?.ok()?;
     let mut lines = first_lines(&file).ok()?.map_while(Result::ok);

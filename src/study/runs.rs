@@ -6,7 +6,7 @@ use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::{Report, RunReport};
 use rumormill_scenario::state::model::UserCommand;
-use rumormill_scenario::{Backend, NodeFactory, Plan, Preset, RunListener, RunSettings, ScenarioRunner, SimulationBackend, What};
+use rumormill_scenario::{Backend, Plan, Preset, RunListener, RunSettings, ScenarioRunner, What};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -17,7 +17,7 @@ use std::time::Duration;
 /// How often [`for_each`] reports that time has passed.
 const TICK: Duration = Duration::from_secs(1);
 
-pub struct FinishedRun {
+pub(crate) struct FinishedRun {
     /// Whether it lasted until its verdict.
     pub is_complete: bool,
     pub has_failed: bool,
@@ -28,25 +28,18 @@ pub struct FinishedRun {
     pub arrivals: Vec<u8>,
 }
 
-/// Creates the nodes of a preset in a simulation.
-pub fn simulation(preset: &Preset, protocols: &Protocols) -> SimulationBackend {
-    let mut factory = NodeFactory::new(preset, None);
-    factory.protocols = protocols.for_run(Some(preset.seed));
-    SimulationBackend::new(&factory)
-}
-
 /// Simulates a preset up to its verdict.
-pub fn simulate(preset: &Preset, protocols: &Protocols, cancelled: &AtomicBool) -> FinishedRun {
+pub(crate) fn simulate(preset: &Preset, protocols: &Protocols, cancelled: &AtomicBool) -> FinishedRun {
     let plan = Plan::new(preset);
     let settings = RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
-    let mut backend = simulation(preset, protocols);
+    let mut backend = protocols.simulation(preset);
     // Others run at the same time.
     backend.set_threads(1);
     finish(&mut backend, preset, &plan, settings, Arc::new(()), cancelled)
 }
 
 /// Runs the nodes of a backend until the run ends by itself.
-pub fn finish(
+pub(crate) fn finish(
     backend: &mut dyn Backend,
     preset: &Preset,
     plan: &Plan,
@@ -71,7 +64,7 @@ pub fn finish(
 
 /// How many runs of a preset can take place at the same time without an effect on their results. Nodes on sockets run in real time,
 /// and would slow each other down. Memory is that of the whole process.
-pub fn parallel_runs(preset: &Preset) -> usize {
+pub(crate) fn parallel_runs(preset: &Preset) -> usize {
     let measures_memory = preset.expectations.iter().any(|expectation| expectation.what == What::Memory);
     if preset.engine == EngineKind::Sockets || measures_memory {
         return 1;
@@ -81,7 +74,7 @@ pub fn parallel_runs(preset: &Preset) -> usize {
 
 /// Does `work` for each item on several threads. `on_result` gets each result on this thread, in the order in which they are there,
 /// and `None` once a second. After `cancelled` is set, no further work begins.
-pub fn for_each<I: Send, R: Send>(
+pub(crate) fn for_each<I: Send, R: Send>(
     threads: usize,
     items: impl Iterator<Item = I> + Send,
     cancelled: &AtomicBool,

@@ -4,14 +4,14 @@ use std::fmt;
 use std::str::FromStr;
 
 /// Most seeds of a command, and most runs of a study.
-pub const MAX_RUNS: usize = 10_000_000;
+pub(crate) const MAX_RUNS: usize = 10_000_000;
 
 /// At least one seed, in ascending order and each once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Seeds(Vec<u64>);
+pub(crate) struct Seeds(Vec<u64>);
 
 impl Seeds {
-    pub fn all(&self) -> &[u64] {
+    pub(crate) fn all(&self) -> &[u64] {
         &self.0
     }
 }

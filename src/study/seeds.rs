@@ -7,7 +7,7 @@ use crate::error::CliError;
 use crate::output::progress::replace_line;
 use crate::output::{write_stderr, write_stdout};
 use crate::session::cluster::{Cluster, exit_code};
-use crate::session::shutdown::{Reason, Shutdown};
+use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::{Outcome, Plan, Preset, Readers, RunListener};
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports the runs that are complete.
-pub fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+pub(crate) fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
     let is_json = cluster.display.format() == Some(Format::Json);
     let count = seeds.all().len() as u64;
     let readers = Readers { charts: cluster.reports.has_charts(), ..Readers::default() };

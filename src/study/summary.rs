@@ -13,7 +13,7 @@ const MAX_ROWS: usize = 100;
 
 /// The runs of a setting.
 #[derive(Clone, Default)]
-pub struct Group {
+pub(super) struct Group {
     pub runs: u64,
     /// Runs with this verdict.
     pub met: u64,
@@ -24,7 +24,7 @@ pub struct Group {
 }
 
 /// What the results have of a study.
-pub struct Summary {
+pub(super) struct Summary {
     /// One for each setting.
     pub groups: Vec<Group>,
     /// The version of the program that wrote all rows.
@@ -36,7 +36,7 @@ pub struct Summary {
 }
 
 /// Reads the results. Fails if they are not those of this study, or come from several versions of the program.
-pub fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
+pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
     let empty = Group { figures: vec![Sample::default(); study.figures.len()], ..Group::default() };
     let mut groups = vec![empty; study.settings.len()];
     let (mut version, mut is_done, mut others) = (None, vec![false; study.len()], 0);
@@ -79,7 +79,7 @@ pub fn read(study: &Study, results: &mut Results) -> Result<Summary, CliError> {
 }
 
 /// A row for each setting with its means. `±` is half of the 95 % confidence interval.
-pub fn table(study: &Study, groups: &[Group]) -> String {
+pub(super) fn table(study: &Study, groups: &[Group]) -> String {
     let is_measured = |figure: usize| groups.iter().any(|group| group.figures[figure].count > 0);
     let shown = |name: &str| study.figures.iter().position(|figure| figure == name).filter(|figure| is_measured(*figure));
     let values = study.figures.iter().map(String::as_str).filter(|name| name.starts_with("values_") && name.ends_with("_mean"));

@@ -21,7 +21,7 @@ use std::time::Duration;
 const LINE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// A study, the part of it that runs here, and its files.
-pub struct Sweep<'a> {
+pub(crate) struct Sweep<'a> {
     pub study: &'a Study,
     /// The name or path of its preset, as the user wrote it.
     pub preset: &'a str,
@@ -37,7 +37,7 @@ pub struct Sweep<'a> {
 }
 
 /// How a sweep ended.
-pub struct SweepEnd {
+pub(crate) struct SweepEnd {
     /// Whether all runs of the shard have a row.
     pub is_complete: bool,
     /// Whether a run missed an expectation or crashed.
@@ -46,7 +46,7 @@ pub struct SweepEnd {
 
 impl Sweep<'_> {
     /// Completes the results until `cancelled` is set, prints their table, and writes the page.
-    pub fn run(&self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<SweepEnd, CliError> {
+    pub(crate) fn run(&self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<SweepEnd, CliError> {
         let study = self.study;
         self.page.map(check_page).transpose()?;
         let mut results = Results::open(self.out, &study.columns, |found| study.difference(found))?;

@@ -12,7 +12,7 @@ const MAX_STEPS: f64 = 20.0;
 const MAX_VALUES: usize = 10_000;
 
 #[derive(Clone, Debug)]
-pub struct Vary {
+pub(crate) struct Vary {
     pub key: String,
     /// As they are written in a file, without quotes.
     pub values: Vec<String>,
@@ -45,7 +45,7 @@ impl FromStr for Vary {
 }
 
 /// A text that is the same for all spellings of a value, such as `1s` and `1000ms`, and for its cell in the results.
-pub fn normalize(value: &str) -> String {
+pub(crate) fn normalize(value: &str) -> String {
     match quantity(value) {
         // A share can also be written as a fraction.
         Some(("percent", percent)) => ((percent * 1e4).round() / 1e6).to_string(),

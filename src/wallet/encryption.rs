@@ -1,20 +1,19 @@
 //! Encrypts a key with a passphrase.
 
 use crate::error::CliError;
+use crate::output::guard::ENCRYPTED;
 use argon2::Argon2;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use rumormill_node::chain::{AccountId, KeyPair};
 use zeroize::Zeroizing;
 
-/// First word of the line with an encrypted key.
-pub const ENCRYPTED: &str = "argon2id-chacha20poly1305";
 const COMMENT: &str = "\
 # The key of a rumormill account, encrypted with a passphrase. Keep a backup: without this file or the passphrase, the coins are lost.
 ";
 
 /// The line of an encrypted wallet: account, salt, nonce, and the encrypted seed with its tag.
 #[derive(Clone)]
-pub struct Encrypted {
+pub(super) struct Encrypted {
     pub account: AccountId,
     salt: [u8; 16],
     nonce: [u8; 12],
@@ -22,7 +21,7 @@ pub struct Encrypted {
 }
 
 impl Encrypted {
-    pub fn parse(line: &str) -> Option<Self> {
+    pub(super) fn parse(line: &str) -> Option<Self> {
         let mut fields = line.strip_prefix(ENCRYPTED)?.split_whitespace();
         let account = fields.next()?.parse().ok()?;
         let (mut salt, mut nonce, mut seed) = ([0; 16], [0; 12], [0; 48]);
@@ -33,7 +32,7 @@ impl Encrypted {
     }
 
     /// Returns `None` if the passphrase is wrong.
-    pub fn decrypt(mut self, passphrase: &str) -> Result<Option<KeyPair>, CliError> {
+    pub(super) fn decrypt(mut self, passphrase: &str) -> Result<Option<KeyPair>, CliError> {
         let key = derive_key(passphrase, &self.salt)?;
         let seed = key.open_in_place(Nonce::assume_unique_for_key(self.nonce), Aad::from(&self.account.0), &mut self.seed);
         let Ok(Ok(mut seed)) = seed.map(|seed| <[u8; 32]>::try_from(&*seed)) else { return Ok(None) };
@@ -45,7 +44,7 @@ impl Encrypted {
 }
 
 /// The content of a wallet file.
-pub fn encrypt(keys: &KeyPair, passphrase: &str) -> Result<String, CliError> {
+pub(super) fn encrypt(keys: &KeyPair, passphrase: &str) -> Result<String, CliError> {
     let (mut salt, mut nonce, account) = ([0; 16], [0; 12], keys.account_id());
     let random = getrandom::fill(&mut salt).and_then(|()| getrandom::fill(&mut nonce));
     random.map_err(|error| CliError::Runtime(format!("the system provides no random numbers: {error}")))?;

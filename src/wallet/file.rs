@@ -1,9 +1,10 @@
 //! The file of a wallet, with a plain or an encrypted key.
 
-use super::encryption::{ENCRYPTED, Encrypted, encrypt};
+use super::encryption::{Encrypted, encrypt};
 use super::passphrase::{line_of, new_passphrase, passphrase};
 use crate::config::data_directories;
 use crate::error::CliError;
+use crate::output::guard::ENCRYPTED;
 use rumormill_node::chain::{AccountId, KeyPair};
 use rumormill_node::store::directory::{create_private, replace_file};
 use rumormill_node::store::limits::KEY_FILE_BYTES;
@@ -12,7 +13,7 @@ use rumormill_node::store::{StoreError, identity};
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug, clap::Args)]
-pub struct WalletFile {
+pub(crate) struct WalletFile {
     /// File with the key of the account [default: `wallet` in the platform's data directory]
     #[arg(long, value_name = "FILE")]
     wallet: Option<PathBuf>,
@@ -20,7 +21,7 @@ pub struct WalletFile {
 
 impl WalletFile {
     /// Creates the wallet with a new key, unless it exists. Returns the path of a new one.
-    pub fn create(&self, is_plain: bool) -> Result<Option<PathBuf>, CliError> {
+    pub(crate) fn create(&self, is_plain: bool) -> Result<Option<PathBuf>, CliError> {
         let path = self.path()?;
         if path.exists() {
             return Ok(None);
@@ -60,7 +61,7 @@ impl WalletFile {
         Ok(text.lines().map(str::trim).find(|line| line.starts_with(ENCRYPTED)).map(str::to_owned))
     }
 
-    pub fn account(&self) -> Result<AccountId, CliError> {
+    pub(crate) fn account(&self) -> Result<AccountId, CliError> {
         let path = self.path()?;
         match self.read_encrypted(&path)? {
             Some(line) => Ok(Encrypted::parse(&line).ok_or_else(|| damaged(&path))?.account),
@@ -68,7 +69,7 @@ impl WalletFile {
         }
     }
 
-    pub fn keys(&self) -> Result<KeyPair, CliError> {
+    pub(crate) fn keys(&self) -> Result<KeyPair, CliError> {
         let path = self.path()?;
         let Some(line) = self.read_encrypted(&path)? else { return load_plain(&path) };
         let encrypted = Encrypted::parse(&line).ok_or_else(|| damaged(&path))?;

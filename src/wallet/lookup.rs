@@ -16,7 +16,7 @@ const ID_DIGITS: usize = 64;
 
 /// The id of an account or a payment as the user typed it: whole, or its first digits.
 #[derive(Clone, Debug)]
-pub struct TypedId(String);
+pub(crate) struct TypedId(String);
 
 impl FromStr for TypedId {
     type Err = String;
@@ -31,19 +31,19 @@ impl FromStr for TypedId {
 
 impl TypedId {
     /// The given id, or else the account of the wallet.
-    pub fn or_wallet(given: Option<&Self>, wallet: &WalletFile) -> Result<Self, CliError> {
+    pub(crate) fn or_wallet(given: Option<&Self>, wallet: &WalletFile) -> Result<Self, CliError> {
         given.cloned().map_or_else(|| Ok(Self(wallet.account()?.to_string())), Ok)
     }
 
-    pub fn is_short(&self) -> bool {
+    pub(crate) fn is_short(&self) -> bool {
         self.0.len() < ID_DIGITS
     }
 
-    pub async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
+    pub(crate) async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
         self.resolve(client, "account", "", |matches| matches.accounts).await
     }
 
-    pub async fn payment(&self, client: &Client) -> Result<TxId, CliError> {
+    pub(crate) async fn payment(&self, client: &Client) -> Result<TxId, CliError> {
         self.resolve(client, "recent payment", ", or use --node with the node that it was sent through", |matches| {
             matches.payments
         })
@@ -72,21 +72,21 @@ impl TypedId {
     }
 }
 
-pub async fn account(client: &Client, id: &AccountId) -> Result<AccountInfo, CliError> {
+pub(crate) async fn account(client: &Client, id: &AccountId) -> Result<AccountInfo, CliError> {
     Ok(client.call("chain_account", json!({ "account": id })).await?)
 }
 
 /// The payments from and to an account that are in no block.
-pub async fn unconfirmed(client: &Client, id: &AccountId) -> Result<Vec<PaymentInfo>, CliError> {
+pub(crate) async fn unconfirmed(client: &Client, id: &AccountId) -> Result<Vec<PaymentInfo>, CliError> {
     Ok(call_if_known(client, "chain_payments", json!({ "account": id })).await?.unwrap_or_default())
 }
 
-pub async fn payment(client: &Client, id: &(impl Serialize + ?Sized)) -> Result<Option<PaymentInfo>, CallError> {
+pub(crate) async fn payment(client: &Client, id: &(impl Serialize + ?Sized)) -> Result<Option<PaymentInfo>, CallError> {
     Ok(call_if_known(client, "chain_payment", json!({ "id": id })).await?.flatten())
 }
 
 /// What holds the nonce of a payment now: the payment itself, or the rival that has taken its place.
-pub async fn holder(client: &Client, known: &PaymentInfo) -> Result<Option<PaymentInfo>, CallError> {
+pub(crate) async fn holder(client: &Client, known: &PaymentInfo) -> Result<Option<PaymentInfo>, CallError> {
     match &known.rival {
         Some(rival) => payment(client, rival).await,
         None => Ok(Some(known.clone())),
@@ -94,17 +94,17 @@ pub async fn holder(client: &Client, known: &PaymentInfo) -> Result<Option<Payme
 }
 
 /// Whether two rivals are payments of their own: neither is a bump or a cancellation of the other.
-pub fn are_different(one: &TransferInfo, other: &TransferInfo) -> bool {
+pub(crate) fn are_different(one: &TransferInfo, other: &TransferInfo) -> bool {
     let is_cancellation = |transfer: &TransferInfo| transfer.to == transfer.from && transfer.amount == 0;
     !is_cancellation(one) && !is_cancellation(other) && (&one.to, one.amount) != (&other.to, other.amount)
 }
 
-pub fn parse_transfer(chain: ChainId, info: &TransferInfo) -> Result<Transfer, CliError> {
+pub(crate) fn parse_transfer(chain: ChainId, info: &TransferInfo) -> Result<Transfer, CliError> {
     let TransferInfo { from, to, amount, fee, nonce, .. } = info;
     Ok(Transfer { chain, from: parse_id(from)?, to: parse_id(to)?, amount: *amount, fee: *fee, nonce: *nonce })
 }
 
-pub fn parse_id<T: FromStr>(id: &str) -> Result<T, CliError> {
+pub(crate) fn parse_id<T: FromStr>(id: &str) -> Result<T, CliError> {
     id.parse().map_err(|_| CliError::Runtime("the node gave an invalid id".to_owned()))
 }
 

@@ -12,10 +12,9 @@ mod receiver;
 mod wait;
 mod warnings;
 
-pub use encryption::ENCRYPTED;
-pub use file::WalletFile;
-pub use lookup::{TypedId, account, are_different, holder, parse_id, parse_transfer, payment, unconfirmed};
-pub use payment::{SMALLEST, pay, replace};
-pub use receiver::Receiver;
-pub use wait::{MAX_CONFIRMATIONS, wait_for_block};
-pub use warnings::{confirm, is_interactive, note_twin, warn_of_fee, warn_of_lag};
+pub(crate) use file::WalletFile;
+pub(crate) use lookup::{TypedId, account, are_different, holder, parse_id, parse_transfer, payment, unconfirmed};
+pub(crate) use payment::{SMALLEST, pay, replace};
+pub(crate) use receiver::Receiver;
+pub(crate) use wait::{MAX_CONFIRMATIONS, wait_for_block};
+pub(crate) use warnings::{confirm, is_interactive, note_twin, warn_of_fee, warn_of_lag};

@@ -5,7 +5,7 @@ use crate::error::CliError;
 use zeroize::Zeroizing;
 
 /// The passphrase of an existing wallet, as it was given.
-pub fn passphrase() -> Result<Zeroizing<String>, CliError> {
+pub(super) fn passphrase() -> Result<Zeroizing<String>, CliError> {
     std::env::var(PASSPHRASE).map(Zeroizing::new).or_else(|_| ask("passphrase of the wallet: "))
 }
 
@@ -16,11 +16,11 @@ fn ask(prompt: &str) -> Result<Zeroizing<String>, CliError> {
 }
 
 /// The line of a text from a file, such as `RUMORMILL_PASSPHRASE=$(cat passphrase.txt)`: without a byte-order mark and line breaks.
-pub fn line_of(text: &str) -> &str {
+pub(super) fn line_of(text: &str) -> &str {
     text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n'])
 }
 
-pub fn new_passphrase() -> Result<Zeroizing<String>, CliError> {
+pub(super) fn new_passphrase() -> Result<Zeroizing<String>, CliError> {
     let variable = std::env::var(PASSPHRASE).ok().map(Zeroizing::new).map(|text| Zeroizing::new(line_of(&text).to_owned()));
     let is_typed = variable.is_none();
     let passphrase = variable.map_or_else(|| ask("passphrase for the new wallet: "), Ok)?;

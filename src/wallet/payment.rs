@@ -10,14 +10,14 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 /// The smallest amount, in hundredths of a coin.
-pub const SMALLEST: u64 = 1;
+pub(crate) const SMALLEST: u64 = 1;
 /// How often a payment is signed before it is given up. Each attempt that fails lets another command of the account succeed.
 const ATTEMPTS: u32 = 1_000;
 /// The pause before the next attempt, in which the other command's transfer reaches the mempool.
 const RETRY: Duration = Duration::from_millis(20);
 
 /// Signs with the next nonce and submits. If another command takes that nonce first, signs again with the one after it.
-pub async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: u64, fee: u64) -> Result<Transaction, CliError> {
+pub(crate) async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: u64, fee: u64) -> Result<Transaction, CliError> {
     if amount == 0 {
         return Err(CliError::Usage(format!("AMOUNT is 0: the smallest one is {}", format::coins(SMALLEST))));
     }
@@ -50,7 +50,7 @@ pub async fn pay(client: &Client, keys: &KeyPair, to: AccountId, amount: u64, fe
 }
 
 /// Submits a transfer in place of the waiting one that has its nonce.
-pub async fn replace(client: &Client, keys: &KeyPair, transfer: Transfer) -> Result<TxId, CliError> {
+pub(crate) async fn replace(client: &Client, keys: &KeyPair, transfer: Transfer) -> Result<TxId, CliError> {
     let transaction = transfer.sign(keys);
     submit(client, &transaction, false).await.map_err(|error| submission_error(&transaction, error))?;
     Ok(transaction.id())

@@ -15,7 +15,7 @@ use std::str::FromStr;
 const LISTED: usize = 8;
 
 #[derive(Clone, Debug)]
-pub enum Receiver {
+pub(crate) enum Receiver {
     Account(TypedId),
     /// What the dashboard calls the node or one of its peers. Any peer can claim any name.
     Name(String),
@@ -36,7 +36,7 @@ impl FromStr for Receiver {
 
 impl Receiver {
     /// The account that the user means. A short id is completed on standard error.
-    pub async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
+    pub(crate) async fn account(&self, client: &Client) -> Result<AccountId, CliError> {
         match self {
             Self::Name(name) => find(client, name).await,
             Self::Account(typed) => {

@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 /// The most confirmations that one can wait for. A node finds a transaction in its last 1,000 blocks, and several can come between two
 /// polls.
-pub const MAX_CONFIRMATIONS: u64 = 500;
+pub(crate) const MAX_CONFIRMATIONS: u64 = 500;
 /// How often the node is asked.
 const POLL: Duration = Duration::from_millis(500);
 /// Consecutive polls without the transaction before it counts as dropped. One can miss it while it moves from the mempool to a block.
@@ -24,7 +24,7 @@ const RESTART: Duration = Duration::from_secs(600);
 const OLD_BLOCKS: Duration = Duration::from_secs(600);
 
 /// The transaction in a block that has the nonce of a payment.
-pub struct Winner {
+pub(crate) struct Winner {
     pub transfer: TransferInfo,
     pub height: u64,
     /// The transaction and its block in words.
@@ -47,7 +47,12 @@ enum Progress {
 /// the one that the user gave.
 ///
 /// A replacement in the mempool decides nothing, because a miner can still have the payment that it replaces.
-pub async fn wait_for_block(mut client: Client, token: Option<String>, id: &TxId, wanted: u64) -> Result<Winner, CliError> {
+pub(crate) async fn wait_for_block(
+    mut client: Client,
+    token: Option<String>,
+    id: &TxId,
+    wanted: u64,
+) -> Result<Winner, CliError> {
     let (mut misses, mut shown, mut noted, mut unknown_since) = (0, 0, None, None);
     while misses < MISSES {
         let (progress, note) = match poll(&client, id).await {

@@ -13,13 +13,13 @@ use serde_json::json;
 use std::io::{self, IsTerminal};
 
 /// Warns if the node is far behind its peers. Returns whether it is.
-pub async fn warn_of_lag(client: &Client) -> Result<bool, CliError> {
+pub(crate) async fn warn_of_lag(client: &Client) -> Result<bool, CliError> {
     let NodeStatus { sync, .. } = client.call("node_status", json!({})).await?;
     Ok(warn(lag_warning(sync.height, sync.target), "`rumormill status` shows the progress of its synchronization"))
 }
 
 /// Warns if a fee is probably a mistake. Returns whether it is.
-pub async fn warn_of_fee(client: &Client, payer: &AccountId, amount: u64, fee: u64) -> Result<bool, CliError> {
+pub(crate) async fn warn_of_fee(client: &Client, payer: &AccountId, amount: u64, fee: u64) -> Result<bool, CliError> {
     // The market can only raise the usual fee, and the mempool can be large.
     if fee_warning(amount, fee, Vec::new()).is_none() {
         return Ok(false);
@@ -35,7 +35,7 @@ fn warn(warning: Option<String>, advice: &str) -> bool {
 
 /// Says so if the node already has a payment of this amount between these accounts that can still be mined. A user who repeats a
 /// command that seemed to fail would pay twice.
-pub async fn note_twin(client: &Client, from: &AccountId, to: &AccountId, amount: u64) -> Result<(), CliError> {
+pub(crate) async fn note_twin(client: &Client, from: &AccountId, to: &AccountId, amount: u64) -> Result<(), CliError> {
     let payer = account(client, from).await?;
     if payer.next_nonce == payer.transfers {
         return Ok(());
@@ -53,7 +53,7 @@ pub async fn note_twin(client: &Client, from: &AccountId, to: &AccountId, amount
 }
 
 /// Whether a user can answer questions.
-pub fn is_interactive() -> bool {
+pub(crate) fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
@@ -61,7 +61,7 @@ pub fn is_interactive() -> bool {
 ///
 /// # Errors
 /// If the answer is not yes.
-pub fn confirm(question: &str) -> Result<(), CliError> {
+pub(crate) fn confirm(question: &str) -> Result<(), CliError> {
     eprint!("{question} [y/N] ");
     let mut answer = String::new();
     io::stdin().read_line(&mut answer).map_err(|error| CliError::Runtime(format!("cannot read the answer: {error}")))?;

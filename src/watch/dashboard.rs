@@ -8,8 +8,8 @@ use crate::output::report::{self, ReportArguments};
 use crate::output::write_stderr;
 use crate::page;
 use crate::session::display::DisplayArguments;
-use crate::session::shutdown::Shutdown;
 use crate::session::{Outputs, RunClock, Session, signals, thread_count};
+use crate::shutdown::Shutdown;
 use crate::timer;
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
@@ -35,7 +35,7 @@ const CLASS_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_INBOUND: usize = 1_000;
 
 /// What is watched. The arguments of `rumormill watch` with the same names describe the fields.
-pub struct Watch<'a> {
+pub(crate) struct Watch<'a> {
     pub nodes: &'a [String],
     pub token: Option<String>,
     pub listen: Option<u16>,
@@ -52,7 +52,7 @@ pub struct Watch<'a> {
 }
 
 /// Follows the nodes and the class until the shutdown.
-pub async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     signals::listen(shutdown.clone())?;
     let reports = ReportArguments::of_class(watch.report.map(Path::to_owned), watch.force);
     reports.check(Files::default().reads(watch.token_file).writes("--record", watch.record))?;

@@ -45,28 +45,39 @@ fn modules_have_one_style_and_folders_say_what_they_do() {
 const SCENARIO: [&str; 11] =
     ["limits", "values", "topology", "preset", "state", "measure", "run", "recording", "report", "class", "testing"];
 
+/// The same for `rumormill-ui`.
+const UI: [&str; 11] = ["style", "view_id", "keys", "canvas", "state", "widgets", "input", "panels", "views", "app", "terminal"];
+
+/// The same for the program.
+const PROGRAM: [&str; 15] = [
+    "error", "timer", "output", "shutdown", "live_run", "rpc", "config", "program", "export", "page", "wallet", "session",
+    "study", "watch", "cli",
+];
+
 #[test]
-fn folders_of_scenario_use_only_those_below_them() {
-    let source = root().join("scenario/src");
-    let layer = |name: &str| SCENARIO.iter().position(|known| *known == name);
-    let mut uses = 0;
-    for path in rust_files(&source) {
-        let inside = path.strip_prefix(&source).unwrap();
-        let folder = inside.iter().next().unwrap().to_str().unwrap().trim_end_matches(".rs");
-        if matches!(folder, "lib" | "compat") {
-            continue;
+fn folders_use_only_those_below_them() {
+    for (source, order) in [("scenario/src", &SCENARIO[..]), ("ui/src", &UI), ("src", &PROGRAM)] {
+        let source = root().join(source);
+        let layer = |name: &str| order.iter().position(|known| *known == name);
+        let mut uses = 0;
+        for path in rust_files(&source) {
+            let inside = path.strip_prefix(&source).unwrap();
+            let folder = inside.iter().next().unwrap().to_str().unwrap().trim_end_matches(".rs");
+            if matches!(folder, "lib" | "main" | "compat") {
+                continue;
+            }
+            let own = layer(folder).unwrap_or_else(|| panic!("add {folder} to the order of {}", source.display()));
+            let depth = inside.iter().count() - usize::from(path.ends_with("mod.rs"));
+            let code = production_code(&path).replace(&"super::".repeat(depth), "crate::").replace("pub use crate::compat::", "");
+            for rest in code.split("crate::").skip(1) {
+                let used = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
+                let used = layer(used).unwrap_or_else(|| panic!("{}: import `{used}` from its folder", path.display()));
+                assert!(used <= own, "{}: {folder} uses {}", path.display(), order[used]);
+                uses += 1;
+            }
         }
-        let own = layer(folder).unwrap_or_else(|| panic!("add {folder} to SCENARIO"));
-        let depth = inside.iter().count() - usize::from(path.ends_with("mod.rs"));
-        let code = production_code(&path).replace(&"super::".repeat(depth), "crate::").replace("pub use crate::compat::", "");
-        for rest in code.split("crate::").skip(1) {
-            let used = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
-            let used = layer(used).unwrap_or_else(|| panic!("{}: import `{used}` from its folder", path.display()));
-            assert!(used <= own, "{}: {folder} uses {}", path.display(), SCENARIO[used]);
-            uses += 1;
-        }
+        assert!(uses > 100, "{uses}");
     }
-    assert!(uses > 100, "{uses}");
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.

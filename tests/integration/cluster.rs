@@ -120,3 +120,33 @@ fn invalid_preset_or_argument_exits_with_2() {
         assert!(errors.contains(arguments[0]) && errors.contains(words), "{errors}");
     }
 }
+
+#[test]
+#[ignore = "takes minutes: run it manually, in release mode"]
+fn miners_get_the_same_shares_on_sockets_and_in_simulation() {
+    let directory = tempfile::tempdir().unwrap();
+    let (work, stream) =
+        ("block_time = \"10s\"", "[[chain.stream]]\nseal = \"space\"\nblock_time = \"200ms\"\nmax_transactions = 9\nreward = 5");
+    let kinds = ["work", "space", "clock"].map(|seal| (format!("seal = \"{seal}\", block_time = \"200ms\""), 2_000, ""));
+    // The last plots exceed the limit.
+    let kinds = kinds
+        .into_iter()
+        .chain([(work.to_owned(), 200, stream), ("seal = \"space\", block_time = \"200ms\"".to_owned(), 100_000, "")]);
+    for (mining, tries, streams) in kinds {
+        let path = directory.path().join("shares.toml");
+        let preset = format!(
+            "title = \"Shares\"\nabout = \"One miner has half of the power.\"\nduration = \"80s\"\n\
+             [nodes]\ncount = 2\nmining = {{ nodes = \"all\", tries_per_second = {tries}, {mining} }}\n\
+             [[nodes.group]]\nname = \"large\"\ncount = 1\nhash_power = \"50%\"\n{streams}\n[topology]\nkind = \"mesh\"\n\
+             [[expect]]\nwhat = \"main-chain-share\"\nnodes = \"large\"\nat_least = \"42%\"\nat_most = \"58%\"\n"
+        );
+        std::fs::write(&path, preset).unwrap();
+        for engine in ["simulation", "sockets"] {
+            let mut command = crate::common::rumormill();
+            command.arg("cluster").arg(&path).args(["--headless", "--log-level", "error", "--engine", engine]);
+            let output = command.output().unwrap();
+            let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
+            assert!(output.status.success(), "{mining} {streams} on {engine}: {text}");
+        }
+    }
+}

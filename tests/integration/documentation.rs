@@ -149,7 +149,7 @@ fn commands_start_with_the_name_of_the_program() {
 }
 
 /// All pages of the documentation with their paths.
-pub fn pages() -> Vec<(PathBuf, String)> {
+pub(crate) fn pages() -> Vec<(PathBuf, String)> {
     let directories = ["", "docs/guide", "docs/lessons", "docs/reference", "docs/internals", "presets/lessons"];
     let files = directories.into_iter().flat_map(|directory| fs::read_dir(path(directory)).unwrap());
     let paths = files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|extension| extension == "md"));

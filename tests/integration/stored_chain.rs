@@ -23,6 +23,7 @@ fn stored_chain_is_checked_and_compacted() {
     let size = || fs::metadata(&path).unwrap().len();
     let (intact, before) = ("the chain is intact: 22 blocks up to height 22\n", size());
     assert_eq!(store(&["check"], directory.path()).1, intact);
+    assert_eq!(store(&["clear-finality"], directory.path()).1, "no block is final\n");
     let (code, output, _) = store(&["compact"], directory.path());
     assert!(code == Some(0) && output == "0.6 MB before, 0.1 MB now\n" && size() < before / 2, "{output}");
     assert_eq!(store(&["check"], directory.path()).1, intact);

@@ -5,29 +5,39 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`terminal`] | runs the dashboard on a terminal and restores it at the end |
-//! | `app` | the dashboard itself: snapshots and inputs in, frames and commands out |
-//! | `input` | key bindings, the command line and pop-ups |
-//! | `views`, `panels`, `widgets` | the views, their parts, and the elements of these |
 //! | `style` | colors and symbols |
+//! | `view_id`, `keys` | the names of the views; the table of key bindings, which drives the dispatch, the footer and the help |
+//! | `canvas` | areas of the screen, and text in them |
+//! | `state` | the snapshot and the selection, and what panels need to draw |
+//! | `widgets` | frames, tables, lists and charts |
+//! | `input` | the command line and pop-ups |
+//! | `panels`, `views` | the parts of the views, and the views |
+//! | `app` | the dashboard itself: snapshots and inputs in, frames and commands out |
+//! | [`terminal`] | runs the dashboard on a terminal and restores it at the end |
+//!
+//! Each module uses only those before it.
 
 #![forbid(unsafe_code)]
 
 mod app;
+mod canvas;
 mod compat;
 mod input;
+mod keys;
 mod panels;
+mod state;
 mod style;
 #[cfg(feature = "terminal")]
 pub mod terminal;
+mod view_id;
 mod views;
 mod widgets;
 
 pub use app::options::{Options, has_column, tables};
-pub use app::time_zone::TimeZone;
 pub use app::{App, plain_text};
 pub use compat::*;
-pub use input::keys::{Input, Key, KeyCode, KeyMap, key_table_markdown};
+pub use keys::{Input, Key, KeyCode, KeyMap, key_table_markdown};
+pub use state::time_zone::TimeZone;
 pub use style::glyphs::GlyphSet;
 pub use style::palette::ColorDepth;
 pub use style::theme::ThemeName;
@@ -36,5 +46,5 @@ pub use terminal::{restore_terminal, resume, run, terminal_columns};
 
 /// The names of the views, which stories can open.
 pub fn view_names() -> impl Iterator<Item = String> + Clone {
-    views::ViewId::ALL.iter().map(|view| view.name().to_lowercase())
+    view_id::ViewId::ALL.iter().map(|view| view.name().to_lowercase())
 }

@@ -51,7 +51,7 @@ enum Phase {
     Open(Channel),
 }
 
-pub struct Connection {
+pub(crate) struct Connection {
     pipe: Pipe,
     state: Phase,
     /// The content of the last record.
@@ -63,7 +63,7 @@ pub struct Connection {
 
 impl Connection {
     /// Begins the handshake.
-    pub fn new(keys: &KeyPair) -> Result<Self, SecureError> {
+    pub(crate) fn new(keys: &KeyPair) -> Result<Self, SecureError> {
         let credentials = Credentials::new(Transport::Noise, keys)?;
         let pipe = Pipe::default();
         let mut stream = pipe.clone();
@@ -85,7 +85,7 @@ impl Connection {
     }
 
     /// Takes bytes from the WebSocket. Returns the peer when the handshake is complete, and appends the messages that have arrived.
-    pub fn receive(&mut self, bytes: &[u8], messages: &mut Vec<Message>) -> Result<Option<NodeId>, String> {
+    pub(crate) fn receive(&mut self, bytes: &[u8], messages: &mut Vec<Message>) -> Result<Option<NodeId>, String> {
         lock(&self.pipe.0).0.extend_from_slice(bytes);
         let peer = self.continue_handshake().map_err(|error| error.to_string())?;
         while self.open_record().map_err(|error| error.to_string())? {
@@ -127,7 +127,7 @@ impl Connection {
     }
 
     /// Encrypts a message after the handshake.
-    pub fn send(&mut self, message: &Message) -> Result<(), String> {
+    pub(crate) fn send(&mut self, message: &Message) -> Result<(), String> {
         let Phase::Open(channel) = &mut self.state else { return Ok(()) };
         let (_, written) = &mut *lock(&self.pipe.0);
         encode(message)
@@ -137,7 +137,7 @@ impl Connection {
     }
 
     /// What the WebSocket has to send.
-    pub fn take_written(&mut self) -> Vec<u8> {
+    pub(crate) fn take_written(&mut self) -> Vec<u8> {
         std::mem::take(&mut lock(&self.pipe.0).1).into()
     }
 }

@@ -12,6 +12,8 @@ mod picture;
 mod run;
 mod status;
 
+pub use catalog::{lessons, presets};
+
 use member::Member;
 use picture::Picture;
 use ratatui::layout::Rect;

@@ -110,7 +110,7 @@ fn known_address(address: &str) -> Option<SocketAddr> {
     address.parse().ok().or_else(named)
 }
 
-pub struct Member {
+pub(crate) struct Member {
     simulation: Simulation,
     keys: KeyPair,
     name: String,
@@ -129,7 +129,7 @@ pub struct Member {
 impl Member {
     /// Starts a node that mines, and is not connected yet. `seed` is its secret key, which the page keeps. `address` is that of the node
     /// outside.
-    pub fn start(name: &str, seed: [u8; 32], address: &str) -> Result<Self, String> {
+    pub(crate) fn start(name: &str, seed: [u8; 32], address: &str) -> Result<Self, String> {
         let address = known_address(address).ok_or_else(|| format!("{address:?} is no host with a port"))?;
         let (start, keys) = (system_time(), KeyPair::from_seed(seed));
         let name = if name.is_empty() { keys.node_id().short() } else { name.to_owned() };
@@ -182,18 +182,18 @@ impl Member {
     }
 
     /// The WebSocket is open.
-    pub fn connect(&mut self) -> Result<(), String> {
+    pub(crate) fn connect(&mut self) -> Result<(), String> {
         self.connection = Some(Connection::new(&self.keys).map_err(|error| error.to_string())?);
         Ok(())
     }
 
     /// Whether the node uses the WebSocket.
-    pub fn is_connected(&self) -> bool {
+    pub(crate) fn is_connected(&self) -> bool {
         self.connection.is_some()
     }
 
     /// The WebSocket has closed.
-    pub fn disconnect(&mut self) {
+    pub(crate) fn disconnect(&mut self) {
         self.connection = None;
         if let Some((gateway, _)) = self.gateway {
             self.simulation.kill(gateway);
@@ -201,7 +201,7 @@ impl Member {
     }
 
     /// Takes bytes from the WebSocket. After the handshake, the node connects to the one outside.
-    pub fn receive(&mut self, bytes: &[u8]) -> Result<(), String> {
+    pub(crate) fn receive(&mut self, bytes: &[u8]) -> Result<(), String> {
         let Some(connection) = &mut self.connection else { return Ok(()) };
         let mut messages = Vec::new();
         if let Some(peer) = connection.receive(bytes, &mut messages)? {
@@ -231,7 +231,7 @@ impl Member {
     }
 
     /// Lets the time pass that has passed. Returns how long to wait.
-    pub fn turn(&mut self) -> Result<Duration, String> {
+    pub(crate) fn turn(&mut self) -> Result<Duration, String> {
         let now = system_time();
         if let Some((gateway, _)) = self.gateway {
             // It passes on what arrived.
@@ -259,17 +259,17 @@ impl Member {
     }
 
     /// What the WebSocket has to send.
-    pub fn take_written(&mut self) -> Vec<u8> {
+    pub(crate) fn take_written(&mut self) -> Vec<u8> {
         self.connection.as_mut().map(Connection::take_written).unwrap_or_default()
     }
 
-    pub fn snapshot(&mut self) -> Arc<Snapshot> {
+    pub(crate) fn snapshot(&mut self) -> Arc<Snapshot> {
         let now = system_time();
         self.fold.catch_up(now, |line| self.lines.add(line));
         self.fold.state.snapshot(now)
     }
 
-    pub fn command(&mut self, command: &UserCommand) {
+    pub(crate) fn command(&mut self, command: &UserCommand) {
         let text = match node_command(command, |_| None) {
             None => return,
             Some(Ok(NodeCommand { command, description, .. })) => {

@@ -13,7 +13,7 @@ const PALETTE: u32 = 0x100;
 const RGB: u32 = 0x0100_0000;
 
 #[derive(Default)]
-pub struct Picture {
+pub(crate) struct Picture {
     pub shown: Buffer,
     next: Buffer,
     /// The symbols of the cells that were drawn last, one a line.
@@ -21,12 +21,12 @@ pub struct Picture {
 }
 
 impl Picture {
-    pub fn new(area: Rect) -> Self {
+    pub(crate) fn new(area: Rect) -> Self {
         Self { shown: Buffer::empty(area), next: Buffer::empty(area), symbols: String::new() }
     }
 
     /// Draws, and returns what has changed.
-    pub fn draw(&mut self, draw: impl FnOnce(Rect, &mut Buffer)) -> Vec<u32> {
+    pub(crate) fn draw(&mut self, draw: impl FnOnce(Rect, &mut Buffer)) -> Vec<u32> {
         let area = self.next.area;
         self.next.reset();
         draw(area, &mut self.next);

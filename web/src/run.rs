@@ -21,7 +21,7 @@ const EVENTS: usize = 1 << 18;
 const MAX_RECORDING: usize = 256 << 20;
 
 /// What runs, and how.
-pub struct Settings {
+pub(crate) struct Settings {
     preset: Preset,
     speed: Speed,
     /// When the run pauses.
@@ -29,7 +29,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    pub fn parse(name: &str, text: &str, changes: &[String], seed: &str, speed: &str, at: &str) -> Result<Self, String> {
+    pub(crate) fn parse(name: &str, text: &str, changes: &[String], seed: &str, speed: &str, at: &str) -> Result<Self, String> {
         let changes = changes.iter().map(|change| preset_change(change)).collect::<Result<Vec<_>, _>>()?;
         let mut preset = Preset::parse_with(name, text, &changes).map_err(|error| error.to_string())?;
         if let Some(reason) = preset.rejected_by(EngineKind::Simulation) {
@@ -62,7 +62,7 @@ impl RunListener for Collector {
     }
 }
 
-pub struct Run {
+pub(crate) struct Run {
     runner: ScenarioRunner<'static>,
     preset: Preset,
     /// When the expectations are evaluated.
@@ -83,7 +83,7 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn start(Settings { preset, speed, at }: Settings) -> Result<Self, String> {
+    pub(crate) fn start(Settings { preset, speed, at }: Settings) -> Result<Self, String> {
         let plan = Plan::new(&preset);
         // Each run has a page's worker for itself, which ends with it.
         let backend = Box::leak(Box::new(SimulationBackend::new(&NodeFactory::new(&preset, None))));
@@ -129,7 +129,7 @@ impl Run {
     }
 
     /// Lets time pass for a moment. Returns how long to wait.
-    pub fn turn(&mut self) -> Duration {
+    pub(crate) fn turn(&mut self) -> Duration {
         let wait = self.runner.turn().unwrap_or(Duration::MAX);
         self.collect();
         let Some(until) = self.until else { return wait };
@@ -158,7 +158,7 @@ impl Run {
     }
 
     /// The state now. `interval` is the real time since the last one.
-    pub fn snapshot(&mut self, interval: Duration) -> Arc<Snapshot> {
+    pub(crate) fn snapshot(&mut self, interval: Duration) -> Arc<Snapshot> {
         self.collect();
         let now = *lock(&self.collector.now);
         let passed = now.since(std::mem::replace(&mut self.shown, now));
@@ -166,17 +166,17 @@ impl Run {
         self.fold.state.snapshot(now)
     }
 
-    pub fn command(&mut self, command: UserCommand) {
+    pub(crate) fn command(&mut self, command: UserCommand) {
         self.runner.handle_command(command.into());
         self.collect();
     }
 
-    pub fn has_manual_faults(&self) -> bool {
+    pub(crate) fn has_manual_faults(&self) -> bool {
         !self.runner.manual_changes().is_empty()
     }
 
     /// The preset that repeats this run, with its changes, its seed and the manual faults.
-    pub fn whole_preset(&self) -> String {
+    pub(crate) fn whole_preset(&self) -> String {
         match &self.runner.manual_changes()[..] {
             [] => self.preset.to_toml(),
             faults => preset_with_faults(&self.preset, faults).0,
@@ -184,33 +184,33 @@ impl Run {
     }
 
     /// Goes to a later moment as fast as possible, and pauses there.
-    pub fn skip_to(&mut self, moment: Duration) {
+    pub(crate) fn skip_to(&mut self, moment: Duration) {
         if self.until.replace(moment).is_none() {
             self.speed_percent = self.fold.state.base.clock.speed_percent;
         }
         self.command(UserCommand::Speed(Speed::FULL.percent()));
     }
 
-    pub fn is_skipping(&self) -> bool {
+    pub(crate) fn is_skipping(&self) -> bool {
         self.until.is_some()
     }
 
-    pub fn saved_preset(&mut self) -> Option<String> {
+    pub(crate) fn saved_preset(&mut self) -> Option<String> {
         lock(&self.saved).take()
     }
 
-    pub fn record(&mut self) {
+    pub(crate) fn record(&mut self) {
         let mut recording = Vec::new();
         push_line(&mut recording, self.info.to_json().get());
         self.fold.current().for_each(|line| push_line(&mut recording, line.to_json(self.info.start).get()));
         self.recording = Some(recording);
     }
 
-    pub fn recording(&mut self) -> Vec<u8> {
+    pub(crate) fn recording(&mut self) -> Vec<u8> {
         self.recording.take().unwrap_or_default()
     }
 
-    pub fn result(&self) -> String {
+    pub(crate) fn result(&self) -> String {
         let Some(outcome) = self.runner.outcome() else { return String::new() };
         let hash = outcome.trace_hash.map(|hash| hash.to_string());
         let (elapsed, graded) = (format::clock(outcome.elapsed), outcome.has_verdict);

@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// The latest payments that a member sees.
 const PAYMENTS: usize = 8;
 
-pub fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_member: bool) -> String {
+pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_member: bool) -> String {
     let Clock { mode, speed_percent, .. } = snapshot.clock;
     let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.duration));
     json!({
@@ -54,7 +54,7 @@ fn account(snapshot: &Snapshot) -> Option<Value> {
 }
 
 /// The command for what a member has entered in the form.
-pub fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Result<UserCommand, String> {
+pub(crate) fn payment(snapshot: &Snapshot, account: &str, amount: &str) -> Result<UserCommand, String> {
     let (name, to) = snapshot.others.iter().find(|(_, id)| id == account).cloned().ok_or("Choose a receiver.")?;
     // Many phones have only a comma on their keypad.
     let amount = parse_coins(&amount.trim().replace(',', ".")).ok().filter(|amount| *amount > 0);

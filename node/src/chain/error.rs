@@ -70,6 +70,9 @@ pub enum HeaderError {
     /// It violates a consensus rule.
     #[error("invalid header: {0}")]
     Invalid(HeaderRule),
+    /// Its branch does not contain this node's final block. It may be valid all the same.
+    #[error("it contradicts a final block")]
+    Rival,
 }
 
 /// A consensus rule for headers.

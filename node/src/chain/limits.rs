@@ -115,3 +115,9 @@ pub const POOL_EXPIRY_MS: u64 = 3_600_000;
 
 /// Default hash rate of a miner, in tries per second.
 pub const DEFAULT_TRIES_PER_SECOND: u64 = 2_000;
+
+/// Entries of a plot in memory: it takes a few seconds to compute and 1.6 MB.
+pub const MAX_MEMORY_PLOT: u64 = 100_000;
+
+/// The last blocks that a node reads from its store when it starts, to report their contents: more than a wide dashboard has cards.
+pub const BODIES_AT_START: u64 = 24;

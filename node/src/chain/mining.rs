@@ -31,6 +31,8 @@ pub struct MiningJob {
     pub clock_skew: i64,
     /// Speed of the search, in hashes per second.
     pub tries_per_second: u64,
+    /// Entries of the plot that a miner without its own makes for proofs of space.
+    pub plot_entries: u64,
 }
 
 /// A block without a seal.

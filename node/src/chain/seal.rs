@@ -227,7 +227,7 @@ impl PlotSource for Plot {
 /// Whether an id, as a big-endian number, is less than 2^256 / `difficulty`.
 ///
 /// Compares the upper 128 bits with `u128::MAX / difficulty`. Difficulty 0 counts as 1, which every id meets.
-pub fn meets(id: &BlockId, difficulty: u64) -> bool {
+pub(crate) fn meets(id: &BlockId, difficulty: u64) -> bool {
     upper_bits(&id.0) <= target(difficulty)
 }
 

@@ -5,7 +5,6 @@ use super::clock::Clock;
 use super::dns::DnsResolver;
 use super::driver::{Driver, Shared, Sources};
 use super::inbox;
-use super::limits::BODIES_AT_START;
 use super::links::LinkTable;
 use super::miner::MinerOptions;
 use super::node::EventPublisher;
@@ -366,7 +365,7 @@ fn load(
         None => (StoredPayments::default(), Ledger::new(spec)),
     };
     // A block that cannot be read is reported when the node needs it.
-    ledger.read_last_bodies(BODIES_AT_START, |id| store.block(id).ok().flatten());
+    ledger.read_last_bodies(|id| store.block(id).ok().flatten());
     let (addresses, warning) = address_file.as_ref().map(AddressFile::load).unwrap_or_default();
     let warnings = notice.into_iter().chain(warning).collect();
     Ok(Loaded { keys, ledger, storage: Storage { store, addresses: address_file, directory }, addresses, payments, warnings })

@@ -16,7 +16,7 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 
 /// Makes and secures the connections of a node.
-pub struct Carrier {
+pub(super) struct Carrier {
     pub credentials: Credentials,
     /// Where the node listens.
     listening: Option<SocketAddr>,
@@ -27,7 +27,7 @@ pub struct Carrier {
 }
 
 /// The port of a node, which it takes before it has its keys.
-pub struct Listener {
+pub(super) struct Listener {
     pub address: SocketAddr,
     tcp: TcpListener,
     #[cfg_attr(not(feature = "quic"), expect(dead_code, reason = "the node does not start"))]
@@ -35,7 +35,7 @@ pub struct Listener {
 }
 
 /// A connection before its handshake.
-pub enum Incoming {
+pub(super) enum Incoming {
     Tcp(TcpStream),
     #[cfg(feature = "quic")]
     Quic(Box<quinn::Incoming>),
@@ -43,7 +43,7 @@ pub enum Incoming {
 
 impl Listener {
     /// Takes the port: for TCP, and with QUIC for UDP too.
-    pub fn bind(wanted: SocketAddr, transport: Transport, traversal: NatTraversal) -> Result<Self, StartError> {
+    pub(super) fn bind(wanted: SocketAddr, transport: Transport, traversal: NatTraversal) -> Result<Self, StartError> {
         let mut tries_left = if wanted.port() == 0 { QUIC_PORT_TRIES } else { 1 };
         loop {
             let (tcp, address) = listener::bind(wanted)?;
@@ -61,7 +61,7 @@ impl Listener {
 }
 
 /// A listener that has all that it needs to accept connections.
-pub struct Acceptor {
+pub(super) struct Acceptor {
     pub address: SocketAddr,
     tcp: TcpListener,
     #[cfg(feature = "quic")]
@@ -71,7 +71,7 @@ pub struct Acceptor {
 impl Carrier {
     /// `pong` is the node's timeout of a pong.
     #[cfg_attr(not(feature = "quic"), expect(unused_variables, reason = "for QUIC"))]
-    pub fn new(
+    pub(super) fn new(
         credentials: Credentials,
         listening: Option<SocketAddr>,
         origins: Vec<String>,
@@ -91,7 +91,7 @@ impl Carrier {
     }
 
     #[cfg_attr(not(feature = "quic"), expect(unused_variables, reason = "for QUIC"))]
-    pub fn listen(&self, listener: Listener, keys: &KeyPair) -> Result<Acceptor, StartError> {
+    pub(super) fn listen(&self, listener: Listener, keys: &KeyPair) -> Result<Acceptor, StartError> {
         let address = listener.address;
         Ok(Acceptor {
             address,
@@ -103,7 +103,7 @@ impl Carrier {
     }
 
     /// Makes a TCP connection: from any port, or as [`Output::DialFromPort`](crate::proto::Output::DialFromPort) says.
-    pub async fn connect(&self, address: SocketAddr, from_port: Option<Direction>) -> io::Result<TcpStream> {
+    pub(super) async fn connect(&self, address: SocketAddr, from_port: Option<Direction>) -> io::Result<TcpStream> {
         let shared = match self.listening.filter(|_| from_port.is_some()) {
             Some(listening) => shared_port::connect(listening, address).await,
             None => None,
@@ -119,7 +119,7 @@ impl Carrier {
     }
 
     /// Performs the handshake of an inbound connection. It has no timeout.
-    pub async fn accept(&self, incoming: Incoming) -> Result<(Stream, Secured), SecureError> {
+    pub(super) async fn accept(&self, incoming: Incoming) -> Result<(Stream, Secured), SecureError> {
         match incoming {
             Incoming::Tcp(stream) => {
                 // Without it, the connection is only slower.
@@ -135,7 +135,7 @@ impl Carrier {
     }
 
     /// Closes what outlasts the listener and the connections.
-    pub async fn close(&self) {
+    pub(super) async fn close(&self) {
         #[cfg(feature = "quic")]
         if let Some(endpoints) = &self.quic {
             endpoints.close().await;

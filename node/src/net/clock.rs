@@ -16,7 +16,7 @@ type SystemClock = Arc<dyn Fn() -> Duration + Send + Sync>;
 /// suspended, so this one catches up when the system time is ahead. If the system clock is set back, [`Clock::lead`] tells by how
 /// much, for the times of blocks.
 #[derive(Clone)]
-pub struct Clock {
+pub(super) struct Clock {
     start: Time,
     anchor: Instant,
     /// Microseconds that the monotonic clock missed. Only grows.
@@ -41,7 +41,7 @@ pub fn catch_up_with(time: Time) {
 
 impl Clock {
     /// The clock that all nodes of this process share.
-    pub fn of_process() -> Self {
+    pub(super) fn of_process() -> Self {
         PROCESS.clone()
     }
 
@@ -49,7 +49,7 @@ impl Clock {
         Self { start: Time::default() + system(), anchor: Instant::now(), missed: Arc::default(), system }
     }
 
-    pub fn now(&self) -> Time {
+    pub(super) fn now(&self) -> Time {
         let counted = self.start + self.anchor.elapsed();
         let now = counted + Duration::from_micros(self.missed.load(Ordering::Relaxed));
         let system = Time::default() + (self.system)();
@@ -66,12 +66,12 @@ impl Clock {
     }
 
     /// How far this clock is ahead of the system time, because that was set back.
-    pub fn lead(&self) -> Duration {
+    pub(super) fn lead(&self) -> Duration {
         self.now().since(Time::default() + (self.system)())
     }
 
     /// Converts a time to the runtime's clock: at most [`MAX_TIMER`] from now.
-    pub fn instant(&self, at: Time) -> Instant {
+    pub(super) fn instant(&self, at: Time) -> Instant {
         Instant::now() + at.since(self.now()).min(MAX_TIMER)
     }
 }

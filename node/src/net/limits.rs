@@ -145,8 +145,6 @@ pub const CLOCK_CHECK: Duration = Duration::from_secs(1);
 /// Added to the niceness of mining threads: they get a tenth of the time that other threads get on a busy processor.
 #[cfg(target_os = "linux")]
 pub const MINING_NICENESS: i32 = 10;
-/// Entries of a plot in memory: it takes a few seconds to compute and 1.6 MB.
-pub const MAX_MEMORY_PLOT: u64 = 100_000;
 /// Shortest and longest time that the miner sleeps between two slices of work.
 pub const MINING_SLICE: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(50));
 /// Maximum number of tries before the miner looks for a new job: about 10 ms.
@@ -179,5 +177,4 @@ pub const QUIC_CLOSE: Duration = Duration::from_millis(100);
 /// Ports that a node with QUIC tries, if it may take any: the one that the system chooses for TCP can be taken for UDP.
 pub const QUIC_PORT_TRIES: usize = 8;
 
-/// The last blocks that a node reads from its store when it starts, to report their contents: more than a wide dashboard has cards.
-pub const BODIES_AT_START: u64 = 24;
+pub use crate::chain::limits::{BODIES_AT_START, MAX_MEMORY_PLOT};

@@ -9,12 +9,12 @@ use crate::proto::{Bandwidth, Time};
 use crate::util::lock;
 use bytes::Bytes;
 use std::collections::{BTreeMap, VecDeque};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, Weak};
 use tokio::time::Instant;
 
 /// The conditions of what this node sends, by peer, for current and future connections.
-pub struct LinkTable {
+pub(super) struct LinkTable {
     seed: u64,
     node: NodeId,
     pause: Arc<PauseControl>,
@@ -38,11 +38,11 @@ struct ConditionedLink {
 
 impl LinkTable {
     /// Each direction of a link draws its losses from `seed` and both node ids.
-    pub fn new(seed: u64, node: NodeId, pause: Arc<PauseControl>, bandwidth: Bandwidth) -> Self {
+    pub(super) fn new(seed: u64, node: NodeId, pause: Arc<PauseControl>, bandwidth: Bandwidth) -> Self {
         Self { seed, node, pause, uplink: Arc::new(Uplink::new(bandwidth)), state: Mutex::default() }
     }
 
-    pub fn set(&self, peer: NodeId, conditions: LinkConditions) {
+    pub(super) fn set(&self, peer: NodeId, conditions: LinkConditions) {
         let mut state = lock(&self.state);
         if conditions.is_clear() {
             state.conditioned.remove(&peer);
@@ -55,7 +55,7 @@ impl LinkTable {
     }
 
     /// Returns the handle of a new connection to `peer`, or `None` if the link is cut.
-    pub fn connect(&self, peer: NodeId) -> Option<Arc<ConnectionHandle>> {
+    pub(super) fn connect(&self, peer: NodeId) -> Option<Arc<ConnectionHandle>> {
         let mut state = lock(&self.state);
         let (mut conditions, mut number) = (LinkConditions::default(), 0);
         if let Some(link) = state.conditioned.get_mut(&peer) {
@@ -66,7 +66,7 @@ impl LinkTable {
             (conditions, number) = (link.conditions, link.connections);
         }
         // Each direction and each connection loses other packets.
-        let mut seed = DefaultHasher::new();
+        let mut seed = crate::util::FixedHasher::default();
         (self.seed, self.node, peer, number).hash(&mut seed);
         let handle =
             Arc::new(ConnectionHandle::new(Arc::clone(&self.pause), Arc::clone(&self.uplink), conditions, seed.finish()));
@@ -85,7 +85,7 @@ struct FrameInTransit {
 /// Frames in transit over a link with conditions, between a connection's outbox and its socket.
 ///
 /// The queue is bounded. Further frames wait in the outbox, where urgent ones overtake others.
-pub struct DelayQueue {
+pub(super) struct DelayQueue {
     pub shaper: Shaper,
     /// The origin of the shaper's time.
     anchor: Instant,
@@ -94,20 +94,20 @@ pub struct DelayQueue {
 }
 
 impl DelayQueue {
-    pub fn new(conditions: LinkConditions, seed: u64, now: Instant) -> Self {
+    pub(super) fn new(conditions: LinkConditions, seed: u64, now: Instant) -> Self {
         Self { shaper: Shaper::new(conditions, seed), anchor: now, queue: VecDeque::new(), bytes: 0 }
     }
 
     /// Whether frames can bypass the queue: the link is clear and nothing is in transit.
-    pub fn is_idle(&self) -> bool {
+    pub(super) fn is_idle(&self) -> bool {
         self.queue.is_empty() && self.shaper.conditions.is_clear()
     }
 
-    pub fn is_cut(&self) -> bool {
+    pub(super) fn is_cut(&self) -> bool {
         self.shaper.conditions.cut
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.queue.is_empty()
     }
 
@@ -115,11 +115,11 @@ impl DelayQueue {
         self.queue.len() < TRANSIT_FRAMES && self.bytes < TRANSIT_BYTES
     }
 
-    pub fn accepts(&self, now: Instant) -> bool {
+    pub(super) fn accepts(&self, now: Instant) -> bool {
         !self.is_cut() && self.has_room() && self.shaper.free() <= self.time(now) + TRANSIT_AHEAD
     }
 
-    pub fn push(&mut self, frame: Bytes, now: Instant) {
+    pub(super) fn push(&mut self, frame: Bytes, now: Instant) {
         let transmission = self.shaper.transmit(self.time(now), frame.len());
         self.bytes += frame.len();
         self.queue.push_back(FrameInTransit { arrives: transmission.arrives, frame, corrupted: transmission.corrupted });
@@ -127,7 +127,7 @@ impl DelayQueue {
 
     /// Moves frames that have arrived by `now` to `into`, until they exceed `max_bytes`. A corrupted frame is returned alone,
     /// with `true`.
-    pub fn pop_arrived(&mut self, now: Instant, max_bytes: usize, into: &mut VecDeque<Bytes>) -> bool {
+    pub(super) fn pop_arrived(&mut self, now: Instant, max_bytes: usize, into: &mut VecDeque<Bytes>) -> bool {
         let now = self.time(now);
         let mut taken = 0;
         while taken < max_bytes
@@ -148,7 +148,7 @@ impl DelayQueue {
     }
 
     /// When a frame arrives or the queue accepts the next one, whichever is first.
-    pub fn next_deadline(&self, now: Instant) -> Option<Instant> {
+    pub(super) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         if self.is_cut() {
             return None;
         }

@@ -19,7 +19,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// An accepted connection.
-pub struct Accepted<S = TcpStream> {
+pub(super) struct Accepted<S = TcpStream> {
     pub stream: S,
     /// The remote address. IPv4-mapped addresses are converted to IPv4.
     pub address: SocketAddr,
@@ -30,7 +30,7 @@ pub struct Accepted<S = TcpStream> {
 }
 
 /// Binds `address`, and returns the bound address too.
-pub fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
+pub(super) fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
     let failed = |source| StartError::Listen { address, source };
     let listener = bind_tcp(address).and_then(TcpListener::from_std).map_err(failed)?;
     let bound = listener.local_addr().map_err(failed)?;
@@ -38,7 +38,7 @@ pub fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError
 }
 
 /// Where connections come from: a [`TcpListener`], or a test.
-pub trait Source: Send {
+pub(super) trait Source: Send {
     type Stream: Send;
 
     fn accept(&mut self) -> impl Future<Output = io::Result<(Self::Stream, SocketAddr)>> + Send;
@@ -68,7 +68,7 @@ impl Source for TcpListener {
 ///
 /// While all slots for pending connections are taken and none can be evicted, further connections wait in the system's queue.
 /// `report` is called with an error when connections cannot be accepted, and with `None` when that is over.
-pub async fn accept_connections<S: Source>(
+pub(super) async fn accept_connections<S: Source>(
     mut source: S,
     filter: Arc<ConnectionFilter>,
     pause: Arc<PauseControl>,
@@ -123,7 +123,7 @@ pub async fn accept_connections<S: Source>(
 
 /// Decides which connections the listener accepts, by the node's latest [`Admission`].
 #[derive(Default)]
-pub struct ConnectionFilter {
+pub(super) struct ConnectionFilter {
     state: Mutex<FilterState>,
 }
 
@@ -138,13 +138,13 @@ struct FilterState {
 
 impl ConnectionFilter {
     /// Applies to new connections only.
-    pub fn set_admission(&self, admission: Admission) {
+    pub(super) fn set_admission(&self, admission: Admission) {
         lock(&self.state).admission = admission;
     }
 
     /// # Errors
     /// The connection is to be refused, with this answer if any.
-    pub fn check(self: &Arc<Self>, ip: IpAddr, now: Time) -> Result<AddressSlot, Option<Refusal>> {
+    pub(super) fn check(self: &Arc<Self>, ip: IpAddr, now: Time) -> Result<AddressSlot, Option<Refusal>> {
         let host = host(ip);
         let mut state = lock(&self.state);
         let FilterState { admission, connections, referrals } = &mut *state;
@@ -161,7 +161,7 @@ impl ConnectionFilter {
 }
 
 /// Counts a connection toward the limit of its address, until it is dropped.
-pub struct AddressSlot {
+pub(super) struct AddressSlot {
     filter: Arc<ConnectionFilter>,
     host: IpAddr,
 }

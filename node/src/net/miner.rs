@@ -3,9 +3,9 @@
 use super::clock::Clock;
 #[cfg(target_os = "linux")]
 use super::limits::MINING_NICENESS;
-use super::limits::{MAX_MEMORY_PLOT, MINING_SLICE, MINING_STRIDE, MINING_TIME};
+use super::limits::{MINING_SLICE, MINING_STRIDE, MINING_TIME};
 use super::pause_control::PauseControl;
-use crate::chain::{Block, BlockId, ChainSpec, MiningJob, Plot, PlotSource, SealKind, Template};
+use crate::chain::{Block, ChainSpec, MiningJob, Planner, PlotSource, Template};
 use crate::proto::{Command, Failure, Input, Time};
 use crate::util::{Rate, TokenBucket};
 use std::num::NonZeroUsize;
@@ -16,14 +16,14 @@ use std::thread;
 use std::time::Duration;
 
 /// What to mine; `None` to stop mining.
-pub type Job = Option<Box<MiningJob>>;
+pub(super) type Job = Option<Box<MiningJob>>;
 
 /// How to mine.
 #[derive(Clone)]
-pub struct MinerOptions {
+pub(super) struct MinerOptions {
     /// Threads that search for proofs of work. They share the tries per second.
     pub threads: NonZeroUsize,
-    /// The miner's plot, for proofs of space. Default: one in memory with an entry for each try per second, up to 100,000.
+    /// The miner's plot, for proofs of space. Default: one in memory with the entries that the job names, up to 100,000.
     pub plot: Option<Arc<dyn PlotSource>>,
 }
 
@@ -37,26 +37,16 @@ impl Default for MinerOptions {
 struct Assignment {
     number: u64,
     job: Box<MiningJob>,
-    began: Beginning,
-    /// Built by the first thread that needs them.
+    /// When the node gave it, and how long the node was paused before that.
+    given: (Time, Duration),
+    /// Those of the streams with proof of work. Built by the first thread that needs them.
     templates: OnceLock<Vec<Template>>,
 }
 
-/// When the miner began with a parent.
-#[derive(Clone, Copy)]
-struct Beginning {
-    parent: BlockId,
-    at: Time,
-    /// How long the node was paused before that.
-    paused: Duration,
-}
-
 /// The mining threads, which end when this is dropped.
-pub struct Miner {
+pub(super) struct Miner {
     clock: Clock,
     pause: Arc<PauseControl>,
-    /// Of the current job.
-    began: Option<Beginning>,
     threads: Vec<Sender<Option<Arc<Assignment>>>>,
     /// Number of the current job, or a higher one if there is none.
     current: Arc<AtomicU64>,
@@ -64,7 +54,7 @@ pub struct Miner {
 
 impl Miner {
     /// Starts the threads. They pass their results to `results`: one block for each job, and whether the plot can be used.
-    pub fn start(
+    pub(super) fn start(
         options: &MinerOptions,
         clock: &Clock,
         pause: &Arc<PauseControl>,
@@ -83,7 +73,8 @@ impl Miner {
                 first_nonce: u64::MAX / count as u64 * thread as u64,
                 thread: thread as u64,
                 threads: count as u64,
-                plot: options.plot.clone(),
+                planner: Planner::with_plot(options.plot.clone()),
+                paused: Duration::ZERO,
                 stream: 0,
                 plot_fails: false,
                 speed: 0,
@@ -92,21 +83,14 @@ impl Miner {
             Ok(sender)
         };
         let threads = (0..count).map(start).collect::<std::io::Result<_>>()?;
-        Ok(Self { clock: clock.clone(), pause: Arc::clone(pause), began: None, threads, current })
+        Ok(Self { clock: clock.clone(), pause: Arc::clone(pause), threads, current })
     }
 
     /// Replaces the current job.
-    pub fn set(&mut self, job: Job) {
+    pub(super) fn set(&mut self, job: Job) {
         let number = self.current.fetch_add(1, Ordering::Relaxed) + 1;
-        let previous = self.began.take();
-        let assignment = job.map(|job| {
-            let parent = job.parent_id;
-            // Other transactions do not make the miner wait again.
-            let began = previous.filter(|previous| previous.parent == parent);
-            let began = began.unwrap_or_else(|| Beginning { parent, at: self.clock.now(), paused: self.pause.paused() });
-            self.began = Some(began);
-            Arc::new(Assignment { number, job, began, templates: OnceLock::new() })
-        });
+        let given = (self.clock.now(), self.pause.paused());
+        let assignment = job.map(|job| Arc::new(Assignment { number, job, given, templates: OnceLock::new() }));
         for thread in &self.threads {
             // Fails only if the thread has panicked.
             let _ = thread.send(assignment.clone());
@@ -130,7 +114,10 @@ struct MinerThread<R> {
     first_nonce: u64,
     thread: u64,
     threads: u64,
-    plot: Option<Arc<dyn PlotSource>>,
+    /// Only the first thread uses it, because one is enough for waiting.
+    planner: Planner,
+    /// The node's pauses that the planner knows of.
+    paused: Duration,
     /// The stream that was mined last. They take turns, also when blocks are found faster than that.
     stream: usize,
     /// Whether the plot could not be used for the last block.
@@ -156,7 +143,10 @@ impl<R: Fn(Input)> MinerThread<R> {
         loop {
             let next = match &assignment {
                 Some(current) => self.mine(current, &mut tries),
-                None => self.jobs.recv(),
+                None => {
+                    self.planner.stop();
+                    self.jobs.recv()
+                }
             };
             let Ok(next) = next else { return };
             assignment = self.jobs.try_iter().last().unwrap_or(next);
@@ -167,13 +157,18 @@ impl<R: Fn(Input)> MinerThread<R> {
     fn mine(&mut self, assignment: &Assignment, tries: &mut TokenBucket) -> Result<Option<Arc<Assignment>>, RecvError> {
         let job = &assignment.job;
         let mut updated = self.clock.now();
-        let all = assignment.templates.get_or_init(|| job.build_all(updated.as_millis()));
-        // One thread is enough for waiting.
-        let turn = if self.thread == 0 { self.next_turn(assignment, all) } else { None };
-        let templates: Vec<_> = all.iter().filter(|template| template.needs_work()).collect();
+        let build = |(number, _)| Some(job.build_for(number, &job.spec.stream(number)?, updated.as_millis()));
+        let templates = assignment.templates.get_or_init(|| job.searches().filter_map(build).collect());
+        let mut turn = None;
+        if self.thread == 0 {
+            let (given, paused) = assignment.given;
+            self.note_pauses(paused);
+            self.planner.start(job, given.since(Time(0)));
+            turn = self.next_turn(job);
+        }
         // The first threads make the tries that remain.
-        let extra = u64::from(self.thread < job.tries_per_second % self.threads);
-        let rate = rate(job.tries_per_second / self.threads + extra);
+        let all = job.searches().map(|(_, rate)| rate).fold(0, u64::saturating_add);
+        let rate = rate(all / self.threads + u64::from(self.thread < all % self.threads));
         if std::mem::replace(&mut self.speed, rate.count) != rate.count {
             // A slow search would take long to earn what a fast one has used, and a full bucket may find a block at once.
             *tries = TokenBucket::empty(&rate, updated);
@@ -187,7 +182,8 @@ impl<R: Fn(Input)> MinerThread<R> {
                 Err(RecvTimeoutError::Timeout) => {}
             }
             if self.current.load(Ordering::Relaxed) != assignment.number {
-                return Ok(None);
+                // The next job is on its way, or follows the block that another thread has found.
+                return self.jobs.recv();
             }
             let now = self.clock.now();
             let count = if templates.is_empty() { 0 } else { tries.take_up_to(MINING_STRIDE, &rate, now) };
@@ -195,14 +191,13 @@ impl<R: Fn(Input)> MinerThread<R> {
             if self.pause.is_suspended() {
                 continue;
             }
+            if turn.is_some() && self.note_pauses(self.pause.paused()) {
+                turn = self.next_turn(job);
+            }
             if let Some((time, block)) = &turn {
-                // A paused node has not waited.
-                let paused = self.pause.paused().saturating_sub(assignment.began.paused).as_millis() as u64;
-                let wait = Duration::from_millis(time.saturating_add(paused).saturating_sub(now.as_millis()));
+                let wait = Duration::from_millis(time.saturating_sub(now.as_millis()));
                 if wait.is_zero() {
-                    let mut block = block.clone();
-                    block.header.time = block.header.time.saturating_add(paused);
-                    self.report(assignment, block);
+                    self.report(assignment, block.clone());
                     return Ok(None);
                 }
                 pause = pause.min(wait);
@@ -222,26 +217,22 @@ impl<R: Fn(Input)> MinerThread<R> {
         }
     }
 
+    /// The node has been paused for this long in all. Returns whether that is news.
+    fn note_pauses(&mut self, paused: Duration) -> bool {
+        let new = paused.saturating_sub(self.paused);
+        self.paused += new;
+        self.planner.postpone(new);
+        !new.is_zero()
+    }
+
     /// The first block for which this miner only has to wait, and when its turn comes.
-    fn next_turn(&mut self, assignment: &Assignment, templates: &[Template]) -> Option<(u64, Block)> {
-        let job = &assignment.job;
-        let needs_plot = job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space);
-        if needs_plot && self.plot.as_ref().is_none_or(|plot| plot.miner() != job.miner) {
-            self.plot = Some(Arc::new(Plot::new(job.miner, 0..job.tries_per_second.min(MAX_MEMORY_PLOT))));
-        }
-        let mut error = None;
-        let turns = templates.iter().filter(|template| !template.needs_work()).cloned().filter_map(|mut template| {
-            template.set_time(assignment.began.at.as_millis());
-            template.wait(self.plot.as_deref()).unwrap_or_else(|reason| {
-                error = Some(format!("no block is mined with the plot: {reason}"));
-                None
-            })
-        });
-        let next = turns.min_by_key(|(time, _)| *time);
+    fn next_turn(&mut self, job: &MiningJob) -> Option<(u64, Block)> {
+        let (turn, error) = self.planner.turn(job);
+        let error = error.map(|reason| format!("no block is mined with the plot: {reason}"));
         if std::mem::replace(&mut self.plot_fails, error.is_some()) || error.is_some() {
             (self.results)(Input::Command(Command::Report { part: Failure::MINING.into(), error }));
         }
-        next
+        turn.and_then(|turn| Some((turn.time, self.planner.seal(job, turn.stream)?)))
     }
 
     /// Reports a block, unless another thread was faster or there is another job.
@@ -257,7 +248,7 @@ impl<R: Fn(Input)> MinerThread<R> {
 mod tests {
     use super::super::pause_control::RunMode;
     use super::*;
-    use crate::chain::{AccountId, ChainSpec, Ledger, PlotEntry, SealKind};
+    use crate::chain::{AccountId, ChainSpec, Ledger, Plot, PlotEntry, SealKind};
     use crate::proto::Time;
 
     const TIMEOUT: Duration = Duration::from_secs(20);

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum RunMode {
+pub(super) enum RunMode {
     #[default]
     Running,
     /// Nothing moves, as in a stopped process.
@@ -21,7 +21,7 @@ pub enum RunMode {
 
 /// Shared by the tasks of a node.
 #[derive(Default)]
-pub struct PauseControl {
+pub(super) struct PauseControl {
     mode: watch::Sender<RunMode>,
     paused: Mutex<PausedTime>,
     slow_writes: AtomicBool,
@@ -46,7 +46,7 @@ pub struct Deadline {
 
 impl PauseControl {
     /// Changes the mode, unless the node was killed.
-    pub fn set(&self, mode: RunMode) {
+    pub(super) fn set(&self, mode: RunMode) {
         self.mode.send_if_modified(|current| {
             let changes = *current != RunMode::Killed && *current != mode;
             if changes {
@@ -59,32 +59,32 @@ impl PauseControl {
         });
     }
 
-    pub fn subscribe(&self) -> watch::Receiver<RunMode> {
+    pub(super) fn subscribe(&self) -> watch::Receiver<RunMode> {
         self.mode.subscribe()
     }
 
     /// Whether the node is paused or killed.
-    pub fn is_suspended(&self) -> bool {
+    pub(super) fn is_suspended(&self) -> bool {
         *self.mode.borrow() != RunMode::Running
     }
 
     /// How long the node was paused so far.
-    pub fn paused(&self) -> Duration {
+    pub(super) fn paused(&self) -> Duration {
         lock(&self.paused).total()
     }
 
-    pub fn is_killed(&self) -> bool {
+    pub(super) fn is_killed(&self) -> bool {
         *self.mode.borrow() == RunMode::Killed
     }
 
     /// Waits until the node runs: forever, if it was killed.
-    pub async fn running(&self) {
+    pub(super) async fn running(&self) {
         // The sender lives as long as `self`.
         let _ = self.subscribe().wait_for(|mode| *mode == RunMode::Running).await;
     }
 
     /// Runs `future`, but does not poll it while the node is suspended.
-    pub async fn while_running<F: Future>(&self, future: F) -> F::Output {
+    pub(super) async fn while_running<F: Future>(&self, future: F) -> F::Output {
         let mut future = pin!(future);
         let mut mode = self.subscribe();
         loop {
@@ -97,16 +97,16 @@ impl PauseControl {
         }
     }
 
-    pub fn deadline(self: &Arc<Self>, timeout: Duration) -> Deadline {
+    pub(super) fn deadline(self: &Arc<Self>, timeout: Duration) -> Deadline {
         Deadline { control: Arc::clone(self), due: Instant::now() + timeout, paused: self.paused() }
     }
 
     /// Whether the node writes its frames one byte per second.
-    pub fn set_slow_writes(&self, on: bool) {
+    pub(super) fn set_slow_writes(&self, on: bool) {
         self.slow_writes.store(on, Ordering::Relaxed);
     }
 
-    pub fn has_slow_writes(&self) -> bool {
+    pub(super) fn has_slow_writes(&self) -> bool {
         self.slow_writes.load(Ordering::Relaxed)
     }
 }

@@ -34,7 +34,7 @@ struct PendingConnections {
 
 /// The pending inbound connections of a listener.
 #[derive(Default)]
-pub struct PendingInbound {
+pub(super) struct PendingInbound {
     pause: Arc<PauseControl>,
     state: Mutex<PendingConnections>,
     freed: Notify,
@@ -50,12 +50,12 @@ pub struct PendingSlot {
 }
 
 impl PendingInbound {
-    pub fn new(pause: Arc<PauseControl>) -> Self {
+    pub(super) fn new(pause: Arc<PauseControl>) -> Self {
         Self { pause, ..Self::default() }
     }
 
     /// Waits until a slot is free or its connection can be evicted.
-    pub async fn slot_available(&self) {
+    pub(super) async fn slot_available(&self) {
         loop {
             let grace = {
                 let state = lock(&self.state);
@@ -73,7 +73,7 @@ impl PendingInbound {
     }
 
     /// Adds a connection from `ip`, which has `handshake` to complete its handshake. Evicts another one if all slots are taken.
-    pub fn add(self: &Arc<Self>, ip: IpAddr, handshake: Duration) -> PendingSlot {
+    pub(super) fn add(self: &Arc<Self>, ip: IpAddr, handshake: Duration) -> PendingSlot {
         let now = Instant::now();
         let mut state = lock(&self.state);
         if state.pending.len() >= PENDING_INBOUND

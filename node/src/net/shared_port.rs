@@ -9,14 +9,14 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 /// The option is set only after the listener is bound, and no other listener sets it before it binds. So a port that a node has taken
 /// is still an error for the next one, which would otherwise get half of its connections.
 #[cfg_attr(not(unix), expect(unused_variables, reason = "nodes do not punch there"))]
-pub fn share(listener: &TcpListener) {
+pub(super) fn share(listener: &TcpListener) {
     // Without it, dials use other ports.
     #[cfg(unix)]
     let _ = socket2::SockRef::from(listener).set_reuse_port(true);
 }
 
 /// Connects from the port of `listening`. `None`: the system does not allow that, or these two ports are connected already.
-pub async fn connect(listening: SocketAddr, address: SocketAddr) -> Option<io::Result<TcpStream>> {
+pub(super) async fn connect(listening: SocketAddr, address: SocketAddr) -> Option<io::Result<TcpStream>> {
     let result = bind(listening, address).ok()?.connect(address).await;
     let is_taken = |error: &io::Error| matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::AddrNotAvailable);
     (!result.as_ref().is_err_and(is_taken)).then_some(result)
@@ -32,7 +32,7 @@ fn bind(listening: SocketAddr, address: SocketAddr) -> io::Result<TcpSocket> {
 }
 
 /// The local IP address that lets the system choose the route to an address.
-pub fn any_source(address: SocketAddr) -> IpAddr {
+pub(super) fn any_source(address: SocketAddr) -> IpAddr {
     match (address.is_ipv4(), address.ip().is_loopback()) {
         (true, true) => Ipv4Addr::LOCALHOST.into(),
         (true, false) => Ipv4Addr::UNSPECIFIED.into(),

@@ -4,15 +4,14 @@ use super::StopError;
 use super::limits::STORE_BATCH;
 use crate::chain::{Block, BlockId};
 use crate::proto::Input;
-use crate::store::{AddressFile, Batch, DataDirectory, SavedAddresses, Store};
-use std::collections::HashSet;
+use crate::store::{AddressFile, Batch, DataDirectory, SavedAddresses, Store, WriteQueue};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use tokio::sync::oneshot;
 
-pub enum StoreRequest {
+pub(super) enum StoreRequest {
     Store(Batch),
     /// Answered by [`Input::Loaded`].
     Load(u64, Vec<BlockId>),
@@ -24,7 +23,7 @@ pub enum StoreRequest {
 }
 
 /// Where a node keeps its data.
-pub struct Storage {
+pub(super) struct Storage {
     pub store: Box<dyn Store>,
     pub addresses: Option<AddressFile>,
     /// Locked for as long as the store is open.
@@ -32,7 +31,7 @@ pub struct Storage {
 }
 
 /// Commits what is queued and ends when this is dropped.
-pub struct StoreThread {
+pub(super) struct StoreThread {
     requests: Sender<StoreRequest>,
     abandoned: Arc<AtomicBool>,
     finished: oneshot::Receiver<Result<(), StopError>>,
@@ -40,7 +39,7 @@ pub struct StoreThread {
 
 impl StoreThread {
     /// Starts the thread. It passes its results to `results`.
-    pub fn start(storage: Storage, results: impl Fn(Input) + Send + 'static) -> std::io::Result<Self> {
+    pub(super) fn start(storage: Storage, results: impl Fn(Input) + Send + 'static) -> std::io::Result<Self> {
         let (sender, receiver) = channel();
         let (finish, finished) = oneshot::channel();
         let abandoned = Arc::new(AtomicBool::new(false));
@@ -53,20 +52,20 @@ impl StoreThread {
         Ok(Self { requests: sender, abandoned, finished })
     }
 
-    pub fn request(&self, request: StoreRequest) {
+    pub(super) fn request(&self, request: StoreRequest) {
         // Fails only if the thread has panicked, which `finish` reports.
         let _ = self.requests.send(request);
     }
 
     /// Waits until the queue is committed and the store closed.
-    pub async fn finish(self) -> Result<(), StopError> {
+    pub(super) async fn finish(self) -> Result<(), StopError> {
         let Self { requests, finished, .. } = self;
         drop(requests);
         finished.await.unwrap_or_else(|_| Err(StopError::new("the store thread panicked")))
     }
 
     /// Discards the queue and waits until the store is closed. A commit in progress completes.
-    pub async fn abandon(self) {
+    pub(super) async fn abandon(self) {
         self.abandoned.store(true, Ordering::Release);
         // The queue is lost on purpose.
         let _ = self.finish().await;
@@ -76,9 +75,7 @@ impl StoreThread {
 /// Blocks that wait for a commit.
 #[derive(Default)]
 struct Queue {
-    batch: Option<Batch>,
-    /// The blocks in `batch`. The node sends unacknowledged blocks again; each is queued once.
-    ids: HashSet<BlockId>,
+    batches: WriteQueue,
     /// The error of the last attempt, if nothing was added since.
     error: Option<String>,
 }
@@ -117,7 +114,7 @@ fn run(
             }
         }
         queue.commit(&mut *store, &results);
-        waiting.into_iter().for_each(|confirm| confirm(queue.batch.is_none()));
+        waiting.into_iter().for_each(|confirm| confirm(queue.batches.is_empty()));
         // After the blocks, which are harder to recover.
         if let (Some(file), Some(addresses)) = (&address_file, addresses) {
             let saved = file.save(&addresses).inspect_err(|error| tracing::warn!(%error, "cannot save the address book"));
@@ -135,35 +132,21 @@ fn read(store: &dyn Store, id: &BlockId, results: &impl Fn(Input)) -> Option<Arc
 }
 
 impl Queue {
-    /// Appends the batch's new blocks. The last tip and state count.
-    fn merge(&mut self, mut batch: Batch) {
-        batch.blocks.retain(|block| self.ids.insert(block.id()));
-        if let Some(mut queued) = self.batch.take() {
-            queued.headers.append(&mut batch.headers);
-            queued.blocks.append(&mut batch.blocks);
-            queued.payments.extend(batch.payments);
-            let Batch { headers, blocks, payments, .. } = queued;
-            batch = Batch { headers, blocks, payments, snapshot: batch.snapshot.or(queued.snapshot), ..batch };
-        }
-        self.batch = Some(batch);
+    fn merge(&mut self, batch: Batch) {
+        self.batches.push(batch);
         self.error = None;
     }
 
-    /// Commits the queue, unless that has just failed: the node decides when to try again. The queue is kept until then, because
-    /// blocks that the node sends before it learns of the failure build on it.
+    /// Commits the queue, unless that has just failed: the node decides when to try again.
     fn commit(&mut self, store: &mut dyn Store, results: &impl Fn(Input)) {
         if self.error.is_some() {
             return;
         }
-        let Some(batch) = self.batch.take() else { return };
-        match store.commit(&batch) {
-            Ok(()) => {
-                self.ids.clear();
-                results(Input::Stored(batch.blocks.iter().map(|block| block.id()).collect()));
-            }
-            Err(error) => {
+        match self.batches.commit(|batch| store.commit(batch)) {
+            None => {}
+            Some(Ok(ids)) => results(Input::Stored(ids)),
+            Some(Err(error)) => {
                 tracing::error!(%error, "cannot store blocks");
-                self.batch = Some(batch);
                 self.error = Some(error.to_string());
                 results(Input::StoreFailed(error.to_string()));
             }

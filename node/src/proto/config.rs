@@ -66,6 +66,8 @@ pub struct Config {
     pub listen: Option<IpAddr>,
     /// The IP address or host name, and the port, at which others reach the node from outside its network.
     pub announce: Option<(String, u16)>,
+    /// Makes a plot in memory smaller; see [`Mining::plot_entries`]. All nodes of a network need the same, so that their shares stay.
+    pub plot_divisor: u64,
 }
 
 /// What a node does about network address translation, for itself and for its peers.
@@ -333,6 +335,28 @@ impl Timing {
         traversal: (Duration::from_secs(15), Duration::from_secs(1_800)),
     };
 
+    pub(super) const fn shortest_request_timeout(&self) -> Duration {
+        self.request.0
+    }
+
+    pub(super) const fn longest_request_timeout(&self) -> Duration {
+        self.request.1
+    }
+
+    /// Pause before an address is dialed again after its first failure.
+    pub(super) const fn first_redial_pause(&self) -> Duration {
+        self.redial.0
+    }
+
+    pub(super) const fn longest_redial_pause(&self) -> Duration {
+        self.redial.1
+    }
+
+    /// Interval between announcements of addresses.
+    pub(super) const fn gossip_interval(&self) -> Duration {
+        self.gossip.0
+    }
+
     /// Interval between requests for introductions.
     pub(super) const fn introduction_interval(&self) -> Duration {
         self.traversal.0
@@ -416,6 +440,7 @@ impl Default for Config {
             traversal: NatTraversal::Off,
             listen: None,
             announce: None,
+            plot_divisor: 1,
         }
     }
 }
@@ -430,4 +455,9 @@ pub struct Mining {
 impl Mining {
     /// The default speed: enough for an occasional block, with little CPU usage.
     pub const DEFAULT_TRIES: u64 = 2_000;
+
+    /// Entries of this miner's plot in memory: one for every `divisor` tries per second, and at least one.
+    pub fn plot_entries(self, divisor: u64) -> u64 {
+        (self.tries_per_second / divisor.max(1)).max(1)
+    }
 }

@@ -544,6 +544,25 @@ pub enum Event {
         /// The address.
         address: SocketAddr,
     },
+    /// A custom protocol has made a block final, and with it all before it. A node also reports its stored final block when it starts.
+    Finalized {
+        /// The block.
+        id: BlockId,
+        /// Its height.
+        height: u64,
+    },
+    /// The block that a custom protocol has requested is mined and validated. It need not be on the main chain.
+    BlockBuilt {
+        /// The block.
+        id: BlockId,
+        /// Its height.
+        height: u64,
+    },
+    /// The node has not done what a custom protocol has decided.
+    DecisionRefused {
+        /// What, and why.
+        refusal: super::Refusal,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {
@@ -557,6 +576,22 @@ impl Event {
     /// The names of those that [`Event::is_reading`].
     pub const READINGS: &'static [&'static str] =
         &["traffic-stats", "loss", "outbox", "statistics", "health", "connectivity", "address-book"];
+
+    /// [`Event::BlockMined`] for a block of this chain.
+    pub fn block_mined(spec: &crate::chain::ChainSpec, block: &crate::chain::Block) -> Self {
+        let header = &block.header;
+        let reward = spec.stream(header.stream).map_or(0, |stream| stream.reward);
+        Self::BlockMined {
+            id: block.id(),
+            parent: header.parent,
+            height: header.height,
+            transactions: block.transactions.len(),
+            size: block.size(),
+            difficulty: header.difficulty,
+            stream: header.stream,
+            reward: block.transactions.iter().fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee)),
+        }
+    }
 
     /// The name of this kind of event, as in JSON.
     pub fn name(&self) -> &'static str {
@@ -588,6 +623,7 @@ impl Event {
             Self::BlockInvalid { reason, .. } => Some(reason),
             Self::TransactionRejected { reason, .. } => Some(reason),
             Self::Dropped { reason, .. } => Some(reason),
+            Self::DecisionRefused { refusal } => Some(&refusal.reason),
             _ => None,
         }
     }

@@ -138,6 +138,10 @@ pub enum Command {
     Forget(SocketAddr),
     /// The same for a host name and all of its addresses. The node id does not matter.
     ForgetHost(HostPeer),
+    /// See [`ProtocolContext::finalize`](super::ProtocolContext::finalize).
+    Finalize(BlockId),
+    /// See [`ProtocolContext::request_block`](super::ProtocolContext::request_block).
+    RequestBlock(Option<BlockId>),
 }
 
 /// The parameters of an attempt to spend coins twice.

@@ -454,3 +454,9 @@ pub const PUNCH_BUDGET: u64 = 3 * PUNCH_BUDGET_OF_PEER;
 
 /// How long peers cannot bring back an address that the user has removed.
 pub(crate) const FORGOTTEN_ADDRESS: Duration = Duration::from_secs(86_400);
+
+/// Blocks that wait to become final, because they have not arrived or are not validated. Later ones usually descend from earlier ones.
+pub(crate) const FINAL_CANDIDATES: usize = 64;
+
+/// Headers that the search for such a block holds until they connect to the ledger: 2 MB, and one round trip for each.
+pub(crate) const SOUGHT_HEADERS: usize = 10_000;

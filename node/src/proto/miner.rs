@@ -37,8 +37,27 @@ struct Raised {
     adjusted_at: u64,
 }
 
+/// What a block is built on that a protocol requests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Parent {
+    /// Whichever block is the tip.
+    Tip,
+    Block(BlockId),
+}
+
+impl Parent {
+    pub(super) fn id(self, ledger: &Ledger) -> BlockId {
+        match self {
+            Self::Tip => ledger.tip().id,
+            Self::Block(id) => id,
+        }
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Miner {
+    /// The block that a protocol has requested, which comes before all others.
+    pub(super) request: Option<Parent>,
     is_running: bool,
     /// From when the template may be renewed.
     renewable: Time,
@@ -152,7 +171,7 @@ impl Miner {
         if let Some(wait) = wait.filter(|wait| !wait.is_zero()) {
             cx.set_timer(wait, Timer::Mine);
         }
-        let is_urgent = self.requested > 0 || wait == Some(Duration::ZERO);
+        let is_urgent = self.request.is_some() || self.requested > 0 || wait == Some(Duration::ZERO);
         let mining = if is_urgent { Some(URGENT_MINING) } else { cx.config.mining };
         let Some(mining) = mining.filter(|_| !cx.stopping) else { return self.stop(cx) };
         if let Some(until) = conditions.catching_up_until {
@@ -165,13 +184,16 @@ impl Miner {
             return self.stop(cx);
         }
         let miner = cx.id.account();
-        let mut job = match wait {
+        let for_protocol = self.request.and_then(|parent| ledger.requested_mining_job_on(&parent.id(ledger), miner, cx.clock()));
+        let mut job = for_protocol.unwrap_or_else(|| match wait {
             _ if self.requested > 0 => ledger.requested_mining_job(miner, self.usual_difficulty(ledger), cx.clock()),
             Some(Duration::ZERO) => ledger.lowering_mining_job(miner, cx.clock(), LOWERING_BLOCK_TIMES),
             _ => ledger.mining_job(miner),
-        };
+        });
         job.clock_skew = job.clock_skew.saturating_add(cx.clock_skew);
         job.tries_per_second = mining.tries_per_second;
+        // A block on request is searched faster, but with the same plot.
+        job.plot_entries = cx.config.mining.map_or(job.plot_entries, |mining| mining.plot_entries(cx.config.plot_divisor));
         if let Some(ahead) = ahead_of_clock(cx, job.earliest_time) {
             cx.set_timer(ahead.saturating_sub(Duration::from_millis(MAX_FUTURE_MS)), Timer::Mine);
             return self.stop(cx);
@@ -233,9 +255,18 @@ impl Miner {
         }
     }
 
-    /// This node mined a block. Blocks far below the tip are forgotten.
-    pub(super) fn note_mined(&mut self, ledger: &Ledger, id: BlockId) {
-        self.requested = self.requested.saturating_sub(1);
+    /// Whether a protocol has requested a block on this parent.
+    pub(super) fn is_requested(&self, ledger: &Ledger, parent: &BlockId) -> bool {
+        self.request.is_some_and(|requested| requested.id(ledger) == *parent)
+    }
+
+    /// This node mined a block, for a protocol or not. Blocks far below the tip are forgotten.
+    pub(super) fn note_mined(&mut self, ledger: &Ledger, id: BlockId, is_for_protocol: bool) {
+        if is_for_protocol {
+            self.request = None;
+        } else {
+            self.requested = self.requested.saturating_sub(1);
+        }
         let tip = ledger.tip().height;
         self.blocks.retain(|id| ledger.header(id).is_some_and(|header| header.height + MINED_KEPT >= tip));
         self.blocks.insert(id);
@@ -246,18 +277,7 @@ impl Miner {
         let id = block.id();
         let is_own = self.blocks.remove(&id);
         if is_own {
-            let reward = ledger.spec().stream(block.header.stream).map_or(0, |stream| stream.reward);
-            let fees = block.transactions.iter().fold(0u64, |sum, transaction| sum.saturating_add(transaction.transfer.fee));
-            cx.event(Event::BlockMined {
-                id,
-                parent: block.header.parent,
-                height: block.header.height,
-                transactions: block.transactions.len(),
-                size: block.size(),
-                difficulty: block.header.difficulty,
-                stream: block.header.stream,
-                reward: reward.saturating_add(fees),
-            });
+            cx.event(Event::block_mined(ledger.spec(), block));
         }
         is_own
     }
@@ -356,7 +376,7 @@ mod tests {
         let (mut cx, ledger, _, mut miner) = fixture();
         let mut builder = Builder::new(easy_spec());
         let (own, other) = (builder.mine(vec![pay(0, 0, 5, 3)], 1), builder.mine(Vec::new(), 2));
-        miner.note_mined(&ledger, own.id());
+        miner.note_mined(&ledger, own.id(), false);
         for block in [&own, &other, &own] {
             miner.on_connected(&mut cx, &ledger, block);
         }
@@ -377,7 +397,7 @@ mod tests {
             _ => 0,
         };
         assert_eq!(speed(&cx), URGENT_MINING.tries_per_second);
-        miner.note_mined(&ledger, ledger.tip().id);
+        miner.note_mined(&ledger, ledger.tip().id, false);
         miner.update(&mut cx, &ledger, &mut mempool, &READY);
         assert!(matches!(cx.out.last(), Some(Output::Mine(None))), "it stops again");
     }

@@ -60,8 +60,8 @@ pub use peers::reputation::decayed;
 pub use protocols::{ChainReorg, Protocol, ProtocolContext, ProtocolFactories};
 pub use readings::{BookEntry, Condition, Counters, DialState, Failure, KindCount, NamedCount, PeerTraffic, Reachability};
 pub use reason::{
-    BanReason, ChainTag, Contribution, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, ReputationReason,
-    Requested, SubmitError,
+    BanReason, ChainTag, Contribution, Decision, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, Refusal,
+    ReputationReason, Requested, SubmitError,
 };
 pub use scope::{canonical, host, host_name};
 pub use state::{BehaviorWrapper, NodeBehavior, State};

@@ -337,6 +337,39 @@ pub enum PunchError {
     SameRouter,
 }
 
+/// What a custom protocol has asked its node to do with a block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Decision {
+    /// To make it final.
+    Finalize,
+    /// To build on it. That also stands for the block that was built, if it has become a rival before it was validated.
+    Build,
+}
+
+/// A node has not done what a custom protocol has decided.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Refusal {
+    /// The block.
+    pub id: crate::chain::BlockId,
+    /// What the node was to do with it.
+    pub decision: Decision,
+    /// Why it has not.
+    pub reason: crate::chain::RefusalReason,
+}
+
+impl std::fmt::Display for Refusal {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (id, reason) = (self.id.short(), self.reason);
+        match self.decision {
+            Decision::Finalize => write!(f, "refused to make block {id} final: {reason}"),
+            Decision::Build => write!(f, "refused to build on block {id}: {reason}"),
+        }
+    }
+}
+
 /// Why a submitted transaction was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

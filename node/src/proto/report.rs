@@ -75,6 +75,7 @@ impl Report {
                 bodies.iter().for_each(|block| report_transfers(cx, block));
             }
         }
+        ledger.final_block().into_iter().for_each(|block| cx.event(Event::Finalized { id: block.id, height: block.height }));
         [Counters::Traffic, Counters::Statistics].into_iter().for_each(|counters| set_report_timer(cx, counters));
         cx.set_timer(stall_time(ledger).1, Timer::Stall);
     }

@@ -107,6 +107,7 @@ impl Storage {
             first_block: ledger.first_block(),
             snapshot: ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
             payments: std::mem::take(&mut self.payments),
+            finalized: ledger.final_block().map(|block| block.id),
         }));
     }
 }

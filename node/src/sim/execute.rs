@@ -80,7 +80,7 @@ impl Host {
                 Input::TransactionsChecked { request, results: cx.worker.check(cx.world.genesis.spec.chain, transactions) }
             }
             Output::Mine(job) => return cx.worker.answers.extend(self.mine(job, cx.now)),
-            Output::Store(batch) => self.commit(batch),
+            Output::Store(batch) => return cx.worker.answers.extend(self.commit(batch)),
             Output::SaveAddresses(addresses) => {
                 let result = self.check_disk().map(|()| self.addresses = Some(addresses));
                 Input::AddressesSaved(result.map_err(|error| error.to_string()))
@@ -99,18 +99,11 @@ impl Host {
         cx.worker.answers.push_back(answer);
     }
 
-    fn commit(&mut self, mut batch: Batch) -> Input {
-        if let Some(mut earlier) = self.unstored.take() {
-            earlier.extend(batch.payments);
-            batch.payments = *earlier;
-        }
-        match self.check_disk().and_then(|()| self.store.commit(&batch)) {
-            Ok(()) => Input::Stored(batch.blocks.iter().map(|block| block.id()).collect()),
-            Err(error) => {
-                self.unstored = Some(Box::new(batch.payments));
-                Input::StoreFailed(error.to_string())
-            }
-        }
+    fn commit(&mut self, batch: Batch) -> Option<Input> {
+        let disk = self.check_disk();
+        self.unstored.push(batch);
+        let result = self.unstored.commit(|batch| disk.and_then(|()| self.store.commit(batch)))?;
+        Some(result.map_or_else(|error| Input::StoreFailed(error.to_string()), Input::Stored))
     }
 
     fn check_disk(&self) -> Result<(), StoreError> {

@@ -8,14 +8,14 @@ use super::miner::Miner;
 use super::queue::{Numbers, Queue, RemoteEvent, SimEvent};
 use super::worker::Worker;
 use super::world::{Genesis, World};
-use crate::chain::{KeyPair, Ledger, MiningJob, PaymentChanges, StoredPayments};
+use crate::chain::{KeyPair, Ledger, MiningJob, StoredPayments};
 use crate::proto::{
     Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Pacer, State, Time,
 };
 use crate::small_map::SmallMap;
-use crate::store::{SavedAddresses, Store, StoreError};
-use crate::util::derived_seed;
-use std::hash::{DefaultHasher, Hash};
+use crate::store::{SavedAddresses, Store, StoreError, WriteQueue};
+use crate::util::{FixedHasher, derived_seed};
+use std::hash::Hash;
 use std::sync::Arc;
 
 /// What a node needs to process an event.
@@ -32,8 +32,8 @@ pub(super) struct Host {
     /// Wraps the node to make it misbehave.
     pub(super) wrap: Option<BehaviorWrapper>,
     pub(super) store: Box<dyn Store>,
-    /// The payments of batches that the store has refused.
-    pub(super) unstored: Option<Box<PaymentChanges>>,
+    /// What the store has refused.
+    pub(super) unstored: WriteQueue,
     /// The saved address book, which survives restarts.
     pub(super) addresses: Option<Box<SavedAddresses>>,
     /// Boxed like other large fields that are rarely used, so that the others share few cache lines.
@@ -70,7 +70,7 @@ pub(super) struct Host {
     /// Number of delivered messages.
     pub(super) delivered: u64,
     /// The hash of everything sent, delivered, started and killed, with its time and in order.
-    pub(super) trace: DefaultHasher,
+    pub(super) trace: FixedHasher,
 }
 
 impl Host {
@@ -80,7 +80,7 @@ impl Host {
             node: None,
             wrap: None,
             store,
-            unstored: None,
+            unstored: WriteQueue::default(),
             addresses: None,
             keys: Box::new(keys),
             starts: 0,
@@ -103,14 +103,15 @@ impl Host {
             paused_since: None,
             backlog: Vec::new(),
             delivered: 0,
-            trace: DefaultHasher::new(),
+            trace: FixedHasher::default(),
         }
     }
 
     /// Starts the node from what the store holds.
     pub(super) fn start(&mut self, cx: &mut Context<'_>) -> Result<(), StoreError> {
         self.starts += 1;
-        let (ledger, payments) = self.load(&cx.world.genesis)?;
+        let (mut ledger, payments) = self.load(&cx.world.genesis)?;
+        ledger.read_last_bodies(|id| self.store.block(id).ok().flatten());
         // Each start has another seed.
         let seed = derived_seed(cx.world.seed, self.index as u64) ^ self.starts.wrapping_mul(0xd1b5_4a32_d192_ed03);
         let mut state = State::new((*self.config).clone(), (*self.keys).clone(), ledger, seed, cx.now);
@@ -151,7 +152,7 @@ impl Host {
     pub(super) fn stop(&mut self) {
         let state = self.node.take().and_then(NodeBehavior::into_state);
         self.stored_ledger = state.and_then(State::into_stored_ledger).map(Box::new);
-        self.unstored = None;
+        self.unstored = WriteQueue::default();
         self.miner.stop();
         self.block_due = Time::MAX;
         self.paused_since = None;
@@ -249,7 +250,7 @@ impl Host {
         cx.worker.submission = None;
         self.handle(Input::Command(command), cx);
         let (id, result) = cx.worker.submission.take()?;
-        Some(super::Submission { id, result, is_stored: self.unstored.is_none() })
+        Some(super::Submission { id, result, is_stored: self.unstored.is_empty() })
     }
 
     /// Reports counters, unless the node is paused.

@@ -5,7 +5,7 @@
 //! their geometric distribution. The search has no memory, so that number stays valid when the transactions change. The proof itself is
 //! real: the miner whose time has come searches for it, in no virtual time.
 
-use crate::chain::{Block, MiningJob, Plot, PlotSource, SealKind, Stream, seal};
+use crate::chain::{Block, MiningJob, Planner, SealKind, seal};
 use crate::proto::Time;
 use crate::util::derived_seed;
 use rand::rngs::ChaCha8Rng;
@@ -19,15 +19,12 @@ type Turn = (Time, u8);
 
 pub(super) struct Miner {
     task: Option<Task>,
-    /// The miner's plot, on a chain with proofs of space.
-    plot: Option<Plot>,
+    planner: Planner,
     random: ChaCha8Rng,
 }
 
 struct Task {
     job: Box<MiningJob>,
-    /// When the miner began with this parent.
-    began: Time,
     /// The first success of the searches in all streams with proof of work.
     search: Option<Turn>,
     /// The first turn in all other streams.
@@ -45,7 +42,7 @@ impl Miner {
     pub(super) fn new(seed: u64, index: usize) -> Self {
         // Other users of the same seed get other numbers.
         let seed = derived_seed(seed ^ u64::from_le_bytes(*b"miners  "), index as u64);
-        Self { task: None, plot: None, random: ChaCha8Rng::seed_from_u64(seed) }
+        Self { task: None, planner: Planner::default(), random: ChaCha8Rng::seed_from_u64(seed) }
     }
 
     /// When the next block is found; [`Time::MAX`] for never.
@@ -55,27 +52,26 @@ impl Miner {
 
     /// Begins a job. If it has the parent and the odds of the one before it, the time of the block stays the same.
     pub(super) fn start(&mut self, job: Box<MiningJob>, now: Time) {
-        if self.plot.is_none() && job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space) {
-            self.plot = Some(Plot::new(job.miner, 0..job.tries_per_second));
-        }
-        // Other transactions do not make the miner begin again.
+        self.planner.start(&job, now.since(Time(0)));
         let previous = self.task.take().filter(|task| task.job.parent_id == job.parent_id);
-        let began = previous.as_ref().map_or(now, |task| task.began);
         let has_same_odds =
             |task: &Task| task.job.tries_per_second == job.tries_per_second && task.job.difficulties == job.difficulties;
         let search = previous.filter(has_same_odds).map_or_else(|| self.draw_search(&job, now), |task| task.search);
-        let wait = self.first_wait(&job, began).map(|(time, stream)| (time.max(now), stream));
-        self.task = Some(Task { job, began, search, wait });
+        // A plot in memory cannot fail.
+        let wait = self.planner.turn(&job).0.map(|turn| (Time::from_millis(turn.time).max(now), turn.stream));
+        self.task = Some(Task { job, search, wait });
     }
 
     pub(super) fn stop(&mut self) {
         self.task = None;
+        self.planner.stop();
     }
 
     /// The miner did not run for this long.
     pub(super) fn postpone(&mut self, pause: Duration) {
-        let Some(Task { began, search, wait, .. }) = &mut self.task else { return };
-        for time in [search, wait].into_iter().flatten().map(|(time, _)| time).chain([began]) {
+        self.planner.postpone(pause);
+        let Some(Task { search, wait, .. }) = &mut self.task else { return };
+        for time in [search, wait].into_iter().flatten().map(|(time, _)| time) {
             *time = *time + pause;
         }
     }
@@ -85,37 +81,23 @@ impl Miner {
         let task = self.task.take()?;
         let (now, number) = task.turn()?;
         let stream = task.job.spec.stream(number)?;
-        if stream.seal == SealKind::Work {
-            return task.job.build_for(number, &stream, now.as_millis()).search(0, u64::MAX);
-        }
-        let (_, block) = task.job.build_for(number, &stream, task.began.as_millis()).wait(self.plot()).ok()??;
-        Some(block)
-    }
-
-    fn plot(&self) -> Option<&dyn PlotSource> {
-        self.plot.as_ref().map(|plot| plot as _)
-    }
-
-    fn first_wait(&self, job: &MiningJob, began: Time) -> Option<Turn> {
-        let turn = |(number, stream): (u8, Stream)| {
-            let (millis, _) = job.draft(number, &stream, began.as_millis()).wait(self.plot()).ok()??;
-            Some((Time::from_millis(millis), number))
+        let block = match stream.seal {
+            SealKind::Work => task.job.build_for(number, &stream, now.as_millis()).search(0, u64::MAX),
+            SealKind::Space | SealKind::Clock => self.planner.seal(&task.job, number),
         };
-        job.spec.streams().filter(|(_, stream)| stream.seal != SealKind::Work).filter_map(turn).min()
+        self.planner.stop();
+        block
     }
 
     fn draw_search(&mut self, job: &MiningJob, now: Time) -> Option<Turn> {
-        let streams = || job.spec.streams().filter(|(_, stream)| stream.seal == SealKind::Work).map(|(number, _)| number);
-        // The streams share the tries.
-        let rate = u128::from(job.tries_per_second.checked_div(streams().count() as u64)?.max(1));
-        let turn = |number| {
+        let turn = |(number, rate): (u8, u64)| {
             let tries = seal::tries_until_found(job.difficulty(number), self.random.next_u64());
             // Without this, miners that begin at the same time would make each try at the same time.
             let head_start = u128::from(self.random.random_range(0..MICROS_PER_SECOND as u64));
-            let micros = (tries * MICROS_PER_SECOND - head_start).div_ceil(rate);
+            let micros = (tries * MICROS_PER_SECOND - head_start).div_ceil(rate.into());
             (now + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX)), number)
         };
-        streams().map(turn).min()
+        job.searches().map(turn).min()
     }
 }
 
@@ -137,7 +119,12 @@ mod tests {
     }
 
     fn job(ledger: &Ledger, transactions: Vec<Transaction>) -> Box<MiningJob> {
-        Box::new(MiningJob { transactions, tries_per_second: 1, ..ledger.mining_job(pay(1, 0, 1, 1).transfer.from) })
+        Box::new(MiningJob {
+            transactions,
+            tries_per_second: 1,
+            plot_entries: 1,
+            ..ledger.mining_job(pay(1, 0, 1, 1).transfer.from)
+        })
     }
 
     #[test]

@@ -85,7 +85,7 @@ fn restart_reads_the_whole_chain_only_if_the_store_has_missed_blocks() {
         sim.kill(0);
         sim.restart(0).unwrap();
         let ledger = sim.node(0).unwrap().ledger();
-        assert_eq!(ledger.bodies_in_memory(), 1, "only genesis");
+        assert_eq!(ledger.bodies_in_memory() as u64, 1 + ledger.tip().height.min(crate::chain::limits::BODIES_AT_START));
         (before, ledger.tip(), *loads.lock().unwrap())
     };
     let (stored, restored, loads) = restart_later(&mut sim);

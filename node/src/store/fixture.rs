@@ -5,12 +5,12 @@ use crate::chain::{AccountId, Block, BlockId, ChainSpec, Header, KeyPair, Mining
 use std::sync::Arc;
 
 /// A chain on which every nonce is a valid seal.
-pub fn spec() -> ChainSpec {
+pub(crate) fn spec() -> ChainSpec {
     ChainSpec { initial_difficulty: 1, ..ChainSpec::lab() }
 }
 
 #[derive(Clone)]
-pub struct Chain {
+pub(crate) struct Chain {
     spec: Arc<ChainSpec>,
     parent: Header,
     state: State,
@@ -20,23 +20,23 @@ pub struct Chain {
 }
 
 impl Chain {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let spec = Arc::new(spec());
         let (genesis, state) = spec.genesis();
         Self { ids: vec![genesis.id()], parent: genesis.header, state, miner: 1, spec }
     }
 
     /// A fork that starts after the last block.
-    pub fn fork(&self, miner: u8) -> Self {
+    pub(crate) fn fork(&self, miner: u8) -> Self {
         Self { miner, ..self.clone() }
     }
 
-    pub fn height(&self) -> u64 {
+    pub(crate) fn height(&self) -> u64 {
         self.parent.height
     }
 
     /// Mines the next block.
-    pub fn block(&mut self) -> Arc<Block> {
+    pub(crate) fn block(&mut self) -> Arc<Block> {
         let faucet = ChainSpec::lab_faucet();
         let from = faucet.account_id();
         let nonce = self.state.get(&from).map_or(0, |account| account.nonce);
@@ -54,6 +54,7 @@ impl Chain {
             transactions: vec![transfer.sign(&faucet)],
             clock_skew: 0,
             tries_per_second: 0,
+            plot_entries: 1,
         };
         let block = Arc::new(job.build(self.parent.time + 4_000).search(0, 1_000).unwrap());
         let validation = ValidationJob {
@@ -71,19 +72,19 @@ impl Chain {
     }
 
     /// The next block as a batch.
-    pub fn batch(&mut self) -> Batch {
+    pub(crate) fn batch(&mut self) -> Batch {
         self.batch_of(1)
     }
 
     /// The next `count` blocks as a batch.
-    pub fn batch_of(&mut self, count: usize) -> Batch {
+    pub(crate) fn batch_of(&mut self, count: usize) -> Batch {
         let blocks: Vec<_> = (0..count).map(|_| self.block()).collect();
         Batch::new(blocks, self.parent.id(), self.state.clone())
     }
 }
 
 /// Checks that a store contains a complete chain. Returns id and height of the tip, or `None` if the store is empty.
-pub fn check(store: &mut dyn Store) -> Option<(BlockId, u64)> {
+pub(crate) fn check(store: &mut dyn Store) -> Option<(BlockId, u64)> {
     let stored = store.load().unwrap()?;
     let find = |id: BlockId| stored.headers.iter().find(|header| header.id() == id).unwrap();
     let tip = find(stored.tip);

@@ -2,14 +2,15 @@
 //!
 //! | Table | Key | Value |
 //! |---|---|---|
-//! | `meta` | `format`, `chain`, `genesis`, `tip`, `first-block`, `snapshot` | u32, u32, 32 bytes, 32 bytes, u64, 32 bytes |
+//! | `meta` | `format`, `chain`, `genesis`, `tip`, `first-block`, `snapshot`, `final` | u32, u32, 32 bytes, 32 bytes, u64, 32 bytes, 32 bytes |
 //! | `headers` | height (big-endian, so that parents come first), id | header |
 //! | `blocks` | id | first 8 bytes of the block's SHA-256, block |
 //! | `accounts` | id | balance u64, nonce u64 |
 //! | `snapshot-accounts` | the same after the block `snapshot` | |
 //! | `payments` | id, or no bytes for the mempool | first 8 bytes of the value's SHA-256, payment or list of transactions |
 //!
-//! Format 1 has no `first-block` and no snapshot. The table `payments` is optional in both formats, and versions without it leave it alone.
+//! Format 1 has no `first-block` and no snapshot. The table `payments` and the key `final` are optional in both formats, and versions
+//! without them leave them alone.
 //!
 //! Headers and blocks are encoded by bincode, as on the wire. Everything is verified when it is read: a header against the id in
 //! its key, a block against its checksum and id, the accounts against the state root of the tip.

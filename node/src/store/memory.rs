@@ -18,6 +18,7 @@ pub struct MemoryStore {
     first_block: u64,
     snapshot: Option<Snapshot>,
     payments: StoredPayments,
+    finalized: Option<BlockId>,
 }
 
 impl MemoryStore {
@@ -38,7 +39,15 @@ impl Store for MemoryStore {
     fn load_without_headers(&mut self) -> Result<Option<Stored>, StoreError> {
         let Some((tip, state)) = self.tip.clone() else { return Ok(None) };
         let (snapshot, payments) = (self.snapshot.clone(), self.payments.clone());
-        Ok(Some(Stored { headers: Vec::new(), tip, state, first_block: self.first_block, snapshot, payments }))
+        Ok(Some(Stored {
+            headers: Vec::new(),
+            tip,
+            state,
+            first_block: self.first_block,
+            snapshot,
+            payments,
+            finalized: self.finalized,
+        }))
     }
 
     fn block(&self, id: &BlockId) -> Result<Option<Arc<Block>>, StoreError> {
@@ -58,6 +67,7 @@ impl Store for MemoryStore {
         }
         self.tip = Some((batch.tip, batch.state.clone()));
         self.first_block = batch.first_block;
+        self.finalized = batch.finalized.or(self.finalized);
         self.payments.apply(&batch.payments);
         if batch.snapshot.is_some() {
             self.snapshot.clone_from(&batch.snapshot);
@@ -111,7 +121,9 @@ impl SharedStore {
     /// Those of the store.
     pub fn copy(&self) -> Result<Option<Batch>, StoreError> {
         let mut store = lock(&self.store);
-        let Some(Stored { headers, tip, state, first_block, snapshot, payments }) = store.load()? else { return Ok(None) };
+        let Some(Stored { headers, tip, state, first_block, snapshot, payments, finalized }) = store.load()? else {
+            return Ok(None);
+        };
         let (mut blocks, mut missing) = (Vec::new(), Vec::new());
         for header in headers {
             match store.block(&header.id())? {
@@ -119,7 +131,7 @@ impl SharedStore {
                 None => missing.push(header),
             }
         }
-        Ok(Some(Batch { headers: missing, blocks, tip, state, first_block, snapshot, payments: payments.into() }))
+        Ok(Some(Batch { headers: missing, blocks, tip, state, first_block, snapshot, payments: payments.into(), finalized }))
     }
 
     /// Replaces the store. No node may use it at the moment.

@@ -5,6 +5,7 @@
 //! | Module | Content |
 //! |---|---|
 //! | `memory`, `disk`, `layout` | the two stores of a chain; the tables of the database |
+//! | `queue` | what waits for a commit |
 //! | `directory` | the data directory and its lock |
 //! | `identity` | the key file |
 //! | `addresses`, `address_file` | the saved address book |
@@ -31,6 +32,7 @@ pub mod limits;
 mod memory;
 #[cfg(feature = "tcp")]
 pub mod plot_file;
+mod queue;
 pub mod text_file;
 
 #[cfg(feature = "tcp")]
@@ -42,6 +44,7 @@ pub use directory::DataDirectory;
 pub use disk::DiskStore;
 pub use error::{ChainMark, StoreError};
 pub use memory::{DiskSwitch, MemoryStore, SharedStore};
+pub(crate) use queue::WriteQueue;
 
 #[cfg(all(test, feature = "tcp"))]
 pub(crate) mod disk_fixture;
@@ -65,12 +68,23 @@ pub struct Batch {
     pub snapshot: Option<Snapshot>,
     /// Changes to the payments. They belong to the same transaction, so that the status of a payment always agrees with the tip.
     pub payments: PaymentChanges,
+    /// The last block that a protocol has made final. `None` leaves the stored one as it is.
+    pub finalized: Option<BlockId>,
 }
 
 impl Batch {
     /// Blocks of a chain without gaps.
     pub fn new(blocks: Vec<Arc<Block>>, tip: BlockId, state: State) -> Self {
-        Self { headers: Vec::new(), blocks, tip, state, first_block: 1, snapshot: None, payments: PaymentChanges::default() }
+        Self {
+            headers: Vec::new(),
+            blocks,
+            tip,
+            state,
+            first_block: 1,
+            snapshot: None,
+            payments: PaymentChanges::default(),
+            finalized: None,
+        }
     }
 }
 

@@ -52,6 +52,7 @@ impl Builder {
             transactions,
             clock_skew: 0,
             tries_per_second: 0,
+            plot_entries: 1,
         }
     }
 

@@ -7,6 +7,7 @@ mod discovery;
 mod dns_and_upnp;
 mod examples;
 mod memory;
+mod miners;
 mod plots;
 mod protocol;
 mod quic;

@@ -121,7 +121,7 @@ async fn read_to_end(stream: &mut TcpStream) -> Vec<u8> {
 }
 
 /// Stops the clock of a runtime with one thread while `work` runs. Panics after [`TIMEOUT`] of real time.
-pub async fn with_stopped_clock<T>(work: impl Future<Output = T>) -> T {
+pub(crate) async fn with_stopped_clock<T>(work: impl Future<Output = T>) -> T {
     // A paused clock skips to the next timer unless a blocking task runs.
     let (_running, ended) = std::sync::mpsc::channel::<()>();
     let deadline = tokio::task::spawn_blocking(move || ended.recv_timeout(TIMEOUT));

@@ -39,6 +39,7 @@ fn chain() -> (Block, Block, Transaction) {
             transactions,
             clock_skew: 0,
             tries_per_second: 0,
+            plot_entries: 1,
         };
         let block = job.build(parent.header.time + spec.block_time_ms).search(0, u64::MAX).unwrap();
         let (id, shared) = (block.id(), Arc::new(block.clone()));

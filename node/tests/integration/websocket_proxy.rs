@@ -9,7 +9,7 @@ const REQUEST: &str = "GET / HTTP/1.1\r\nHost: localhost\r\nOrigin: http://local
 const MASK: [u8; 4] = [1, 2, 3, 4];
 
 /// Forwards the first connection to the returned address.
-pub async fn start(target: SocketAddr) -> SocketAddr {
+pub(crate) async fn start(target: SocketAddr) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move {

@@ -11,7 +11,7 @@ const BLOCKS: usize = 20_000;
 
 /// Counts the blocks of each miner on the main chain of the dashboard's own node, which decides, not what the members report.
 #[derive(Default)]
-pub struct Ranking {
+pub(super) struct Ranking {
     /// The blocks after the first one, by height.
     chain: Vec<(BlockId, AccountId)>,
     counts: BTreeMap<AccountId, u64>,
@@ -37,7 +37,7 @@ impl Ranking {
     }
 
     /// The members, given with their numbers, by mined blocks and then by balance.
-    pub fn places(&mut self, state: &proto::State, members: &[(NodeId, u32)]) -> Vec<Standing> {
+    pub(super) fn places(&mut self, state: &proto::State, members: &[(NodeId, u32)]) -> Vec<Standing> {
         self.update(state);
         let accounts = state.ledger().state();
         let standing = |(id, node): &(NodeId, u32)| {

@@ -59,7 +59,7 @@ impl Histogram {
 }
 
 /// The lower median of `total` values, each given with the number of its occurrences and in order.
-pub fn lower_median<T>(total: u64, counts: impl IntoIterator<Item = (T, u64)>) -> Option<T> {
+pub(super) fn lower_median<T>(total: u64, counts: impl IntoIterator<Item = (T, u64)>) -> Option<T> {
     percentile(total, 50, counts)
 }
 

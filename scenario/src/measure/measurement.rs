@@ -65,14 +65,18 @@ pub(super) struct Measurement {
 }
 
 /// Blocks that may be on their way to a node that is synchronized.
-const NEWEST_BLOCKS: i64 = 3;
+const NEWEST_BLOCKS: u64 = 3;
 /// In place of the height of a node that does not consider itself synchronized.
 const UNSYNCED: i64 = -1;
 
 /// Whether a node has the blocks of the others, except for the newest ones. What a node says may be out of date: it does not know what
 /// its peers cannot tell it.
+pub(crate) fn has_caught_up(height: u64, best: u64) -> bool {
+    height.saturating_add(NEWEST_BLOCKS) >= best
+}
+
 fn is_synced(height: i64, best: u64) -> bool {
-    height != UNSYNCED && height.saturating_add(NEWEST_BLOCKS) >= best as i64
+    u64::try_from(height).is_ok_and(|height| has_caught_up(height, best))
 }
 
 impl Measurement {

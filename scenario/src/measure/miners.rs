@@ -17,7 +17,7 @@ pub struct MinedBlocks {
     pub revenue: u64,
 }
 
-struct Block {
+struct MinedBlock {
     parent: BlockId,
     miner: u32,
     reward: u64,
@@ -28,7 +28,7 @@ struct Block {
 /// Counts the blocks of each miner. Of two branches with the same length, the one that was first has the main chain.
 #[derive(Default)]
 pub struct Miners {
-    blocks: BTreeMap<(u64, BlockId), Block>,
+    blocks: BTreeMap<(u64, BlockId), MinedBlock>,
     /// The recent blocks of the main chain, by height.
     main_chain: BTreeMap<u64, BlockId>,
     pub counts: BTreeMap<u32, MinedBlocks>,
@@ -40,7 +40,7 @@ impl Miners {
         if height == 0 || self.blocks.contains_key(&(height, id)) {
             return;
         }
-        self.blocks.insert((height, id), Block { parent, miner: node, reward, counts: true });
+        self.blocks.insert((height, id), MinedBlock { parent, miner: node, reward, counts: true });
         self.counts.entry(node).or_default().all += 1;
         if self.main_chain.last_key_value().is_none_or(|(highest, _)| height > *highest) {
             self.set_tip(height, id);

@@ -24,6 +24,7 @@ mod traversal;
 pub use block_history::{Arrival, Block, BlockHistory, Branch, TreeRow};
 pub use checker::ExpectationChecker;
 pub use histogram::Histogram;
+pub(crate) use measurement::has_caught_up;
 pub use outcome::Outcome;
 pub use payments::{DoubleSpends, FeeBand, FeeWaits};
 pub use propagation::Propagation;

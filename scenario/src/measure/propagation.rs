@@ -192,6 +192,12 @@ impl Propagation {
         self.times[usize::from(percentile > 50)].median()
     }
 
+    /// The median time until an item has reached all nodes.
+    pub(crate) fn time_to_all(&self) -> Option<Duration> {
+        let [.., all] = &self.times;
+        all.median()
+    }
+
     /// The number of items whose times count.
     pub(super) fn timed(&self) -> u64 {
         self.times[0].count

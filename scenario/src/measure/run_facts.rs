@@ -419,7 +419,7 @@ impl RunFacts {
 
     /// The spread of the block whose time to all nodes is closest to the median; `None` if no block has reached all of them.
     pub fn median_spread(&self) -> Option<Spread> {
-        self.series.typical_spread(self.blocks.times[2].median()?, self.start)
+        self.series.typical_spread(self.blocks.time_to_all()?, self.start)
     }
 
     /// Adds the current state to the charts. The counters of the nodes were read before.

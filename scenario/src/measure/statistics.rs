@@ -7,7 +7,7 @@ const STUDENT_T: [f64; 30] = [
 ];
 
 /// Student's t for a confidence of 95 %. Fractions of a degree of freedom are rounded down, which is the stricter value.
-pub fn student_t(freedom: f64) -> f64 {
+pub(crate) fn student_t(freedom: f64) -> f64 {
     let whole = (freedom as usize).max(1);
     STUDENT_T.get(whole - 1).copied().unwrap_or_else(|| {
         // Expansion around the normal distribution (Abramowitz and Stegun, 26.7.5).

@@ -9,7 +9,7 @@ use toml::Spanned;
 use toml::de::{DeArray, DeString, DeTable, DeValue};
 
 /// Replaces the values of a table. Tables in it keep their other keys. Reports changes that have no place in it.
-pub fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'static Value, report: &Report) {
+pub(super) fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'static Value, report: &Report) {
     let variants = Variant::all(schema);
     let has_tag = |(tag, name)| changes.get(tag).is_some_and(|value| value.get_ref().as_str() == Some(name));
     // In a timeline, a fixed time replaces the event that an entry waits for.
@@ -37,7 +37,7 @@ pub fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: &'stati
 
 /// Removes the entries of the timeline that have no fault, unless a change has set one of their values. Changes are written behind
 /// `file_length`.
-pub fn remove_story(document: &mut DeTable<'_>, file_length: usize) {
+pub(super) fn remove_story(document: &mut DeTable<'_>, file_length: usize) {
     let Some(DeValue::Array(entries)) = document.get_mut("timeline").map(Spanned::get_mut) else { return };
     let is_story =
         |entry: &DeTable<'_>| !entry.contains_key("fault") && entry.values().all(|value| value.span().end <= file_length);

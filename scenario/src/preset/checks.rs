@@ -28,11 +28,11 @@ fn is_whole(sum: u64, count: usize) -> bool {
 
 impl Reader<'_, '_> {
     /// Reports a mistake. With syntax errors in the file it is not shown, since it may follow from them.
-    pub fn mistake(&self, span: Span, what: impl Into<String>, label: impl Into<String>) {
+    pub(super) fn mistake(&self, span: Span, what: impl Into<String>, label: impl Into<String>) {
         self.report.add(Diagnostic::new(span, what).label(label).follows());
     }
 
-    pub fn check_within_run(&self, table: &SpannedValue<'_>, key: &str, time: Duration) {
+    pub(super) fn check_within_run(&self, table: &SpannedValue<'_>, key: &str, time: Duration) {
         if let Some(end) = self.duration.filter(|end| time > *end) {
             let label = format!("the run ends at {}", exact::duration(end));
             self.mistake(value_span(table, key), format!("`{key}` is after the end of the run"), label);
@@ -45,7 +45,7 @@ impl Reader<'_, '_> {
         nodes.iter(self.names.count?).find_map(|node| Some((node, position(node)?)))
     }
 
-    pub fn check_groups(&self, nodes: &Nodes) {
+    pub(super) fn check_groups(&self, nodes: &Nodes) {
         for (group, table) in nodes.groups.iter().zip(items(self.node("nodes"), "group")) {
             if let Some(at) = group.joins {
                 self.check_within_run(table, "joins", at);
@@ -59,7 +59,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub fn check_mining(&self, nodes: &Nodes) {
+    pub(super) fn check_mining(&self, nodes: &Nodes) {
         if let (Some(mining), Some(table)) = (&nodes.mining, self.node("nodes"))
             && self.names.count.is_some_and(|count| mining.nodes.size(count) == 0)
         {
@@ -88,7 +88,7 @@ impl Reader<'_, '_> {
     }
 
     /// Warns if a node gets another share of the hash power than the preset says.
-    pub fn check_hash_rates(&self, preset: &Preset) {
+    pub(super) fn check_hash_rates(&self, preset: &Preset) {
         let exact = (0..preset.nodes.count).filter_map(|node| Some((node, preset.exact_hash_rate(node)?)));
         let Some((node, rate)) = exact.min_by(|(_, a), (_, b)| a.total_cmp(b)) else { return };
         let rounded = preset.hash_rate(node).unwrap_or_default() as f64;
@@ -101,7 +101,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub fn check_chain(&self, chain: Option<&Chain>, nodes: Option<&Nodes>) {
+    pub(super) fn check_chain(&self, chain: Option<&Chain>, nodes: Option<&Nodes>) {
         let seal = nodes.and_then(|nodes| nodes.mining.as_ref()).map(|mining| mining.seal);
         if let (Some(chain), Some(table)) = (chain, self.node("chain")) {
             if chain.blocks > 0 && seal.is_some_and(|seal| seal != Seal::Work) {
@@ -121,7 +121,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub fn check_tuning(&self, tuning: &Tuning) {
+    pub(super) fn check_tuning(&self, tuning: &Tuning) {
         for (table, [low, high]) in tuning.wrong_orders() {
             if let Some(table) = self.node(table) {
                 let label = format!("wanted: at least the value of `{low}`");
@@ -131,7 +131,7 @@ impl Reader<'_, '_> {
     }
 
     /// `edges` are all links that can exist, if they are known.
-    pub fn check_links(&self, links: &Links, edges: Option<&[(u32, u32)]>) {
+    pub(super) fn check_links(&self, links: &Links, edges: Option<&[(u32, u32)]>) {
         let Some(table) = self.node("links") else { return };
         self.check_latency(&links.change, table);
         if links.change.cut.is_some() {
@@ -172,7 +172,7 @@ impl Reader<'_, '_> {
     }
 
     /// Returns the links, if they can be determined.
-    pub fn check_topology(
+    pub(super) fn check_topology(
         &self,
         topology: &Topology,
         additional: &[AdditionalLinks],
@@ -288,7 +288,7 @@ impl Reader<'_, '_> {
         self.mistake(value_span(table, "degree"), format!("a `degree` of {degree} is impossible with {count} nodes"), label);
     }
 
-    pub fn check_traffic(&self, traffic: Option<&TrafficRate>) {
+    pub(super) fn check_traffic(&self, traffic: Option<&TrafficRate>) {
         let (Some(traffic), Some(table)) = (traffic, self.node("traffic")) else { return };
         let has = |key: &str| table.get_ref().get(key).is_some();
         if !has("transactions_per_second") && !has("messages_per_second") {
@@ -310,7 +310,7 @@ impl Reader<'_, '_> {
     }
 
     /// Checks that something can be measured.
-    pub fn check_measure_from(&self, from: Option<Duration>, expectations: &[(Expectation, &SpannedValue<'_>)]) {
+    pub(super) fn check_measure_from(&self, from: Option<Duration>, expectations: &[(Expectation, &SpannedValue<'_>)]) {
         let (Some(from), Some(node)) = (from, self.node("measure_from")) else { return };
         if let Some(end) = self.duration.filter(|end| from >= *end) {
             self.mistake(node.span(), "nothing is measured", format!("the run ends at {}", exact::duration(end)));
@@ -324,7 +324,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub fn check_adversaries(&self, adversaries: &[(Adversaries, &SpannedValue<'_>)]) {
+    pub(super) fn check_adversaries(&self, adversaries: &[(Adversaries, &SpannedValue<'_>)]) {
         let selections: Vec<_> = adversaries.iter().map(|(some, _)| &some.nodes).collect();
         for (position, (some, table)) in adversaries.iter().enumerate() {
             if let Some((node, _)) = self.overlap(&some.nodes, &selections[..position]) {
@@ -347,7 +347,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    pub fn check_expectation(
+    pub(super) fn check_expectation(
         &self,
         expectation: &Expectation,
         table: &SpannedValue<'_>,

@@ -13,17 +13,17 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// A value of the document, and where it is written.
-pub type SpannedValue<'i> = Spanned<DeValue<'i>>;
+pub(super) type SpannedValue<'i> = Spanned<DeValue<'i>>;
 
 /// A key of a table, with its value.
-pub struct KeyValue<'d, 'i> {
+pub(super) struct KeyValue<'d, 'i> {
     /// The key that was meant.
     pub key: &'static str,
     pub key_span: Span,
     pub value: &'d SpannedValue<'i>,
 }
 
-pub struct Checker<'a> {
+pub(super) struct Checker<'a> {
     pub report: &'a Report,
     pub names: &'a NodeNames,
     /// Whether a selection could not be resolved because of a mistake in another table.
@@ -31,12 +31,17 @@ pub struct Checker<'a> {
 }
 
 impl<'a> Checker<'a> {
-    pub fn new(report: &'a Report, names: &'a NodeNames) -> Self {
+    pub(super) fn new(report: &'a Report, names: &'a NodeNames) -> Self {
         Self { report, names, unresolved: Cell::new(false) }
     }
 
     /// The keys of a table, in the order in which they are written. Reports unknown keys.
-    pub fn entries<'d, 'i>(&self, variants: &[Variant<'static>], path: &str, table: &'d DeTable<'i>) -> Vec<KeyValue<'d, 'i>> {
+    pub(super) fn entries<'d, 'i>(
+        &self,
+        variants: &[Variant<'static>],
+        path: &str,
+        table: &'d DeTable<'i>,
+    ) -> Vec<KeyValue<'d, 'i>> {
         let known = keys(variants);
         let mut entries = Vec::new();
         for (written, value) in table {
@@ -53,7 +58,7 @@ impl<'a> Checker<'a> {
     }
 
     /// Reports the keys of `variant` that must be present but are not.
-    pub fn check_required(&self, variant: Variant<'static>, path: &str, span: &Span, entries: &[KeyValue<'_, '_>]) {
+    pub(super) fn check_required(&self, variant: Variant<'static>, path: &str, span: &Span, entries: &[KeyValue<'_, '_>]) {
         for key in variant.required().filter(|key| !entries.iter().any(|entry| entry.key == *key)) {
             let tag = variant.tag().filter(|(tag, _)| *tag != key);
             let tag_entry = tag.and_then(|(tag, _)| entries.iter().find(|entry| entry.key == tag));
@@ -67,7 +72,7 @@ impl<'a> Checker<'a> {
     }
 
     /// Checks a table and converts what is right in it.
-    pub fn table(&self, schema: &'static Value, path: &str, span: &Span, table: &DeTable<'_>) -> Map<String, Value> {
+    pub(super) fn table(&self, schema: &'static Value, path: &str, span: &Span, table: &DeTable<'_>) -> Map<String, Value> {
         let variants = Variant::all(schema);
         let entries = self.entries(&variants, path, table);
         let Some(variant) = self.variant(&variants, &entries) else { return Map::new() };
@@ -130,7 +135,7 @@ impl<'a> Checker<'a> {
     }
 
     /// Checks a value and converts it; `None` after a report.
-    pub fn value(&self, schema: &'static Value, key: &str, path: &str, value: &SpannedValue<'_>) -> Option<Value> {
+    pub(super) fn value(&self, schema: &'static Value, key: &str, path: &str, value: &SpannedValue<'_>) -> Option<Value> {
         if let Some(names) = names(schema) {
             return self.name(names, key, value).map(|name| json!(name));
         }
@@ -186,7 +191,7 @@ impl<'a> Checker<'a> {
         converted
     }
 
-    pub fn item(&self, schema: &'static Value, key: &str, path: &str, item: &SpannedValue<'_>) -> Option<Value> {
+    pub(super) fn item(&self, schema: &'static Value, key: &str, path: &str, item: &SpannedValue<'_>) -> Option<Value> {
         match item.get_ref() {
             DeValue::Table(table) if schema.get("type") == Some(&json!("object")) || schema.get("oneOf").is_some() => {
                 Some(Value::Object(self.table(schema, &format!("[[{path}]]"), &item.span(), table)))
@@ -197,7 +202,7 @@ impl<'a> Checker<'a> {
 }
 
 /// The keys of all variants of a table.
-pub fn keys<'s>(variants: &[Variant<'s>]) -> Vec<&'s str> {
+pub(super) fn keys<'s>(variants: &[Variant<'s>]) -> Vec<&'s str> {
     let mut keys = Vec::new();
     for (key, _) in variants.iter().flat_map(|variant| variant.properties()) {
         if !keys.contains(&key) {
@@ -235,7 +240,7 @@ fn misplaced(
 }
 
 /// What a schema allows, in words.
-pub fn wanted(schema: &Value) -> String {
+pub(super) fn wanted(schema: &Value) -> String {
     if let Some(names) = names(schema) {
         return format!("one of {}", names.join(", "));
     }

@@ -244,7 +244,7 @@ pub(crate) fn format_measured(what: &What, value: f64) -> String {
 }
 
 /// Formats a bound or measured value with its unit.
-pub fn format_value(what: &What, value: f64) -> String {
+pub(crate) fn format_value(what: &What, value: f64) -> String {
     match what {
         _ if what.unit() == Some(Unit::Seconds) => format_duration(Duration::try_from_secs_f64(value).unwrap_or(Duration::MAX)),
         What::Memory => format!("{:.1} MB", value / 1e6),

@@ -312,7 +312,8 @@ pub struct Mining {
     /// Target time between blocks, of all miners together. The difficulty follows from it.
     #[schemars(schema_with = "duration", extend("minimum" = MIN_BLOCK_TIME.as_secs_f64(), "maximum" = MAX_BLOCK_TIME.as_secs()))]
     pub block_time: Duration,
-    /// Hashes per second of each miner; with the seal "space" the entries of its plot, and with "clock" its weight. Default: 2000 on
+    /// Hashes per second of each miner; with the seal "space" the entries of its plot, and with "clock" its weight. If a plot would
+    /// exceed 100000 entries, all are divided by the same number. Default: 2000 on
     /// sockets, 50 in simulation.
     #[serde(default)]
     #[schemars(range(min = 1, max = MAX_TRIES), extend("default" = null))]

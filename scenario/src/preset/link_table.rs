@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Finds the conditions of a link without trying every rule: presets of measured networks have one for each link.
-pub struct LinkTable<'p> {
+pub(crate) struct LinkTable<'p> {
     preset: &'p Preset,
     /// Positions of the rules between two nodes, by these nodes, the lower one first.
     pairs: BTreeMap<(u32, u32), Vec<usize>>,
@@ -19,7 +19,7 @@ pub struct LinkTable<'p> {
 }
 
 impl<'p> LinkTable<'p> {
-    pub fn new(preset: &'p Preset) -> Self {
+    pub(crate) fn new(preset: &'p Preset) -> Self {
         let mut table = Self { preset, pairs: BTreeMap::new(), general: Vec::new() };
         for (position, rule) in preset.links.between.iter().enumerate() {
             match rule.pair() {
@@ -32,7 +32,7 @@ impl<'p> LinkTable<'p> {
 
     /// Conditions of what `from` sends to `to`. Applies, in order: the profile, its changes, the latency between regions, and each
     /// matching rule. Conditions in a network file count more than all but the rules.
-    pub fn conditions(&self, from: u32, to: u32) -> LinkConditions {
+    pub(crate) fn conditions(&self, from: u32, to: u32) -> LinkConditions {
         let Preset { links, topology, seed, engine, .. } = self.preset;
         let (mut conditions, pair) = (links.conditions(), (from.min(to), from.max(to)));
         if let Some(latency) = topology.latency(from, to) {

@@ -8,7 +8,7 @@ use std::ops::RangeInclusive;
 
 /// What the names of nodes mean in a preset.
 #[derive(Debug, Default)]
-pub struct NodeNames {
+pub(super) struct NodeNames {
     /// Number of nodes; `None` if it cannot be determined.
     pub count: Option<u32>,
     /// Whether all names are known. Otherwise the table that defines a name may have a mistake, and unknown names are not
@@ -21,12 +21,12 @@ pub struct NodeNames {
 
 impl NodeNames {
     /// The names in a run of this many nodes, without groups and regions.
-    pub fn of_run(count: u32) -> Self {
+    pub(super) fn of_run(count: u32) -> Self {
         Self { count: Some(count), complete: true, ..Self::default() }
     }
 
     /// Defines a name. Returns false if it is invalid, taken, or the name of a node.
-    pub fn add(&mut self, name: &str, nodes: Selection) -> bool {
+    pub(super) fn add(&mut self, name: &str, nodes: Selection) -> bool {
         let valid = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'));
         let free = valid && name.parse::<Selection>().is_err() && !self.named.iter().any(|(known, _)| known == name);
         if free {
@@ -36,14 +36,14 @@ impl NodeNames {
     }
 
     /// Defines `honest` and `adversaries`.
-    pub fn add_roles(&mut self, is_adversary: impl Fn(u32) -> bool) {
+    pub(super) fn add_roles(&mut self, is_adversary: impl Fn(u32) -> bool) {
         let (adversaries, honest): (Vec<_>, Vec<_>) = (0..self.count.unwrap_or_default()).partition(|node| is_adversary(*node));
         self.add("adversaries", Selection::of_nodes(adversaries));
         self.add("honest", Selection::of_nodes(honest));
     }
 
     /// The nodes that a string or an array of strings selects; `None` after a report, or if they cannot be determined.
-    pub fn resolve(&self, report: &Report, value: &SpannedValue<'_>, may_be_empty: bool) -> Option<Selection> {
+    pub(super) fn resolve(&self, report: &Report, value: &SpannedValue<'_>, may_be_empty: bool) -> Option<Selection> {
         let texts: Vec<_> = value.get_ref().as_array().map_or_else(|| vec![value], |list| list.iter().collect());
         let mut selected = Some(Vec::new());
         for text in texts {
@@ -70,7 +70,7 @@ impl NodeNames {
     }
 
     /// The index of the one node that a text selects.
-    pub fn resolve_one(&self, report: &Report, value: &SpannedValue<'_>) -> Option<u32> {
+    pub(super) fn resolve_one(&self, report: &Report, value: &SpannedValue<'_>) -> Option<u32> {
         let selection = self.resolve(report, value, true)?;
         if selection.single().is_none() {
             let several = Diagnostic::new(value.span(), format!("{selection} is not one node"));

@@ -98,7 +98,7 @@ fn missing_values(topology: &Topology, file: &NetworkFile) -> Vec<(String, &'sta
 
 impl Reader<'_, '_> {
     /// Warns of what a file contains without an effect, and of what it lacks.
-    pub fn check_network_file(&self, topology: &Topology, file: &NetworkFile, seek_peers: bool, table: &SpannedValue<'_>) {
+    pub(super) fn check_network_file(&self, topology: &Topology, file: &NetworkFile, seek_peers: bool, table: &SpannedValue<'_>) {
         let warn = |what: String, label: &str| {
             self.report.add(Diagnostic::new(key_span(table, "file"), what).label(label).warning());
         };

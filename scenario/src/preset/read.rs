@@ -22,7 +22,7 @@ use std::time::Duration;
 use toml::de::DeTable;
 
 /// Parses a preset. Errors call its file `origin`. `changes` are lines of TOML that replace values of the file.
-pub fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<Preset, PresetError> {
+pub(super) fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<Preset, PresetError> {
     let error = match read_changed(name, origin, text, changes, true) {
         Err(error) if !changes.is_empty() && BUILT_IN.iter().any(|(_, built_in)| *built_in == text) => error,
         result => return result,
@@ -283,7 +283,7 @@ impl<'d, 'i> Reader<'d, 'i> {
     }
 
     /// Where a value at the top of the document is written.
-    pub fn node(&self, key: &str) -> Option<&'d SpannedValue<'i>> {
+    pub(super) fn node(&self, key: &str) -> Option<&'d SpannedValue<'i>> {
         self.entries.iter().find(|entry| entry.key == key).map(|entry| entry.value)
     }
 

@@ -44,7 +44,7 @@ pub(super) fn derived_schema() -> &'static Value {
 }
 
 /// The part for the fault of an entry in the timeline.
-pub fn fault_schema() -> &'static Value {
+pub(crate) fn fault_schema() -> &'static Value {
     &schema()["properties"]["timeline"]["items"]["oneOf"][0]["properties"]["fault"]
 }
 
@@ -133,37 +133,37 @@ fn variants(mut table: Map<String, Value>) -> Vec<Map<String, Value>> {
 
 /// One variant of a table in the schema.
 #[derive(Clone, Copy)]
-pub struct Variant<'s>(pub &'s Value);
+pub(crate) struct Variant<'s>(pub &'s Value);
 
 impl<'s> Variant<'s> {
     /// All variants of a table, of which most have only one.
-    pub fn all(table: &'s Value) -> Vec<Self> {
+    pub(crate) fn all(table: &'s Value) -> Vec<Self> {
         match table["oneOf"].as_array() {
             Some(variants) => variants.iter().map(Self).collect(),
             None => vec![Self(table)],
         }
     }
 
-    pub fn properties(self) -> impl Iterator<Item = (&'s str, &'s Value)> {
+    pub(crate) fn properties(self) -> impl Iterator<Item = (&'s str, &'s Value)> {
         self.0["properties"].as_object().into_iter().flatten().map(|(key, property)| (key.as_str(), property))
     }
 
-    pub fn property(self, key: &str) -> Option<&'s Value> {
+    pub(crate) fn property(self, key: &str) -> Option<&'s Value> {
         self.0["properties"].get(key)
     }
 
-    pub fn required(self) -> impl Iterator<Item = &'s str> {
+    pub(crate) fn required(self) -> impl Iterator<Item = &'s str> {
         self.0["required"].as_array().into_iter().flatten().filter_map(Value::as_str)
     }
 
     /// The key and value that identify the variant, such as `kind` and `ring`.
-    pub fn tag(self) -> Option<(&'s str, &'s str)> {
+    pub(crate) fn tag(self) -> Option<(&'s str, &'s str)> {
         self.properties().find_map(|(key, property)| Some((key, property.get("const")?.as_str()?)))
     }
 }
 
 /// The names that a value can have, if it is one of several.
-pub fn names(schema: &Value) -> Option<Vec<&str>> {
+pub(crate) fn names(schema: &Value) -> Option<Vec<&str>> {
     let names = schema["enum"].as_array().map(|names| names.iter().filter_map(Value::as_str).collect());
     names.or_else(|| schema["oneOf"].as_array()?.iter().map(|option| option["const"].as_str()).collect())
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 /// What a pool does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
+pub(crate) enum Action {
     /// Gives its branch up and continues on the public one.
     Adopt,
     /// Publishes one block more than the public branch has.
@@ -17,7 +17,7 @@ pub enum Action {
 
 /// Whether honest miners may continue on the pool's branch when it is as long as the public one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fork {
+pub(crate) enum Fork {
     /// No: the pool found the last block, so they have had the public branch for long.
     #[default]
     Irrelevant,
@@ -31,7 +31,7 @@ pub enum Fork {
 /// What it does not list follows Eyal and Sirer, "Majority is not Enough" (2014).
 ///
 /// States and actions are those of Sapirshtein, Sompolinsky and Zohar, "Optimal Selfish Mining Strategies in Bitcoin" (2016).
-pub fn action(table: &[String], private: u64, public: u64, fork: Fork) -> Action {
+pub(crate) fn action(table: &[String], private: u64, public: u64, fork: Fork) -> Action {
     let position = |length: u64| usize::try_from(length).unwrap_or(usize::MAX);
     let cell = table.get(position(private)).and_then(|row| row.split_whitespace().nth(position(public)));
     let letter = cell.and_then(|cell| cell.as_bytes().get(if cell.len() == 1 { 0 } else { fork as usize }));
@@ -48,7 +48,7 @@ pub fn action(table: &[String], private: u64, public: u64, fork: Fork) -> Action
 }
 
 /// The cells of a row that have a mistake: where they are in its text, what is wrong, and what would be right.
-pub fn mistakes(private: usize, row: &str) -> impl Iterator<Item = (Range<usize>, String, &'static str)> {
+pub(crate) fn mistakes(private: usize, row: &str) -> impl Iterator<Item = (Range<usize>, String, &'static str)> {
     let cells = row.split_whitespace().enumerate();
     cells.filter_map(move |(public, cell)| {
         let problem = |letter| match letter {

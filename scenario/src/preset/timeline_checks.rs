@@ -13,7 +13,7 @@ use strum::VariantNames;
 
 impl Reader<'_, '_> {
     /// Checks the faults of all kinds of entries. `edges` are the links of the topology, if they are known.
-    pub fn check_faults(
+    pub(super) fn check_faults(
         &self,
         timed: &[(TimelineEntry, &SpannedValue<'_>)],
         random: &[(RandomFault, &SpannedValue<'_>)],
@@ -34,7 +34,7 @@ impl Reader<'_, '_> {
     }
 
     /// Checks the entries with `when`, and the values that they and the headline name.
-    pub fn check_story(&self, triggers: &[(Trigger, &SpannedValue<'_>)], headline: Option<&String>) {
+    pub(super) fn check_story(&self, triggers: &[(Trigger, &SpannedValue<'_>)], headline: Option<&String>) {
         // An entry with a mistake is missing among `triggers`, but its name is no further mistake.
         let entries = self.node("timeline").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter());
         let written: BTreeSet<_> = entries.filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect();

@@ -72,7 +72,7 @@ pub struct Payment {
 
 /// A message for all nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Publication {
+pub(crate) struct Publication {
     /// Time since the previous one.
     pub gap: Duration,
     /// Index of the node that publishes it.
@@ -82,14 +82,14 @@ pub struct Publication {
 }
 
 /// The time to the next event of a Poisson process with this mean, in seconds.
-pub fn exponential(random: &mut impl Rng, mean: f64) -> Duration {
+pub(crate) fn exponential(random: &mut impl Rng, mean: f64) -> Duration {
     // `random` is below 1, so the logarithm is finite.
     Duration::try_from_secs_f64(-(1.0 - random.random::<f64>()).ln() * mean).unwrap_or(Duration::MAX)
 }
 
 /// Transfers from the selected ones of `nodes` nodes to any others, as a Poisson process. There are none if the rate is zero or there
 /// are fewer than two nodes. The same seed gives the same transfers on every engine.
-pub fn payments(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterator<Item = Payment>> {
+pub(crate) fn payments(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterator<Item = Payment>> {
     let (payers, per_second): (Vec<u32>, _) = (traffic.nodes.iter(nodes).collect(), traffic.transactions_per_second);
     if nodes < 2 || payers.is_empty() || per_second <= 0.0 {
         return Box::new(std::iter::empty());
@@ -112,7 +112,7 @@ pub fn payments(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterato
 }
 
 /// Messages that the selected ones of `nodes` nodes publish, as a Poisson process. There are none if the rate is zero.
-pub fn publications(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterator<Item = Publication>> {
+pub(crate) fn publications(seed: u64, nodes: u32, traffic: &TrafficRate) -> Box<dyn Iterator<Item = Publication>> {
     let (publishers, size): (Vec<u32>, _) = (traffic.nodes.iter(nodes).collect(), traffic.message_size as usize);
     let per_second = traffic.messages_per_second;
     if publishers.is_empty() || per_second <= 0.0 {

@@ -26,7 +26,7 @@ pub(super) struct Index {
 
 impl Index {
     /// Reads all lines after the header.
-    pub fn build(reader: &mut Reader) -> Result<Self, RecordingError> {
+    pub(super) fn build(reader: &mut Reader) -> Result<Self, RecordingError> {
         let start = reader.run.start;
         let is_single = reader.run.nodes.len() == 1;
         let mut marks = Marks { names: Names::new(&reader.run.nodes), is_single, gap: MARK_GAP, ..Marks::default() };

@@ -34,7 +34,7 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub fn new(plan: &Plan) -> Self {
+    pub(super) fn new(plan: &Plan) -> Self {
         let faults = plan.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at));
         let random = plan.random_faults.iter().map(|fault| fault.until.unwrap_or(fault.at));
         let scenes = plan.story.iter().map(|moment| moment.at).chain(plan.triggers.iter().map(|trigger| trigger.delay));
@@ -44,7 +44,7 @@ impl Journal {
     }
 
     /// Follows the versions of the payments that users submit. `is_own` tells whether an account is that of the event's node.
-    pub fn on_event(&mut self, event: &NodeEvent, is_own: impl FnOnce(AccountId) -> bool) {
+    pub(super) fn on_event(&mut self, event: &NodeEvent, is_own: impl FnOnce(AccountId) -> bool) {
         let Event::Payment { transfer, status, is_kept: true, .. } = event.event else { return };
         if !is_own(transfer.from) {
             self.omitted.insert("the payments of wallets");

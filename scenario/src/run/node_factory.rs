@@ -6,6 +6,7 @@ use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_PAYMENT, SETTLING_BLOCKS};
 use crate::preset::link_table::LinkTable;
 use crate::preset::{AttackKind, NetworkProfile, Preset, Seal};
 use crate::topology::components;
+use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
 use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
 use rumormill_node::chain::{AccountId, Block, ChainSpec, KeyPair, Ledger, MiningJob, Need, NodeId, Snapshot, Stream};
 use rumormill_node::link::MILLION;
@@ -42,18 +43,20 @@ pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     let balance = initial_balance(preset);
     allocation.extend(ids.iter().map(|id| (id.account(), balance)));
     spec.allocation = allocation.into_iter().collect();
-    let Some(mining) = &preset.nodes.mining else { return spec };
+    // Also without miners, because a protocol can request blocks.
     spec.constant_difficulty = chain.constant_difficulty;
+    let Some(mining) = &preset.nodes.mining else { return spec };
     // Streams with proof of work share the hashes.
     let seals = std::iter::once(mining.seal).chain(chain.streams.iter().map(|stream| stream.seal));
     let searches = seals.clone().filter(|seal| *seal == Seal::Work).count().max(1) as u128;
-    let power = initial_hash_power(preset);
+    let (power, divisor) = (initial_total(preset, |rate| rate), plot_divisor(preset));
     let stream = |seal: Seal, block_time: Duration, max_transactions: u32, reward: u32| {
         let block_time_ms = u64::try_from(block_time.as_millis()).unwrap_or(u64::MAX);
         let difficulty = match seal {
             Seal::Work => u128::from(block_time_ms) * power / (1_000 * searches),
             // The expected number of plot entries or weights, whatever the block time is.
-            Seal::Space | Seal::Clock => power,
+            Seal::Space => initial_total(preset, |tries_per_second| Mining { tries_per_second }.plot_entries(divisor)),
+            Seal::Clock => power,
         };
         let initial_difficulty = u64::try_from(difficulty).unwrap_or(u64::MAX).max(1);
         let (seal, max_transactions, reward) = (seal.into(), max_transactions as usize, u64::from(reward) * COIN);
@@ -86,16 +89,21 @@ fn initial_balance(preset: &Preset) -> u64 {
     ALLOCATION.max((transfers as u64).saturating_mul(MAX_PAYMENT + preset.traffic.max_fee))
 }
 
-/// Hashes per second of all miners that run from the start, or of all miners if none of them does.
-fn initial_hash_power(preset: &Preset) -> u128 {
-    let nodes = || (0..preset.nodes.count).filter_map(|node| Some((node, u128::from(preset.hash_rate(node)?))));
+/// What all plots are divided by, so that the largest one fits into memory and the shares stay.
+fn plot_divisor(preset: &Preset) -> u64 {
+    (0..preset.nodes.count).filter_map(|node| preset.hash_rate(node)).max().unwrap_or(1).div_ceil(MAX_MEMORY_PLOT).max(1)
+}
+
+/// The sum of what follows from the hash rates of all miners that run from the start, or of all miners if none of them does.
+fn initial_total(preset: &Preset, of_rate: impl Fn(u64) -> u64) -> u128 {
+    let nodes = || (0..preset.nodes.count).filter_map(|node| Some((node, u128::from(of_rate(preset.hash_rate(node)?)))));
     let initial: u128 = nodes().filter(|(node, _)| preset.nodes.starts.contains(*node)).map(|(_, power)| power).sum();
     if initial > 0 { initial } else { nodes().map(|(_, power)| power).sum() }
 }
 
 /// Mines a chain before the run, for nodes that others have to catch up with: `count` empty blocks on top of genesis, one block
 /// time apart, by each of `miners` in turn.
-pub fn mine_chain(spec: &Arc<ChainSpec>, count: u32, miners: &[AccountId]) -> Batch {
+pub(super) fn mine_chain(spec: &Arc<ChainSpec>, count: u32, miners: &[AccountId]) -> Batch {
     let mut ledger = Ledger::new(Arc::clone(spec));
     let blocks = extend_chain(&mut ledger, count, miners);
     Batch {
@@ -117,7 +125,7 @@ fn extend_chain(ledger: &mut Ledger, count: u32, miners: &[AccountId]) -> Vec<Ar
 }
 
 /// Mines a block and adds it to the ledger. There is none on a chain without proof of work.
-pub fn mine_block(ledger: &mut Ledger, job: &MiningJob, now: u64) -> Option<Arc<Block>> {
+pub(super) fn mine_block(ledger: &mut Ledger, job: &MiningJob, now: u64) -> Option<Arc<Block>> {
     let template = job.build(now);
     let sealed = if template.needs_work() { template.search(0, u64::MAX) } else { None };
     let block = Arc::new(sealed?);
@@ -148,6 +156,7 @@ pub struct NodeFactory {
     neighbors: Vec<Vec<u32>>,
     /// An upper bound of the round trip time of all links, without faults.
     longest_round_trip: Duration,
+    plot_divisor: u64,
     keys: Vec<KeyPair>,
     /// The ids of all nodes, by index.
     pub ids: Arc<[NodeId]>,
@@ -191,9 +200,21 @@ impl NodeFactory {
         }
         let (protocols, preloaded) = (ProtocolFactories::default(), OnceLock::new());
         let preferred_miners = preferred_miners(preset, &ids);
-        let (longest_round_trip, preset) = (preset.longest_round_trip(), preset.clone());
+        let (longest_round_trip, plot_divisor, preset) = (preset.longest_round_trip(), plot_divisor(preset), preset.clone());
         let spec = Arc::new(spec);
-        Self { spec, history, neighbors, longest_round_trip, keys, ids, preferred_miners, preset, protocols, preloaded }
+        Self {
+            spec,
+            history,
+            neighbors,
+            longest_round_trip,
+            plot_divisor,
+            keys,
+            ids,
+            preferred_miners,
+            preset,
+            protocols,
+            preloaded,
+        }
     }
 
     /// Writes the preloaded chain to a node's new store, if the node starts with it.
@@ -297,6 +318,7 @@ impl NodeFactory {
                 (true, Some(false)) => NatTraversal::Checks,
                 (true, _) => NatTraversal::Punching,
             },
+            plot_divisor: self.plot_divisor,
             ..defaults
         };
         let mut tuning = self.preset.tuning();

@@ -10,7 +10,7 @@ use super::journal::Journal;
 use super::listener::RunListener;
 use super::pace::Pace;
 use super::settings::{Readers, RunSettings};
-use super::story::{Stage, Story};
+use super::story::{RunView, Story};
 use crate::limits::AGREEMENT_GRACE;
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
 use crate::preset::{EngineKind, Plan, Scene, TimelineEntry};
@@ -295,7 +295,7 @@ impl<'a> ScenarioRunner<'a> {
         }
         self.tell_story(now);
         if self.listener.follows_expectations()
-            && let Some(text) = self.story.new_headline(stage(&self.checker, &self.faults))
+            && let Some(text) = self.story.new_headline(view(&self.checker, &self.faults))
         {
             self.listener.control(self.now(), RunEvent::Headline { text });
         }
@@ -350,7 +350,7 @@ impl<'a> ScenarioRunner<'a> {
 
     /// Plays the entries of the story that occur now.
     fn tell_story(&mut self, elapsed: Duration) {
-        while let Some((fault, scene)) = self.story.next(elapsed, stage(&self.checker, &self.faults)) {
+        while let Some((fault, scene)) = self.story.next(elapsed, view(&self.checker, &self.faults)) {
             if let Some(fault) = fault {
                 self.faults.trigger(elapsed, fault);
                 self.apply_scheduled();
@@ -542,8 +542,8 @@ impl<'a> ScenarioRunner<'a> {
     }
 }
 
-fn stage<'a>(checker: &'a ExpectationChecker, faults: &'a FaultScheduler) -> Stage<'a> {
-    Stage { facts: checker.facts(), names: &faults.names, has_faults: faults.has_active_faults() }
+fn view<'a>(checker: &'a ExpectationChecker, faults: &'a FaultScheduler) -> RunView<'a> {
+    RunView { facts: checker.facts(), names: &faults.names, has_faults: faults.has_active_faults() }
 }
 
 /// Returns whether nodes have connected that were not linked before.
@@ -557,7 +557,7 @@ fn process_events(
     let mut has_new_links = false;
     while let Ok(event) = events.try_recv() {
         checker.on_event(&event);
-        story.on_event(&event, stage(checker, faults));
+        story.on_event(&event, view(checker, faults));
         journal.on_event(&event, |account| checker.facts().index(&NodeId(account.0)) == Some(event.node));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)

@@ -53,6 +53,7 @@ impl RunState {
                 }
             }
             Event::Listening { address } => view.node.address = address.to_string(),
+            Event::Finalized { height, .. } => view.node.final_height = Some(*height),
             Event::Reachability { reachability } => view.node.reachability = *reachability,
             // Recordings and members of a class can contain anything.
             Event::Value { name, value } => {

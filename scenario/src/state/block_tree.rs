@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Block {
+pub(super) struct TreeBlock {
     id: BlockId,
     parent: BlockId,
     /// Without `parent`, `place` and `tip_of`, which are added to each snapshot.
@@ -21,7 +21,7 @@ pub(super) struct Block {
 #[derive(Clone, Default)]
 pub(super) struct BlockTree {
     /// Sorted by height and then by time.
-    blocks: Vec<Block>,
+    blocks: Vec<TreeBlock>,
     /// Height and id of the tip of each running node.
     tips: BTreeMap<u32, (u64, BlockId)>,
     /// The highest tip so far.
@@ -31,7 +31,7 @@ pub(super) struct BlockTree {
 
 impl BlockTree {
     /// Adds a block that a node mined or received.
-    pub fn add(&mut self, id: BlockId, parent: BlockId, line: &BlockLine) {
+    pub(super) fn add(&mut self, id: BlockId, parent: BlockId, line: &BlockLine) {
         let BlockLine { height, transactions, size, difficulty, stream, at, age, .. } = *line;
         if !self.lacks(height, &id) {
             return;
@@ -50,21 +50,21 @@ impl BlockTree {
             age,
             ..ChainBlock::default()
         };
-        self.insert(Block { id, parent, line, branch: None });
+        self.insert(TreeBlock { id, parent, line, branch: None });
     }
 
-    pub fn blocks(&self) -> &[Block] {
+    pub(super) fn blocks(&self) -> &[TreeBlock] {
         &self.blocks
     }
 
     /// Adds the blocks of a watched node's own tree.
-    pub fn merge(&mut self, blocks: Vec<Block>) {
+    pub(super) fn merge(&mut self, blocks: Vec<TreeBlock>) {
         for block in blocks {
             if let Some(position) = self.position(block.line.height, &block.id) {
                 let known = &mut self.blocks[position].line;
                 known.transfers = known.transfers.take().or(block.line.transfers);
             } else if self.lacks(block.line.height, &block.id) {
-                self.insert(Block { branch: None, ..block });
+                self.insert(TreeBlock { branch: None, ..block });
             }
         }
         self.blocks.sort_by_key(|block| (block.line.height, block.line.at));
@@ -75,7 +75,7 @@ impl BlockTree {
         self.top.saturating_sub(height) < TREE_HEIGHTS && self.position(height, id).is_none()
     }
 
-    fn insert(&mut self, block: Block) {
+    fn insert(&mut self, block: TreeBlock) {
         let position = self.blocks.partition_point(|known| known.line.height <= block.line.height);
         self.blocks.insert(position, block);
         self.has_changed = true;
@@ -85,7 +85,7 @@ impl BlockTree {
     }
 
     /// Marks a block that an adversary has just mined as secret, or one that an honest node has as public, with all before it.
-    pub fn set_secret(&mut self, height: u64, id: &BlockId, is_secret: bool) {
+    pub(super) fn set_secret(&mut self, height: u64, id: &BlockId, is_secret: bool) {
         let mut next = self.position(height, id);
         while let Some(block) = next.map(|position| &mut self.blocks[position]).filter(|block| block.line.is_secret != is_secret)
         {
@@ -96,20 +96,20 @@ impl BlockTree {
     }
 
     /// Adds what a block transfers, if it is still here.
-    pub fn set_transfers(&mut self, id: &BlockId, transfers: &[Transfer]) {
+    pub(super) fn set_transfers(&mut self, id: &BlockId, transfers: &[Transfer]) {
         if let Some(block) = self.blocks.iter_mut().rev().find(|block| block.id == *id) {
             block.line.transfers.get_or_insert_with(|| transfers.into());
         }
     }
 
     /// The part of a chain above the height `fork`, as it is now.
-    pub fn branch(&self, tip: &BlockId, fork: u64) -> Branch {
+    pub(super) fn branch(&self, tip: &BlockId, fork: u64) -> Branch {
         let position = self.blocks.iter().rposition(|block| block.id == *tip);
         let parent = |position: &usize| {
-            let Block { line, parent, .. } = &self.blocks[*position];
+            let TreeBlock { line, parent, .. } = &self.blocks[*position];
             self.position(line.height.checked_sub(1)?, parent)
         };
-        let mut blocks: Vec<&Block> = successors(position, parent)
+        let mut blocks: Vec<&TreeBlock> = successors(position, parent)
             .map(|position| &self.blocks[position])
             .take_while(|block| block.line.height > fork)
             .collect();
@@ -122,11 +122,11 @@ impl BlockTree {
     }
 
     /// Ids and names of the miners of all blocks.
-    pub fn miners_mut(&mut self) -> impl Iterator<Item = (NodeId, &mut String)> {
+    pub(super) fn miners_mut(&mut self) -> impl Iterator<Item = (NodeId, &mut String)> {
         self.blocks.iter_mut().map(|block| (block.line.miner_id, &mut block.line.miner))
     }
 
-    pub fn set_tip(&mut self, node: u32, height: u64, id: BlockId) {
+    pub(super) fn set_tip(&mut self, node: u32, height: u64, id: BlockId) {
         self.tips.insert(node, (height, id));
         self.has_changed = true;
         if height > self.top {
@@ -137,13 +137,13 @@ impl BlockTree {
     }
 
     /// A node no longer runs.
-    pub fn remove_tip(&mut self, node: u32) {
+    pub(super) fn remove_tip(&mut self, node: u32) {
         self.has_changed |= self.tips.remove(&node).is_some();
     }
 
     /// Stores the branches, so that they keep their numbers. It must be called at fixed times, so that the numbers do not depend
     /// on when snapshots are taken. Returns whether anything has changed.
-    pub fn update(&mut self) -> bool {
+    pub(super) fn update(&mut self) -> bool {
         let has_changed = std::mem::take(&mut self.has_changed);
         if has_changed {
             let places = self.places(&self.parents());
@@ -155,7 +155,7 @@ impl BlockTree {
     }
 
     /// The blocks up to the highest tip. Higher ones are waiting for validation.
-    pub fn snapshot(&self) -> Vec<ChainBlock> {
+    pub(super) fn snapshot(&self) -> Vec<ChainBlock> {
         let parents = self.parents();
         let blocks = self.blocks.iter().take_while(|block| block.line.height <= self.top);
         let mut lines: Vec<_> = blocks
@@ -172,7 +172,7 @@ impl BlockTree {
 
     /// For each running node, the highest tip that descends from its own, where its branch ends, and whether other nodes follow that
     /// branch too. Nodes whose tip is secret or not here are omitted.
-    pub fn branch_ends(&self) -> BTreeMap<u32, (u64, bool)> {
+    pub(super) fn branch_ends(&self) -> BTreeMap<u32, (u64, bool)> {
         let parents = self.parents();
         let tips = self.tips.iter().filter_map(|(node, (height, id))| Some((*node, self.position(*height, id)?)));
         let tips: Vec<_> = tips.filter(|(_, tip)| !self.blocks[*tip].line.is_secret).collect();
@@ -222,7 +222,7 @@ impl BlockTree {
                 known = known.min(self.blocks[position].line.height);
             }
         }
-        let is_known = |block: &Block| (known..=self.top).contains(&block.line.height);
+        let is_known = |block: &TreeBlock| (known..=self.top).contains(&block.line.height);
         let place = |(block, heads)| if is_known(block) && heads == 0 { BlockPlace::Stale } else { BlockPlace::Shared };
         let mut places: Vec<_> = self.blocks.iter().zip(descendants.iter().copied()).map(place).collect();
         if heads.len() > 1 {

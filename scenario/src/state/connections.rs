@@ -43,16 +43,16 @@ impl Connections {
         self.list.binary_search_by_key(&id.0, |connection| connection.peer.connection)
     }
 
-    pub fn get(&self, id: ConnectionId) -> Option<&PeerConnection> {
+    pub(super) fn get(&self, id: ConnectionId) -> Option<&PeerConnection> {
         self.position(id).ok().map(|position| &self.list[position])
     }
 
-    pub fn get_mut(&mut self, id: ConnectionId) -> Option<&mut PeerConnection> {
+    pub(super) fn get_mut(&mut self, id: ConnectionId) -> Option<&mut PeerConnection> {
         self.position(id).ok().map(|position| &mut self.list[position])
     }
 
     /// Adds a connection. A known peer keeps its reputation.
-    pub fn insert(&mut self, mut connection: PeerConnection) {
+    pub(super) fn insert(&mut self, mut connection: PeerConnection) {
         let peer = &mut connection.peer;
         if let Some(position) = self.remembered.iter().position(|(id, _)| *id == connection.id) {
             (_, peer.reputation_history) = self.remembered.remove(position);
@@ -65,7 +65,7 @@ impl Connections {
         }
     }
 
-    pub fn remove(&mut self, id: ConnectionId) -> Option<PeerConnection> {
+    pub(super) fn remove(&mut self, id: ConnectionId) -> Option<PeerConnection> {
         let removed = self.list.remove(self.position(id).ok()?);
         let history = &removed.peer.reputation_history;
         if !history.is_empty() && self.list.iter().all(|other| other.id != removed.id) {
@@ -75,7 +75,7 @@ impl Connections {
     }
 
     /// Takes the counters of all connections, and returns the traffic since the last update.
-    pub fn update_traffic(&mut self, counters: &[PeerTraffic]) -> TrafficSample {
+    pub(super) fn update_traffic(&mut self, counters: &[PeerTraffic]) -> TrafficSample {
         sum_traffic(counters.iter().filter_map(|counter| {
             let connection = self.get_mut(ConnectionId(counter.connection))?;
             let PeerTraffic { bytes_in, bytes_out, messages_in, messages_out, rate_used, receipt, .. } = *counter;
@@ -93,7 +93,7 @@ impl Connections {
         }))
     }
 
-    pub fn forget_rates(&mut self) {
+    pub(super) fn forget_rates(&mut self) {
         for connection in &mut self.list {
             (connection.rate, connection.recent, connection.peer.rate) = Default::default();
             connection.peer.rate_history.clear();
@@ -101,7 +101,7 @@ impl Connections {
     }
 
     /// Moves all their moments.
-    pub fn shift(&mut self, shift: Shift<'_>) {
+    pub(super) fn shift(&mut self, shift: Shift<'_>) {
         for PeerConnection { peer, losses, blocks, .. } in &mut self.list {
             peer.reputation_history.iter_mut().map(|change| &mut change.at).chain([&mut peer.connected_at]).for_each(shift);
             losses.samples.iter_mut().for_each(|(at, ..)| shift(at));
@@ -111,12 +111,12 @@ impl Connections {
     }
 
     /// Begins a second.
-    pub fn begin_second(&mut self) {
+    pub(super) fn begin_second(&mut self) {
         self.list.iter_mut().flat_map(|connection| &mut connection.recent).for_each(RecentCounts::begin_second);
     }
 
     /// Computes all rates from the last `seconds`.
-    pub fn update_rates(&mut self, seconds: u32) {
+    pub(super) fn update_rates(&mut self, seconds: u32) {
         for connection in &mut self.list {
             let [bytes_in, bytes_out, messages_in, messages_out] =
                 connection.recent.map(|recent| recent.rate(seconds).round() as u64);
@@ -132,13 +132,13 @@ impl Connections {
     }
 
     /// Bytes and messages a second of all connections together.
-    pub fn rate(&self) -> TrafficSample {
+    pub(super) fn rate(&self) -> TrafficSample {
         sum_traffic(self.list.iter().map(|connection| connection.rate))
     }
 }
 
 impl PeerConnection {
-    pub fn count_block(&mut self, at: Duration, is_downloading: bool) {
+    pub(super) fn count_block(&mut self, at: Duration, is_downloading: bool) {
         let received = &mut self.peer.received_blocks;
         *received = received.saturating_add(1);
         if is_downloading {
@@ -147,7 +147,7 @@ impl PeerConnection {
     }
 
     /// The peer at a moment. Nodes report a reputation when it changes, and it decays in between.
-    pub fn peer_at(&self, now: Duration) -> Peer {
+    pub(super) fn peer_at(&self, now: Duration) -> Peer {
         let mut peer = self.peer.clone();
         peer.blocks_per_second = self.blocks.as_ref().map_or(0.0, |blocks| blocks.rate(now));
         if let Some(last) = peer.reputation_history.first() {
@@ -158,7 +158,7 @@ impl PeerConnection {
     }
 
     /// `delta` and `value` are in hundredths.
-    pub fn change_reputation(&mut self, at: Duration, delta: i32, value: i32, reason: String) {
+    pub(super) fn change_reputation(&mut self, at: Duration, delta: i32, value: i32, reason: String) {
         let (delta, value) = (f64::from(delta) / 100.0, f64::from(value) / 100.0);
         let history = &mut self.peer.reputation_history;
         history.truncate(REPUTATION_CHANGES - 1);
@@ -172,18 +172,18 @@ impl PeerConnection {
 pub(super) struct RecentCounts([u32; RATE_SECONDS]);
 
 impl RecentCounts {
-    pub fn begin_second(&mut self) {
+    pub(super) fn begin_second(&mut self) {
         self.0.rotate_left(1);
         self.0[RATE_SECONDS - 1] = 0;
     }
 
-    pub fn add(&mut self, count: u64) {
+    pub(super) fn add(&mut self, count: u64) {
         let current = &mut self.0[RATE_SECONDS - 1];
         *current = current.saturating_add(u32::try_from(count).unwrap_or(u32::MAX));
     }
 
     /// The average of the last `seconds`, at most [`RATE_SECONDS`].
-    pub fn rate(self, seconds: u32) -> f64 {
+    pub(super) fn rate(self, seconds: u32) -> f64 {
         let sum: f64 = self.0.into_iter().map(f64::from).sum();
         sum / f64::from(seconds.clamp(1, RATE_SECONDS as u32))
     }
@@ -201,7 +201,7 @@ pub(super) struct Losses {
 
 impl Losses {
     /// Takes the counters since the connection was made. Returns how many more packets were lost.
-    pub fn update(&mut self, at: Duration, sent: u64, lost: u64) -> u64 {
+    pub(super) fn update(&mut self, at: Duration, sent: u64, lost: u64) -> u64 {
         let last = std::mem::replace(&mut self.counters, (sent, lost));
         let (sent, lost) = (sent.saturating_sub(last.0), lost.saturating_sub(last.1));
         let is_full = self.samples.len() >= LOSS_SAMPLES;
@@ -212,14 +212,14 @@ impl Losses {
         lost
     }
 
-    pub fn expire(&mut self, now: Duration) {
+    pub(super) fn expire(&mut self, now: Duration) {
         while self.samples.front().is_some_and(|(at, ..)| now.saturating_sub(*at) > LOSS_WINDOW) {
             self.samples.pop_front();
         }
     }
 
     /// Packets sent and lost within the window; `None` if none were sent.
-    pub fn recent(&self) -> Option<(u64, u64)> {
+    pub(super) fn recent(&self) -> Option<(u64, u64)> {
         let add =
             |sum: (u64, u64), sample: &(Duration, u64, u64)| (sum.0.saturating_add(sample.1), sum.1.saturating_add(sample.2));
         Some(self.samples.iter().fold((0, 0), add)).filter(|(sent, _)| *sent > 0)

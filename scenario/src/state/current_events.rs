@@ -104,6 +104,7 @@ impl CurrentEvents {
                     | Event::Health { .. }
                     | Event::Connectivity { .. }
                     | Event::TipChanged { .. }
+                    | Event::Finalized { .. }
                     | Event::Balances { .. }
                     | Event::Mining { .. }
                     | Event::MiningChanged { .. }

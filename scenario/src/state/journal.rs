@@ -29,11 +29,11 @@ const fn ends_run(what: &Happening) -> bool {
 pub(super) struct Journal(Vec<Incident>);
 
 impl Journal {
-    pub fn incidents(&self) -> &[Incident] {
+    pub(super) fn incidents(&self) -> &[Incident] {
         &self.0
     }
 
-    pub fn add(&mut self, incident: Incident) {
+    pub(super) fn add(&mut self, incident: Incident) {
         let is_repeated = |known: &Incident| match (&known.what, &incident.what) {
             (Happening::Penalized { peer, .. }, Happening::Penalized { peer: other, .. }) => {
                 peer.id == other.id && incident.at.since(known.at) < SAME_MISBEHAVIOR
@@ -52,13 +52,13 @@ impl Journal {
     }
 
     /// Whether it has an incident already, which a node tells again to a watcher that returns.
-    pub fn contains(&self, incident: &Incident) -> bool {
+    pub(super) fn contains(&self, incident: &Incident) -> bool {
         let is_then = |at: Time| Duration::from_micros(at.0.abs_diff(incident.at.0)) < CLOCK_TOLERANCE;
         self.0.iter().any(|known| known.what == incident.what && is_then(known.at))
     }
 
     /// The node answers its watcher again. Unless it has started in between, it was running all the time.
-    pub fn note_answer(&mut self, now: Time) {
+    pub(super) fn note_answer(&mut self, now: Time) {
         let last = self.0.iter_mut().rfind(|incident| class(&incident.what) == RUNS);
         if let Some(Incident { at, what: what @ (Happening::Down { .. } | Happening::Silent { time: None }) }) = last {
             *what = Happening::Silent { time: Some(now.since(*at)) };
@@ -67,7 +67,7 @@ impl Journal {
 
     /// Replaces what a watcher has seen with what the node knows. A silence stays if the node knows of no cause, since that is then
     /// the network.
-    pub fn adopt(&mut self, own: Vec<Incident>) {
+    pub(super) fn adopt(&mut self, own: Vec<Incident>) {
         let Some(first) = own.iter().map(|incident| incident.at).min() else { return };
         let outages: Vec<Time> =
             own.iter().filter(|own| class(&own.what) == RUNS && own.what != Happening::Started).map(|own| own.at).collect();
@@ -82,7 +82,7 @@ impl Journal {
     }
 
     /// All incidents, each start and each new peer with the time that the node or the peer was away.
-    pub fn with_absences(&self) -> impl Iterator<Item = (&Incident, Option<Duration>)> {
+    pub(super) fn with_absences(&self) -> impl Iterator<Item = (&Incident, Option<Duration>)> {
         self.0.iter().enumerate().map(|(position, incident)| {
             let mut before = self.0[..position].iter().rev();
             let left = match &incident.what {
@@ -106,7 +106,7 @@ impl Journal {
     }
 
     /// How the node has fared. `began` is when its watcher began. The times are counted from the Unix epoch.
-    pub fn record(&self, began: Duration, now: Duration) -> TrackRecord {
+    pub(super) fn record(&self, began: Duration, now: Duration) -> TrackRecord {
         let time_of = |incident: &Incident| incident.at.since(Time(0));
         let runs: Vec<&Incident> = self.0.iter().filter(|incident| class(&incident.what) == RUNS).collect();
         let next = |after: &Incident, is_end: fn(&Happening) -> bool| {

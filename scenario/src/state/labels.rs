@@ -55,7 +55,9 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::Published { .. } | Event::Dropped { .. } => (Debug, "relay"),
         Event::DoubleSpend { .. } => (Warn, "attack"),
         Event::Custom { .. } => (Info, "protocol"),
-        Event::Value { .. } => (Debug, "protocol"),
+        Event::Finalized { .. } => (Info, "chain"),
+        Event::DecisionRefused { .. } => (Warn, "protocol"),
+        Event::Value { .. } | Event::BlockBuilt { .. } => (Debug, "protocol"),
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
         Event::StoredBlocks { .. }
         | Event::Transfers { .. }
@@ -190,6 +192,9 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
             }
         }
         Event::Custom { protocol, text } => format!("{protocol}: {}", names.replace_ids(text)),
+        Event::Finalized { id, height } => format!("block {height} {} is final", id.short()),
+        Event::BlockBuilt { id, height } => format!("built block {height} {} on request", id.short()),
+        Event::DecisionRefused { refusal } => refusal.to_string(),
         Event::Value { name, value } => format!("{name} is {}", names.replace_ids(&value.to_string())),
         Event::RequestSent { connection, request } => format!("requested {request} from {}", peer_name(*connection)),
         Event::Mining { height, difficulty } => format!("working on block {height}, difficulty {difficulty}"),
@@ -248,7 +253,7 @@ fn values(event: &Event) -> String {
 }
 
 /// Formats hundredths with at most one decimal: `-52`, `0.1`.
-pub fn hundredths(value: i32) -> String {
+pub(crate) fn hundredths(value: i32) -> String {
     let text = format!("{:.1}", f64::from(value) / 100.0);
     match text.strip_suffix(".0") {
         Some("-0") => "0".to_owned(),
@@ -258,7 +263,7 @@ pub fn hundredths(value: i32) -> String {
 }
 
 /// `840 ms`, `1.6 s`, `42 s`, `10 min`, `24 h`
-pub fn duration(time: Duration) -> String {
+pub(crate) fn duration(time: Duration) -> String {
     let seconds = time.as_secs();
     match seconds {
         0 if time < Duration::from_millis(1) => format!("{} us", time.as_micros()),

@@ -22,7 +22,7 @@ pub(super) struct LogBuffer {
 }
 
 impl LogBuffer {
-    pub fn add(&mut self, line: LogLine, is_users_payment: bool) {
+    pub(super) fn add(&mut self, line: LogLine, is_users_payment: bool) {
         let (lines, max) = match line.level {
             LogLevel::Debug | LogLevel::Trace => (&mut self.debug, DEBUG_LOG_LINES),
             _ if is_users_payment => (&mut self.payments, LOG_LINES),
@@ -37,21 +37,21 @@ impl LogBuffer {
     }
 
     /// All lines, oldest first, and whether each is about a payment of a user.
-    pub fn entries(&self) -> Vec<(Arc<LogLine>, bool)> {
+    pub(super) fn entries(&self) -> Vec<(Arc<LogLine>, bool)> {
         let others = [&self.warnings, &self.info, &self.debug].into_iter().flatten().map(|line| (Arc::clone(line), false));
         let mut entries: Vec<_> = self.payments.iter().map(|line| (Arc::clone(line), true)).chain(others).collect();
         entries.sort_by_key(|(line, _)| line.number);
         entries
     }
 
-    pub fn retain(&mut self, keeps: impl Fn(&LogLine) -> bool) {
+    pub(super) fn retain(&mut self, keeps: impl Fn(&LogLine) -> bool) {
         for lines in [&mut self.payments, &mut self.warnings, &mut self.info, &mut self.debug] {
             lines.retain(|line| keeps(line));
         }
     }
 
     /// Adds lines from the past, and puts all lines in the order of their times. If there are too many, the oldest ones go.
-    pub fn merge(&mut self, past: impl IntoIterator<Item = (Arc<LogLine>, bool)>) {
+    pub(super) fn merge(&mut self, past: impl IntoIterator<Item = (Arc<LogLine>, bool)>) {
         let mut entries = self.entries();
         entries.extend(past);
         entries.sort_by_key(|(line, _)| line.at);
@@ -59,7 +59,7 @@ impl LogBuffer {
         entries.into_iter().for_each(|(line, is_users_payment)| self.add(Arc::unwrap_or_clone(line), is_users_payment));
     }
 
-    pub fn lines(&self) -> Vec<Arc<LogLine>> {
+    pub(super) fn lines(&self) -> Vec<Arc<LogLine>> {
         let mut lines: Vec<_> =
             [&self.payments, &self.warnings, &self.info, &self.debug].into_iter().flatten().cloned().collect();
         // Merges the sorted runs.

@@ -41,7 +41,7 @@ pub(super) fn split_agent(agent: &str) -> (&str, Option<&str>) {
 }
 
 /// `:8081` on this machine, and the whole address elsewhere.
-pub(super) fn address_name(address: SocketAddr) -> String {
+pub fn address_name(address: SocketAddr) -> String {
     if address.ip().is_loopback() { format!(":{}", address.port()) } else { address.to_string() }
 }
 

@@ -20,7 +20,7 @@ pub(super) struct Payments {
 
 impl Payments {
     /// Applies an [`Event::Payment`] of a node. `is_running` tells whether another node can still report.
-    pub fn report(&mut self, now: Duration, node: u32, event: &Event, is_running: impl Fn(u32) -> bool) {
+    pub(super) fn report(&mut self, now: Duration, node: u32, event: &Event, is_running: impl Fn(u32) -> bool) {
         let &Event::Payment { id, transfer, status, is_kept, is_received, age } = event else { return };
         let at = now.saturating_sub(age);
         let (_, payment) = self.payments.entry(id).or_insert_with(|| {
@@ -57,7 +57,7 @@ impl Payments {
     }
 
     /// A node has added a payment to its mempool. `is_origin`: it was submitted there.
-    pub fn accept(&mut self, now: Duration, node: u32, id: &TxId, is_origin: bool) {
+    pub(super) fn accept(&mut self, now: Duration, node: u32, id: &TxId, is_origin: bool) {
         let Some((_, payment)) = self.payments.get_mut(id).filter(|(_, payment)| payment.steps.len() == 1) else { return };
         let payment = Arc::make_mut(payment);
         payment.reached = (payment.reached.0.saturating_add(1), now.saturating_sub(payment.at));
@@ -74,7 +74,7 @@ impl Payments {
     }
 
     /// All payments, newest first.
-    pub fn list(&self) -> Vec<Arc<Payment>> {
+    pub(super) fn list(&self) -> Vec<Arc<Payment>> {
         let mut payments: Vec<_> = self.payments.values().collect();
         payments.sort_unstable_by_key(|(number, _)| Reverse(*number));
         payments.into_iter().map(|(_, payment)| Arc::clone(payment)).collect()

@@ -13,7 +13,7 @@ const BAR: (usize, usize) = (8, 40);
 /// The smoothed rate of blocks during a synchronization.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Progress {
+pub(super) struct Progress {
     began: Duration,
     last: (Duration, u64),
     /// Blocks per second; `None` before the first measurement.
@@ -23,11 +23,11 @@ pub struct Progress {
 }
 
 impl Progress {
-    pub fn new(at: Duration, height: u64) -> Self {
+    pub(super) fn new(at: Duration, height: u64) -> Self {
         Self { began: at, last: (at, height), rate: None, advanced: None }
     }
 
-    pub fn update(&mut self, at: Duration, height: u64) {
+    pub(super) fn update(&mut self, at: Duration, height: u64) {
         let (last, last_height) = self.last;
         let interval = at.saturating_sub(last);
         if interval < SYNC_SAMPLE {
@@ -58,20 +58,20 @@ impl Progress {
     }
 
     /// Blocks per second. After a second without progress the rate falls.
-    pub fn rate(&self, now: Duration) -> f64 {
+    pub(super) fn rate(&self, now: Duration) -> f64 {
         let idle = now.saturating_sub(self.last.0).saturating_sub(Duration::from_secs(1));
         self.rate.unwrap_or(0.0) * (-idle.as_secs_f64() / SYNC_SMOOTHING.as_secs_f64()).exp()
     }
 
     /// Estimated time for the missing blocks; `None` at less than a block in 20 seconds, and while none arrive.
-    pub fn eta(&self, now: Duration, missing: u64) -> Option<Duration> {
+    pub(super) fn eta(&self, now: Duration, missing: u64) -> Option<Duration> {
         let rate = Some(self.rate(now)).filter(|rate| *rate >= 0.05 && !self.has_stalled(now))?;
         Duration::try_from_secs_f64(missing as f64 / rate).ok()
     }
 }
 
 /// How far a node's synchronization is.
-pub struct SyncStatus<'a> {
+pub(super) struct SyncStatus<'a> {
     pub phase: SyncPhase,
     pub height: u64,
     pub headers: u64,
@@ -94,7 +94,7 @@ impl SyncStatus<'_> {
     }
 
     /// Percentage, speed and remaining time, as far as they are known: `43%, 850 blocks/s, 13 s left`.
-    pub fn details(&self, now: Duration) -> String {
+    pub(super) fn details(&self, now: Duration) -> String {
         let mut text = format!("{}%", self.percent());
         if matches!(self.phase, SyncPhase::Blocks | SyncPhase::Validating)
             && let Some(left) = self.progress.eta(now, self.target.saturating_sub(self.height))
@@ -108,7 +108,7 @@ impl SyncStatus<'_> {
     }
 
     /// A bar for a terminal with this many columns.
-    pub fn bar(&self, node: &str, now: Duration, columns: usize) -> String {
+    pub(super) fn bar(&self, node: &str, now: Duration, columns: usize) -> String {
         let what = match self.phase {
             SyncPhase::Headers => "headers",
             SyncPhase::State => "state",

@@ -7,13 +7,13 @@ use rumormill_node::link::MILLION;
 use std::collections::BTreeSet;
 
 /// A generator for links only: other users of the same seed get other numbers.
-pub fn generator(seed: u64) -> ChaCha8Rng {
+pub(super) fn generator(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"topology"))
 }
 
 /// `degree / 2` random circles through these nodes, and random pairs if the degree is odd. The first circle connects all nodes;
 /// each has 2 to `degree` links.
-pub fn circles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) -> Vec<(u32, u32)> {
+pub(super) fn circles(nodes: &[u32], degree: u32, rng: &mut ChaCha8Rng) -> Vec<(u32, u32)> {
     let degree = degree.max(2) as usize;
     if nodes.len() <= degree {
         // A full mesh.
@@ -42,7 +42,7 @@ fn shuffle(order: &mut [u32], rng: &mut ChaCha8Rng) {
 
 /// Watts and Strogatz (1998): a circle in which each node is linked to its `degree` nearest ones. With probability `rewire` the
 /// far end of a link moves to a random node. Components that this separates are connected again.
-pub fn small_world(count: u32, degree: u32, rewire: u32, seed: u64) -> Vec<(u32, u32)> {
+pub(super) fn small_world(count: u32, degree: u32, rewire: u32, seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let side = (degree / 2).clamp(1, (count.saturating_sub(1) / 2).max(1));
     let mut edges: BTreeSet<_> = normalize(super::circle(count, side * 2), count).into_iter().collect();
@@ -67,7 +67,7 @@ pub fn small_world(count: u32, degree: u32, rewire: u32, seed: u64) -> Vec<(u32,
 
 /// Barabási and Albert (1999): starts with a full mesh of `degree + 1` nodes. Each further node is linked to `degree` others,
 /// with a probability proportional to their number of links.
-pub fn scale_free(count: u32, degree: u32, seed: u64) -> Vec<(u32, u32)> {
+pub(super) fn scale_free(count: u32, degree: u32, seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let degree = degree.clamp(1, count.saturating_sub(1).max(1));
     let mut edges = super::full(count.min(degree + 1));
@@ -88,7 +88,7 @@ pub fn scale_free(count: u32, degree: u32, seed: u64) -> Vec<(u32, u32)> {
 
 /// A configuration model: each node gets a number of link ends from the distribution, and the ends are paired at random.
 /// Components are connected.
-pub fn with_degrees(count: u32, degrees: &[DegreeShare], seed: u64) -> Vec<(u32, u32)> {
+pub(super) fn with_degrees(count: u32, degrees: &[DegreeShare], seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let mut nodes: Vec<u32> = (0..count).collect();
     shuffle(&mut nodes, &mut rng);

@@ -30,7 +30,7 @@ pub struct RegionLatency {
 
 /// Known regions, each represented by the data center in one city: Virginia, Oregon, São Paulo, Frankfurt, Cape Town, Mumbai,
 /// Singapore, Tokyo and Sydney.
-pub const REGIONS: [&str; 9] =
+pub(crate) const REGIONS: [&str; 9] =
     ["us-east", "us-west", "south-america", "europe", "africa", "south-asia", "south-east-asia", "east-asia", "australia"];
 
 /// Round trips between regions in milliseconds, in the order of [`REGIONS`]. Each row ends with the region itself.
@@ -50,12 +50,12 @@ const ROUND_TRIPS_MS: &[&[u16]] = &[
 ];
 
 /// Whether a region is known or has latencies of its own. Other names are misspelled.
-pub fn is_defined(table: &[RegionLatency], name: &str) -> bool {
+pub(crate) fn is_defined(table: &[RegionLatency], name: &str) -> bool {
     REGIONS.contains(&name) || table.iter().any(|entry| entry.between.iter().any(|region| region == name))
 }
 
 /// One-way latency between two regions, or within one; `None` if it is not known.
-pub fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
+pub(crate) fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
     let is_pair = |entry: &&RegionLatency| matches!(&entry.between[..], [x, y] if (x == a && y == b) || (x == b && y == a));
     if let Some(entry) = table.iter().find(is_pair) {
         return Some(entry.latency);
@@ -66,7 +66,7 @@ pub fn latency(table: &[RegionLatency], a: &str, b: &str) -> Option<Duration> {
 }
 
 /// Random links within each region, and `bridges` links between random nodes of any two.
-pub fn regions(regions: &[Region], degree: u32, bridges: u32, count: u32, seed: u64) -> Vec<(u32, u32)> {
+pub(super) fn regions(regions: &[Region], degree: u32, bridges: u32, count: u32, seed: u64) -> Vec<(u32, u32)> {
     let mut rng = generator(seed);
     let members: Vec<Vec<u32>> = regions.iter().map(|region| region.nodes.iter(count).collect()).collect();
     let mut edges = Vec::new();

@@ -2,7 +2,7 @@
 
 /// A number that is not negative: `digits` × 10^`exponent`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Decimal {
+pub(crate) struct Decimal {
     digits: u128,
     exponent: i32,
 }
@@ -11,12 +11,12 @@ pub struct Decimal {
 const PRECISION: u32 = 20;
 
 impl Decimal {
-    pub const fn new(digits: u128, exponent: i32) -> Self {
+    pub(crate) const fn new(digits: u128, exponent: i32) -> Self {
         Self { digits, exponent }
     }
 
     /// Parses `12`, `12.5`, `.5` or `1e-3`. Rejects signs, and numbers that are too large for an `f64`.
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
         let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
         if whole.is_empty() && fraction.is_empty() {
@@ -35,17 +35,17 @@ impl Decimal {
         number.digits.checked_ilog10().map_or(Some(Self::new(0, 0)), |magnitude| is_finite(magnitude).then_some(number))
     }
 
-    pub fn is_zero(self) -> bool {
+    pub(crate) fn is_zero(self) -> bool {
         self.digits == 0
     }
 
     /// The product with the factor of a unit, which has at most 18 digits.
-    pub const fn times(self, factor: Self) -> Self {
+    pub(crate) const fn times(self, factor: Self) -> Self {
         Self::new(self.digits.saturating_mul(factor.digits), self.exponent.saturating_add(factor.exponent))
     }
 
     /// The nearest whole number, if it fits. A half is rounded up.
-    pub fn round<T: TryFrom<u128>>(self) -> Option<T> {
+    pub(crate) fn round<T: TryFrom<u128>>(self) -> Option<T> {
         let scale = 10_u128.checked_pow(self.exponent.unsigned_abs());
         let whole = if self.exponent >= 0 {
             self.digits.checked_mul(scale?)?
@@ -56,7 +56,7 @@ impl Decimal {
     }
 
     /// The nearest `f64`.
-    pub fn to_f64(self) -> f64 {
+    pub(crate) fn to_f64(self) -> f64 {
         // Multiplying by a power of ten would round twice.
         format!("{}e{}", self.digits, self.exponent).parse().unwrap_or(f64::INFINITY)
     }

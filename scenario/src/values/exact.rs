@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// A whole number divided by a power of ten: `decimal(1_250, 3)` is `1.25`.
-pub fn decimal(number: u64, places: usize) -> String {
+pub(crate) fn decimal(number: u64, places: usize) -> String {
     let digits = format!("{number:0>width$}", width = places + 1);
     let (whole, fraction) = digits.split_at(digits.len() - places);
     match fraction.trim_end_matches('0') {
@@ -13,17 +13,17 @@ pub fn decimal(number: u64, places: usize) -> String {
 }
 
 /// `1m 30s`, `1s 500ms`
-pub fn duration(duration: Duration) -> String {
+pub(crate) fn duration(duration: Duration) -> String {
     humantime::format_duration(duration).to_string()
 }
 
 /// Parts per million as percent: `20%`, `0.057%`
-pub fn share(parts: impl Into<u64>) -> String {
+pub(crate) fn share(parts: impl Into<u64>) -> String {
     format!("{}%", decimal(parts.into(), 4))
 }
 
 /// A whole number of the largest unit that allows one: `2 MB`, `1500 kB`
-pub fn size(bytes: u64) -> String {
+pub(crate) fn size(bytes: u64) -> String {
     let units = [(1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
     match units.into_iter().find(|(unit, _)| bytes > 0 && bytes.is_multiple_of(*unit)) {
         Some((unit, name)) => format!("{} {name}", bytes / unit),
@@ -32,7 +32,7 @@ pub fn size(bytes: u64) -> String {
 }
 
 /// `125 kB/s`
-pub fn bandwidth(bytes_per_second: u64) -> String {
+pub(crate) fn bandwidth(bytes_per_second: u64) -> String {
     format!("{}/s", size(bytes_per_second))
 }
 

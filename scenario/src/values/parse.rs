@@ -10,7 +10,7 @@ const NANOS_PER_SECOND: u128 = 1_000_000_000;
 const MAX_SIZE: u64 = (1 << 53) - 1;
 
 /// Splits a text before its first unit: `12.5 ms`, `1e-3`, `100Mbit`.
-pub fn split_unit(text: &str) -> (&str, &str) {
+pub(crate) fn split_unit(text: &str) -> (&str, &str) {
     let is_exponent = |at: usize| {
         matches!(
             text.as_bytes().get(at.wrapping_sub(1)..at + 2),
@@ -23,7 +23,7 @@ pub fn split_unit(text: &str) -> (&str, &str) {
 }
 
 /// The nanoseconds of a unit of time. The names are those of `humantime`, which prints durations, and some longer ones.
-pub fn time_unit(name: &str) -> Option<Decimal> {
+pub(crate) fn time_unit(name: &str) -> Option<Decimal> {
     let seconds = |count| Decimal::new(count, 9);
     Some(match name {
         "ns" | "nsec" | "nanos" | "nanosecond" | "nanoseconds" => Decimal::new(1, 0),
@@ -44,7 +44,7 @@ pub fn time_unit(name: &str) -> Option<Decimal> {
 
 /// The bytes of a unit of size, such as `kB`, `MiB` or `megabit`. A lower-case `b` is no unit, because it stands for bits in some
 /// places and for bytes in others.
-pub fn size_unit(name: &str) -> Option<Decimal> {
+pub(crate) fn size_unit(name: &str) -> Option<Decimal> {
     let lower = name.to_ascii_lowercase();
     let singular = lower.strip_suffix('s').unwrap_or(&lower);
     let (prefix, bytes) = match singular.strip_suffix("bit") {
@@ -66,7 +66,7 @@ pub fn size_unit(name: &str) -> Option<Decimal> {
 }
 
 /// The parts per million of a unit of shares.
-pub fn share_unit(name: &str) -> Option<Decimal> {
+pub(crate) fn share_unit(name: &str) -> Option<Decimal> {
     match name {
         "" | "fraction" | "ratio" => Some(Decimal::new(1, 6)),
         "%" | "percent" | "pct" => Some(Decimal::new(1, 4)),

@@ -103,7 +103,7 @@ impl Selection {
 }
 
 /// Whether links between `from` and `to` include the direction from `sender` to `receiver`.
-pub fn connects(from: &Selection, to: &Selection, one_way: bool, (sender, receiver): (u32, u32)) -> bool {
+pub(crate) fn connects(from: &Selection, to: &Selection, one_way: bool, (sender, receiver): (u32, u32)) -> bool {
     (from.contains(sender) && to.contains(receiver)) || (!one_way && from.contains(receiver) && to.contains(sender))
 }
 

@@ -40,7 +40,7 @@ pub enum Unit {
 }
 
 /// The value of a limit that is none.
-pub const UNLIMITED: u64 = u64::MAX;
+pub(crate) const UNLIMITED: u64 = u64::MAX;
 
 impl Unit {
     pub const KEY: &str = "x-unit";
@@ -158,35 +158,35 @@ impl Unit {
 }
 
 /// For `schema_with`, as the functions below.
-pub fn duration(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn duration(_: &mut SchemaGenerator) -> Schema {
     Unit::Duration.schema()
 }
 
-pub fn clock_skew(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn clock_skew(_: &mut SchemaGenerator) -> Schema {
     Unit::ClockSkew.schema()
 }
 
-pub fn share(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn share(_: &mut SchemaGenerator) -> Schema {
     Unit::Share.schema()
 }
 
-pub fn bandwidth(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn bandwidth(_: &mut SchemaGenerator) -> Schema {
     Unit::Bandwidth.schema()
 }
 
-pub fn bandwidth_limit(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn bandwidth_limit(_: &mut SchemaGenerator) -> Schema {
     Unit::BandwidthLimit.schema()
 }
 
-pub fn coins(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn coins(_: &mut SchemaGenerator) -> Schema {
     Unit::Coins.schema()
 }
 
-pub fn node(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn node(_: &mut SchemaGenerator) -> Schema {
     Unit::Node.schema()
 }
 
-pub fn size(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn size(_: &mut SchemaGenerator) -> Schema {
     Unit::Size.schema()
 }
 

@@ -51,7 +51,7 @@ struct Call {
 }
 
 /// A connection. It is closed when it is dropped.
-pub struct Connection {
+pub(super) struct Connection {
     calls: mpsc::Sender<Call>,
 }
 
@@ -67,7 +67,7 @@ impl Subscription {
 
 impl Connection {
     /// Sends the handshake over a new TCP connection.
-    pub async fn open(stream: TcpStream, handshake: Handshake) -> Result<Self, Error> {
+    pub(super) async fn open(stream: TcpStream, handshake: Handshake) -> Result<Self, Error> {
         stream.set_nodelay(true)?;
         let config = WebSocketConfig::default().max_message_size(Some(RESPONSE_BYTES)).max_frame_size(Some(RESPONSE_BYTES));
         let (socket, _) = tokio_tungstenite::client_async_with_config(handshake, stream, Some(config)).await?;
@@ -87,12 +87,12 @@ impl Connection {
     }
 
     /// Calls a method with parameters by name.
-    pub async fn call(&self, method: &str, parameters: Value) -> Answer {
+    pub(super) async fn call(&self, method: &str, parameters: Value) -> Answer {
         self.send(method, parameters, None).await
     }
 
     /// Subscribes to events. If the subscription was dropped, it ends with the next event.
-    pub async fn subscribe(&self, parameters: Value) -> Result<Subscription, CallError> {
+    pub(super) async fn subscribe(&self, parameters: Value) -> Result<Subscription, CallError> {
         let (events, received) = mpsc::channel(EVENTS);
         self.send("events_subscribe", parameters, Some(events)).await?;
         Ok(Subscription(received))

@@ -38,7 +38,7 @@ const HISTORY: &str = "Lists the transactions and rewards of an account, the new
 
 /// A header of a block.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct HeaderInfo {
+pub(crate) struct HeaderInfo {
     /// 64 hexadecimal digits.
     pub id: String,
     pub height: u64,

@@ -1,10 +1,10 @@
 //! `events_subscribe`: the events of the nodes, as in recordings and on the dashboard.
 
 use super::{Access, Methods, RegisteredMethod, Registry, RpcError, find_node, named_error, parse};
+use crate::live_run::EventLine;
 use crate::rpc::Context;
 use crate::rpc::limits::SUBSCRIBER_TIMEOUT;
 use crate::rpc::server::websocket::Session;
-use crate::session::EventLine;
 use rumormill_node::Event;
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::RunKind;
@@ -16,8 +16,8 @@ use strum::VariantNames;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 
-pub const SUBSCRIBE: &str = "events_subscribe";
-pub const UNSUBSCRIBE: &str = "events_unsubscribe";
+pub(crate) const SUBSCRIBE: &str = "events_subscribe";
+pub(crate) const UNSUBSCRIBE: &str = "events_unsubscribe";
 const DESCRIPTION: &str = "\
 Sends events over a WebSocket, as notifications with the method `events`. Each one is a line of a recording (`docs/reference/recording.md`): \
 first the header and what describes the current state, then new events. The result is the number of the subscription. A subscriber that is too slow gets an error instead.";

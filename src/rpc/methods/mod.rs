@@ -3,17 +3,17 @@
 //! A method is defined by one call of [`Registry::add`]. The types of its parameters and its result are described by their doc
 //! comments. `positions` says how to add a parameter to a released method.
 
-pub mod chain;
+pub(super) mod chain;
 mod events;
 mod lab;
 mod net;
-pub mod node;
+pub(super) mod node;
 mod nonces;
 pub(super) mod overview;
-pub mod payments;
+pub(super) mod payments;
 mod positions;
 
-pub use events::{Feed, SUBSCRIBE, UNSUBSCRIBE};
+pub(super) use events::{Feed, SUBSCRIBE, UNSUBSCRIBE};
 
 use super::Context;
 use super::limits::SUBSCRIPTIONS;

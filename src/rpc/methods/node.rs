@@ -122,6 +122,9 @@ pub struct NodeStatus {
     pub mining: Option<u64>,
     /// What is wrong, the worst first.
     pub problems: Vec<String>,
+    /// Height of the last block that a custom protocol has made final, if there is one.
+    #[serde(default)]
+    pub final_height: Option<u64>,
 }
 
 /// Synchronization of the chain.
@@ -181,6 +184,7 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
         id: node.id.clone(),
         agent: concat!("rumormill/", env!("CARGO_PKG_VERSION")).to_owned(),
         address: node.address.clone(),
+        final_height: node.final_height,
         reachability: Some(node.reachability.name().to_owned()),
         external_address: node.reachability.address().map(|address| address.to_string()),
         punched_peers: node.peers.iter().filter(|peer| peer.is_ready && peer.is_punched).count(),
@@ -206,7 +210,7 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Payment {
+struct NewPayment {
     /// The account of the recipient, 64 hexadecimal digits.
     #[schemars(with = "String")]
     to: AccountId,
@@ -218,8 +222,8 @@ struct Payment {
     replaces: Option<u64>,
 }
 
-async fn pay(call: Call<Payment>) -> Result<String, RpcError> {
-    let (client, &Payment { to, amount, fee, replaces }) = (call.any_client()?, &call.parameters);
+async fn pay(call: Call<NewPayment>) -> Result<String, RpcError> {
+    let (client, &NewPayment { to, amount, fee, replaces }) = (call.any_client()?, &call.parameters);
     if let Some(nonce) = replaces {
         return Ok(client.replace_transfer(to, amount, fee.unwrap_or(DEFAULT_FEE), nonce).await?.to_string());
     }

@@ -16,10 +16,10 @@ type Key = (ChainId, AccountId, u64);
 static RESERVED: Mutex<BTreeSet<Key>> = Mutex::new(BTreeSet::new());
 
 /// Ends when it is dropped.
-pub struct Reservation(Key);
+pub(super) struct Reservation(Key);
 
 /// Reserves the nonce of a transaction, if it is the next one of its sender.
-pub async fn reserve(node: &NodeClient, &Transfer { chain, from, nonce, .. }: &Transfer) -> Result<Reservation, RpcError> {
+pub(super) async fn reserve(node: &NodeClient, &Transfer { chain, from, nonce, .. }: &Transfer) -> Result<Reservation, RpcError> {
     let key = (chain, from, nonce);
     if !lock(&RESERVED).insert(key) {
         return Err(RpcError::NotNextNonce(nonce));

@@ -6,16 +6,16 @@
 use serde_json::{Map, Value};
 
 /// The parameter that names the node. All methods have it.
-pub const NODE: &str = "node";
+pub(super) const NODE: &str = "node";
 
 /// The keyword in the schema of a parameter that follows `node`.
-pub const AFTER_NODE: &str = "x-after-node";
+pub(super) const AFTER_NODE: &str = "x-after-node";
 
 /// Version 0.1.1 put these parameters where version 0.1.0 has `node`. They are never strings, so the value tells which one is meant.
 const IN_PLACE_OF_NODE: [(&str, &str); 2] = [("node_pay", "replaces"), ("mempool_submit", "only_next_nonce")];
 
 /// Gives the values of an array the `names` of a method's parameters.
-pub fn name_values(method: &str, names: &[String], values: Vec<Value>) -> Map<String, Value> {
+pub(super) fn name_values(method: &str, names: &[String], values: Vec<Value>) -> Map<String, Value> {
     let mut names = names.to_vec();
     let shared = names.windows(2).position(|pair| IN_PLACE_OF_NODE.contains(&(method, &pair[0])) && pair[1] == NODE);
     if let Some(position) = shared {

@@ -32,10 +32,10 @@ pub enum Access {
     Write,
 }
 
-pub type Response = http::Response<Full<Bytes>>;
+pub(crate) type Response = http::Response<Full<Bytes>>;
 
 /// Decides what a request may do.
-pub struct Rules {
+pub(crate) struct Rules {
     address: SocketAddr,
     /// A hash, so that the time of a comparison says nothing about the token.
     token: [u8; 32],
@@ -43,13 +43,13 @@ pub struct Rules {
 }
 
 impl Rules {
-    pub fn new(address: SocketAddr, token: &str, context: Arc<Context>) -> Self {
+    pub(crate) fn new(address: SocketAddr, token: &str, context: Arc<Context>) -> Self {
         Self { address, token: hash(token), context }
     }
 
     /// # Errors
     /// The status and the text of the response.
-    pub fn check<B>(&self, request: &Request<B>) -> Result<Access, (StatusCode, String)> {
+    pub(crate) fn check<B>(&self, request: &Request<B>) -> Result<Access, (StatusCode, String)> {
         let denied = |status, reason: &str| Err((status, format!("{reason}\n")));
         let header = |name: HeaderName| request.headers().get(name).and_then(|value| value.to_str().ok());
         // A browser cannot add headers to a WebSocket.
@@ -91,7 +91,7 @@ impl Rules {
         }
     }
 
-    pub async fn monitoring(&self, path: &str) -> Response {
+    pub(crate) async fn monitoring(&self, path: &str) -> Response {
         if path == "/metrics" {
             let mut metrics = response(StatusCode::OK, metrics::text(&self.context.run.snapshot()));
             metrics.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8"));
@@ -127,7 +127,7 @@ fn is_loopback(host: &str) -> bool {
 }
 
 /// A response with a text, and with the header that RFC 9110 asks of its status.
-pub fn response(status: StatusCode, text: String) -> Response {
+pub(crate) fn response(status: StatusCode, text: String) -> Response {
     let mut response = Response::new(Full::from(text));
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
@@ -144,7 +144,7 @@ pub fn response(status: StatusCode, text: String) -> Response {
 }
 
 /// Lets a page of this origin read the response. Without the token, it gets nothing but the reason for its refusal.
-pub fn allow_origin(mut response: Response, origin: Option<HeaderValue>) -> Response {
+pub(crate) fn allow_origin(mut response: Response, origin: Option<HeaderValue>) -> Response {
     if let Some(origin) = origin {
         let headers = response.headers_mut();
         headers.insert(http::header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);

@@ -17,12 +17,12 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// The path at which another node of this user asks for the port.
-pub const MOVE: &str = "/move";
+pub(super) const MOVE: &str = "/move";
 /// How long a node waits for a server to leave its port. It takes milliseconds, unless the machine is very busy.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Where other programs find the server.
-pub struct Binding {
+pub(super) struct Binding {
     /// The address of the node, if there is a single one.
     node: Option<SocketAddr>,
     /// `None` once the server has stopped.
@@ -39,13 +39,13 @@ pub struct Binding {
 }
 
 impl Binding {
-    pub fn new(node: Option<SocketAddr>, directory: RpcDirectory, context: Arc<Context>) -> Self {
+    pub(super) fn new(node: Option<SocketAddr>, directory: RpcDirectory, context: Arc<Context>) -> Self {
         let (retry, wanted, can_move, moves) = Default::default();
         Self { node, directory: Mutex::new(Some(directory)), retry, wanted, can_move, moves, context }
     }
 
     /// Tells other programs where the server is. If that fails, as on a full disk, it is a failure until a later call succeeds.
-    pub fn publish(&self, address: SocketAddr) {
+    pub(super) fn publish(&self, address: SocketAddr) {
         let Some(result) = lock(&self.directory).as_mut().map(|directory| directory.publish(address, self.node)) else { return };
         let error = result.err().map(|error| CliError::rpc_files(error).to_string());
         let retry = error.is_some().then(|| Instant::now() + PUBLISH_RETRY);
@@ -55,13 +55,13 @@ impl Binding {
     }
 
     /// Waits until [`Binding::publish`] has to be called again.
-    pub async fn retry_due(&self) {
+    pub(super) async fn retry_due(&self) {
         let Some(retry) = *lock(&self.retry) else { return std::future::pending().await };
         tokio::time::sleep_until(retry).await;
     }
 
     /// Sets the port that the server should have, and reports if it has another one.
-    pub fn set_wanted(&self, address: SocketAddr, wanted: u16, can_move: bool) {
+    pub(super) fn set_wanted(&self, address: SocketAddr, wanted: u16, can_move: bool) {
         self.wanted.store(wanted, Ordering::Relaxed);
         self.can_move.store(can_move, Ordering::Relaxed);
         self.report(address);
@@ -75,7 +75,7 @@ impl Binding {
     }
 
     /// Whether the server is going to leave its port.
-    pub fn request_move(&self) -> bool {
+    pub(super) fn request_move(&self) -> bool {
         let can_move = self.can_move.load(Ordering::Relaxed);
         if can_move {
             self.moves.notify_one();
@@ -84,7 +84,7 @@ impl Binding {
     }
 
     /// Listens on another port instead, and tells other programs.
-    pub async fn move_from(&self, listener: &TcpListener) -> io::Result<TcpListener> {
+    pub(super) async fn move_from(&self, listener: &TcpListener) -> io::Result<TcpListener> {
         let listen = ListenAddress { address: listener.local_addr()?, any_port: true };
         // The present port is still in use.
         let moved = listen.bind_for(self.node.map_or(0, |node| node.port()))?;

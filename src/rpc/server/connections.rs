@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-pub struct Connections {
+pub(crate) struct Connections {
     most: usize,
     state: Mutex<Slots>,
 }
@@ -30,22 +30,22 @@ struct OpenConnection {
 }
 
 /// A connection's place among the open ones, until it is dropped.
-pub struct ConnectionSlot {
+pub(crate) struct ConnectionSlot {
     connections: Arc<Connections>,
     number: u64,
     close: Arc<Notify>,
 }
 
 /// While this exists, the connection is not idle.
-pub struct Busy<'a>(&'a ConnectionSlot);
+pub(crate) struct Busy<'a>(&'a ConnectionSlot);
 
 impl Connections {
-    pub fn new(most: usize) -> Self {
+    pub(crate) fn new(most: usize) -> Self {
         Self { most, state: Mutex::default() }
     }
 
     /// Adds a connection. Returns `None` if there are too many, and none of them is idle.
-    pub fn add(self: &Arc<Self>) -> Option<ConnectionSlot> {
+    pub(crate) fn add(self: &Arc<Self>) -> Option<ConnectionSlot> {
         let mut state = lock(&self.state);
         if state.open.len() >= self.most {
             let idle = state.open.iter().filter(|(_, connection)| connection.busy == 0);
@@ -62,11 +62,11 @@ impl Connections {
 
 impl ConnectionSlot {
     /// Waits until another connection takes the place.
-    pub async fn closed(&self) {
+    pub(crate) async fn closed(&self) {
         self.close.notified().await;
     }
 
-    pub fn busy(&self) -> Busy<'_> {
+    pub(crate) fn busy(&self) -> Busy<'_> {
         self.change(1);
         Busy(self)
     }
@@ -92,7 +92,7 @@ impl Drop for ConnectionSlot {
 }
 
 /// How many connections the server may have: a quarter of the files that this process may open, up to [`CONNECTIONS`].
-pub fn most_connections() -> usize {
+pub(crate) fn most_connections() -> usize {
     #[cfg(unix)]
     {
         let files = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;

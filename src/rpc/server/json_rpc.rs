@@ -131,7 +131,7 @@ fn too_long(id: &str) -> String {
 }
 
 /// The answer to a message that is too long to be read.
-pub fn long_request(limit: usize) -> String {
+pub(super) fn long_request(limit: usize) -> String {
     error("null", LONG_REQUEST, &format!("the request has more than {limit} bytes"))
 }
 

@@ -42,7 +42,7 @@ fn escape(value: &str) -> String {
     value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
 }
 
-pub fn text(snapshot: &Snapshot) -> String {
+pub(crate) fn text(snapshot: &Snapshot) -> String {
     let mut text = Text::default();
     let version = env!("CARGO_PKG_VERSION");
     text.add("rumormill_build_info", "The version of the program.", [(vec![("version", version)], 1.0)]);

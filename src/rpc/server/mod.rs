@@ -205,7 +205,7 @@ impl Failure {
 }
 
 /// Waits until the server stops.
-pub async fn stopped(stop: &mut watch::Receiver<bool>) {
+pub(super) async fn stopped(stop: &mut watch::Receiver<bool>) {
     // Fails if the server has ended already.
     let _ = stop.wait_for(|stopped| *stopped).await;
 }

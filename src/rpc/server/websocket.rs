@@ -95,7 +95,7 @@ impl Session {
 }
 
 /// Serves a connection until one of the sides ends it.
-pub async fn serve(upgraded: Upgraded, caller: Caller, slot: Arc<ConnectionSlot>, mut stop: watch::Receiver<bool>) {
+pub(crate) async fn serve(upgraded: Upgraded, caller: Caller, slot: Arc<ConnectionSlot>, mut stop: watch::Receiver<bool>) {
     let config = WebSocketConfig::default().read_buffer_size(BUFFER).write_buffer_size(BUFFER);
     let config = config.max_message_size(Some(READ_BYTES)).max_frame_size(Some(READ_BYTES));
     let socket = Socket::from_raw_socket(TokioIo::new(upgraded), Role::Server, Some(config)).await;

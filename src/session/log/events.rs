@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tracing::Level;
 
 /// Logs the events of a single node.
-pub struct EventLog {
+pub(crate) struct EventLog {
     names: Names,
     sync_target: AtomicU64,
     /// The payments of users among the latest events. The node reports the status of a payment just before its submission.
@@ -23,11 +23,11 @@ pub struct EventLog {
 }
 
 impl EventLog {
-    pub fn new(names: Names) -> Self {
+    pub(crate) fn new(names: Names) -> Self {
         Self { names, sync_target: AtomicU64::default(), kept: Vec::new(), received: Vec::new(), height: 0 }
     }
 
-    pub fn add(&mut self, event: NodeEvent) {
+    pub(crate) fn add(&mut self, event: NodeEvent) {
         let is_users = is_users_payment(&event.event, MAX_SAMPLE_PAYMENT);
         let mut level = level_of(&event, &self.sync_target);
         match event.event {

@@ -15,7 +15,7 @@ pub const LOG_FILES: usize = 7;
 
 /// Writes to `rumormill.<day>.log`, and creates that file and its directory again if somebody removes them.
 #[derive(Debug)]
-pub struct DailyFiles {
+pub(super) struct DailyFiles {
     directory: PathBuf,
     /// `None` until a file could be created.
     appender: Option<RollingFileAppender>,
@@ -24,7 +24,7 @@ pub struct DailyFiles {
 }
 
 impl DailyFiles {
-    pub fn open(directory: &Path) -> io::Result<Self> {
+    pub(super) fn open(directory: &Path) -> io::Result<Self> {
         create_private(directory)?;
         let builder = RollingFileAppender::builder().rotation(Rotation::DAILY).filename_prefix(PREFIX).filename_suffix(SUFFIX);
         let appender = builder.build(directory).map_err(|error| {
@@ -36,7 +36,7 @@ impl DailyFiles {
     }
 
     /// Each record tries to create the file, until that succeeds.
-    pub fn unopened(directory: &Path) -> Self {
+    pub(super) fn unopened(directory: &Path) -> Self {
         Self { directory: directory.to_owned(), appender: None, current: todays_file(directory) }
     }
 }

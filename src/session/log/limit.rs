@@ -18,7 +18,7 @@ impl Priority {
 }
 
 /// Writes at most [`LOG_BYTES`] a day.
-pub struct DailyLimit<W, D> {
+pub(super) struct DailyLimit<W, D> {
     inner: W,
     today: D,
     day: u64,
@@ -30,7 +30,7 @@ pub struct DailyLimit<W, D> {
 }
 
 impl<W: Write, D: FnMut() -> u64> DailyLimit<W, D> {
-    pub fn new(inner: W, written: u64, mut today: D) -> Self {
+    pub(super) fn new(inner: W, written: u64, mut today: D) -> Self {
         Self { inner, day: today(), today, written, omitted: None, failure: watch::Sender::new(None) }
     }
 

@@ -13,6 +13,7 @@ pub(crate) use events::EventLog;
 pub use events::event;
 pub use files::LOG_FILES;
 
+pub use crate::live_run::SetLevel;
 use crate::output::is_disk_full;
 use files::DailyFiles;
 use limit::DailyLimit;
@@ -55,9 +56,6 @@ pub struct LogGuard {
     filter: reload::Handle<Targets, Registry>,
     _writer: WriterThread,
 }
-
-/// Changes the log level. Returns why a level is invalid.
-pub type SetLevel = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
 
 impl LogGuard {
     /// Returns a function that changes the level. It takes the same text as [`init`].

@@ -38,7 +38,7 @@ struct Counts {
 
 /// Takes records without waiting for the disk.
 #[derive(Clone)]
-pub struct Records {
+pub(super) struct Records {
     queue: NonBlocking,
     counts: Arc<Counts>,
     priority: Priority,
@@ -98,13 +98,13 @@ impl<F: FnMut(Priority, &[u8])> Write for Output<F> {
 }
 
 /// The thread that writes the records. Dropping this writes the remaining ones.
-pub struct WriterThread {
+pub(super) struct WriterThread {
     pub records: Records,
     guard: Option<WorkerGuard>,
 }
 
 impl WriterThread {
-    pub fn start(write: impl FnMut(Priority, &[u8]) + Send + 'static) -> io::Result<Self> {
+    pub(super) fn start(write: impl FnMut(Priority, &[u8]) + Send + 'static) -> io::Result<Self> {
         let counts = Arc::new(Counts::default());
         let output = Output { write, counts: Arc::clone(&counts) };
         let builder = NonBlockingBuilder::default().buffered_lines_limit(WAITING_RECORDS).thread_name("log");

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// A process that ends with the test.
-pub struct Background(pub Child);
+pub(crate) struct Background(pub Child);
 
 impl Drop for Background {
     fn drop(&mut self) {
@@ -17,19 +17,19 @@ impl Drop for Background {
 }
 
 /// The program with its own directory for data.
-pub fn program(home: &Path) -> Command {
+pub(crate) fn program(home: &Path) -> Command {
     let mut command = rumormill();
     command.env("XDG_DATA_HOME", home).env("APPDATA", home);
     command
 }
 
-pub fn start(home: &Path, arguments: &[&str]) -> Background {
+pub(crate) fn start(home: &Path, arguments: &[&str]) -> Background {
     let mut command = program(home);
     Background(command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
 }
 
 /// Repeats a command until its output contains `text`. Returns the output.
-pub fn wait_for(home: &Path, arguments: &[&str], text: &str) -> String {
+pub(crate) fn wait_for(home: &Path, arguments: &[&str], text: &str) -> String {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let mut command = program(home);
@@ -44,7 +44,7 @@ pub fn wait_for(home: &Path, arguments: &[&str], text: &str) -> String {
 }
 
 /// Calls a function with a client of the node whose data directory is `node`, or else of the only node or cluster that runs.
-pub fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -> T {
+pub(crate) fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -> T {
     let directory = Some(home.join("node")).filter(|directory| directory.exists());
     let directory =
         directory.unwrap_or_else(|| std::fs::read_dir(home.join("rumormill/runs")).unwrap().next().unwrap().unwrap().path());
@@ -52,7 +52,7 @@ pub fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -> T {
     runtime.block_on(async { work(Client::connect(directory.to_str(), None).await.unwrap()).await })
 }
 
-pub fn mine(home: &Path, blocks: u32) {
+pub(crate) fn mine(home: &Path, blocks: u32) {
     let parameters = serde_json::json!({ "blocks": blocks });
     with_client(home, async |client| client.call::<Vec<String>>("mining_mine", parameters).await.unwrap());
 }

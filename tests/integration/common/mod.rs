@@ -2,10 +2,10 @@
 
 #![allow(dead_code, reason = "some test files are compiled for one platform only")]
 
-pub mod background;
-pub mod released;
-pub mod run_preset;
-pub mod terminal;
+pub(crate) mod background;
+pub(crate) mod released;
+pub(crate) mod run_preset;
+pub(crate) mod terminal;
 
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -16,13 +16,13 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 /// Timeout for what takes a second or two on an idle machine.
-pub const TIMEOUT: Duration = Duration::from_secs(90);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// How long a process may take to exit after a signal: 5 s, and some more on a busy machine.
-pub const EXIT_TIMEOUT: Duration = Duration::from_secs(7);
+pub(crate) const EXIT_TIMEOUT: Duration = Duration::from_secs(7);
 
 /// The built binary, without configuration from this environment.
-pub fn rumormill() -> Command {
+pub(crate) fn rumormill() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
     command.env("RUST_BACKTRACE", "0").env_remove("RUST_LOG");
     for (variable, _) in std::env::vars_os().filter(|(variable, _)| variable.to_string_lossy().starts_with("RUMORMILL_")) {
@@ -32,7 +32,7 @@ pub fn rumormill() -> Command {
 }
 
 /// Runs a command to its end. Returns the exit code, standard output and standard error.
-pub fn run(command: Command) -> (Option<i32>, String, String) {
+pub(crate) fn run(command: Command) -> (Option<i32>, String, String) {
     let output = assert_cmd::Command::from_std(command).timeout(TIMEOUT).output().unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
     (output.status.code(), text(output.stdout), text(output.stderr))
@@ -42,7 +42,7 @@ pub fn run(command: Command) -> (Option<i32>, String, String) {
 type OutputLine = (usize, Option<Value>);
 
 /// Several nodes, each as a process, and what is known of them.
-pub struct TestNodes {
+pub(crate) struct TestNodes {
     nodes: Vec<Process>,
     lines: Receiver<OutputLine>,
     line_sender: Sender<OutputLine>,
@@ -58,7 +58,7 @@ struct Process {
 
 /// What a node has reported.
 #[derive(Clone, Debug, Default)]
-pub struct Known {
+pub(crate) struct Known {
     pub id: String,
     /// Where it listens.
     pub address: String,
@@ -76,11 +76,11 @@ pub struct Known {
 }
 
 impl Known {
-    pub fn count(&self, kind: &str) -> u64 {
+    pub(crate) fn count(&self, kind: &str) -> u64 {
         self.counts.get(kind).copied().unwrap_or(0)
     }
 
-    pub fn height(&self) -> u64 {
+    pub(crate) fn height(&self) -> u64 {
         self.tip.as_ref().map_or(0, |(_, height)| *height)
     }
 
@@ -107,18 +107,18 @@ impl Known {
 }
 
 impl TestNodes {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let (line_sender, lines) = channel();
         Self { nodes: Vec::new(), lines, line_sender, known: Vec::new() }
     }
 
     /// Starts `rumormill node --json` with these arguments. Returns its index once it listens.
-    pub fn start(&mut self, arguments: &[&str]) -> usize {
+    pub(crate) fn start(&mut self, arguments: &[&str]) -> usize {
         self.start_by(rumormill(), arguments)
     }
 
     /// The same with a prepared command, for example with environment variables.
-    pub fn start_by(&mut self, mut command: Command, arguments: &[&str]) -> usize {
+    pub(crate) fn start_by(&mut self, mut command: Command, arguments: &[&str]) -> usize {
         command.arg("node").args(arguments).arg("--json");
         let index = self.spawn(command);
         let is_listening = |known: &Known| !known.address.is_empty() && !known.id.is_empty();
@@ -150,12 +150,12 @@ impl TestNodes {
     }
 
     /// Reads the nodes' output until `done` returns true. Panics with everything known after a timeout.
-    pub fn wait(&mut self, what: &str, done: impl Fn(&[Known]) -> bool) {
+    pub(crate) fn wait(&mut self, what: &str, done: impl Fn(&[Known]) -> bool) {
         self.wait_within(TIMEOUT, what, done);
     }
 
     /// The same with another timeout.
-    pub fn wait_within(&mut self, timeout: Duration, what: &str, done: impl Fn(&[Known]) -> bool) {
+    pub(crate) fn wait_within(&mut self, timeout: Duration, what: &str, done: impl Fn(&[Known]) -> bool) {
         let deadline = Instant::now() + timeout;
         while !done(&self.known) {
             match self.lines.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
@@ -169,18 +169,18 @@ impl TestNodes {
         }
     }
 
-    pub fn pid(&self, index: usize) -> u32 {
+    pub(crate) fn pid(&self, index: usize) -> u32 {
         self.nodes[index].child.id()
     }
 
     #[cfg(unix)]
-    pub fn signal(&self, index: usize, signal: rustix::process::Signal) {
+    pub(crate) fn signal(&self, index: usize, signal: rustix::process::Signal) {
         let number = i32::try_from(self.nodes[index].child.id()).unwrap();
         rustix::process::kill_process(rustix::process::Pid::from_raw(number).unwrap(), signal).unwrap();
     }
 
     /// Waits until a process ends. Returns its exit status and standard error.
-    pub fn end(&mut self, index: usize, timeout: Duration) -> (ExitStatus, String) {
+    pub(crate) fn end(&mut self, index: usize, timeout: Duration) -> (ExitStatus, String) {
         self.wait_within(timeout, "the process ends", |known| known[index].ended);
         let node = &mut self.nodes[index];
         let status = node.child.wait().unwrap();
@@ -188,7 +188,7 @@ impl TestNodes {
     }
 
     /// Ends a process as `kill -9` does, and waits for its end.
-    pub fn kill(&mut self, index: usize) {
+    pub(crate) fn kill(&mut self, index: usize) {
         self.nodes[index].child.kill().unwrap();
         self.end(index, TIMEOUT);
     }

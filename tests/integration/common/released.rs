@@ -4,14 +4,14 @@
 use std::path::{Path, PathBuf};
 
 /// The commits of all releases, the oldest first.
-pub const RELEASES: &[&str] = &["18bfe24", "113ffc67", "4b1b7f4a", "2ce8f7ea"];
+pub(crate) const RELEASES: &[&str] = &["18bfe24", "113ffc67", "4b1b7f4a", "2ce8f7ea"];
 
-pub fn released(path: &str) -> PathBuf {
+pub(crate) fn released(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released").join(path)
 }
 
 /// The commit of the release `first` and of each later one, with the text of one of its files.
-pub fn since(first: &str, file: &str) -> Vec<(&'static str, String)> {
+pub(crate) fn since(first: &str, file: &str) -> Vec<(&'static str, String)> {
     let start = RELEASES.iter().position(|release| *release == first).unwrap();
     let read = |release: &&'static str| match std::fs::read_to_string(released(release).join(file)) {
         Ok(text) if !text.is_empty() => (*release, text),

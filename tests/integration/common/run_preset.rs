@@ -14,7 +14,7 @@ struct NoObserver;
 impl RunListener for NoObserver {}
 
 /// Runs a plan for `duration`. Its events also go to `sinks`.
-pub fn run_preset(
+pub(crate) fn run_preset(
     backend: &mut SimulationBackend,
     plan: &Plan,
     duration: Duration,

@@ -9,10 +9,10 @@ use std::io::{Read, Write};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
-pub const PROGRAM: &str = env!("CARGO_BIN_EXE_rumormill");
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_rumormill");
 
 /// A run in a terminal.
-pub struct Terminal {
+pub(crate) struct Terminal {
     /// `None` after the window was closed.
     pub pty: Option<PtyPair>,
     child: Option<Box<dyn Child + Send + Sync>>,
@@ -25,19 +25,19 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    pub fn run(arguments: &[&str]) -> Self {
+    pub(crate) fn run(arguments: &[&str]) -> Self {
         // Not the configuration of the user who runs the tests.
         Self::run_with(arguments, "/nonexistent")
     }
 
-    pub fn run_with(arguments: &[&str], configuration: &str) -> Self {
+    pub(crate) fn run_with(arguments: &[&str], configuration: &str) -> Self {
         let mut command = CommandBuilder::new(PROGRAM);
         command.args(arguments);
         command.env("XDG_CONFIG_HOME", configuration);
         Self::start(command)
     }
 
-    pub fn start(mut command: CommandBuilder) -> Self {
+    pub(crate) fn start(mut command: CommandBuilder) -> Self {
         let pty = native_pty_system().openpty(PtySize { rows: 36, cols: 120, pixel_width: 0, pixel_height: 0 }).unwrap();
         let modes = modes(&pty);
         command.env("TERM", "xterm-256color");
@@ -62,7 +62,7 @@ impl Terminal {
         Self { pty: Some(pty), child: Some(child), process, keys, output, screen: vt100::Parser::new(36, 120, 0), modes }
     }
 
-    pub fn wait(&mut self, time: Duration, what: &str, done: impl Fn(&str) -> bool) {
+    pub(crate) fn wait(&mut self, time: Duration, what: &str, done: impl Fn(&str) -> bool) {
         let deadline = Instant::now() + time;
         while !done(&self.screen.screen().contents()) {
             match self.output.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
@@ -72,29 +72,29 @@ impl Terminal {
         }
     }
 
-    pub fn resize(&mut self, rows: u16, cols: u16) {
+    pub(crate) fn resize(&mut self, rows: u16, cols: u16) {
         self.screen.screen_mut().set_size(rows, cols);
         let pty = self.pty.as_ref().unwrap();
         pty.master.resize(PtySize { rows, cols, pixel_width: 0, pixel_height: 0 }).unwrap();
     }
 
     /// Presses keys and waits for a text.
-    pub fn expect(&mut self, keys: &str, text: &str) {
+    pub(crate) fn expect(&mut self, keys: &str, text: &str) {
         self.press(keys);
         self.wait(TIMEOUT, text, |screen| screen.contains(text));
     }
 
-    pub fn press(&mut self, keys: &str) {
+    pub(crate) fn press(&mut self, keys: &str) {
         self.keys.write_all(keys.as_bytes()).unwrap();
         self.keys.flush().unwrap();
     }
 
-    pub fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         kill_process(self.process, signal).unwrap();
     }
 
     /// Closes the terminal's window and everything that holds it open.
-    pub fn close_window(&mut self) {
+    pub(crate) fn close_window(&mut self) {
         self.pty = None;
         self.keys = Box::new(std::io::sink());
         // The reader thread notices it with the next frame and closes its end too.
@@ -102,7 +102,7 @@ impl Terminal {
     }
 
     /// Waits until the process has ended.
-    pub fn end(&mut self) -> ExitStatus {
+    pub(crate) fn end(&mut self) -> ExitStatus {
         let mut child = self.child.take().unwrap();
         let (send, ended) = channel();
         std::thread::spawn(move || send.send(child.wait()));
@@ -113,7 +113,7 @@ impl Terminal {
         status.unwrap()
     }
 
-    pub fn assert_ends_with_terminal_restored(mut self) {
+    pub(crate) fn assert_ends_with_terminal_restored(mut self) {
         let status = self.end();
         // All output is in the pipe by now.
         while let Ok(bytes) = self.output.recv_timeout(Duration::from_millis(200)) {
@@ -128,7 +128,7 @@ impl Terminal {
         self.assert_modes_restored();
     }
 
-    pub fn assert_modes_restored(&self) {
+    pub(crate) fn assert_modes_restored(&self) {
         assert_eq!(modes(self.pty.as_ref().unwrap()), self.modes, "the terminal's modes have changed");
     }
 }

@@ -1,5 +1,6 @@
 //! Runs a scenario and checks what must hold in all of them.
 
+use super::finality::{self, FinalBlocks};
 use super::scenario::{GRACE, Scenario};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::{Command, DisconnectReason, Event, EventSink, NodeEvent, State};
@@ -17,7 +18,7 @@ const LIMIT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const TIP_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Violation {
+pub(super) enum Violation {
     #[error("the honest nodes do not agree {GRACE:?} after the end: {0}")]
     NoAgreement(String),
     #[error("the honest nodes found no block within {GRACE:?} after the last fault")]
@@ -32,10 +33,12 @@ pub enum Violation {
     StateRoot(u32),
     #[error("n{0} does not run at the end")]
     NodeDown(u32),
+    #[error("n{0} has dropped a final block")]
+    FinalBlockDropped(u32),
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Outcome {
+pub(super) struct Outcome {
     pub violations: Vec<Violation>,
     /// The lowest height of an honest node.
     pub height: u64,
@@ -46,15 +49,21 @@ pub struct Outcome {
     /// How often honest nodes lowered the reputation of others, by reason. It must not lead to a ban or a disconnect.
     pub penalties: BTreeMap<String, usize>,
     pub trace_hash: Hash256,
+    /// How often an honest node has moved to a shorter chain.
+    pub retreats: usize,
 }
 
 /// Runs a scenario in the simulation.
-pub fn check(scenario: &Scenario) -> Outcome {
+pub(super) fn check(scenario: &Scenario) -> Outcome {
     let honest = scenario.honest_nodes();
     let events = Arc::new(Mutex::new(Vec::new()));
+    let finals = Arc::new(Mutex::new(FinalBlocks::new(scenario)));
     let sink: EventSink = {
-        let (events, honest) = (Arc::clone(&events), honest.clone());
+        let (events, finals, honest) = (Arc::clone(&events), Arc::clone(&finals), honest.clone());
         Arc::new(move |event| {
+            if honest.contains(&event.node) {
+                finals.lock().unwrap().on_event(&event);
+            }
             let is_relevant = matches!(
                 event.event,
                 Event::Banned { .. } | Event::Disconnected { .. } | Event::Reputation { .. } | Event::Reorg { .. }
@@ -71,8 +80,12 @@ pub fn check(scenario: &Scenario) -> Outcome {
         time = (time + LIMIT_CHECK_INTERVAL).min(scenario.duration);
         player.run_until(time);
         check_limits(player.simulation(), &honest, &mut violations);
+        finals.lock().unwrap().compare(player.simulation());
     }
     violations.extend(check_agreement(&mut player, &honest, time));
+    let mut finals = finals.lock().unwrap();
+    finals.compare(player.simulation());
+    violations.extend(finals.dropped.iter().copied().map(Violation::FinalBlockDropped));
     check_limits(player.simulation(), &honest, &mut violations);
     for index in &honest {
         match player.simulation().node(*index as usize) {
@@ -87,6 +100,7 @@ pub fn check(scenario: &Scenario) -> Outcome {
         bans: 0,
         penalties: BTreeMap::new(),
         trace_hash: player.simulation().trace_hash(),
+        retreats: finals.retreats,
     };
     let honest_ids = honest.iter().map(|node| (node_keys(scenario.seed, *node).node_id(), *node)).collect();
     events.lock().unwrap().iter().for_each(|event| check_event(event, &honest_ids, &mut outcome));
@@ -188,15 +202,19 @@ fn describe_tips(simulation: &Simulation, honest: &[u32]) -> String {
 
 /// Runs a scenario as the preset that a failing seed prints, with the same fault scheduler. Between steps, its nodes can be
 /// inspected.
-pub struct Player {
+pub(super) struct Player {
     backend: SimulationBackend,
     faults: FaultScheduler,
 }
 
 impl Player {
-    pub fn new(scenario: &Scenario, events: EventSink) -> Self {
+    pub(super) fn new(scenario: &Scenario, events: EventSink) -> Self {
         let preset = scenario.to_preset();
-        let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+        let mut factory = NodeFactory::new(&preset, None);
+        if scenario.has_finality {
+            factory.protocols = finality::protocols(scenario);
+        }
+        let mut backend = SimulationBackend::new(&factory);
         backend.set_events(events);
         let mut player = Self { backend, faults: FaultScheduler::new(&Plan::new(&preset)) };
         player.faults.start();
@@ -204,12 +222,12 @@ impl Player {
         player
     }
 
-    pub fn simulation(&self) -> &Simulation {
+    pub(super) fn simulation(&self) -> &Simulation {
         self.backend.simulation()
     }
 
     /// Runs until this time since the start.
-    pub fn run_until(&mut self, until: Duration) {
+    pub(super) fn run_until(&mut self, until: Duration) {
         while let Some(due) = self.faults.next_due().filter(|due| *due <= until) {
             self.simulate(due);
             self.faults.advance(due);
@@ -219,7 +237,7 @@ impl Player {
     }
 
     /// Has a node carry out a command now, if it runs.
-    pub fn command(&mut self, node: u32, command: Command) {
+    pub(super) fn command(&mut self, node: u32, command: Command) {
         self.backend.control(node, NodeAction::Command(command)).expect("only a start can fail");
     }
 

@@ -29,7 +29,7 @@ const MS: Duration = Duration::from_millis(1);
 
 /// Generates a network of connected honest nodes, fewer than a third of adversaries, any kind of links, traffic, and faults that
 /// all end.
-pub fn generate(seed: u64) -> Scenario {
+pub(super) fn generate(seed: u64) -> Scenario {
     let mut rng = ChaCha8Rng::seed_from_u64(seed ^ u64::from_le_bytes(*b"scenario"));
     let nodes = rng.random_range(NODES);
     let adversaries = rng.random_range(0..=(nodes - 1) / 3);
@@ -51,6 +51,7 @@ pub fn generate(seed: u64) -> Scenario {
         timeline: timeline(&mut rng, nodes, duration),
         adversaries,
         duration,
+        has_finality: false,
     }
 }
 

@@ -1,18 +1,20 @@
 //! Random scenarios in the simulation. Whatever happens, the honest nodes must agree in the end, keep a valid ledger, and
-//! penalize only adversaries. `payments` plays them with users who pay.
+//! penalize only adversaries. `payments` plays them with users who pay, and `finality` with final blocks.
 //!
 //! A seed that fails is shrunk and printed as a preset. To test more seeds:
 //! `SCENARIOS=1000 cargo test --release --test integration fuzz -- --ignored`
 
 mod check;
+mod finality;
 mod generate;
 mod payments;
 mod scenario;
 mod self_checks;
 mod shrink;
 
-use check::{Violation, check};
+use check::{Outcome, Violation, check};
 use generate::generate;
+use scenario::Scenario;
 use shrink::shrink;
 use std::mem::discriminant;
 
@@ -20,23 +22,26 @@ use std::mem::discriminant;
 const MAX_SHRINK_STEPS: usize = 150;
 
 fn check_seeds(seeds: impl IntoIterator<Item = u64>) {
-    for seed in seeds {
-        let scenario = generate(seed);
-        let violations = check(&scenario).violations;
-        let Some(kind) = violations.first().map(discriminant) else { continue };
-        let mut steps = 0;
-        let smallest = shrink(&scenario, |candidate| {
-            steps += 1;
-            steps <= MAX_SHRINK_STEPS && check(candidate).violations.iter().any(|violation| discriminant(violation) == kind)
-        });
-        let list = |violations: &[Violation]| violations.iter().map(|violation| format!("  {violation}\n")).collect::<String>();
-        panic!(
-            "seed {seed} fails:\n{}The smallest scenario that fails in this way:\n{}\n{}",
-            list(&violations),
-            list(&check(&smallest).violations),
-            smallest.to_preset().to_toml()
-        );
-    }
+    seeds.into_iter().for_each(|seed| drop(check_scenario(&generate(seed))));
+}
+
+/// Panics with the smallest scenario that fails in the same way, if this one fails.
+fn check_scenario(scenario: &Scenario) -> Outcome {
+    let outcome = check(scenario);
+    let Some(kind) = outcome.violations.first().map(discriminant) else { return outcome };
+    let mut steps = 0;
+    let smallest = shrink(scenario, |candidate| {
+        steps += 1;
+        steps <= MAX_SHRINK_STEPS && check(candidate).violations.iter().any(|violation| discriminant(violation) == kind)
+    });
+    let list = |violations: &[Violation]| violations.iter().map(|violation| format!("  {violation}\n")).collect::<String>();
+    panic!(
+        "seed {} fails:\n{}The smallest scenario that fails in this way:\n{}\n{}",
+        scenario.seed,
+        list(&outcome.violations),
+        list(&check(&smallest).violations),
+        smallest.to_preset().to_toml()
+    );
 }
 
 // Four tests, which run in parallel.

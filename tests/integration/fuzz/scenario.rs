@@ -17,11 +17,11 @@ const BLOCK_TIME: Duration = Duration::from_secs(3);
 
 /// How long after the last fault the honest nodes may take to agree: the longest pause between dials, two unanswered requests of
 /// 20 s, a ban caused by an adversary, and some blocks to decide a fork.
-pub const GRACE: Duration = Duration::from_secs(120);
+pub(super) const GRACE: Duration = Duration::from_secs(120);
 
 /// Everything needed to repeat a scenario.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Scenario {
+pub(super) struct Scenario {
     pub seed: u64,
     pub nodes: u32,
     /// Sorted.
@@ -38,19 +38,21 @@ pub struct Scenario {
     pub adversaries: Vec<Adversaries>,
     /// How long the scenario runs before the honest nodes have to agree.
     pub duration: Duration,
+    /// Whether the nodes run the protocol of `finality`, which a preset cannot contain.
+    pub has_finality: bool,
 }
 
 impl Scenario {
-    pub fn is_adversary(&self, node: u32) -> bool {
+    pub(super) fn is_adversary(&self, node: u32) -> bool {
         self.adversaries.iter().any(|adversaries| adversaries.nodes.contains(node))
     }
 
-    pub fn honest_nodes(&self) -> Vec<u32> {
+    pub(super) fn honest_nodes(&self) -> Vec<u32> {
         (0..self.nodes).filter(|node| !self.is_adversary(*node)).collect()
     }
 
     /// Whether there is an honest miner, and the honest nodes are connected without adversaries.
-    pub fn is_valid(&self) -> bool {
+    pub(super) fn is_valid(&self) -> bool {
         let honest = self.honest_nodes();
         let Some(first) = honest.first() else { return false };
         let mut reached = BTreeSet::from([*first]);
@@ -64,7 +66,7 @@ impl Scenario {
     }
 
     /// The same scenario without one node. The indices of the nodes after it decrease by one.
-    pub fn without_node(&self, removed: u32) -> Self {
+    pub(super) fn without_node(&self, removed: u32) -> Self {
         let new_index = |node: u32| if node > removed { node - 1 } else { node };
         let remaining = |selection: &Selection| match selection {
             Selection::All => Selection::All,
@@ -89,7 +91,7 @@ impl Scenario {
     }
 
     /// The scenario as a preset, with those expectations that a preset can contain.
-    pub fn to_preset(&self) -> Preset {
+    pub(super) fn to_preset(&self) -> Preset {
         let honest = Selection::of_nodes(self.honest_nodes());
         let end = self.duration + GRACE;
         Preset {

@@ -11,7 +11,7 @@ const MIN_DURATION: Duration = Duration::from_secs(5);
 
 /// Returns the smallest scenario found that still fails. Each step removes one thing, until nothing more can go. If `scenario`
 /// itself does not fail, it is returned unchanged.
-pub fn shrink(scenario: &Scenario, mut fails: impl FnMut(&Scenario) -> bool) -> Scenario {
+pub(super) fn shrink(scenario: &Scenario, mut fails: impl FnMut(&Scenario) -> bool) -> Scenario {
     let mut smallest = scenario.clone();
     loop {
         let mut candidates = smaller(&smallest).filter(Scenario::is_valid).flat_map(with_other_seeds);

@@ -1,7 +1,7 @@
 //! What a screen reader announces.
 
 use super::App;
-use crate::views::ViewId;
+use crate::view_id::ViewId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{ProblemKind, Severity};

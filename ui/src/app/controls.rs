@@ -3,7 +3,7 @@
 use super::App;
 use crate::input::command_line;
 use crate::input::fault_keys::Outcome;
-use crate::input::keys::{Action, InputMode};
+use crate::keys::{Action, InputMode};
 use rumormill_scenario::state::model::UserCommand;
 
 impl App {

@@ -1,11 +1,11 @@
 //! Puts the screen together: the header, a page, the line for problems, the keys, and what floats above them.
 
-use super::state::RenderContext;
 use super::{ABOUT_SNAPSHOTS, App};
-use crate::input::keys::InputMode;
+use crate::canvas::layout::{self, Size};
+use crate::keys::InputMode;
 use crate::panels::{footer, header, popup, position, story};
+use crate::state::RenderContext;
 use crate::style::glossary;
-use crate::widgets::layout::{self, Size};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use std::sync::Arc;

@@ -1,8 +1,8 @@
 //! Clicks and the wheel, on the areas that the last frame has registered.
 
 use super::App;
-use super::state::Hit;
-use crate::input::keys::Action;
+use crate::keys::Action;
+use crate::state::Hit;
 use rumormill_scenario::state::model::UserCommand;
 
 /// Rows that the mouse wheel scrolls by.

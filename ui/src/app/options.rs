@@ -1,12 +1,12 @@
 //! Options of the dashboard, with defaults from the environment.
 
-use super::state::UiState;
-use super::time_zone::TimeZone;
-use crate::input::keys::KeyMap;
+use crate::keys::KeyMap;
+use crate::state::UiState;
+use crate::state::time_zone::TimeZone;
 use crate::style::glyphs::GlyphSet;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
-use crate::views::ViewId;
+use crate::view_id::ViewId;
 use crate::widgets::table::current_title;
 use std::collections::BTreeMap;
 

@@ -40,13 +40,13 @@ impl<T: Copy> Request<T> {
 }
 
 impl PlaybackControl {
-    pub fn snapshot_received(&mut self) {
+    pub(crate) fn snapshot_received(&mut self) {
         self.speed.age();
         self.position.age();
     }
 
     /// Returns `None` at the lowest and the highest speed.
-    pub fn change_speed(&mut self, snapshot: &Snapshot, up: bool) -> Option<UserCommand> {
+    pub(crate) fn change_speed(&mut self, snapshot: &Snapshot, up: bool) -> Option<UserCommand> {
         let now = self.speed.get().unwrap_or(snapshot.clock.speed_percent);
         let next = if up { SPEEDS.iter().find(|speed| **speed > now) } else { SPEEDS.iter().rev().find(|speed| **speed < now) };
         let next = *next?;
@@ -64,19 +64,19 @@ impl PlaybackControl {
     }
 
     /// Seeks a few seconds, within the recording.
-    pub fn seek(&mut self, snapshot: &Snapshot, forward: bool) -> Option<UserCommand> {
+    pub(crate) fn seek(&mut self, snapshot: &Snapshot, forward: bool) -> Option<UserCommand> {
         let recording = snapshot.recording.as_ref()?;
         let now = self.position(snapshot);
         Some(self.seek_to(if forward { now.saturating_add(SEEK).min(recording.length) } else { now.saturating_sub(SEEK) }))
     }
 
     /// Seeks to the start or the end.
-    pub fn seek_to_end(&mut self, recording: &Recording, last: bool) -> UserCommand {
+    pub(crate) fn seek_to_end(&mut self, recording: &Recording, last: bool) -> UserCommand {
         self.seek_to(if last { recording.length } else { Duration::ZERO })
     }
 
     /// Seeks to the next or the previous mark, if there is one.
-    pub fn seek_mark(&mut self, snapshot: &Snapshot, next: bool) -> Option<UserCommand> {
+    pub(crate) fn seek_mark(&mut self, snapshot: &Snapshot, next: bool) -> Option<UserCommand> {
         let marks = &snapshot.recording.as_ref()?.marks;
         let now = self.position(snapshot);
         let (at, _) = if next {
@@ -105,7 +105,7 @@ pub(crate) struct History {
 
 impl History {
     /// Keeps a snapshot. Returns the one to show.
-    pub fn add(&mut self, snapshot: Arc<Snapshot>) -> Arc<Snapshot> {
+    pub(crate) fn add(&mut self, snapshot: Arc<Snapshot>) -> Arc<Snapshot> {
         if snapshot.recording.is_some() {
             // A recording can be played from any moment.
             return snapshot;
@@ -125,7 +125,7 @@ impl History {
     }
 
     /// Goes back or towards the present. Returns what to show then; `None` if it cannot go further.
-    pub fn step(&mut self, back: bool) -> Option<Arc<Snapshot>> {
+    pub(crate) fn step(&mut self, back: bool) -> Option<Arc<Snapshot>> {
         let before = self.behind;
         self.behind = if back { before + STEP } else { before.saturating_sub(STEP) };
         let shown = self.shown();
@@ -133,12 +133,12 @@ impl History {
     }
 
     /// Returns to the present, with what to show then; `None` if it is shown already.
-    pub fn end(&mut self) -> Option<Arc<Snapshot>> {
+    pub(crate) fn end(&mut self) -> Option<Arc<Snapshot>> {
         (std::mem::take(&mut self.behind) > 0).then(|| self.shown()).flatten()
     }
 
     /// How long ago that happened which is shown, in time of the run; `None` for the present.
-    pub fn age(&self) -> Option<Duration> {
+    pub(crate) fn age(&self) -> Option<Duration> {
         let (latest, shown) = (self.snapshots.back()?, self.snapshots.iter().rev().nth(self.behind)?);
         (self.behind > 0).then(|| latest.clock.elapsed.saturating_sub(shown.clock.elapsed))
     }

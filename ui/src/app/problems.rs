@@ -1,9 +1,9 @@
 //! The keys while the list of problems is open.
 
 use super::App;
-use crate::input::keys::Action;
+use crate::keys::Action;
 use crate::panels::problems::node_of;
-use crate::views::ViewId;
+use crate::view_id::ViewId;
 use crate::widgets::list::row_step;
 use rumormill_scenario::state::model::{Subject, UserCommand};
 

@@ -1,10 +1,12 @@
 //! Reads the arguments of a command, finds the nodes and peers that they name, and says what is wrong with the others.
 
 use super::fault_keys::{LINK_FAULT, Outcome};
-use crate::app::state::UiState;
+use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::address_name;
 use rumormill_scenario::state::model::{Peer, UserCommand};
 use rumormill_scenario::values::{self, LinkChange};
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 /// What a command expects of a word.
@@ -27,7 +29,7 @@ impl Kind {
     }
 
     /// Why a word is not of this kind.
-    pub fn explain(self, word: &str, ui: &UiState) -> String {
+    pub(super) fn explain(self, word: &str, ui: &UiState) -> String {
         let (node, digits) = (ui.snapshot.node_name(ui.node), word.trim_end_matches(|unit: char| !unit.is_ascii_digit()));
         let (number, has_unit) = (digits.parse::<f64>().ok(), digits.len() < word.len());
         match (self, number) {
@@ -63,12 +65,12 @@ pub(super) struct Arguments<'a> {
 }
 
 impl<'a> Arguments<'a> {
-    pub fn new(words: Vec<&'a str>, ui: &'a UiState) -> Self {
+    pub(super) fn new(words: Vec<&'a str>, ui: &'a UiState) -> Self {
         Self { words, ui, missing: Vec::new() }
     }
 
     /// Removes the first word that `parse` accepts.
-    pub fn take<T>(&mut self, kind: Kind, parse: impl Fn(&str, &UiState) -> Option<T>) -> Option<T> {
+    pub(super) fn take<T>(&mut self, kind: Kind, parse: impl Fn(&str, &UiState) -> Option<T>) -> Option<T> {
         let found = self.words.iter().enumerate().find_map(|(position, word)| Some((position, parse(word, self.ui)?)));
         self.missing.extend(found.is_none().then_some(kind));
         let (position, value) = found?;
@@ -78,28 +80,28 @@ impl<'a> Arguments<'a> {
 
     /// The word that is left over because it is not what the command has looked for, and what that was. A word that begins with a
     /// digit was probably meant as a value, and any other as a name.
-    pub fn mistake(&self) -> Option<(Kind, &'a str)> {
+    pub(super) fn mistake(&self) -> Option<(Kind, &'a str)> {
         let [name, value] = [true, false].map(|is_name| self.missing.iter().copied().find(|kind| kind.is_name() == is_name));
         let numeric = value.zip(self.words.iter().copied().find(|word| is_numeric(word)));
         numeric.or(name.zip(self.words.first().copied())).or(value.zip(self.words.last().copied()))
     }
 
-    pub fn node(&mut self) -> u32 {
+    pub(super) fn node(&mut self) -> u32 {
         self.take(Kind::Node, find_node).unwrap_or(self.ui.node)
     }
 
     /// Two nodes, or the selected one and another.
-    pub fn pair(&mut self) -> Option<(u32, u32)> {
+    pub(super) fn pair(&mut self) -> Option<(u32, u32)> {
         let first = self.take(Kind::Node, find_node)?;
         Some(self.take(Kind::Node, find_node).map_or((self.ui.node, first), |second| (first, second)))
     }
 
-    pub fn nodes(&mut self) -> Vec<u32> {
+    pub(super) fn nodes(&mut self) -> Vec<u32> {
         std::iter::from_fn(|| self.take(Kind::Node, find_nodes)).flatten().collect()
     }
 
     /// The last argument of `command` as an address, which can be the name of a node.
-    pub fn address(&mut self, command: &str) -> Result<String, String> {
+    pub(super) fn address(&mut self, command: &str) -> Result<String, String> {
         match self.words.pop() {
             Some(text) if text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok() => Ok(text.to_owned()),
             Some(text) => Err(format!("{text} has no port: write an address such as 127.0.0.1:8081")),
@@ -108,13 +110,13 @@ impl<'a> Arguments<'a> {
     }
 
     /// The id and the name of a peer of the selected node.
-    pub fn peer(&mut self) -> Result<(String, String), String> {
+    pub(super) fn peer(&mut self) -> Result<(String, String), String> {
         let peer = self.take(Kind::Peer, |text, ui| find_peer(text, ui).map(|peer| (peer.id.clone(), peer.name.clone())));
         peer.ok_or_else(|| "name a peer of the selected node: its name, address, or the start of its id".to_owned())
     }
 
     /// The id and the name of a peer or an IP address that the selected node has banned.
-    pub fn ban(&mut self) -> Result<(String, String), String> {
+    pub(super) fn ban(&mut self) -> Result<(String, String), String> {
         let find = |text: &str, ui: &UiState| {
             let bans = &ui.selected_node()?.bans;
             let named = bans.iter().find(|ban| is_name(text, &ban.name) || ban.id == text);
@@ -124,12 +126,12 @@ impl<'a> Arguments<'a> {
             .ok_or_else(|| "unban needs a banned peer or IP address, as the Peers view lists them".to_owned())
     }
 
-    pub fn duration(&mut self, default: Option<Duration>) -> Option<Duration> {
+    pub(super) fn duration(&mut self, default: Option<Duration>) -> Option<Duration> {
         self.take(Kind::Duration, parse_duration).or(default)
     }
 
     /// Takes the nodes before the change, because the start of an id can look like a value: `1234d`.
-    pub fn link(&mut self, change: fn(&mut Self) -> Result<LinkChange, &'static str>) -> Result<Outcome, String> {
+    pub(super) fn link(&mut self, change: fn(&mut Self) -> Result<LinkChange, &'static str>) -> Result<Outcome, String> {
         let (from, to) = (self.node(), self.take(Kind::Node, find_node));
         let change = change(self)?;
         Ok(Outcome::Send(UserCommand::inject(Fault::link(from, to, change), self.duration(LINK_FAULT))))
@@ -181,5 +183,10 @@ fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
 pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
     let peers = &ui.selected_node()?.peers;
     let matches = |peer: &&Peer| is_name(text, &peer.name) || peer.address == text || starts_id(text, &peer.id);
-    peers.iter().find(|peer| peer.name.strip_prefix(':') == Some(text)).or_else(|| peers.iter().find(matches))
+    port_name(text).and_then(|name| peers.iter().find(|peer| peer.name == name)).or_else(|| peers.iter().find(matches))
+}
+
+/// What a node without a name is called that listens on this port of this machine.
+pub(super) fn port_name(port: &str) -> Option<String> {
+    Some(address_name((Ipv4Addr::LOCALHOST, port.parse().ok()?).into()))
 }

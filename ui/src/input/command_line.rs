@@ -3,13 +3,13 @@
 use super::arguments::{Arguments, Kind, find_node, find_peer, is_numeric, parse_duration, parse_percent, parse_rate, starts_id};
 use super::edit_keys;
 use super::fault_keys::{self, LINK_FAULT, NODE_FAULT, Outcome};
-use super::keys::{Action, Requires};
 use super::line::InputLine;
 use super::payment::{self, find_by_port, find_receiver, parse_coins};
-use crate::app::state::{RenderContext, UiState};
-use crate::views::ViewId;
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::keys::{Action, Requires};
+use crate::state::{RenderContext, UiState};
+use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
@@ -317,22 +317,22 @@ pub(crate) struct CommandLine {
 }
 
 impl CommandLine {
-    pub fn line(&self) -> &InputLine {
+    pub(crate) fn line(&self) -> &InputLine {
         &self.line
     }
 
     /// Begins a new command.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         *self = Self { history: std::mem::take(&mut self.history), ..Self::default() };
     }
 
-    pub fn edit(&mut self, change: impl FnOnce(&mut InputLine)) {
+    pub(crate) fn edit(&mut self, change: impl FnOnce(&mut InputLine)) {
         change(&mut self.line);
         self.candidate = None;
     }
 
     /// Adds the command to the history, also if it is wrong, so that it can be corrected. Returns it.
-    pub fn accept(&mut self) -> &str {
+    pub(crate) fn accept(&mut self) -> &str {
         let text = self.line.text().trim();
         if !text.is_empty() {
             self.history.retain(|earlier| earlier != text);
@@ -343,7 +343,7 @@ impl CommandLine {
     }
 
     /// Replaces the text by the previous or next command of the history.
-    pub fn recall(&mut self, previous: bool) {
+    pub(crate) fn recall(&mut self, previous: bool) {
         let (typed, position) = self.recalled.take().unwrap_or_else(|| (self.line.text().to_owned(), self.history.len()));
         let position = if previous { position.saturating_sub(1) } else { position + 1 };
         (self.line, self.candidate) = (InputLine::new(self.history.get(position).unwrap_or(&typed)), None);
@@ -355,7 +355,7 @@ impl CommandLine {
     }
 
     /// Replaces the text by the next or previous candidate.
-    pub fn complete(&mut self, ui: &UiState, forward: bool) {
+    pub(crate) fn complete(&mut self, ui: &UiState, forward: bool) {
         let typed = self.typed().to_owned();
         let candidates = candidates(&typed, ui);
         let count = candidates.len().max(1);
@@ -371,7 +371,7 @@ impl CommandLine {
     }
 
     /// Lists the candidates at the lower edge of the page.
-    pub fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let candidates = candidates(self.typed(), ctx.ui);
         let rows = (candidates.len() as u16 + 2).min(area.height);
         if candidates.is_empty() || rows < 3 {

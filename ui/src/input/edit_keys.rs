@@ -1,9 +1,9 @@
 //! The keys that change a running cluster for good: its nodes, its links and its hash power; and the key for a double spend.
 
 use super::fault_keys::Outcome;
-use super::keys::Action;
 use super::popup::PopUp;
-use crate::app::state::UiState;
+use crate::keys::Action;
+use crate::state::UiState;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::values::Selection;

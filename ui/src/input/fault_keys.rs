@@ -1,9 +1,9 @@
 //! Fault injection from the keyboard: turns the key of a fault into a command for the selected node or link, or into a pop-up.
 
-use super::keys::Action;
 use super::popup::PopUp;
-use crate::app::state::UiState;
-use crate::views::ViewId;
+use crate::keys::Action;
+use crate::state::UiState;
+use crate::view_id::ViewId;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::model::{FaultKind, Snapshot, UserCommand};
 use rumormill_scenario::values::LinkChange;

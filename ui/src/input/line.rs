@@ -1,8 +1,8 @@
 //! A line of text with a cursor, for commands, filters and the fields of forms.
 
-use super::keys::Action;
+use crate::canvas::line_writer::{LineWriter, width};
+use crate::keys::Action;
 use crate::style::theme::Theme;
-use crate::widgets::line_writer::{LineWriter, width};
 use tui_input::{Input, InputRequest};
 
 /// Longest text in characters; anything longer is an accidental paste.
@@ -21,16 +21,16 @@ impl Eq for InputLine {}
 
 impl InputLine {
     /// A text with the cursor at its end.
-    pub fn new(text: impl Into<String>) -> Self {
+    pub(crate) fn new(text: impl Into<String>) -> Self {
         Self(Input::new(text.into()))
     }
 
-    pub fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         self.0.value()
     }
 
     /// Inserts a character at the cursor. Tabs and line breaks of a paste become spaces.
-    pub fn insert(&mut self, character: char) {
+    pub(crate) fn insert(&mut self, character: char) {
         let character = if character.is_whitespace() { ' ' } else { character };
         if !character.is_control() && self.text().chars().count() < MAX_TEXT {
             self.0.handle(InputRequest::InsertChar(character));
@@ -38,7 +38,7 @@ impl InputLine {
     }
 
     /// Moves the cursor or deletes. Does nothing for other actions.
-    pub fn edit(&mut self, action: Action) {
+    pub(crate) fn edit(&mut self, action: Action) {
         self.0.handle(match action {
             Action::CursorLeft => InputRequest::GoToPrevChar,
             Action::CursorRight => InputRequest::GoToNextChar,
@@ -53,7 +53,7 @@ impl InputLine {
     }
 
     /// Draws the text and the cursor in up to `columns`. A longer text is scrolled so that the cursor is visible.
-    pub fn draw(&self, writer: &mut LineWriter<'_>, columns: usize, theme: &Theme) {
+    pub(crate) fn draw(&self, writer: &mut LineWriter<'_>, columns: usize, theme: &Theme) {
         let text = self.text();
         let (before, rest) = text.split_at(text.char_indices().nth(self.0.cursor()).map_or(text.len(), |(byte, _)| byte));
         // The cursor covers a letter together with its accents.

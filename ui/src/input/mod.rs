@@ -1,14 +1,12 @@
 //! Turns what the user types into actions and commands.
 //!
-//! One table of key bindings drives the dispatch, the footer, the help and the documentation. The key of a fault gives a command for
-//! the selected node or link, or opens a pop-up that asks for the details. The command line takes the same commands as text.
+//! The key of a fault gives a command for the selected node or link, or opens a pop-up that asks for the details.
+//! The command line takes the same commands as text.
 
 mod arguments;
 pub(crate) mod command_line;
 pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;
-pub(crate) mod keys;
 pub(crate) mod line;
 pub(crate) mod payment;
-pub(crate) mod peer_keys;
 pub(crate) mod popup;

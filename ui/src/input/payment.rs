@@ -1,9 +1,9 @@
 //! Turns what the user types into a payment, or into the replacement of one.
 
-use super::arguments::{find_node, find_peer, starts_id};
+use super::arguments::{find_node, find_peer, port_name, starts_id};
 use super::fault_keys::Outcome;
 use super::popup::PopUp;
-use crate::app::state::UiState;
+use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
 use rumormill_scenario::state::model::{Payment, Snapshot, SyncPhase, Transfer, UserCommand};
 use rumormill_scenario::state::{fee_warning, lag_warning};
@@ -34,7 +34,7 @@ pub(super) fn find_receiver(text: &str, ui: &UiState) -> Option<Receiver> {
 }
 
 pub(super) fn find_by_port(port: &str, ui: &UiState) -> Option<Receiver> {
-    find_account(&format!(":{port}"), ui)
+    find_account(&port_name(port)?, ui)
 }
 
 /// The id of a node or peer is also its account.

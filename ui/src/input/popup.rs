@@ -1,7 +1,7 @@
 //! Pop-ups that ask for details of a command: an amount, a duration or an address.
 
-use super::keys::Action;
 use super::line::InputLine;
+use crate::keys::Action;
 use crate::widgets::table::Table;
 use rumormill_scenario::limits::{MAX_LATENCY, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{Fault, TimedFault};
@@ -61,11 +61,11 @@ impl Field {
         Self { name, unit, value, typed: false, line: InputLine::default() }
     }
 
-    pub fn is_text(&self) -> bool {
+    pub(crate) fn is_text(&self) -> bool {
         self.unit == Unit::Text
     }
 
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         match (self.unit, self.value) {
             (Unit::Seconds(unlimited), None) => unlimited.to_owned(),
             (_, None) => self.line.text().to_owned(),
@@ -172,7 +172,7 @@ pub(crate) struct PopUp {
 
 impl PopUp {
     /// Asks for the details of a command. The values of `command` are the defaults.
-    pub fn new(title: String, mut command: UserCommand) -> Self {
+    pub(crate) fn new(title: String, mut command: UserCommand) -> Self {
         let (help, detail) = match &command {
             UserCommand::Inject(fault) => details(&fault.kind),
             UserCommand::ClearFaults => ("Restarts killed nodes and restores links", None),
@@ -198,7 +198,7 @@ impl PopUp {
     }
 
     /// Asks which columns to show.
-    pub fn columns(table: &Table) -> Self {
+    pub(crate) fn columns(table: &Table) -> Self {
         let field = |title: &&'static str| Field::new(title, Unit::Column, Some(u64::from(!table.hidden.contains(title))));
         let fields = table.titles.iter().map(field).collect();
         let help = "As many of the shown ones as fit are drawn";
@@ -206,7 +206,7 @@ impl PopUp {
     }
 
     /// Asks for texts, given by their names and defaults.
-    pub fn form(
+    pub(crate) fn form(
         title: String,
         help: &'static str,
         command: Option<UserCommand>,
@@ -220,18 +220,18 @@ impl PopUp {
     }
 
     /// The text in a field of a form.
-    pub fn text(&self, name: &str) -> &str {
+    pub(crate) fn text(&self, name: &str) -> &str {
         self.fields.iter().find(|field| field.name == name).map_or("", |field| field.line.text())
     }
 
     /// The titles of the hidden columns, if it chooses columns.
-    pub fn hidden_columns(&self) -> Option<BTreeSet<&'static str>> {
+    pub(crate) fn hidden_columns(&self) -> Option<BTreeSet<&'static str>> {
         let hidden = self.fields.iter().filter(|field| field.value == Some(0));
         self.command.is_none().then(|| hidden.map(|field| field.name).collect())
     }
 
     /// Handles an action other than confirming or cancelling.
-    pub fn perform(&mut self, action: Action) {
+    pub(crate) fn perform(&mut self, action: Action) {
         let count = self.fields.len();
         let Some(field) = self.fields.get_mut(self.selected) else { return };
         match action {
@@ -245,18 +245,18 @@ impl PopUp {
     }
 
     /// Whether the selected field takes any character.
-    pub fn takes_text(&self) -> bool {
+    pub(crate) fn takes_text(&self) -> bool {
         self.fields.get(self.selected).is_some_and(Field::is_text)
     }
 
-    pub fn type_char(&mut self, character: char) {
+    pub(crate) fn type_char(&mut self, character: char) {
         if let Some(field) = self.fields.get_mut(self.selected) {
             field.type_char(character);
         }
     }
 
     /// Why the pop-up cannot be confirmed yet.
-    pub fn incomplete(&self) -> Option<String> {
+    pub(crate) fn incomplete(&self) -> Option<String> {
         let empty = self.fields.iter().find(|field| field.is_text() && field.text().is_empty())?;
         Some(format!("type the {} first, or cancel with Esc", empty.name))
     }
@@ -267,7 +267,7 @@ impl PopUp {
     }
 
     /// The command with the current values.
-    pub fn command(&self) -> Option<UserCommand> {
+    pub(crate) fn command(&self) -> Option<UserCommand> {
         let mut command = self.command.clone()?;
         if let Some(duration) = command.duration_mut() {
             *duration = self.number("lasts").map(Duration::from_secs);
@@ -296,7 +296,7 @@ impl PopUp {
     }
 
     /// Everything in one line, for small screens: `Kill n3: lasts 30 s?`.
-    pub fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         let fields: Vec<_> = self.fields.iter().map(|field| format!("{} {}", field.name, field.text())).collect();
         let separator = if fields.is_empty() { "" } else { ": " };
         let warnings: String = self.warnings.iter().flat_map(|warning| [" ", warning]).collect();

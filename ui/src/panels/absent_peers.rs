@@ -1,9 +1,9 @@
 //! The rows below the table of peers: those that a node dials, those that left, and how to get one.
 
 use super::peer_table::name_columns;
-use crate::app::state::RenderContext;
-use crate::input::keys::{Action, Requires};
-use crate::widgets::layout;
+use crate::canvas::layout;
+use crate::keys::{Action, Requires};
+use crate::state::RenderContext;
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Absence, AbsentPeer, Node};

@@ -1,8 +1,8 @@
 //! The traffic of the last minute: received bytes above a line, and sent bytes below it.
 
-use crate::app::state::RenderContext;
+use crate::canvas::layout;
+use crate::state::RenderContext;
 use crate::widgets::area_chart::{self, Side};
-use crate::widgets::layout;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{Node, TrafficSample};

@@ -3,9 +3,9 @@
 use super::blocks::known;
 use super::chain::{marker, names, relay, work};
 use super::trace;
-use crate::app::state::RenderContext;
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

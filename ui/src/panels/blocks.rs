@@ -1,8 +1,8 @@
 //! The last blocks of a node's main chain.
 
-use crate::app::state::{Hit, RenderContext, UiState};
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::{LineWriter, width};
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::{LineWriter, width};
+use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -27,16 +27,16 @@ fn id(block: &BlockLine) -> String {
 pub(crate) struct Blocks(Cursor<String>);
 
 impl Blocks {
-    pub fn select(&mut self, position: usize, ui: &UiState) {
+    pub(crate) fn select(&mut self, position: usize, ui: &UiState) {
         self.0.select(position, blocks(ui), id);
     }
 
-    pub fn step(&mut self, by: isize, ui: &UiState) {
+    pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
         self.0.step(by, blocks(ui), id);
     }
 
     /// Draws the blocks, newest first.
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
         let inside = ctx.frame(area, &ctx.title_of("Last blocks", node), "");
         if node.blocks.is_empty() {
             return ctx.placeholder(inside, "only the genesis block");

@@ -2,9 +2,9 @@
 
 use super::topology::draw_states;
 use super::values::Colors;
-use crate::app::state::{Condition, Hit, RenderContext};
-use crate::widgets::layout;
-use crate::widgets::line_writer::width as columns;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width as columns;
+use crate::state::{Condition, Hit, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_scenario::state::model::{Node, NodeState};

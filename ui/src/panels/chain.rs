@@ -2,13 +2,13 @@
 
 use super::blocks::known;
 use super::relays::contains;
-use crate::app::state::{Hit, RenderContext, UiState};
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::width;
+use crate::state::{Hit, RenderContext, UiState};
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::Theme;
 use crate::widgets::frame::filter_note;
 use crate::widgets::graph::graph;
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::width;
 use crate::widgets::list::{Cursor, Scroll};
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
@@ -87,26 +87,26 @@ impl Chain {
         snapshot.chain.iter().enumerate().rev().filter(is_shown).collect()
     }
 
-    pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a ChainBlock> {
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a ChainBlock> {
         let matching = self.matching(ui);
         let mut cursor = self.cursor.clone();
         cursor.selected.clone_from(&ui.block);
         matching.get(cursor.position(&matching, id)).map(|(_, block)| *block)
     }
 
-    pub fn step(&mut self, ui: &mut UiState, by: isize) {
+    pub(crate) fn step(&mut self, ui: &mut UiState, by: isize) {
         self.cursor.selected = ui.block.take();
         self.cursor.step(by, &self.matching(ui), id);
         ui.block.clone_from(&self.cursor.selected);
     }
 
     /// Selects the block in a row.
-    pub fn select(&mut self, ui: &mut UiState, row: usize) {
+    pub(crate) fn select(&mut self, ui: &mut UiState, row: usize) {
         self.cursor.select(row, &self.matching(ui), id);
         ui.block.clone_from(&self.cursor.selected);
     }
 
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let snapshot = ctx.snapshot;
         let (blocks, matching) = (&snapshot.chain, self.matching(ctx.ui));
         let header_height = u16::from(area.height > 3);

@@ -1,11 +1,11 @@
 //! The blocks that a node downloads: a map of their states, and the columns for the peers that send them.
 
 use super::peer_table::{SortValue, name_columns};
-use crate::app::state::RenderContext;
+use crate::canvas::layout;
+use crate::canvas::line_writer::{LineWriter, width};
+use crate::state::RenderContext;
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
-use crate::widgets::layout;
-use crate::widgets::line_writer::{LineWriter, width};
 use crate::widgets::table::{Cell, Column, SortKey};
 use ratatui::layout::Rect;
 use ratatui::style::Style;

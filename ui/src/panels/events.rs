@@ -1,10 +1,10 @@
 //! What has happened apart from traffic: peers that joined and left, bans, reorgs and faults.
 
-use crate::app::state::{Hit, RenderContext, UiState};
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::{width, wrap};
 use crate::input::fault_keys::Outcome;
-use crate::views::ViewId;
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::{width, wrap};
+use crate::state::{Hit, RenderContext, UiState};
+use crate::view_id::ViewId;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{RecentEvent, Time};
@@ -33,21 +33,21 @@ fn notable(events: &[&RecentEvent], rows: usize, columns: usize, now: Time) -> V
 pub(crate) struct Events(Cursor<Time>);
 
 impl Events {
-    pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a RecentEvent> {
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a RecentEvent> {
         let events = matching(ui);
         events.get(self.0.position(&events, key)).copied()
     }
 
-    pub fn select(&mut self, position: usize, ui: &UiState) {
+    pub(crate) fn select(&mut self, position: usize, ui: &UiState) {
         self.0.select(position, &matching(ui), key);
     }
 
-    pub fn step(&mut self, by: isize, ui: &UiState) {
+    pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
         self.0.step(by, &matching(ui), key);
     }
 
     /// Opens the selected reorg, or else the log, which has the details of all other events.
-    pub fn open(&self, ui: &mut UiState) -> Outcome {
+    pub(crate) fn open(&self, ui: &mut UiState) -> Outcome {
         let Some(reorg) = self.selected(ui).map(|event| event.reorg.clone()) else { return Outcome::Nothing };
         ui.reorg = reorg;
         Outcome::Open(if ui.reorg.is_some() { ViewId::Chain } else { ViewId::Logs })
@@ -55,7 +55,7 @@ impl Events {
 
     /// The newest events get a second row if they need it, as long as three events remain visible. Whoever looks at real nodes may
     /// have been away, so their routine events give way to the others until the list has the focus.
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (theme, events, clock) = (ctx.theme, matching(ctx.ui), ctx.snapshot.clock);
         let size = Size::of(ctx.buf.area);
         let rows = usize::from(area.height.saturating_sub(size.border_rows()));

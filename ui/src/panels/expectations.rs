@@ -1,8 +1,8 @@
 //! The expectations of the scenario, with the measured values.
 
-use crate::app::state::RenderContext;
-use crate::widgets::layout;
-use crate::widgets::line_writer::{width, wrap};
+use crate::canvas::layout;
+use crate::canvas::line_writer::{width, wrap};
+use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Verdict;

@@ -1,9 +1,9 @@
 //! Active faults.
 
-use crate::app::state::{Hit, RenderContext};
-use crate::input::keys::Requires;
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::keys::Requires;
+use crate::state::{Hit, RenderContext};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::FaultLine;

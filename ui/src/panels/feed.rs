@@ -2,9 +2,9 @@
 
 use super::payments;
 use super::peer_details::drops;
-use crate::app::state::{RenderContext, UiState};
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::state::{RenderContext, UiState};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{BlockPlace, Payment, PaymentStatus, Relay, RelayKind};

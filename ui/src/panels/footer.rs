@@ -1,13 +1,13 @@
 //! The lines below a page: the worst problem or a message, and the keys.
 
 use super::{faults, problems};
-use crate::app::state::{Hit, RenderContext};
-use crate::input::keys::{Action, InputMode, KeyBinding, main_actions};
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::width;
 use crate::input::line::InputLine;
 use crate::input::popup::PopUp;
-use crate::views::ViewId;
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::width;
+use crate::keys::{Action, InputMode, KeyBinding, main_actions};
+use crate::state::{Hit, RenderContext};
+use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::RunKind;
 use rumormill_scenario::state::model::{Problem, ProblemKind, Severity};

@@ -1,11 +1,11 @@
 //! The lines above a page: who is shown, the status, the clock, and the tabs.
 
-use crate::app::state::{Hit, RenderContext};
-use crate::app::status::Status;
-use crate::input::keys::Action;
-use crate::views::ViewId;
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::keys::Action;
+use crate::state::status::Status;
+use crate::state::{Hit, RenderContext};
+use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_scenario::state::model::{Clock, ClockMode, Node, Reachability, Severity};

@@ -1,8 +1,8 @@
 //! Messages by kind.
 
-use crate::app::state::RenderContext;
-use crate::widgets::layout;
-use crate::widgets::line_writer::{LineWriter, width};
+use crate::canvas::layout;
+use crate::canvas::line_writer::{LineWriter, width};
+use crate::state::RenderContext;
 use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -1,8 +1,8 @@
 //! Links with their configured conditions and measured values.
 
-use crate::app::state::RenderContext;
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;

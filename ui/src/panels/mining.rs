@@ -1,7 +1,7 @@
 //! What a node mines, and what waits in its mempool.
 
-use crate::app::state::RenderContext;
-use crate::widgets::layout;
+use crate::canvas::layout;
+use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Node, NodeState};
 use rumormill_scenario::values::format;

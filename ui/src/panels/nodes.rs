@@ -3,10 +3,10 @@
 use super::peer_details::reputation_style;
 use super::relays::contains;
 use super::{track_record, values};
-use crate::app::state::{Condition, Hit, RenderContext, UiState, state_word};
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::width;
+use crate::state::{Condition, Hit, RenderContext, UiState, state_word};
 use crate::widgets::frame::filter_note;
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::width;
 use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
@@ -178,17 +178,17 @@ impl Nodes {
     }
 
     /// Selects a node `by` rows away.
-    pub fn step(&self, ui: &mut UiState, by: isize) {
+    pub(crate) fn step(&self, ui: &mut UiState, by: isize) {
         let nodes: Vec<u32> = self.rows(ui).iter().map(|(node, _)| node.index).collect();
         ui.step_node(&nodes, by);
     }
 
     /// Rows of the table with its header and border.
-    pub fn height(nodes: usize, size: Size) -> u16 {
+    pub(crate) fn height(nodes: usize, size: Size) -> u16 {
         rows(nodes, size.border_rows() + 1)
     }
 
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (ui, snapshot) = (ctx.ui, ctx.snapshot);
         let count = snapshot.nodes.len();
         let note = ctx.join([
@@ -204,7 +204,7 @@ impl Nodes {
     }
 
     /// Draws the table without a border.
-    pub fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let nodes = &ctx.snapshot.nodes;
         let Some(first) = nodes.first().filter(|_| !area.is_empty()) else { return };
         let cells = cells(nodes);

@@ -1,12 +1,12 @@
 //! The list of payments, the life of one, and the balances of the nodes.
 
 use super::relays::contains;
-use crate::app::state::{Hit, RenderContext, UiState};
-use crate::input::keys::Requires;
+use crate::canvas::layout;
+use crate::canvas::line_writer::wrap;
 use crate::input::payment::original;
+use crate::keys::Requires;
+use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
-use crate::widgets::layout;
-use crate::widgets::line_writer::wrap;
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -61,20 +61,20 @@ impl Payments {
         groups.concat()
     }
 
-    pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Payment> {
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Payment> {
         let payments = self.matching(ui);
         payments.get(self.cursor.position(&payments, |payment| payment.id)).copied()
     }
 
-    pub fn step(&mut self, ui: &UiState, by: isize) {
+    pub(crate) fn step(&mut self, ui: &UiState, by: isize) {
         self.cursor.step(by, &self.matching(ui), |payment| payment.id);
     }
 
-    pub fn select(&mut self, ui: &UiState, row: usize) {
+    pub(crate) fn select(&mut self, ui: &UiState, row: usize) {
         self.cursor.select(row, &self.matching(ui), |payment| payment.id);
     }
 
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let payments = self.matching(ctx.ui);
         let waiting = payments.iter().filter(|payment| payment.status.is_waiting()).count();
@@ -212,7 +212,7 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
 pub(crate) struct Balances(Scroll);
 
 impl Balances {
-    pub fn step(ui: &mut UiState, by: isize) {
+    pub(crate) fn step(ui: &mut UiState, by: isize) {
         let nodes = &ui.snapshot.nodes;
         let position = ui.snapshot.position(ui.node).unwrap_or(0).saturating_add_signed(by);
         if let Some(index) = nodes.get(position).or(nodes.last()).map(|node| node.index) {
@@ -220,7 +220,7 @@ impl Balances {
         }
     }
 
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let inside = ctx.frame(area, "Balances", "");
         let names = usize::from(inside.width).saturating_sub(BALANCE + 3);

@@ -1,9 +1,9 @@
 //! Panels about the peers of a node: a short list, one peer in detail, bans, and the address book.
 
-use crate::app::state::{Hit, RenderContext};
-use crate::input::keys::Requires;
+use crate::canvas::layout;
+use crate::keys::Requires;
+use crate::state::{Hit, RenderContext};
 use crate::style::theme::Theme;
-use crate::widgets::layout;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -3,10 +3,10 @@
 use super::absent_peers;
 use super::peer_details;
 use super::relays::contains;
-use crate::app::state::{Hit, RenderContext, UiState};
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::width;
+use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::width;
 use crate::widgets::list;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
@@ -134,13 +134,13 @@ impl Default for Peers {
 }
 
 impl Peers {
-    pub fn new(name: &'static str, titles: &'static [&'static str], sort_keys: &'static [SortKey<SortValue>]) -> Self {
+    pub(crate) fn new(name: &'static str, titles: &'static [&'static str], sort_keys: &'static [SortKey<SortValue>]) -> Self {
         Self { table: Table::new(name, titles, sort_keys), sort_keys, highlighted: None }
     }
 
     /// The peers in the order of the rows: nodes of the cluster by number, then external peers in the order in which they connected,
     /// unless the user sorts them.
-    pub fn rows<'a>(&self, node: &'a Node) -> Vec<&'a Peer> {
+    pub(crate) fn rows<'a>(&self, node: &'a Node) -> Vec<&'a Peer> {
         let mut rows: Vec<&Peer> = node.peers.iter().filter(|peer| self.matches(peer)).collect();
         rows.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
         self.table.sort(self.sort_keys, &mut rows, |value, peer| value(peer));
@@ -153,7 +153,7 @@ impl Peers {
     }
 
     /// The selected peer, or else the one that was highlighted, or else the first one. Keys must not apply to a hidden peer.
-    pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Peer> {
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Peer> {
         let node = ui.selected_node()?;
         let selected = ui.connection.and_then(|connection| node.peer(connection));
         let highlighted = || {
@@ -165,7 +165,7 @@ impl Peers {
     }
 
     /// Whether the highlighted peer has disconnected since the last frame. Keys must not affect another peer in its place.
-    pub fn has_disconnected(&self, node: &Node) -> bool {
+    pub(crate) fn has_disconnected(&self, node: &Node) -> bool {
         let highlighted = self.highlighted.as_ref().filter(|(index, _)| *index == node.index);
         highlighted.is_some_and(|(_, id)| node.peers.iter().all(|peer| peer.id != *id))
     }
@@ -176,7 +176,7 @@ impl Peers {
     }
 
     /// Selects a peer `by` rows away. Returns false if the last row was selected already.
-    pub fn step(&mut self, ui: &mut UiState, by: isize) -> bool {
+    pub(crate) fn step(&mut self, ui: &mut UiState, by: isize) -> bool {
         let snapshot = std::sync::Arc::clone(&ui.snapshot);
         let Some(node) = snapshot.node(ui.node) else { return false };
         let rows = self.rows(node);
@@ -190,7 +190,7 @@ impl Peers {
     }
 
     /// Draws the table of a node. The selected peer is highlighted if the panel has the focus. `is_short` leaves out the details.
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, is_short: bool) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, is_short: bool) {
         let rest = self.draw_columns(ctx, area, node, cells(node, is_short), stretch);
         if self.table.filter.is_empty() {
             absent_peers::draw(ctx, rest, node);
@@ -199,7 +199,7 @@ impl Peers {
 
     /// The same with other columns. `cells` returns those of a peer, and `stretch` makes columns wider if there is a free width.
     /// Returns the area below the rows.
-    pub fn draw_columns<'a, const N: usize>(
+    pub(crate) fn draw_columns<'a, const N: usize>(
         &mut self,
         ctx: &mut RenderContext<'_>,
         area: Rect,

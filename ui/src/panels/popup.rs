@@ -1,10 +1,10 @@
 //! Pop-ups over the page.
 
-use crate::app::state::{Hit, RenderContext};
-use crate::input::keys::Action;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
 use crate::input::popup::PopUp;
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::keys::Action;
+use crate::state::{Hit, RenderContext};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::UserCommand;
 

@@ -1,7 +1,7 @@
 //! The position in a replay.
 
-use crate::app::state::RenderContext;
-use crate::widgets::line_writer::width;
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Recording;
 use rumormill_scenario::values::format;

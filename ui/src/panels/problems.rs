@@ -1,10 +1,10 @@
 //! The problems of a run: the worst one in the line that is reserved for it, and all of them in a box over the page.
 
-use crate::app::state::{Hit, RenderContext, UiState};
-use crate::input::keys::Action;
-use crate::views::ViewId;
-use crate::widgets::layout;
-use crate::widgets::line_writer::{width, wrap};
+use crate::canvas::layout;
+use crate::canvas::line_writer::{width, wrap};
+use crate::keys::Action;
+use crate::state::{Hit, RenderContext, UiState};
+use crate::view_id::ViewId;
 use crate::widgets::list::{self, Cursor, Scroll};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Problem, ProblemKind, Subject};
@@ -63,21 +63,21 @@ pub(crate) struct Problems {
 }
 
 impl Problems {
-    pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Problem> {
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Problem> {
         ui.snapshot.problems.get(self.cursor.position(&ui.snapshot.problems, key))
     }
 
-    pub fn select(&mut self, position: usize, ui: &UiState) {
+    pub(crate) fn select(&mut self, position: usize, ui: &UiState) {
         self.cursor.select(position, &ui.snapshot.problems, key);
     }
 
-    pub fn step(&mut self, by: isize, ui: &UiState) {
+    pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
         // Unlike `Cursor::step`, keeps a problem in the first row selected when a worse one appears.
         self.select(self.cursor.position(&ui.snapshot.problems, key).saturating_add_signed(by), ui);
     }
 
     /// Draws the box at the lower edge of the page. The selected problem is always complete, and the others as far as there is room.
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, page: Rect) {
         let (theme, problems) = (ctx.theme, &ctx.snapshot.problems);
         let columns = usize::from(page.width).saturating_sub(MARGINS + 2);
         let height = |problem: &Problem| wrap(&problem.text_with_keys(), columns).len();

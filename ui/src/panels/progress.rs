@@ -2,9 +2,9 @@
 
 use super::nodes;
 use super::relays::contains;
-use crate::app::state::{Hit, RenderContext, UiState};
+use crate::canvas::layout::{self, Size};
+use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
-use crate::widgets::layout::{self, Size};
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Node, NodeState, SyncPhase};
@@ -92,12 +92,12 @@ impl Progress {
     }
 
     /// Selects a node `by` rows away.
-    pub fn step(&self, ui: &mut UiState, by: isize) {
+    pub(crate) fn step(&self, ui: &mut UiState, by: isize) {
         let nodes: Vec<u32> = self.rows(ui).iter().map(|node| node.index).collect();
         ui.step_node(&nodes, by);
     }
 
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let note = ctx.join([filter_note(&self.0.filter), self.0.order(ctx.glyphs.set)]);
         let inside = if Size::of(ctx.buf.area) == Size::Tiny { area } else { ctx.frame(area, "Synchronization", &note) };
         let Some(first) = ctx.snapshot.nodes.first() else { return };

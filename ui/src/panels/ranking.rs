@@ -1,7 +1,7 @@
 //! The members of a class by mined blocks.
 
-use crate::app::state::{Hit, RenderContext, UiState};
-use crate::widgets::layout;
+use crate::canvas::layout;
+use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::list::Scroll;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
@@ -34,12 +34,12 @@ fn cells<'a>(ctx: &RenderContext<'a>, standing: &Standing) -> [Cell<'a>; 5] {
 
 impl Ranking {
     /// Selects the member `by` places further down.
-    pub fn step(&self, ui: &mut UiState, by: isize) {
+    pub(crate) fn step(&self, ui: &mut UiState, by: isize) {
         let members: Vec<u32> = ui.snapshot.ranking.iter().flatten().map(|standing| standing.node).collect();
         ui.step_node(&members, by);
     }
 
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let places = ctx.snapshot.ranking.as_deref().unwrap_or_default();
         let selected = places.iter().position(|standing| standing.node == ctx.ui.node);
         let note = match (places.len(), selected) {

@@ -1,16 +1,15 @@
 //! Relayed messages, one a row.
 
 use super::feed;
-use crate::app::state::{Hit, RenderContext, UiState};
-use crate::input::keys::Requires;
+use crate::canvas::layout::{self, Size};
+use crate::keys::Requires;
+use crate::state::{Hit, RelayKey, RenderContext, UiState, relay_key};
 use crate::widgets::frame::filter_note;
-use crate::widgets::layout::{self, Size};
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use rumormill_scenario::state::model::{Node, NodeState, Payment, Relay, RelayKind, Snapshot};
 use rumormill_scenario::values::format;
-use std::time::Duration;
 
 /// Whether a text contains another, ignoring the case of ASCII letters. It does not allocate, since it runs for each row and
 /// frame.
@@ -33,15 +32,6 @@ fn is_notable(snapshot: &Snapshot, payment: &Payment) -> bool {
     payment.is_kept || is_attacker || snapshot.is_single() && (is_for_user || payment.status.is_open())
 }
 
-/// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
-pub(crate) type Key = (Duration, RelayKind, String, Vec<String>, String);
-
-pub(crate) fn key(relay: &Relay) -> Key {
-    // The path of a message with an id grows.
-    let (path, note) = if relay.id.is_empty() { (relay.path.clone(), relay.note.clone()) } else { Default::default() };
-    (relay.at, relay.kind, relay.id.clone(), path, note)
-}
-
 /// The id, or what else the row shows.
 pub(crate) fn copied_text(relay: &Relay) -> String {
     if relay.id.is_empty() {
@@ -60,12 +50,12 @@ pub(crate) struct Relays {
     pub kind: Option<RelayKind>,
     /// Without a filter, also omit most payments, and what the list of events beside it has.
     is_short: bool,
-    pub cursor: Cursor<Key>,
+    pub cursor: Cursor<RelayKey>,
 }
 
 impl Relays {
     /// The list of a first view.
-    pub fn short() -> Self {
+    pub(crate) fn short() -> Self {
         Self { is_short: true, ..Self::default() }
     }
 
@@ -100,13 +90,13 @@ impl Relays {
     }
 
     /// The selected message.
-    pub fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Relay> {
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Relay> {
         let matching = self.matching(ui);
-        matching.get(self.cursor.position(&matching, |relay| key(relay))).copied()
+        matching.get(self.cursor.position(&matching, |relay| relay_key(relay))).copied()
     }
 
     /// The kind of the selected message.
-    pub fn explained(&self, ui: &UiState) -> Option<(String, &'static str)> {
+    pub(crate) fn explained(&self, ui: &UiState) -> Option<(String, &'static str)> {
         let kind = self.selected(ui)?.kind;
         let word = match kind {
             RelayKind::Reorg => "reorg",
@@ -116,23 +106,23 @@ impl Relays {
         Some((kind.into_str().to_owned(), word))
     }
 
-    pub fn selection_text(&self, ui: &UiState) -> Option<String> {
+    pub(crate) fn selection_text(&self, ui: &UiState) -> Option<String> {
         self.selected(ui).map(copied_text)
     }
 
     /// Selects the message at a position of the list.
-    pub fn select(&mut self, position: usize, ui: &UiState) {
-        self.cursor.select(position, &self.matching(ui), |relay| key(relay));
+    pub(crate) fn select(&mut self, position: usize, ui: &UiState) {
+        self.cursor.select(position, &self.matching(ui), |relay| relay_key(relay));
     }
 
-    pub fn step(&mut self, by: isize, ui: &UiState) {
-        self.cursor.step(by, &self.matching(ui), |relay| key(relay));
+    pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
+        self.cursor.step(by, &self.matching(ui), |relay| relay_key(relay));
     }
 
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (snapshot, matching) = (ctx.snapshot, self.matching(ctx.ui));
         let rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows());
-        let (selected, visible) = self.cursor.visible(rows.into(), &matching, |relay| key(relay));
+        let (selected, visible) = self.cursor.visible(rows.into(), &matching, |relay| relay_key(relay));
         let note = ctx.join([
             (visible.start > 0).then(|| format!("{} newer above", format::exact(visible.start as u64))),
             self.kind.map(|kind| kind.into_str().to_owned()),

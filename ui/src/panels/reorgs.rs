@@ -1,10 +1,10 @@
 //! Reorgs: a row for each, and one of them in detail.
 
 use super::chain::{main_chain, names, work};
-use crate::app::state::{Hit, RenderContext, UiState};
+use crate::canvas::layout;
+use crate::canvas::line_writer::{width, wrap};
+use crate::state::{Hit, RenderContext, UiState};
 use crate::style::glyphs::Glyphs;
-use crate::widgets::layout;
-use crate::widgets::line_writer::{width, wrap};
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -44,20 +44,20 @@ impl Reorgs {
         ui.snapshot.reorgs.iter().filter(is_shown).collect()
     }
 
-    pub fn step(&mut self, ui: &UiState, by: isize) {
+    pub(crate) fn step(&mut self, ui: &UiState, by: isize) {
         self.cursor.step(by, &Self::matching(ui), |reorg| key(reorg));
     }
 
-    pub fn select(&mut self, ui: &UiState, row: usize) {
+    pub(crate) fn select(&mut self, ui: &UiState, row: usize) {
         self.cursor.select(row, &Self::matching(ui), |reorg| key(reorg));
     }
 
-    pub fn selected(&self, ui: &UiState) -> Option<Arc<Reorg>> {
+    pub(crate) fn selected(&self, ui: &UiState) -> Option<Arc<Reorg>> {
         let matching = Self::matching(ui);
         matching.get(self.cursor.position(&matching, |reorg| key(reorg))).map(|reorg| Arc::clone(reorg))
     }
 
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let name = ctx.ui.shown_node().map(|node| snapshot.node_name(node).into_owned());
         let reorgs = Self::matching(ctx.ui);
@@ -87,7 +87,7 @@ impl Reorgs {
     }
 
     /// A reorg in detail: what was dropped, what took its place, and what became of the transactions.
-    pub fn draw_one(&mut self, ctx: &mut RenderContext<'_>, area: Rect, reorg: &Reorg) {
+    pub(crate) fn draw_one(&mut self, ctx: &mut RenderContext<'_>, area: Rect, reorg: &Reorg) {
         let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let inside = ctx.frame(area, &format!("Reorg above block {}", reorg.fork), "Esc goes back");
         let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
@@ -116,7 +116,7 @@ impl Reorgs {
         }
     }
 
-    pub fn scroll(&mut self, by: isize) {
+    pub(crate) fn scroll(&mut self, by: isize) {
         self.scroll.step(by);
     }
 }

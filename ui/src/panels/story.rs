@@ -1,11 +1,11 @@
 //! The story of a run: the current note below the page, and the description with all notes.
 
-use crate::app::state::{Hit, RenderContext};
-use crate::input::keys::Action;
+use crate::canvas::layout;
+use crate::canvas::line_writer::{width, wrap};
+use crate::keys::Action;
+use crate::state::{Hit, RenderContext};
 use crate::style::glyphs::GlyphSet;
-use crate::views::ViewId;
-use crate::widgets::layout;
-use crate::widgets::line_writer::{width, wrap};
+use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use ratatui::style::{Color, Style};
 use rumormill_scenario::values::format;

@@ -1,8 +1,8 @@
 //! The timeline of the scenario, with the current time among its entries.
 
-use crate::app::state::RenderContext;
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::TimelineLine;
 use rumormill_scenario::values::format;

@@ -2,9 +2,9 @@
 
 use super::feed;
 use super::peer_details::drops;
-use crate::app::state::RenderContext;
-use crate::widgets::layout;
-use crate::widgets::line_writer::width;
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Hop, Relay, Snapshot};

@@ -1,6 +1,6 @@
 //! The last half hour of a watched node, as a strip whose height and color show the worst that happened.
 
-use crate::app::state::RenderContext;
+use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{Severity, TrackRecord};

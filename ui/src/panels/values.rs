@@ -1,8 +1,8 @@
 //! The values that custom protocols set: as columns of a table, and as colors of nodes.
 
-use crate::app::state::RenderContext;
+use crate::canvas::line_writer::{LineWriter, width};
+use crate::state::RenderContext;
 use crate::style::theme::Theme;
-use crate::widgets::line_writer::{LineWriter, width};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{Node, ProtocolValue};
@@ -23,7 +23,7 @@ pub(crate) fn names(nodes: &[Node]) -> Vec<&str> {
 pub(crate) struct Columns<'a>(Vec<(&'a str, usize)>);
 
 impl<'a> Columns<'a> {
-    pub fn new(nodes: &'a [Node], mut room: usize) -> Self {
+    pub(crate) fn new(nodes: &'a [Node], mut room: usize) -> Self {
         let column = |name: &'a str| {
             let values = nodes.iter().filter_map(|node| node.values.get(name)).map(|value| width(&value.to_string()));
             let columns = values.fold(name.len(), usize::max).min(MAX_WIDTH) + 2;
@@ -33,17 +33,17 @@ impl<'a> Columns<'a> {
         Self(names(nodes).into_iter().filter_map(column).collect())
     }
 
-    pub fn width(&self) -> usize {
+    pub(crate) fn width(&self) -> usize {
         self.0.iter().map(|(_, columns)| columns).sum()
     }
 
-    pub fn header(&self, writer: &mut LineWriter<'_>, theme: &Theme) {
+    pub(crate) fn header(&self, writer: &mut LineWriter<'_>, theme: &Theme) {
         for (name, columns) in &self.0 {
             writer.skip(2).right(columns - 2, name, theme.accent);
         }
     }
 
-    pub fn row(&self, writer: &mut LineWriter<'_>, theme: &Theme, node: &Node) {
+    pub(crate) fn row(&self, writer: &mut LineWriter<'_>, theme: &Theme, node: &Node) {
         for (name, columns) in &self.0 {
             let (text, style) =
                 node.values.get(*name).map_or(("-".to_owned(), theme.label), |value| (value.to_string(), theme.text));
@@ -60,7 +60,7 @@ pub(crate) struct Colors<'a> {
 }
 
 impl<'a> Colors<'a> {
-    pub fn new(nodes: &'a [Node], name: &'a str) -> Self {
+    pub(crate) fn new(nodes: &'a [Node], name: &'a str) -> Self {
         let mut counts: BTreeMap<&ProtocolValue, usize> = BTreeMap::new();
         nodes.iter().filter_map(|node| node.values.get(name)).for_each(|value| *counts.entry(value).or_default() += 1);
         let counts: Vec<_> = counts.into_iter().collect();
@@ -70,13 +70,13 @@ impl<'a> Colors<'a> {
     }
 
     /// The style of a node that runs.
-    pub fn style(&self, theme: &Theme, node: &Node) -> Style {
+    pub(crate) fn style(&self, theme: &Theme, node: &Node) -> Style {
         let class = node.values.get(self.name).map(|value| self.classes.partition_point(|(_, highest, _)| *highest < value));
         class.map_or(theme.label, |class| theme.branch(class as u8).1)
     }
 
     /// `leader  ● n3 (5)  ● n7 (3)`
-    pub fn draw_legend(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw_legend(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (theme, symbol) = (ctx.theme, ctx.glyphs.ok);
         let mut writer = ctx.line(area);
         writer.skip(1).put(self.name, theme.label);

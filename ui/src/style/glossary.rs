@@ -87,7 +87,7 @@ mod tests {
         for (word, _) in WORDS.iter().chain(DETAILS) {
             let explanation = explain(word, word).unwrap();
             // With a gap on both sides.
-            assert!(crate::widgets::line_writer::width(&explanation) <= 78, "{explanation}");
+            assert!(crate::canvas::line_writer::width(&explanation) <= 78, "{explanation}");
         }
     }
 }

@@ -57,7 +57,7 @@ const ASCII_BORDER: border::Set<'static> = border::Set {
 };
 
 impl Glyphs {
-    pub fn new(set: GlyphSet) -> Self {
+    pub(crate) fn new(set: GlyphSet) -> Self {
         Self {
             set,
             ok: set.choose("●", "o"),

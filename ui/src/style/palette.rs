@@ -19,7 +19,7 @@ pub enum ColorDepth {
 pub(super) struct Shade(u32, u8);
 
 impl Shade {
-    pub const fn color(self, depth: ColorDepth) -> Color {
+    pub(super) const fn color(self, depth: ColorDepth) -> Color {
         if matches!(depth, ColorDepth::Rgb) { Color::from_u32(self.0) } else { Color::Indexed(self.1) }
     }
 }

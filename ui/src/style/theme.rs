@@ -87,7 +87,7 @@ pub(crate) struct Theme {
 }
 
 impl Theme {
-    pub fn new(name: ThemeName, depth: ColorDepth) -> Self {
+    pub(crate) fn new(name: ThemeName, depth: ColorDepth) -> Self {
         match name {
             _ if depth == ColorDepth::Sixteen => Self::with_sixteen_colors(name),
             ThemeName::Dark => Self::with_palette(&palette::DARK, depth),
@@ -220,7 +220,7 @@ impl Theme {
         }
     }
 
-    pub fn tint(&self, tint: Tint) -> Style {
+    pub(crate) fn tint(&self, tint: Tint) -> Style {
         match tint {
             Tint::Plain => self.text,
             Tint::Own => self.ok,
@@ -230,7 +230,7 @@ impl Theme {
     }
 
     /// The letter and the style of a branch of the chain.
-    pub fn branch(&self, branch: u8) -> (&'static str, Style) {
+    pub(crate) fn branch(&self, branch: u8) -> (&'static str, Style) {
         (branch_letter(branch), self.branches[usize::from(branch) % self.branches.len()])
     }
 }

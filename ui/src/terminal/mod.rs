@@ -5,7 +5,7 @@ mod sequences;
 
 use crate::app::App;
 use crate::app::options::Options;
-use crate::input::keys::{Action, Input, Key, KeyCode};
+use crate::keys::{Action, Input, Key, KeyCode};
 use crate::style::theme::ThemeName;
 use ratatui::Terminal;
 use ratatui::backend::CrosstermBackend;

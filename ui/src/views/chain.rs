@@ -1,13 +1,14 @@
 //! The block tree: branches, stale blocks, tips and reorgs; and one block or reorg in detail.
 
-use super::{Panel, View};
-use crate::app::state::{RenderContext, UiState};
+use super::View;
+use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys::Outcome;
-use crate::input::keys::Action;
+use crate::keys::Action;
 use crate::panels::block_details;
 use crate::panels::chain::{self, Chain as Blocks};
 use crate::panels::reorgs::Reorgs;
-use crate::widgets::layout::{self, Size};
+use crate::state::{RenderContext, UiState};
+use crate::view_id::Panel;
 use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{BlockPlace, Reorg};
@@ -67,7 +68,7 @@ impl View for Chain {
             Action::Left | Action::Right | Action::AllNodes if self.open.is_none() => ui.choose_node(action),
             Action::Enter if let Some(Detail::Block(_)) = self.open => {
                 let relay = self.blocks.selected(ui).and_then(|block| chain::relay(&ui.snapshot, block));
-                return ui.trace(relay.filter(|relay| !relay.hops.is_empty()).cloned());
+                return ui.trace(relay.filter(|relay| !relay.hops.is_empty()).cloned()).map_or(Outcome::Nothing, Outcome::Open);
             }
             Action::Enter if self.open.is_none() && ui.focus == REORGS => self.open = self.reorgs.selected(ui).map(Detail::Reorg),
             Action::Enter if self.open.is_none() && ui.focus == BLOCKS => {

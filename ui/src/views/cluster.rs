@@ -1,18 +1,19 @@
 //! All nodes on one page.
 
+use super::View;
 use super::stack::{Stack, beside};
-use super::{Panel, View, ViewId};
-use crate::app::state::{RenderContext, UiState};
+use crate::canvas::layout::{self, Size};
 use crate::input::edit_keys;
 use crate::input::fault_keys::{self, Outcome};
-use crate::input::keys::Action;
+use crate::keys::Action;
 use crate::panels::events::Events;
 use crate::panels::nodes::Nodes;
 use crate::panels::ranking::Ranking;
 use crate::panels::relays::Relays;
 use crate::panels::topology::Topology;
 use crate::panels::{bandwidth, cards};
-use crate::widgets::layout::{self, Size};
+use crate::state::{RenderContext, UiState};
+use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::RunKind;
@@ -109,7 +110,9 @@ impl View for Cluster {
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
-            Action::Enter if ui.focus == RELAYS => return ui.trace(self.relays.selected(ui).cloned()),
+            Action::Enter if ui.focus == RELAYS => {
+                return ui.trace(self.relays.selected(ui).cloned()).map_or(Outcome::Nothing, Outcome::Open);
+            }
             Action::Enter if ui.focus == EVENTS => return self.events.open(ui),
             Action::Enter => return Outcome::Open(if ui.focus == CHAIN { ViewId::Chain } else { ViewId::Node }),
             Action::Topology | Action::Ranking => {

@@ -1,11 +1,12 @@
 //! Active faults, the scenario's timeline and expectations, and link conditions.
 
-use super::{Panel, View};
-use crate::app::state::{RenderContext, UiState};
+use super::View;
+use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys::{self, Outcome};
-use crate::input::keys::Action;
+use crate::keys::Action;
 use crate::panels::{expectations, faults, links, timeline};
-use crate::widgets::layout::{self, Size};
+use crate::state::{RenderContext, UiState};
+use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{FaultLine, UserCommand};

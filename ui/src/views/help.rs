@@ -1,13 +1,13 @@
 //! The help page: all keys, the words that one needs, and symbols.
 
-use super::ViewId;
-use crate::app::state::RenderContext;
-use crate::input::keys::{KeyBinding, Requires, Scope};
+use crate::canvas::layout;
+use crate::canvas::line_writer::{width, wrap};
+use crate::keys::{KeyBinding, Requires, Scope};
 use crate::panels::relays::contains;
+use crate::state::RenderContext;
 use crate::style::glossary::WORDS;
+use crate::view_id::ViewId;
 use crate::widgets::frame::filter_note;
-use crate::widgets::layout;
-use crate::widgets::line_writer::{width, wrap};
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -31,7 +31,7 @@ pub(crate) struct Help {
 
 impl Help {
     /// Draws the page. The keys of the view that it was opened in come first.
-    pub fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, view: ViewId) {
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, view: ViewId) {
         let keys = ctx.glyphs.set.choose("↑↓ scroll", "Up/Down scroll");
         let separator = ctx.glyphs.separator;
         let search = filter_note(&self.search).unwrap_or("/ search".to_owned());

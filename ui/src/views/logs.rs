@@ -1,13 +1,14 @@
 //! Log lines, filtered by node, level and text.
 
-use super::{Panel, View};
-use crate::app::state::{RenderContext, UiState};
+use super::View;
+use crate::canvas::layout;
+use crate::canvas::line_writer::{width, wrap};
 use crate::input::fault_keys::Outcome;
-use crate::input::keys::Action;
+use crate::keys::Action;
 use crate::panels::relays::contains;
+use crate::state::{RenderContext, UiState};
+use crate::view_id::Panel;
 use crate::widgets::frame::filter_note;
-use crate::widgets::layout;
-use crate::widgets::line_writer::{width, wrap};
 use ratatui::layout::Rect;
 use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
 use rumormill_scenario::state::model::{LogLevel, LogLine};

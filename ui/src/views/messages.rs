@@ -1,12 +1,13 @@
 //! Relayed messages, filtered by kind, node and text; statistics by kind; and the path of one message.
 
-use super::{Panel, View};
-use crate::app::state::{RenderContext, UiState};
+use super::View;
+use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys::Outcome;
-use crate::input::keys::Action;
+use crate::keys::Action;
 use crate::panels::relays::{self, Relays};
 use crate::panels::{bandwidth, kinds, trace};
-use crate::widgets::layout::{self, Size};
+use crate::state::{RenderContext, UiState};
+use crate::view_id::Panel;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::RelayKind;
@@ -53,7 +54,7 @@ impl View for Messages {
             Action::Enter if ui.traced.is_none() => {
                 let selected = self.relays.selected(ui).cloned();
                 if selected.as_ref().is_some_and(|relay| relay.kind == RelayKind::Reorg) {
-                    return ui.trace(selected);
+                    return ui.trace(selected).map_or(Outcome::Nothing, Outcome::Open);
                 }
                 ui.traced = selected;
                 self.trace = Scroll::default();

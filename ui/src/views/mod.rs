@@ -9,20 +9,19 @@ pub(crate) mod logs;
 pub(crate) mod messages;
 pub(crate) mod node;
 pub(crate) mod payments;
+mod peer_keys;
 pub(crate) mod peers;
 mod stack;
 pub(crate) mod sync;
 
-use crate::app::state::{Hit, RenderContext, UiState};
+use crate::canvas::layout::Size;
 use crate::input::fault_keys::Outcome;
-use crate::input::keys::Action;
-use crate::widgets::layout::Size;
+use crate::keys::Action;
+use crate::state::{Hit, RenderContext, UiState};
+use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::Snapshot;
-
-/// The number of a panel in its view.
-pub(crate) type Panel = u8;
 
 /// A page of panels. It keeps their scroll positions and sort orders; the focus and the selected items are in the [`UiState`].
 pub(crate) trait View {
@@ -79,71 +78,14 @@ pub(crate) trait View {
     }
 }
 
-/// The views, in the order of the keys that open them. These never change, because users remember them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
-#[strum(const_into_str)]
-pub(crate) enum ViewId {
-    #[default]
-    Cluster,
-    Node,
-    Peers,
-    Messages,
-    Sync,
-    Chain,
-    Faults,
-    Logs,
-    Payments,
-}
-
 impl ViewId {
-    pub const ALL: &[Self] = <Self as strum::VariantArray>::VARIANTS;
-
-    /// The key that opens it.
-    pub const fn digit(self) -> char {
-        (b'1' + self as u8) as char
-    }
-
-    pub const fn name(self) -> &'static str {
-        self.into_str()
-    }
-
-    /// What it shows, for the list of keys.
-    pub const fn help(self) -> &'static str {
-        match self {
-            Self::Cluster => "All nodes: the network, relayed messages, events, bandwidth, the chain",
-            Self::Node => "The selected node: peers, relayed messages, events, bandwidth, the chain, mining",
-            Self::Peers => "The selected node's connections, reputations with reasons, bans",
-            Self::Messages => "Relayed messages by kind and node, and the path of each",
-            Self::Sync => "Chain synchronization: the progress of all nodes, or the downloads of one",
-            Self::Chain => "The recent blocks of all branches, the nodes' tips, reorgs",
-            Self::Faults => "Active faults, the preset's timeline and expectations, and links as configured and as measured",
-            Self::Logs => "Log lines by node and level",
-            Self::Payments => "Balances, waiting and recent payments, and the life of each",
-        }
-    }
-
-    /// The view with a name, in any case.
-    pub fn find(name: &str) -> Option<Self> {
-        Self::ALL.iter().copied().find(|view| view.name().eq_ignore_ascii_case(name))
-    }
-
-    /// The number of its panels.
-    pub const fn panels(self) -> Panel {
-        match self {
-            Self::Cluster | Self::Node => 6,
-            Self::Messages | Self::Faults => 4,
-            Self::Peers | Self::Sync | Self::Chain | Self::Payments => 3,
-            Self::Logs => 1,
-        }
-    }
-
-    pub fn create(self) -> Box<dyn View> {
+    pub(crate) fn create(self) -> Box<dyn View> {
         match self {
             Self::Cluster => Box::<cluster::Cluster>::default(),
             Self::Node => Box::<node::NodePage>::default(),
             Self::Peers => Box::<peers::Peers>::default(),
             Self::Messages => Box::<messages::Messages>::default(),
-            Self::Sync => Box::<sync::Sync>::default(),
+            Self::Sync => Box::<sync::SyncPage>::default(),
             Self::Chain => Box::<chain::Chain>::default(),
             Self::Faults => Box::<faults::Faults>::default(),
             Self::Logs => Box::<logs::Logs>::default(),
@@ -152,12 +94,12 @@ impl ViewId {
     }
 
     /// Whether the run has anything for it to show.
-    pub fn applies_to(self, snapshot: &Snapshot) -> bool {
+    pub(crate) fn applies_to(self, snapshot: &Snapshot) -> bool {
         !matches!(self, Self::Cluster | Self::Faults) || !snapshot.is_single()
     }
 
     /// The next view that applies, in steps of `by` places; after the last one comes the first.
-    pub fn step(self, by: usize, snapshot: &Snapshot) -> Self {
+    pub(crate) fn step(self, by: usize, snapshot: &Snapshot) -> Self {
         let next = Self::ALL[(self as usize + by) % Self::ALL.len()];
         if next.applies_to(snapshot) { next } else { next.step(by, snapshot) }
     }

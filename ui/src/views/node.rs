@@ -1,17 +1,18 @@
 //! One node: its peers, relayed messages, bandwidth, events and chain.
 
+use super::View;
+use super::peer_keys;
 use super::stack::Stack;
-use super::{Panel, View, ViewId};
-use crate::app::state::{RenderContext, UiState};
-use crate::app::status::Status;
+use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys::{self, Outcome};
-use crate::input::keys::Action;
-use crate::input::peer_keys;
+use crate::keys::Action;
 use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
 use crate::panels::relays::Relays;
 use crate::panels::{bandwidth, cards, downloads, header, mining};
-use crate::widgets::layout::{self, Size};
+use crate::state::status::Status;
+use crate::state::{RenderContext, UiState};
+use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::limits::HISTORY_BLOCKS;
@@ -58,7 +59,9 @@ impl View for NodePage {
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
             Action::Left | Action::Right => ui.choose_node(action),
-            Action::Enter if ui.focus == RELAYS => return ui.trace(self.relays.selected(ui).cloned()),
+            Action::Enter if ui.focus == RELAYS => {
+                return ui.trace(self.relays.selected(ui).cloned()).map_or(Outcome::Nothing, Outcome::Open);
+            }
             Action::Enter if ui.focus == EVENTS => return self.events.open(ui),
             Action::Enter if ui.focus == CHAIN => return Outcome::Open(ViewId::Chain),
             Action::Enter => {

@@ -1,12 +1,13 @@
 //! Payments: those that wait and recent ones, the life of one, and the balances.
 
-use super::{Panel, View};
-use crate::app::state::{RenderContext, UiState};
+use super::View;
+use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys::Outcome;
-use crate::input::keys::Action;
 use crate::input::payment;
+use crate::keys::Action;
 use crate::panels::payments::{Balances, Payments, draw_life};
-use crate::widgets::layout::{self, Size};
+use crate::state::{RenderContext, UiState};
+use crate::view_id::Panel;
 use ratatui::layout::Rect;
 
 const PAYMENTS: Panel = 0;

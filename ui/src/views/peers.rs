@@ -1,12 +1,13 @@
 //! The peers of the selected node, with their reputations, and its bans.
 
-use super::{Panel, View, ViewId};
-use crate::app::state::{RenderContext, UiState};
+use super::View;
+use super::peer_keys;
+use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys::{self, Outcome};
-use crate::input::keys::Action;
-use crate::input::peer_keys;
+use crate::keys::Action;
 use crate::panels::{address_book, peer_details, peer_table};
-use crate::widgets::layout::{self, Size};
+use crate::state::{RenderContext, UiState};
+use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Node, RunKind, UserCommand};

@@ -1,8 +1,8 @@
 //! The arrangement that the first views of a node and of a cluster have on small screens.
 
-use crate::app::state::RenderContext;
+use crate::canvas::layout;
 use crate::panels::cards;
-use crate::widgets::layout;
+use crate::state::RenderContext;
 use ratatui::layout::Rect;
 
 /// Rows of the smallest list or chart that is worth drawing, with its title.
@@ -19,7 +19,7 @@ pub(super) struct Stack {
 
 impl Stack {
     /// `percent` is the share of the page that the top gets.
-    pub fn new(ctx: &RenderContext<'_>, page: Rect, percent: u16) -> Self {
+    pub(super) fn new(ctx: &RenderContext<'_>, page: Rect, percent: u16) -> Self {
         let (rest, chain) = layout::bottom(page, cards::height(ctx, page));
         let (top, rest) = layout::top(rest, layout::share(page.height, percent).max(MIN_PANEL + 1));
         let lower = if rest.height >= 2 * MIN_PANEL { (rest.height / 2).min(MIN_PANEL + page.height / 8) } else { 0 };

@@ -1,15 +1,16 @@
 //! Chain synchronization: the progress of all nodes, or the downloads of one.
 
-use super::{Panel, View, ViewId};
-use crate::app::state::{RenderContext, UiState};
+use super::View;
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::width;
 use crate::input::fault_keys::Outcome;
-use crate::input::keys::Action;
+use crate::keys::Action;
 use crate::panels::blocks::Blocks;
 use crate::panels::peer_table::Peers;
 use crate::panels::progress::{Progress, is_syncing};
 use crate::panels::{absent_peers, bandwidth, chain, downloads};
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::width;
+use crate::state::{RenderContext, UiState};
+use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
@@ -29,7 +30,7 @@ const MIN_CHART: u16 = 8;
 const MIN_BAR: usize = 8;
 const MAX_BAR: usize = 60;
 
-pub(crate) struct Sync {
+pub(crate) struct SyncPage {
     /// Whether Esc returns to the table of all nodes.
     from_table: bool,
     nodes: Progress,
@@ -37,7 +38,7 @@ pub(crate) struct Sync {
     blocks: Blocks,
 }
 
-impl Default for Sync {
+impl Default for SyncPage {
     fn default() -> Self {
         Self {
             from_table: false,
@@ -62,7 +63,7 @@ const fn phase_label(phase: SyncPhase) -> &'static str {
     }
 }
 
-impl Sync {
+impl SyncPage {
     fn show_node(&mut self, ui: &mut UiState, one_node: bool) {
         self.from_table = one_node;
         ui.one_node = one_node;
@@ -70,7 +71,7 @@ impl Sync {
     }
 }
 
-impl View for Sync {
+impl View for SyncPage {
     fn opened(&mut self, ui: &mut UiState) {
         self.show_node(ui, ui.one_node || ui.snapshot.nodes.len() == 1);
         self.from_table = false;

@@ -1,8 +1,8 @@
 //! Charts as filled areas, with eight steps in each row.
 
-use super::layout;
-use super::line_writer::EIGHTHS;
-use crate::app::state::RenderContext;
+use crate::canvas::layout;
+use crate::canvas::line_writer::EIGHTHS;
+use crate::state::RenderContext;
 use crate::style::glyphs::GlyphSet;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

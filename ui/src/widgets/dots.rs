@@ -24,12 +24,12 @@ pub(crate) struct Dots {
 }
 
 impl Dots {
-    pub fn new(area: Rect) -> Self {
+    pub(crate) fn new(area: Rect) -> Self {
         Self { area, cells: vec![Cell::default(); usize::from(area.width) * usize::from(area.height)] }
     }
 
     /// Width and height in dots.
-    pub fn size(&self) -> (i32, i32) {
+    pub(crate) fn size(&self) -> (i32, i32) {
         (i32::from(self.area.width) * 2, i32::from(self.area.height) * 4)
     }
 
@@ -47,7 +47,7 @@ impl Dots {
     }
 
     /// Draws a straight line between two dots. `keep` selects its dots by their coordinates.
-    pub fn line(&mut self, from: (i32, i32), to: (i32, i32), rank: u8, keep: impl Fn(i32, i32) -> bool) {
+    pub(crate) fn line(&mut self, from: (i32, i32), to: (i32, i32), rank: u8, keep: impl Fn(i32, i32) -> bool) {
         let (width, height) = (to.0 - from.0, to.1 - from.1);
         let steps = width.abs().max(height.abs());
         let slope = if width.abs() > height.abs() * 2 {
@@ -72,7 +72,7 @@ impl Dots {
     }
 
     /// Writes the dots into a buffer. `style` returns the style of a rank.
-    pub fn paint(&self, buf: &mut Buffer, set: GlyphSet, style: impl Fn(u8) -> Style) {
+    pub(crate) fn paint(&self, buf: &mut Buffer, set: GlyphSet, style: impl Fn(u8) -> Style) {
         for (cell, position) in self.cells.iter().zip(self.area.positions()).filter(|(cell, _)| cell.bits != 0) {
             if let Some(target) = buf.cell_mut(position) {
                 target.set_char(match set {

@@ -1,8 +1,8 @@
 //! Frames of panels.
 
-use super::layout::{self, Size};
-use super::line_writer::width;
-use crate::app::state::RenderContext;
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Block, Borders, Clear, Widget as _};
 
@@ -17,7 +17,7 @@ const MIN_ROWS: usize = 6;
 impl RenderContext<'_> {
     /// Draws a frame with a title on the left and a note on the right, and returns the area inside. The frame of the panel with
     /// the focus has another color. Small screens have only a line above the panel.
-    pub fn frame(&mut self, area: Rect, title: &str, note: &str) -> Rect {
+    pub(crate) fn frame(&mut self, area: Rect, title: &str, note: &str) -> Rect {
         let borders = if Size::of(self.buf.area) == Size::Full { Borders::ALL } else { Borders::TOP };
         let active = self.active;
         let inside = self.draw_frame(area, borders, title, note, active);
@@ -28,12 +28,12 @@ impl RenderContext<'_> {
     }
 
     /// Joins notes for the frame of a panel.
-    pub fn join(&self, notes: impl IntoIterator<Item = Option<String>>) -> String {
+    pub(crate) fn join(&self, notes: impl IntoIterator<Item = Option<String>>) -> String {
         notes.into_iter().flatten().collect::<Vec<_>>().join(&format!(" {} ", self.glyphs.separator))
     }
 
     /// Clears an area and draws a frame on all sides, for a box over the page.
-    pub fn floating_frame(&mut self, area: Rect, title: &str, note: &str, active: bool) -> Rect {
+    pub(crate) fn floating_frame(&mut self, area: Rect, title: &str, note: &str, active: bool) -> Rect {
         self.clear(area);
         self.draw_frame(area, Borders::ALL, title, note, active)
     }
@@ -58,12 +58,12 @@ impl RenderContext<'_> {
         inside
     }
 
-    pub fn clear(&mut self, area: Rect) {
+    pub(crate) fn clear(&mut self, area: Rect) {
         Clear.render(area.intersection(self.buf.area), self.buf);
     }
 
     /// Draws the titles of a list's columns if `rows` rows fit below them, or at least `MIN_ROWS`. Returns the area below.
-    pub fn column_titles(&mut self, area: Rect, rows: usize, left: &str, right: &str) -> Rect {
+    pub(crate) fn column_titles(&mut self, area: Rect, rows: usize, left: &str, right: &str) -> Rect {
         if usize::from(area.height) <= rows.min(MIN_ROWS) {
             return area;
         }
@@ -75,7 +75,7 @@ impl RenderContext<'_> {
     }
 
     /// Explains why a panel is empty.
-    pub fn placeholder(&mut self, area: Rect, text: &str) {
+    pub(crate) fn placeholder(&mut self, area: Rect, text: &str) {
         let style = self.theme.label;
         self.line(area).skip(1).put(text, style);
     }

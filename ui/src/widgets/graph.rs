@@ -19,7 +19,7 @@ pub(crate) enum Connector {
 }
 
 impl Connector {
-    pub fn symbol(self, set: GlyphSet) -> &'static str {
+    pub(crate) fn symbol(self, set: GlyphSet) -> &'static str {
         match self {
             Self::None => " ",
             Self::Vertical => set.choose("│", "|"),

@@ -1,6 +1,6 @@
 //! Scrolling lists.
 
-use crate::input::keys::Action;
+use crate::keys::Action;
 use std::ops::Range;
 
 /// The number of rows that an action moves by, negative for up; `None` for other actions. `page` is the height of the list.
@@ -30,18 +30,18 @@ pub(crate) struct Scroll(usize);
 
 impl Scroll {
     /// Scrolls without regard to the end of the list, which is applied when it is drawn.
-    pub fn step(&mut self, by: isize) {
+    pub(crate) fn step(&mut self, by: isize) {
         self.0 = if by == isize::MIN { 0 } else { self.0.saturating_add_signed(by) };
     }
 
     /// The visible ones of `count` rows, where `visible` rows fit.
-    pub fn visible(&mut self, visible: usize, count: usize) -> Range<usize> {
+    pub(crate) fn visible(&mut self, visible: usize, count: usize) -> Range<usize> {
         self.0 = self.0.min(count.saturating_sub(visible.max(1)));
         self.0..self.0.saturating_add(visible).min(count)
     }
 
     /// The same, scrolled as little as possible to include the selected row.
-    pub fn visible_with(&mut self, selected: usize, visible: usize, count: usize) -> Range<usize> {
+    pub(crate) fn visible_with(&mut self, selected: usize, visible: usize, count: usize) -> Range<usize> {
         let selected = selected.min(count.saturating_sub(1));
         let first = self.0.min(count.saturating_sub(visible));
         self.0 = match visible {
@@ -65,7 +65,7 @@ pub(crate) struct Cursor<K> {
 
 /// `key` identifies an item.
 impl<K: PartialEq> Cursor<K> {
-    pub fn position<T>(&self, items: &[T], key: impl Fn(&T) -> K) -> usize {
+    pub(crate) fn position<T>(&self, items: &[T], key: impl Fn(&T) -> K) -> usize {
         let Some(selected) = &self.selected else { return 0 };
         let is_selected = |item: &T| key(item) == *selected;
         // Looks at the last position first, since several items can be alike.
@@ -74,13 +74,13 @@ impl<K: PartialEq> Cursor<K> {
         found.unwrap_or(self.position).min(items.len().saturating_sub(1))
     }
 
-    pub fn select<T>(&mut self, position: usize, items: &[T], key: impl Fn(&T) -> K) {
+    pub(crate) fn select<T>(&mut self, position: usize, items: &[T], key: impl Fn(&T) -> K) {
         self.position = position.min(items.len().saturating_sub(1));
         self.selected = items.get(self.position).map(key);
     }
 
     /// Moves by some rows. A further step up in the first row, or one to the first row of all, selects the newest item from then on.
-    pub fn step<T>(&mut self, by: isize, items: &[T], key: impl Fn(&T) -> K) {
+    pub(crate) fn step<T>(&mut self, by: isize, items: &[T], key: impl Fn(&T) -> K) {
         let before = self.position(items, &key);
         self.select(before.saturating_add_signed(by), items, key);
         if by == isize::MIN || (before == 0 && by < 0) {
@@ -89,7 +89,7 @@ impl<K: PartialEq> Cursor<K> {
     }
 
     /// The position of the selected item, and the visible ones in a list of `rows` rows.
-    pub fn visible<T>(&mut self, rows: usize, items: &[T], key: impl Fn(&T) -> K) -> (usize, Range<usize>) {
+    pub(crate) fn visible<T>(&mut self, rows: usize, items: &[T], key: impl Fn(&T) -> K) -> (usize, Range<usize>) {
         let position = self.position(items, &key);
         // The list follows a selected item that newer ones push down.
         if self.selected.is_some() {

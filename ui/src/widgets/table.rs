@@ -1,8 +1,8 @@
 //! Tables whose columns depend on the width of the screen.
 
-use super::line_writer::{LineWriter, width};
 use super::list::Scroll;
-use crate::app::state::{Hit, RenderContext};
+use crate::canvas::line_writer::{LineWriter, width};
+use crate::state::{Hit, RenderContext};
 use crate::style::glossary;
 use crate::style::glyphs::GlyphSet;
 use crate::style::theme::Theme;
@@ -51,39 +51,39 @@ pub(crate) struct Column {
 }
 
 impl Column {
-    pub const fn text(priority: u8, title: &'static str, width: usize) -> Self {
+    pub(crate) const fn text(priority: u8, title: &'static str, width: usize) -> Self {
         Self { title, width, is_number: false, priority, has_title: true }
     }
 
-    pub const fn number(priority: u8, title: &'static str, width: usize) -> Self {
+    pub(crate) const fn number(priority: u8, title: &'static str, width: usize) -> Self {
         Self { title, width, is_number: true, priority, has_title: true }
     }
 
     /// For a column that is mostly empty, and explains itself.
-    pub const fn untitled(self) -> Self {
+    pub(crate) const fn untitled(self) -> Self {
         Self { has_title: false, ..self }
     }
 
     /// A cell in this column.
-    pub fn cell<'a>(self, text: impl Into<Cow<'a, str>>, style: Style) -> Cell<'a> {
+    pub(crate) fn cell<'a>(self, text: impl Into<Cow<'a, str>>, style: Style) -> Cell<'a> {
         Cell { column: self, content: Content::Text(text.into(), style) }
     }
 
-    pub const fn bar(self, value: f64, max: f64, style: Style) -> Cell<'static> {
+    pub(crate) const fn bar(self, value: f64, max: f64, style: Style) -> Cell<'static> {
         Cell { column: self, content: Content::Bar(value, max, style) }
     }
 
     /// A text after a symbol.
-    pub fn marked<'a>(self, symbol: (&'static str, Style), text: impl Into<Cow<'a, str>>, style: Style) -> Cell<'a> {
+    pub(crate) fn marked<'a>(self, symbol: (&'static str, Style), text: impl Into<Cow<'a, str>>, style: Style) -> Cell<'a> {
         Cell { column: self, content: Content::Marked(symbol, text.into(), style) }
     }
 
     /// A number between -100 and 100, after a bar if the column has room for one.
-    pub const fn centered(self, value: f64, style: Style) -> Cell<'static> {
+    pub(crate) const fn centered(self, value: f64, style: Style) -> Cell<'static> {
         Cell { column: self, content: Content::Centered(value, style) }
     }
 
-    pub const fn sparkline(self, values: Vec<u64>, max: u64, style: Style) -> Cell<'static> {
+    pub(crate) const fn sparkline(self, values: Vec<u64>, max: u64, style: Style) -> Cell<'static> {
         Cell { column: self, content: Content::Sparkline(values, max, style) }
     }
 }
@@ -195,24 +195,24 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    pub fn new<F>(name: &'static str, titles: &'static [&'static str], sort_keys: &[SortKey<F>]) -> Self {
+    pub(crate) fn new<F>(name: &'static str, titles: &'static [&'static str], sort_keys: &[SortKey<F>]) -> Self {
         let sort_columns = sort_keys.iter().map(|(column, title, _)| (*column, *title)).collect();
         let (hidden, filter, scroll) = Default::default();
         Self { name, titles, hidden, filter, scroll, sort_columns, sort_key: 0, reversed: false }
     }
 
-    pub fn show_only(&mut self, shown: &[String]) {
+    pub(crate) fn show_only(&mut self, shown: &[String]) {
         let shown: BTreeSet<&str> = shown.iter().filter_map(|name| current_title(self.titles, name)).collect();
         self.hidden = self.titles.iter().copied().filter(|title| !shown.contains(title)).collect();
     }
 
     /// Sorts by the next column.
-    pub fn sort_by_next(&mut self) {
+    pub(crate) fn sort_by_next(&mut self) {
         self.sort_key = (self.sort_key + 1) % self.sort_columns.len();
     }
 
     /// Sorts by the column at a position, or reverses the order if the table is sorted by it. Some columns cannot be sorted.
-    pub fn sort_by(&mut self, column: usize) {
+    pub(crate) fn sort_by(&mut self, column: usize) {
         match self.sort_columns.iter().rposition(|(known, _)| *known == column) {
             Some(key) if key == self.sort_key => self.reversed = !self.reversed,
             Some(key) => (self.sort_key, self.reversed) = (key, false),
@@ -221,24 +221,24 @@ impl Table {
     }
 
     /// The position of the sorted column; `None` while the rows have their usual order.
-    pub fn sorted_column(&self) -> Option<usize> {
+    pub(crate) fn sorted_column(&self) -> Option<usize> {
         (self.sort_key > 0 || self.reversed).then(|| self.sort_columns[self.sort_key].0)
     }
 
     /// What the sorted column means: `behind: blocks that a node …`
-    pub fn explanation(&self) -> Option<String> {
+    pub(crate) fn explanation(&self) -> Option<String> {
         let (_, title) = self.sort_columns[self.sort_key];
         glossary::explain(title, title)
     }
 
     /// `by height ▼`; `None` while the rows have their usual order.
-    pub fn order(&self, set: GlyphSet) -> Option<String> {
+    pub(crate) fn order(&self, set: GlyphSet) -> Option<String> {
         let arrow = if self.reversed { set.choose("▲", "^") } else { set.choose("▼", "v") };
         self.sorted_column().map(|_| format!("by {} {arrow}", self.sort_columns[self.sort_key].1))
     }
 
     /// Equal rows keep their order, even if the table is reversed.
-    pub fn sort<F, R: Copy>(&self, keys: &[SortKey<F>], rows: &mut [R], value: impl Fn(&F, R) -> f64) {
+    pub(crate) fn sort<F, R: Copy>(&self, keys: &[SortKey<F>], rows: &mut [R], value: impl Fn(&F, R) -> f64) {
         if self.sort_key == 0 {
             if self.reversed {
                 rows.reverse();

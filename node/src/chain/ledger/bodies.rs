@@ -1,4 +1,4 @@
-//! Bodies in memory, with separate limits for blocks in each [`Stage`].
+//! Bodies in memory, with separate limits for blocks in each [`BodyStatus`].
 
 use super::tree::Index;
 use crate::chain::Block;
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Stage {
+pub(super) enum BodyStatus {
     Unvalidated,
     /// Validated, but not in the store yet, so the body has to stay in memory.
     Unstored,
@@ -15,12 +15,12 @@ pub(super) enum Stage {
 
 struct Body {
     block: Arc<Block>,
-    stage: Stage,
+    status: BodyStatus,
     /// Number of the body in the order of arrival.
     number: u64,
 }
 
-/// Usage by the bodies in one stage.
+/// Usage by the bodies in one status.
 #[derive(Default)]
 struct Usage {
     blocks: usize,
@@ -34,13 +34,13 @@ pub(super) type Eviction = Option<(bool, u64)>;
 
 pub(super) struct Bodies {
     bodies: BTreeMap<Index, Body>,
-    /// Number of all insertions into a stage.
+    /// Number of all insertions into a status.
     inserted: u64,
-    /// Indexed by [`Stage`].
+    /// Indexed by [`BodyStatus`].
     usage: [Usage; 3],
     /// For unvalidated and for stored bodies.
     max_blocks: usize,
-    /// For each stage; half of it for stored bodies.
+    /// For each status; half of it for stored bodies.
     max_bytes: usize,
 }
 
@@ -57,18 +57,18 @@ impl Bodies {
         self.bodies.keys().copied()
     }
 
-    pub(super) fn insert(&mut self, index: Index, block: Arc<Block>, stage: Stage) {
+    pub(super) fn insert(&mut self, index: Index, block: Arc<Block>, status: BodyStatus) {
         self.remove(index);
         self.inserted += 1;
-        let usage = &mut self.usage[stage as usize];
+        let usage = &mut self.usage[status as usize];
         usage.blocks += 1;
         usage.bytes += block.size();
-        self.bodies.insert(index, Body { block, stage, number: self.inserted });
+        self.bodies.insert(index, Body { block, status, number: self.inserted });
     }
 
     pub(super) fn remove(&mut self, index: Index) {
         if let Some(body) = self.bodies.remove(&index) {
-            let usage = &mut self.usage[body.stage as usize];
+            let usage = &mut self.usage[body.status as usize];
             usage.blocks -= 1;
             usage.bytes -= body.block.size();
         }
@@ -76,8 +76,8 @@ impl Bodies {
 
     /// The store has the block now.
     pub(super) fn stored(&mut self, index: Index) {
-        let Some(body) = self.bodies.get_mut(&index).filter(|body| body.stage == Stage::Unstored) else { return };
-        body.stage = Stage::Stored;
+        let Some(body) = self.bodies.get_mut(&index).filter(|body| body.status == BodyStatus::Unstored) else { return };
+        body.status = BodyStatus::Stored;
         self.inserted += 1;
         let size = body.block.size();
         let [_, unstored, stored] = &mut self.usage;
@@ -87,26 +87,26 @@ impl Bodies {
 
     /// Whether unvalidated bodies take half of their limit in bytes.
     pub(super) fn is_half_full(&self) -> bool {
-        self.usage[Stage::Unvalidated as usize].bytes >= self.max_bytes / 2
+        self.usage[BodyStatus::Unvalidated as usize].bytes >= self.max_bytes / 2
     }
 
     /// Whether the store is so far behind that no more blocks should be validated.
     pub(super) fn waits_for_store(&self) -> bool {
-        self.usage[Stage::Unstored as usize].bytes >= self.max_bytes
+        self.usage[BodyStatus::Unstored as usize].bytes >= self.max_bytes
     }
 
     /// Whether a limit is exceeded and the next eviction is due.
     pub(super) fn needs_eviction(&self) -> bool {
-        self.should_evict(Stage::Unvalidated) || self.should_evict(Stage::Stored)
+        self.should_evict(BodyStatus::Unvalidated) || self.should_evict(BodyStatus::Stored)
     }
 
-    fn should_evict(&self, stage: Stage) -> bool {
-        let usage = &self.usage[stage as usize];
-        (usage.blocks > self.max_blocks || usage.bytes > self.byte_limit(stage)) && self.inserted >= usage.next_eviction
+    fn should_evict(&self, status: BodyStatus) -> bool {
+        let usage = &self.usage[status as usize];
+        (usage.blocks > self.max_blocks || usage.bytes > self.byte_limit(status)) && self.inserted >= usage.next_eviction
     }
 
-    fn byte_limit(&self, stage: Stage) -> usize {
-        if stage == Stage::Stored { self.max_bytes / 2 } else { self.max_bytes }
+    fn byte_limit(&self, status: BodyStatus) -> usize {
+        if status == BodyStatus::Stored { self.max_bytes / 2 } else { self.max_bytes }
     }
 
     /// Bodies to evict until an eighth of each limit is free. `eviction` gets the block and the number of later insertions.
@@ -114,14 +114,14 @@ impl Bodies {
         let mut evicted = Vec::new();
         let inserted = self.inserted;
         let max_blocks = self.max_blocks - self.max_blocks / 8;
-        for stage in [Stage::Unvalidated, Stage::Stored] {
-            if !self.should_evict(stage) {
+        for status in [BodyStatus::Unvalidated, BodyStatus::Stored] {
+            if !self.should_evict(status) {
                 continue;
             }
-            let max_bytes = self.byte_limit(stage) / 8 * 7;
-            let Usage { mut blocks, mut bytes, .. } = self.usage[stage as usize];
-            self.usage[stage as usize].next_eviction = inserted + self.bodies.len() as u64 / 16;
-            let bodies = self.bodies.iter().filter(|(_, body)| body.stage == stage);
+            let max_bytes = self.byte_limit(status) / 8 * 7;
+            let Usage { mut blocks, mut bytes, .. } = self.usage[status as usize];
+            self.usage[status as usize].next_eviction = inserted + self.bodies.len() as u64 / 16;
+            let bodies = self.bodies.iter().filter(|(_, body)| body.status == status);
             let candidates =
                 bodies.filter_map(|(index, body)| Some((eviction(*index, inserted - body.number)?, *index, body.block.size())));
             let mut candidates: Vec<_> = candidates.collect();

@@ -3,10 +3,10 @@
 //! The ledger downloads and validates all branches at the same time, so a branch whose bodies never arrive does not delay others.
 
 use super::Ledger;
+use super::fork_choice::{Threshold, download_order, may_be_chosen};
 use super::tree::{Index, Tree};
 use crate::chain::limits::BRANCHES;
 use crate::chain::{BlockId, Tip};
-use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
 
 /// The unvalidated blocks from a validated one up to a header that nothing builds on; never empty.
@@ -35,6 +35,14 @@ impl Path {
         let position = usize::try_from(above).ok()?;
         (self.blocks.get(position) == Some(&index)).then_some(position)
     }
+
+    fn has_wanted(&self, tree: &Tree, threshold: &Threshold) -> bool {
+        threshold.wanted.iter().any(|wanted| self.position(tree, *wanted).is_some())
+    }
+
+    fn is_worth_keeping(&self, tree: &Tree, threshold: &Threshold) -> bool {
+        self.growing || threshold.is_passed_by(tree, self.last()) || self.has_wanted(tree, threshold)
+    }
 }
 
 #[derive(Default)]
@@ -45,16 +53,15 @@ impl Paths {
         self.0.iter()
     }
 
-    /// Adds a header to the path that ends with its parent. If there is none, starts a path if the header has more work than the
-    /// tip.
-    pub(super) fn add(&mut self, tree: &Tree, index: Index, tip_work: u128) {
+    /// Adds a header to the path that ends with its parent. If there is none, starts a path if the header passes the threshold.
+    pub(super) fn add(&mut self, tree: &Tree, index: Index, threshold: &Threshold) {
         let entry = tree.get(index);
-        if entry.invalid {
+        if !may_be_chosen(tree, index) {
             return;
         }
         if let Some(path) = self.0.iter_mut().find(|path| path.last() == entry.parent) {
             path.blocks.push_back(index);
-        } else if entry.work > tip_work {
+        } else if threshold.is_passed_by(tree, index) {
             self.begin(tree, index);
         }
     }
@@ -64,6 +71,13 @@ impl Paths {
         blocks.make_contiguous().reverse();
         if !blocks.is_empty() {
             self.0.push(Path { blocks, growing: false });
+        }
+    }
+
+    /// Starts a path to a block, unless it is validated or on a path.
+    pub(super) fn include(&mut self, tree: &Tree, index: Index) {
+        if self.0.iter().all(|path| path.position(tree, index).is_none()) {
+            self.begin(tree, index);
         }
     }
 
@@ -87,33 +101,26 @@ impl Paths {
         self.0.retain(|path| path.first() != index);
     }
 
-    /// Drops paths with no more work than the tip.
-    pub(super) fn tip_moved(&mut self, tree: &Tree, tip_work: u128) {
-        self.0.retain(|path| path.growing || tree.get(path.last()).work > tip_work);
+    /// Drops the paths that do not pass the threshold.
+    pub(super) fn drop_hopeless(&mut self, tree: &Tree, threshold: &Threshold) {
+        self.0.retain(|path| path.is_worth_keeping(tree, threshold));
     }
 
     /// Truncates each path before its first block that does not pass.
-    pub(super) fn truncate(&mut self, tree: &Tree, tip_work: u128, passes: impl Fn(Index) -> bool) {
-        for path in std::mem::take(&mut self.0) {
+    pub(super) fn truncate(&mut self, tree: &Tree, threshold: &Threshold, passes: impl Fn(Index) -> bool) {
+        for mut path in std::mem::take(&mut self.0) {
             let length = path.blocks.iter().take_while(|index| passes(**index)).count();
-            let mut blocks = path.blocks;
-            blocks.truncate(length);
-            if let Some(last) = blocks.back().copied()
-                && (path.growing || tree.get(last).work > tip_work)
-                && self.0.iter().all(|other| other.last() != last)
-            {
-                self.0.push(Path { blocks, growing: path.growing });
+            path.blocks.truncate(length);
+            if length > 0 && path.is_worth_keeping(tree, threshold) && self.0.iter().all(|other| other.last() != path.last()) {
+                self.0.push(path);
             }
         }
     }
 
-    /// Positions of all paths, the one with the most work first. Of paths with the same work, the first one seen comes first.
+    /// Positions of all paths, the most promising first.
     pub(super) fn heaviest_first(&self, tree: &Tree) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.0.len()).collect();
-        order.sort_by_key(|position| {
-            let last = self.0[*position].last();
-            (Reverse(tree.get(last).work), last)
-        });
+        order.sort_by_key(|position| download_order(tree, self.0[*position].last()));
         order
     }
 
@@ -132,6 +139,11 @@ impl Branch<'_> {
     /// Its last header.
     pub fn tip(&self) -> Tip {
         self.ledger.tree.tip(self.path.last())
+    }
+
+    /// Whether it has a block that a protocol has named. Any peer may have that one without announcing it.
+    pub(crate) fn is_wanted(&self) -> bool {
+        self.path.has_wanted(&self.ledger.tree, &self.ledger.threshold())
     }
 
     /// Height of the highest block that a peer with this best block has; `None` if it has none.
@@ -196,9 +208,9 @@ impl Ledger {
     /// Sets whether more headers are expected after this one. Until then its branch is downloaded even if it has less work than
     /// the tip.
     pub fn expect_more_headers(&mut self, last: &BlockId, more: bool) {
-        if let Some(last) = self.tree.find(last).filter(|last| !self.tree.get(*last).invalid) {
+        if let Some(last) = self.tree.find(last).filter(|last| may_be_chosen(&self.tree, *last)) {
             self.paths.set_growing(&self.tree, last, more);
-            self.paths.tip_moved(&self.tree, self.work_to_beat());
+            self.paths.drop_hopeless(&self.tree, &self.threshold());
         }
     }
 
@@ -225,7 +237,7 @@ impl Ledger {
         self.tree.unvalidated_len() > self.header_limit / divisor || self.paths.0.len() > BRANCHES / divisor
     }
 
-    /// Removes unvalidated blocks, except the ancestors of `offered` blocks and those that can be validated immediately.
+    /// Removes unvalidated blocks, except the ancestors of `offered` and of wanted blocks, and those that can be validated immediately.
     pub fn prune(&mut self, offered: impl IntoIterator<Item = BlockId>) {
         if self.tree.unvalidated_len() == 0 {
             return;
@@ -234,14 +246,14 @@ impl Ledger {
         for path in self.paths.iter() {
             keep.extend(path.blocks().take_while(|index| self.tree.get(*index).has_body()));
         }
-        for last in offered.into_iter().filter_map(|id| self.tree.find(&id)) {
+        for last in offered.into_iter().chain(self.choice.wanted.iter().copied()).filter_map(|id| self.tree.find(&id)) {
             for index in self.tree.back_from(last).take_while(|index| !self.tree.get(*index).validated) {
                 if !keep.insert(index) {
                     break;
                 }
             }
         }
-        self.paths.truncate(&self.tree, self.work_to_beat(), |index| keep.contains(&index));
+        self.paths.truncate(&self.tree, &self.threshold(), |index| keep.contains(&index));
         for index in self.tree.prune(&keep) {
             self.bodies.remove(index);
             self.loads.remove(&index);

@@ -1,11 +1,14 @@
 //! The block tree: headers, fork choice, and the order of validation.
 //!
-//! The main chain is the validated one with the most work (Nakamoto consensus). Headers are added first, and their bodies follow and are
-//! validated in order. When another branch gets more work, the ledger reorganizes to it.
+//! The main chain is the best validated one. Headers are added first, and their bodies follow and are validated in order. When another
+//! branch becomes better, the ledger reorganizes to it.
 //!
 //! | File | Topic |
 //! |---|---|
 //! | `tree` | the tree of headers, and the main chain by height |
+//! | `fork_choice` | which branches may be chosen, and which one is better |
+//! | `finality` | blocks that a protocol names, and makes final |
+//! | `restart` | continues from what a store holds |
 //! | `branches` | unvalidated blocks that may lead to a better tip |
 //! | `bodies` | bodies in memory, and their limits |
 //! | `validation` | checks headers, creates validation jobs, and moves the tip |
@@ -14,7 +17,10 @@
 
 mod bodies;
 mod branches;
+mod finality;
+mod fork_choice;
 mod requests;
+mod restart;
 mod snapshot;
 mod tree;
 mod validation;
@@ -23,13 +29,16 @@ use super::limits::{
     DEFAULT_TRIES_PER_SECOND, LOCATOR_DENSE, MAX_BODIES, MAX_BODY_BYTES, MAX_LOCATOR, REQUESTED_FUTURE_MS, UNVALIDATED_HEADERS,
 };
 use super::{
-    AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, MiningJob, RestoreError, State, StoredPayments,
+    AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, MiningJob, SealKind, State, StoredPayments,
     ValidationJob,
 };
 pub use branches::Branch;
+pub(crate) use finality::Readiness;
+pub use finality::RefusalReason;
 
 use bodies::Bodies;
 use branches::Paths;
+use fork_choice::ForkChoice;
 use requests::Requests;
 use snapshot::States;
 use std::cmp::Reverse;
@@ -73,12 +82,14 @@ pub struct Stored {
     pub snapshot: Option<Snapshot>,
     /// What the node knows of payments. The ledger does not use it.
     pub payments: StoredPayments,
+    /// The last block that a protocol has made final.
+    pub finalized: Option<BlockId>,
 }
 
 impl Stored {
     /// A chain without gaps.
     pub fn new(headers: Vec<Header>, tip: BlockId, state: State) -> Self {
-        Self { headers, tip, state, first_block: 1, snapshot: None, payments: StoredPayments::default() }
+        Self { headers, tip, state, first_block: 1, snapshot: None, payments: StoredPayments::default(), finalized: None }
     }
 }
 
@@ -119,7 +130,7 @@ pub enum Connected {
         /// Set if the main chain lost blocks.
         reorg: Option<Reorg>,
     },
-    /// The block is valid, but has no more work than the tip. Or it was validated before, and the store has lost it.
+    /// The block is valid, but its branch is not better than the main chain. Or it was validated before, and the store has lost it.
     Side(Arc<Block>),
     /// The block was validated before. Its state was needed again.
     Replayed,
@@ -132,8 +143,8 @@ pub enum Connected {
 
 /// The block tree.
 ///
-/// Contains every valid header whose ancestors are known. The *tip* is the validated block with the most work; of several, the
-/// first one. Headers only determine what to download: each *branch* of unvalidated blocks that may get more work than the tip is
+/// Contains every valid header whose ancestors are known, except new ones that contradict a final block. The *tip* is the end of the
+/// best validated branch. Headers only determine what to download: each *branch* of unvalidated blocks that may become better is
 /// validated as its bodies arrive, the heaviest first. A branch without bodies never delays another one.
 pub struct Ledger {
     spec: Arc<ChainSpec>,
@@ -154,8 +165,7 @@ pub struct Ledger {
     first_block: u64,
     /// Limit of headers of blocks that are not validated.
     header_limit: usize,
-    /// Of two branches with equal work, the one with a block of these miners at its end wins; sorted by account.
-    preferred: Arc<[AccountId]>,
+    choice: ForkChoice,
 }
 
 /// Validated blocks to execute again, because the state after the last one is needed and not kept.
@@ -188,105 +198,10 @@ impl Ledger {
             job: None,
             first_block: 1,
             header_limit: UNVALIDATED_HEADERS,
-            preferred: Arc::default(),
+            choice: ForkChoice::default(),
         };
         ledger.keep_body(GENESIS, Arc::new(genesis));
         ledger
-    }
-
-    /// Restores a ledger from a store. The ancestors of the tip were validated, or a snapshot made that unnecessary.
-    ///
-    /// Checks that the headers form a tree and the states belong to their blocks, but not the rules for headers. Only the states of
-    /// genesis, tip and snapshot are available, so a reorg shortly afterwards may replay many blocks.
-    pub fn restore(spec: Arc<ChainSpec>, stored: Stored) -> Result<Self, RestoreError> {
-        Self::new(spec).with_stored(stored)
-    }
-
-    /// [`Ledger::restore`] for a ledger that has only the genesis block.
-    pub(crate) fn with_stored(self, mut stored: Stored) -> Result<Self, RestoreError> {
-        let headers = std::mem::take(&mut stored.headers);
-        self.with_headers(headers.into_iter().map(|header| (header.id(), header)), &stored)
-    }
-
-    /// The same with headers whose ids are known, in place of the stored ones.
-    fn with_headers(self, headers: impl Iterator<Item = (BlockId, Header)>, stored: &Stored) -> Result<Self, RestoreError> {
-        let (mut ledger, &Stored { tip, first_block, .. }) = (self, stored);
-        let expected = ledger.tip().id;
-        let damaged = |what: String| Err(RestoreError::Damaged(what));
-        for (id, header) in headers {
-            if ledger.tree.find(&id).is_some() {
-                return damaged(format!("duplicate block {id}"));
-            }
-            let Some(parent) = ledger.tree.find(&header.parent) else {
-                return match header.height {
-                    1 => Err(RestoreError::WrongGenesis { found: header.parent, expected }),
-                    height => damaged(format!("missing parent of block {id} at height {height}")),
-                };
-            };
-            if ledger.tree.height(parent).checked_add(1) != Some(header.height) {
-                return damaged(format!("block {id} has the wrong height {}", header.height));
-            }
-            let index = ledger.tree.insert(id, header, parent);
-            ledger.tree.update(index, |entry| entry.stored = entry.header.height >= first_block);
-        }
-        let Some(index) = ledger.tree.find(&tip) else {
-            return match ledger.tree.len() {
-                1 => Err(RestoreError::WrongGenesis { found: tip, expected }),
-                _ => damaged(format!("missing tip {tip}")),
-            };
-        };
-        if stored.state.root() != ledger.tree.get(index).header.state_root {
-            return damaged(format!("the state does not match the tip {tip}"));
-        }
-        ledger.main.set_last(&ledger.tree, index);
-        for index in ledger.main.from(1) {
-            ledger.tree.update(*index, |entry| entry.validated = true);
-        }
-        ledger.states.insert(index, stored.state.clone(), 0);
-        (ledger.state, ledger.first_block) = (stored.state.clone(), first_block);
-        if let Some(Snapshot { id, state }) = &stored.snapshot
-            && let Some(index) = ledger.tree.find(id)
-            && ledger.tree.get(index).header.state_root == state.root()
-        {
-            ledger.states.insert(index, state.clone(), 0);
-        }
-        // Stored blocks of other branches may still become part of a better chain.
-        let tip_work = ledger.tip().work;
-        for index in ledger.tree.stored_unvalidated() {
-            ledger.paths.add(&ledger.tree, index, tip_work);
-        }
-        Ok(ledger)
-    }
-
-    /// Forgets the unvalidated headers and the bodies in memory, as a restart does. Unlike [`Ledger::restore`], it does not take longer
-    /// for a longer chain: it does not read `stored.headers`, and keeps the states that a reorg would have to compute again.
-    ///
-    /// All validated blocks must be in the store. Returns `None` if the store has another tip, or lacks old blocks.
-    pub(crate) fn reopen(mut self, stored: &Stored) -> Option<Self> {
-        if stored.tip != self.tip().id || stored.first_block > 1 || self.first_block > 1 {
-            return None;
-        }
-        let in_memory: Vec<_> = self.bodies.indexes().filter(|index| *index != GENESIS).collect();
-        in_memory.into_iter().for_each(|index| self.drop_body(index));
-        (self.job, self.replay, self.loads) = Default::default();
-        self.prune([]);
-        let has_all_bodies = self.tree.without_body(GENESIS..=Index::MAX, true).next().is_none();
-        has_all_bodies.then_some(self)
-    }
-
-    /// Sets whose blocks win when two branches have equal work, sorted by account. By default, the first block wins.
-    pub fn prefer_miners(&mut self, miners: Arc<[AccountId]>) {
-        self.preferred = miners;
-    }
-
-    fn is_preferred(&self, index: Index) -> bool {
-        self.preferred.binary_search(&self.tree.get(index).header.miner).is_ok()
-    }
-
-    /// A branch with more work than this may become the main chain.
-    fn work_to_beat(&self) -> u128 {
-        let wins_ties = !self.preferred.is_empty() && !self.is_preferred(self.main.last());
-        self.tip().work - u128::from(wins_ties)
     }
 
     /// Parameters of the chain.
@@ -397,12 +312,15 @@ impl Ledger {
 
     /// The same for a header whose id is known, because hashing takes most of the time.
     pub(crate) fn insert_header_with_id(&mut self, id: BlockId, header: &Header, now: u64) -> Result<(), HeaderError> {
+        if self.is_rival(&id, header) {
+            return Err(HeaderError::Rival);
+        }
         if self.tree.find(&id).is_some() {
             return Ok(());
         }
         let parent = validation::check(&self.tree, &self.spec, &id, header, now)?;
         let index = self.tree.insert(id, *header, parent);
-        self.paths.add(&self.tree, index, self.work_to_beat());
+        self.paths.add(&self.tree, index, &self.threshold());
         Ok(())
     }
 
@@ -419,7 +337,15 @@ impl Ledger {
     /// The input for building the next block of the first stream at once, without transactions. The block's time is chosen so that the
     /// difficulty stays near `usual`, however many follow each other. `now` is Unix milliseconds.
     pub fn requested_mining_job(&self, miner: AccountId, usual: u64, now: u64) -> MiningJob {
-        self.job_at(miner, self.requests().next_time(usual, now), now)
+        Self::job_at(self.mining_job(miner), self.requests().next_time(usual, now), now)
+    }
+
+    /// The same on any block whose state is kept, near the initial difficulty. Without proof of work, the miner waits for its turn.
+    pub(crate) fn requested_mining_job_on(&self, parent: &BlockId, miner: AccountId, now: u64) -> Option<MiningJob> {
+        let parent = self.tree.find(parent)?;
+        let job = self.job_on(parent, self.states.get(parent)?, miner);
+        let time = Requests::new(&self.tree, &self.spec, parent).next_time(self.spec.initial_difficulty, now);
+        Some(if self.spec.seal == SealKind::Work { Self::job_at(job, time, now) } else { job })
     }
 
     /// How many such blocks, up to `count`, can follow each other at once before the difficulty exceeds `highest`.
@@ -439,12 +365,11 @@ impl Ledger {
     /// The same with a time that lowers the difficulty: `block_times` after the last block, which may be dated ahead.
     pub fn lowering_mining_job(&self, miner: AccountId, now: u64, block_times: u64) -> MiningJob {
         let time = self.tip().time.saturating_add(self.spec.block_time_ms.saturating_mul(block_times));
-        self.job_at(miner, time.clamp(now, now.saturating_add(REQUESTED_FUTURE_MS)), now)
+        Self::job_at(self.mining_job(miner), time.clamp(now, now.saturating_add(REQUESTED_FUTURE_MS)), now)
     }
 
-    /// The input for building the next block of the first stream at once, with this time.
-    fn job_at(&self, miner: AccountId, time: u64, now: u64) -> MiningJob {
-        let mut job = self.mining_job(miner);
+    /// Limits a job to the first stream, and gives its block this time.
+    fn job_at(mut job: MiningJob, time: u64, now: u64) -> MiningJob {
         job.difficulties.truncate(1);
         job.clock_skew = i64::try_from(i128::from(time) - i128::from(now)).unwrap_or(0);
         job
@@ -452,13 +377,16 @@ impl Ledger {
 
     /// The input for building the next block, without transactions.
     pub fn mining_job(&self, miner: AccountId) -> MiningJob {
-        let tip = self.main.last();
+        self.job_on(self.main.last(), &self.state, miner)
+    }
+
+    fn job_on(&self, tip: Index, state: &State, miner: AccountId) -> MiningJob {
         let entry = self.tree.get(tip);
         MiningJob {
             spec: Arc::clone(&self.spec),
             parent: entry.header,
             parent_id: entry.id,
-            state: self.state().clone(),
+            state: state.clone(),
             difficulties: self
                 .spec
                 .streams()
@@ -469,6 +397,7 @@ impl Ledger {
             transactions: Vec::new(),
             clock_skew: 0,
             tries_per_second: DEFAULT_TRIES_PER_SECOND,
+            plot_entries: DEFAULT_TRIES_PER_SECOND,
         }
     }
 }

@@ -28,12 +28,13 @@ impl Ledger {
         Some((self.tree.tip(index), self.states.get(index)?))
     }
 
-    /// The block whose snapshot a node should start from: the newest on the best branch.
+    /// The block whose snapshot a node should start from: the newest on the best branch, unless that would skip a block that is
+    /// to become final.
     pub fn snapshot_to_download(&self) -> Option<Tip> {
         let best = self.best_header();
         let height = snapshot_height(best.height).filter(|height| *height > self.tip().height)?;
         let index = self.tree.back_from(self.tree.find(&best.id)?).find(|index| self.tree.height(*index) == height)?;
-        Some(self.tree.tip(index))
+        (!self.skips_wanted(index)).then(|| self.tree.tip(index))
     }
 
     /// Raises the limit of headers while the node looks for a snapshot, which needs the headers of the whole chain.
@@ -47,12 +48,12 @@ impl Ledger {
     }
 
     /// Continues from a downloaded state. Its block becomes the tip without a validation of the blocks before it, which can be
-    /// [downloaded later](Ledger::missing_history): the store removes those that it has. Returns false if the state does not belong to the block, or the block has no
-    /// more work than the tip.
+    /// [downloaded later](Ledger::missing_history): the store removes those that it has. Returns false if the state does not belong
+    /// to the block, if the block's branch is not better than the main chain, or if that would skip a block that is to become final.
     pub fn start_from(&mut self, id: &BlockId, state: State) -> bool {
         let Some(index) = self.tree.find(id) else { return false };
         let entry = self.tree.get(index);
-        if entry.invalid || entry.work <= self.tip().work || entry.header.state_root != state.root() {
+        if !self.is_better(index, self.main.last()) || self.skips_wanted(index) || entry.header.state_root != state.root() {
             return false;
         }
         let height = entry.header.height;
@@ -68,7 +69,7 @@ impl Ledger {
         self.states.insert(index, state.clone(), 0);
         (self.state, self.replay, self.job) = (state, Replay::default(), None);
         self.first_block = height + 1;
-        self.paths.tip_moved(&self.tree, self.tip().work);
+        self.paths.drop_hopeless(&self.tree, &self.threshold());
         true
     }
 

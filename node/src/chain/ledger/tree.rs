@@ -24,6 +24,8 @@ pub(super) struct TreeNode {
     pub(super) validated: bool,
     /// The block or one of its ancestors was found invalid.
     pub(super) invalid: bool,
+    /// Its branch does not contain the final block.
+    pub(super) is_rival: bool,
     /// The body is in the store.
     pub(super) stored: bool,
     /// The body is in memory.
@@ -94,6 +96,7 @@ impl Tree {
             work: work.saturating_add(u128::from(header.difficulty)),
             validated: false,
             invalid,
+            is_rival: false,
             stored: false,
             in_memory: false,
             requested: false,
@@ -193,9 +196,16 @@ impl Tree {
         self.entries.keys().copied().filter(move |index| !parents.contains(index))
     }
 
-    /// Blocks that were not validated but are in the store, parents first.
-    pub(super) fn stored_unvalidated(&self) -> Vec<Index> {
-        self.entries.iter().filter(|(_, entry)| entry.stored && !entry.validated).map(|(index, _)| *index).collect()
+    /// The blocks that have arrived after this one, parents first.
+    pub(super) fn after(&self, index: Index) -> Vec<Index> {
+        self.entries.range(index + 1..).map(|(index, _)| *index).collect()
+    }
+
+    /// The blocks that are not on a chain, parents first.
+    pub(super) fn beside(&self, chain: &Chain) -> Vec<Index> {
+        // The indexes of a chain ascend too.
+        let mut on_chain = chain.blocks.iter().peekable();
+        self.entries.keys().copied().filter(|index| on_chain.next_if_eq(&index).is_none()).collect()
     }
 }
 

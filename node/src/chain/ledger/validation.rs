@@ -1,6 +1,6 @@
 //! Validation: checks headers, receives bodies, creates jobs, and moves the tip.
 
-use super::bodies::{Eviction, Stage};
+use super::bodies::{BodyStatus, Eviction};
 use super::tree::{GENESIS, Index, Tree};
 use super::{Connected, Ledger, Need, Reorg, Replay};
 use crate::chain::limits::{FOLLOWING_TRANSACTIONS, HEADER_VERSION, LOAD_BATCH, MEDIAN_SPAN, VALIDATION_BATCH};
@@ -36,21 +36,6 @@ impl Ledger {
         self.tree.get(index).in_memory
     }
 
-    /// Takes the last `count` blocks of the main chain into memory, as far as `read` finds them intact in the store.
-    #[cfg(feature = "tcp")]
-    pub(crate) fn read_last_bodies(&mut self, count: u64, read: impl Fn(&BlockId) -> Option<Arc<Block>>) {
-        let tip = self.tip().height;
-        for height in tip.saturating_sub(count) + 1..=tip {
-            let Some(index) = self.main.at(height) else { continue };
-            let entry = self.tree.get(index);
-            let block = (entry.stored && !entry.in_memory).then(|| read(&entry.id)).flatten();
-            if let Some(block) = block.filter(|block| block.header == entry.header && block.body_matches()) {
-                self.keep_body(index, block);
-            }
-        }
-        self.shrink_bodies();
-    }
-
     /// Drops a body that does not match its header or is missing in the store. It is requested from peers again.
     pub fn forget_body(&mut self, id: &BlockId) {
         let Some(index) = self.tree.find(id).filter(|index| *index != GENESIS) else {
@@ -80,6 +65,9 @@ impl Ledger {
     pub fn next_need(&mut self) -> Need {
         if self.job.is_some() || self.bodies.waits_for_store() {
             return Need::Nothing;
+        }
+        if let Some(need) = self.wanted_states().into_iter().find_map(|index| self.replay_to(index)) {
+            return need;
         }
         for position in self.paths.heaviest_first(&self.tree) {
             let path = self.paths.get(position);
@@ -180,23 +168,18 @@ impl Ledger {
             self.paths.validated(index);
             // The block is not stored yet, so its body must stay in memory.
             self.keep_body(index, Arc::clone(block));
-            let (work, tip) = (self.tree.get(index).work, self.tip().work);
-            if work > tip || (work == tip && self.is_preferred(index) && !self.is_preferred(self.main.last())) {
-                self.move_tip(index, state)
-            } else {
-                Connected::Side(Arc::clone(block))
-            }
+            if self.is_better(index, self.main.last()) { self.move_tip(index, state) } else { Connected::Side(Arc::clone(block)) }
         };
         self.states.prune(&self.tree, &self.main);
         self.shrink_bodies();
         connected
     }
 
-    fn move_tip(&mut self, index: Index, state: State) -> Connected {
+    pub(super) fn move_tip(&mut self, index: Index, state: State) -> Connected {
         self.state = state;
         let old_tip = self.tip().id;
         let (fork, removed) = self.main.set_last(&self.tree, index);
-        self.paths.tip_moved(&self.tree, self.work_to_beat());
+        self.paths.drop_hopeless(&self.tree, &self.threshold());
         let bodies = |indices: &[Index]| indices.iter().filter_map(|index| self.bodies.get(*index).cloned()).collect();
         let reorg = (!removed.is_empty()).then(|| Reorg {
             fork: self.at_height(fork).unwrap_or_default(),
@@ -225,17 +208,17 @@ impl Ledger {
             self.tree.update(index, |entry| entry.invalid = true);
             self.drop_body(index);
         }
-        self.paths.truncate(&self.tree, self.work_to_beat(), |index| !self.tree.get(index).invalid);
+        self.paths.truncate(&self.tree, &self.threshold(), |index| !self.tree.get(index).invalid);
     }
 
     pub(super) fn keep_body(&mut self, index: Index, block: Arc<Block>) {
         self.tree.update(index, |entry| entry.in_memory = true);
-        let stage = match self.tree.get(index) {
-            entry if !entry.validated => Stage::Unvalidated,
-            entry if entry.stored => Stage::Stored,
-            _ => Stage::Unstored,
+        let status = match self.tree.get(index) {
+            entry if !entry.validated => BodyStatus::Unvalidated,
+            entry if entry.stored => BodyStatus::Stored,
+            _ => BodyStatus::Unstored,
         };
-        self.bodies.insert(index, block, stage);
+        self.bodies.insert(index, block, status);
     }
 
     pub(super) fn drop_body(&mut self, index: Index) {
@@ -244,7 +227,7 @@ impl Ledger {
         self.loads.remove(&index);
     }
 
-    fn shrink_bodies(&mut self) {
+    pub(super) fn shrink_bodies(&mut self) {
         if !self.bodies.needs_eviction() {
             return;
         }

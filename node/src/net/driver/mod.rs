@@ -42,7 +42,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, Sleep, sleep_until};
 
 /// A request from the node's handle.
-pub enum Request {
+pub(super) enum Request {
     Command(Command),
     Query(Box<dyn FnOnce(&State) + Send>),
     Subscribe(Subscriber),
@@ -52,10 +52,10 @@ pub enum Request {
     Submit(Command, Option<TxId>, SubmitReply),
 }
 
-pub type SubmitReply = oneshot::Sender<Result<TxId, RequestError>>;
+pub(super) type SubmitReply = oneshot::Sender<Result<TxId, RequestError>>;
 
 /// What the driver shares with its tasks.
-pub struct Shared {
+pub(super) struct Shared {
     pub carrier: Carrier,
     pub chain: ChainId,
     /// Longest payload of a block on this chain, in bytes.
@@ -90,7 +90,7 @@ impl Shared {
 }
 
 /// Everything that wakes the driver.
-pub struct Sources {
+pub(super) struct Sources {
     pub requests: mpsc::UnboundedReceiver<Request>,
     pub results: mpsc::UnboundedReceiver<Input>,
     pub inbox: InboxReceiver,
@@ -118,7 +118,7 @@ struct Pending {
     checks: Arc<AtomicUsize>,
 }
 
-pub struct Driver {
+pub(super) struct Driver {
     behavior: Box<dyn NodeBehavior>,
     shared: Arc<Shared>,
     store: StoreThread,
@@ -150,7 +150,7 @@ pub struct Driver {
 }
 
 impl Driver {
-    pub fn new(behavior: Box<dyn NodeBehavior>, shared: Arc<Shared>, store: StoreThread, events: EventPublisher) -> Self {
+    pub(super) fn new(behavior: Box<dyn NodeBehavior>, shared: Arc<Shared>, store: StoreThread, events: EventPublisher) -> Self {
         Self {
             behavior,
             now: shared.clock.now(),
@@ -175,7 +175,7 @@ impl Driver {
     }
 
     /// Runs until the node is shut down or killed, or its handle is dropped.
-    pub async fn run(mut self, sources: Sources, warnings: Vec<String>) -> Result<(), StopError> {
+    pub(super) async fn run(mut self, sources: Sources, warnings: Vec<String>) -> Result<(), StopError> {
         let Sources { mut requests, mut results, mut inbox, listener, mapping } = sources;
         self.start(listener.as_ref().map(|listener| listener.address), warnings);
         // After the start, because the state machine then determines which connections to accept.

@@ -357,7 +357,7 @@ impl Events {
 }
 
 /// The driver's end of an [`Events`] stream.
-pub struct Subscriber {
+pub(super) struct Subscriber {
     buffer: mpsc::Sender<Event>,
     missed: Arc<AtomicU64>,
 }
@@ -369,17 +369,17 @@ fn subscription() -> (Subscriber, Events) {
 }
 
 /// Passes events to the event sink and the subscribers.
-pub struct EventPublisher {
+pub(super) struct EventPublisher {
     sink: Option<(u32, EventSink)>,
     pub subscribers: Vec<Subscriber>,
 }
 
 impl EventPublisher {
-    pub fn new(sink: Option<(u32, EventSink)>) -> Self {
+    pub(super) fn new(sink: Option<(u32, EventSink)>) -> Self {
         Self { sink, subscribers: Vec::new() }
     }
 
-    pub fn publish(&mut self, at: Time, event: Event) {
+    pub(super) fn publish(&mut self, at: Time, event: Event) {
         self.subscribers.retain(|subscriber| match subscriber.buffer.try_send(event.clone()) {
             Ok(()) => true,
             Err(TrySendError::Full(_)) => {

@@ -38,7 +38,7 @@ pub enum UpnpError {
 /// Where to search for a gateway, and the listener's address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(not(feature = "upnp"), allow(dead_code, reason = "never created without the feature"))]
-pub struct MappingRequest {
+pub(super) struct MappingRequest {
     search: SocketAddr,
     listener: SocketAddr,
 }
@@ -76,7 +76,7 @@ impl Upnp {
 #[cfg(feature = "upnp")]
 impl MappingRequest {
     /// Keeps the port mapped until `stopped` is ready, then removes the mapping within a second. Pauses with the node.
-    pub async fn run(
+    pub(super) async fn run(
         self,
         report: impl Fn(crate::proto::Input) + Send,
         pause: &super::pause_control::PauseControl,

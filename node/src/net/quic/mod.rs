@@ -5,7 +5,7 @@
 mod stream;
 mod tasks;
 
-pub use stream::QuicStream;
+pub(crate) use stream::QuicStream;
 
 use super::limits::{QUIC_ADDRESS_PROOF, QUIC_CLOSE, QUIC_CONNECTION_ID, QUIC_KEEP_ALIVE, QUIC_WINDOW};
 use super::secure::{Channel, SecureError, Secured, TlsIdentity};
@@ -31,7 +31,7 @@ use tasks::Tasks;
 const OPENING: u8 = b'q';
 
 /// The UDP sockets of a node.
-pub struct Endpoints {
+pub(crate) struct Endpoints {
     client: ClientConfig,
     server: ServerConfig,
     /// Those that dial, by their local IP address, and under `None` the one that listens. They are separate, because a node that listens
@@ -67,7 +67,7 @@ impl Endpoints {
     ///
     /// # Errors
     /// If the identity lacks the cipher that QUIC begins with.
-    pub fn new(identity: &TlsIdentity, pong: Duration) -> Result<Self, SecureError> {
+    pub(crate) fn new(identity: &TlsIdentity, pong: Duration) -> Result<Self, SecureError> {
         let client = QuicClientConfig::try_from(Arc::clone(&identity.client)).map_err(io::Error::other)?;
         let server = QuicServerConfig::try_from(Arc::clone(&identity.server)).map_err(io::Error::other)?;
         let (mut client, mut server) = (ClientConfig::new(Arc::new(client)), ServerConfig::with_crypto(Arc::new(server)));
@@ -94,7 +94,7 @@ impl Endpoints {
     ///
     /// # Errors
     /// [`SecureError::Full`] if the listener refuses it.
-    pub async fn connect(&self, address: SocketAddr) -> Result<(Stream, Secured), SecureError> {
+    pub(crate) async fn connect(&self, address: SocketAddr) -> Result<(Stream, Secured), SecureError> {
         let source = any_source(address);
         let endpoint = match lock(&self.open).entry(Some(source)) {
             Entry::Occupied(open) => open.get().clone(),

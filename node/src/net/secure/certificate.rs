@@ -28,7 +28,7 @@ pub(super) const SIGNATURES: WebPkiSupportedAlgorithms =
     WebPkiSupportedAlgorithms { all: &[webpki::ring::ED25519], mapping: &[(SignatureScheme::ED25519, &[webpki::ring::ED25519])] };
 
 /// Creates a key and its certificate.
-pub fn generate(keys: &KeyPair) -> Result<(CertificateDer<'static>, PrivateKeyDer<'static>), SecureError> {
+pub(super) fn generate(keys: &KeyPair) -> Result<(CertificateDer<'static>, PrivateKeyDer<'static>), SecureError> {
     let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519)?;
     let certificate = issue(&key, &prove(keys, DOMAIN, &key.subject_public_key_info()))?;
     Ok((certificate, PrivatePkcs8KeyDer::from(key.serialize_der()).into()))
@@ -42,7 +42,7 @@ pub(super) fn issue(key: &rcgen::KeyPair, proof: &[u8; PROOF]) -> Result<Certifi
 }
 
 /// Returns the node id whose proof for the certificate's key is in it.
-pub fn verify(certificate: &CertificateDer<'_>) -> Result<NodeId, Error> {
+pub(super) fn verify(certificate: &CertificateDer<'_>) -> Result<NodeId, Error> {
     if certificate.len() > MAX_CERTIFICATE {
         return Err(CertificateError::BadEncoding.into());
     }
@@ -58,7 +58,7 @@ type SignatureResult = Result<HandshakeSignatureValid, Error>;
 
 /// Verifies the certificates of both clients and servers.
 #[derive(Debug)]
-pub struct Verifier;
+pub(super) struct Verifier;
 
 impl Verifier {
     fn check(intermediates: &[CertificateDer<'_>], cert: &CertificateDer<'_>) -> Result<(), Error> {

@@ -94,7 +94,11 @@ const GREETING: usize = MAGIC.len() + 32;
 ///
 /// A greeting is `rumormill/plain/1` and the node id, 49 bytes, first from the dialer and then from the listener. The frames follow
 /// unencrypted. Anyone on the network can read and change them, and claim any node id, so bans and reputations have no effect on attackers.
-pub async fn plain_handshake(stream: &mut impl ByteStream, node: NodeId, direction: Direction) -> Result<Secured, SecureError> {
+pub(super) async fn plain_handshake(
+    stream: &mut impl ByteStream,
+    node: NodeId,
+    direction: Direction,
+) -> Result<Secured, SecureError> {
     let greeting = [&MAGIC[..], &node.0].concat();
     let peer = match direction {
         Direction::Outbound => {

@@ -65,7 +65,7 @@ const fn first_bytes(transport: Transport) -> [u8; 2] {
 }
 
 /// Reads the first two bytes of a dialer, and refuses it if they belong to another transport.
-pub async fn read_dialer(stream: &mut impl ByteStream, ours: Transport) -> Result<[u8; 2], SecureError> {
+pub(super) async fn read_dialer(stream: &mut impl ByteStream, ours: Transport) -> Result<[u8; 2], SecureError> {
     let mut first = [0; 2];
     stream.read_exact(&mut first).await?;
     let theirs = Transport::VARIANTS.iter().copied().find(|transport| first_bytes(*transport) == first);
@@ -80,7 +80,7 @@ pub async fn read_dialer(stream: &mut impl ByteStream, ours: Transport) -> Resul
 }
 
 /// Reads the first two bytes of a listener's answer. Fails with its refusal, if it is one.
-pub async fn read_listener(stream: &mut (impl AsyncRead + Unpin), ours: Transport) -> Result<[u8; 2], SecureError> {
+pub(super) async fn read_listener(stream: &mut (impl AsyncRead + Unpin), ours: Transport) -> Result<[u8; 2], SecureError> {
     let mut first = [0; 2];
     stream.read_exact(&mut first).await?;
     if first != *b"re" {
@@ -92,7 +92,7 @@ pub async fn read_listener(stream: &mut (impl AsyncRead + Unpin), ours: Transpor
 }
 
 /// Writes a dialer's first message. If that fails because the listener has refused and closed, returns its refusal.
-pub async fn write_first(stream: &mut impl ByteStream, ours: Transport, message: &[u8]) -> Result<(), SecureError> {
+pub(super) async fn write_first(stream: &mut impl ByteStream, ours: Transport, message: &[u8]) -> Result<(), SecureError> {
     let written = async {
         stream.write_all(message).await?;
         stream.flush().await
@@ -107,7 +107,7 @@ pub async fn write_first(stream: &mut impl ByteStream, ours: Transport, message:
 }
 
 /// All that a node with QUIC does on a TCP connection: it finds out which transport the other end has, and names its own.
-pub async fn compare_with_quic(stream: &mut impl ByteStream, direction: Direction) -> SecureError {
+pub(super) async fn compare_with_quic(stream: &mut impl ByteStream, direction: Direction) -> SecureError {
     let ours = Transport::Quic;
     let exchange = async {
         if direction == Direction::Inbound {

@@ -76,7 +76,11 @@ fn provider() -> CryptoProvider {
     }
 }
 
-pub async fn handshake(stream: &mut impl ByteStream, identity: &Identity, direction: Direction) -> Result<Secured, SecureError> {
+pub(super) async fn handshake(
+    stream: &mut impl ByteStream,
+    identity: &Identity,
+    direction: Direction,
+) -> Result<Secured, SecureError> {
     let mut first = Vec::new();
     let mut connection = match direction {
         Direction::Outbound => {

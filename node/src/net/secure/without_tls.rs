@@ -31,6 +31,6 @@ impl Session {
     }
 }
 
-pub async fn handshake(_: &mut impl ByteStream, identity: &Identity, _: Direction) -> Result<Secured, SecureError> {
+pub(super) async fn handshake(_: &mut impl ByteStream, identity: &Identity, _: Direction) -> Result<Secured, SecureError> {
     match *identity {}
 }

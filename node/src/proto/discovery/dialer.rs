@@ -169,7 +169,7 @@ impl Discovery {
             too_few = neighbors.is_some() || (too_few && permanent + book.dials() < cx.config.min_peers);
         }
         if free > 0 {
-            let more = book.has_more().then(|| now + cx.config.timing.redial.0);
+            let more = book.has_more().then(|| now + cx.config.timing.first_redial_pause());
             let paused = paused.then_some(self.dialer.paused_until);
             let next = book.next_due(now).into_iter().chain(more).chain(paused).min();
             next.into_iter().for_each(|next| self.dialer.schedule(cx, next));
@@ -178,7 +178,7 @@ impl Discovery {
 
     /// Runs the dialer after the shortest pause between dials.
     pub(crate) fn dial_soon(&mut self, cx: &mut Context) {
-        let time = cx.now + cx.config.timing.redial.0;
+        let time = cx.now + cx.config.timing.first_redial_pause();
         self.dialer.schedule(cx, time);
     }
 
@@ -231,7 +231,7 @@ impl Discovery {
         // Without a network dials fail immediately, and the dialer would go through the whole address book.
         let failed_before = std::mem::replace(&mut self.dialer.last_failure, cx.now);
         if online <= failed_before && self.dialer.paused_until <= cx.now {
-            self.dialer.paused_until = cx.now + cx.config.timing.redial.0;
+            self.dialer.paused_until = cx.now + cx.config.timing.first_redial_pause();
         }
         self.dial_due(cx, peers);
         // The address is free for a query connection.
@@ -265,7 +265,7 @@ impl Discovery {
             return;
         }
         // Without regular feelers, one still tests an address whose entry another address would replace.
-        let interval = cx.config.timing.feeler.unwrap_or(cx.config.timing.redial.1);
+        let interval = cx.config.timing.feeler.unwrap_or(cx.config.timing.longest_redial_pause());
         let jitter = cx.jitter(interval / 4);
         cx.set_timer(interval + jitter, Timer::Feeler);
     }

@@ -6,7 +6,7 @@ use super::Discovery;
 use crate::chain::NodeId;
 use crate::proto::context::Context;
 use crate::proto::limits::{DUPLICATE_KEY_PONGS, DUPLICATE_KEY_RETRY, DUPLICATE_REDIAL, REFUSING_PEERS, SLOW_PEER_REFUSALS};
-use crate::proto::peers::{EndedBy, Peer, Peers, Stage};
+use crate::proto::peers::{EndedBy, Peer, Peers, Phase};
 use crate::proto::timers::Timer;
 use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, Time};
 use crate::small_map::SmallMap;
@@ -87,7 +87,7 @@ impl Discovery {
     /// A connection has ended. If its answers were too slow, the peer learns of that late, and may refuse others until then.
     pub(super) fn note_end(&mut self, peer: &Peer, now: Time) {
         let is_slow =
-            matches!(&peer.stage, Stage::Closing(DisconnectReason::PingTimeout(_) | DisconnectReason::HandshakeTimeout));
+            matches!(&peer.phase, Phase::Closing(DisconnectReason::PingTimeout(_) | DisconnectReason::HandshakeTimeout));
         if is_slow {
             let slow = &mut self.duplicate_key.slow;
             slow.retain(|_, until| now < *until);

@@ -172,7 +172,7 @@ impl Discovery {
         let (source, range) = (Source::Peer(peer.id, peer.address.ip()), peer.range());
         // An answer that was not requested is limited like gossip.
         let is_gossip = !(answer && std::mem::take(&mut peer.discovery.addresses_requested));
-        let rate = peer.adapt(&gossip_rate(cx.config.timing.gossip.0));
+        let rate = peer.adapt(&gossip_rate(cx.config.timing.gossip_interval()));
         let accepted = if is_gossip { peer.discovery.gossip.accept(addresses.len(), &rate, cx.now) } else { addresses.len() };
         let mut any_new = false;
         // Earlier releases send private addresses to everybody.

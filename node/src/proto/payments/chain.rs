@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl Payments {
-    /// The main chain has a new tip. `is_news`: the node is not far behind, so its user wants to hear of single payments.
+    /// The main chain has a new tip. `is_recent`: the node is not far behind, so its user wants to hear of single payments.
     ///
     /// Returns the transactions that came back to the mempool, which have to be announced.
     pub(crate) fn on_new_tip(
@@ -20,10 +20,10 @@ impl Payments {
         mempool: &mut Mempool,
         connected: &[Arc<Block>],
         reorg: Option<&Reorg>,
-        is_news: bool,
+        is_recent: bool,
     ) -> Vec<TxId> {
         let account = cx.id.account();
-        for transaction in transactions(connected).filter(|_| is_news) {
+        for transaction in transactions(connected).filter(|_| is_recent) {
             let Transfer { from, to, nonce, .. } = transaction.transfer;
             if from == account || to == account {
                 self.follow_new(cx, transaction, PaymentStatus::Pending);

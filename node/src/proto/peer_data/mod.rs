@@ -122,6 +122,17 @@ pub(crate) struct HeadersRequest {
     pub(crate) timeout: Duration,
 }
 
+/// Whether a peer's chain has this node's final block.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Side {
+    /// It has, or nothing else is known.
+    #[default]
+    Same,
+    Rival,
+    /// It had not, and the pending request for headers asks whether it has now.
+    Probed,
+}
+
 /// What synchronization knows about a peer.
 #[derive(Default)]
 pub(crate) struct PeerSync {
@@ -145,6 +156,9 @@ pub(crate) struct PeerSync {
     pub(crate) has_proved: bool,
     /// Whether the peer claimed more work than it then proved.
     pub(crate) has_boasted: bool,
+    pub(crate) side: Side,
+    /// Whether the peer has sent the same full answer twice, because a locator is too sparse to come near its fork.
+    pub(crate) repeats_headers: bool,
     /// A chain of low work that the peer offers.
     pub(crate) low_work: Option<LowWorkChain>,
     /// Bodies requested from the peer.

@@ -24,7 +24,7 @@ pub(crate) mod reputation;
 mod shortage;
 mod slots;
 
-pub(crate) use peer::{Allowance, EndedBy, Peer, Purpose, Stage};
+pub(crate) use peer::{Allowance, EndedBy, Peer, Phase, Purpose};
 pub(crate) use reputation::Sender;
 
 use super::context::Context;
@@ -212,7 +212,7 @@ impl Peers {
     pub(super) fn close(&mut self, cx: &mut Context, connection: ConnectionId, reason: CloseReason) {
         let Some(peer) = self.connections.get_mut(&connection).filter(|peer| !peer.is_closing()) else { return };
         let (CloseReason::Graceful(why) | CloseReason::Abrupt(why)) = &reason;
-        peer.stage = Stage::Closing(why.clone());
+        peer.phase = Phase::Closing(why.clone());
         cx.is_idle = false;
         cx.out.push(Output::Close { connection, reason });
         self.closed.push(connection);

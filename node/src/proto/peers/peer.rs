@@ -16,7 +16,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 /// The state of a connection.
-pub(crate) enum Stage {
+pub(crate) enum Phase {
     /// Encrypted. The protocol's handshake has not completed.
     Handshaking,
     /// The handshake of a query connection completed.
@@ -114,7 +114,7 @@ pub(crate) struct Peer {
     pub(crate) listens: Option<SocketAddr>,
     pub(crate) direction: Direction,
     pub(crate) purpose: Purpose,
-    pub(crate) stage: Stage,
+    pub(crate) phase: Phase,
     /// The address given by the user at which this node has found the peer, if there is one.
     pub(crate) given: Option<SocketAddr>,
     /// The host names given by the user that led to it.
@@ -142,7 +142,7 @@ impl Peer {
             listens: (direction == Direction::Outbound).then_some(address),
             direction,
             purpose,
-            stage: Stage::Handshaking,
+            phase: Phase::Handshaking,
             given: None,
             given_hosts: Vec::new(),
             ended_by: None,
@@ -164,20 +164,20 @@ impl Peer {
     }
 
     pub(crate) fn is_ready(&self) -> bool {
-        matches!(self.stage, Stage::Ready)
+        matches!(self.phase, Phase::Ready)
     }
 
     /// Whether it is a query connection whose handshake completed.
     pub(crate) fn is_querying(&self) -> bool {
-        matches!(self.stage, Stage::Querying)
+        matches!(self.phase, Phase::Querying)
     }
 
     pub(crate) fn is_closing(&self) -> bool {
-        matches!(self.stage, Stage::Closing(_))
+        matches!(self.phase, Phase::Closing(_))
     }
 
     pub(crate) fn set_ready(&mut self, now: Time) {
-        self.stage = Stage::Ready;
+        self.phase = Phase::Ready;
         self.times.ready = Some(now);
     }
 

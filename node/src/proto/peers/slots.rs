@@ -1,7 +1,7 @@
 //! Inbound slots: which peers get one, and which lose it.
 
 use super::eviction::{Candidate, select_eviction_candidate};
-use super::{Peer, Peers, Purpose, Stage};
+use super::{Peer, Peers, Phase, Purpose};
 use crate::proto::context::Context;
 use crate::proto::counters::Metric;
 use crate::proto::limits::{INBOUND_QUERIES, INBOUND_QUERIES_PER_SUBNET, INBOUND_QUERY_TIMEOUT, SCARCE_PERCENT};
@@ -163,7 +163,7 @@ impl Peers {
             return self.disconnect(cx, connection, DisconnectReason::TooManyQueries);
         }
         if let Some(peer) = self.get_mut(&connection) {
-            peer.stage = Stage::Querying;
+            peer.phase = Phase::Querying;
             peer.purpose = Purpose::InboundQuery;
             cx.set_timer(INBOUND_QUERY_TIMEOUT, Timer::InboundQuery(connection));
         }

@@ -1,4 +1,4 @@
-//! The chain, as protocols see it: its events, its state, and payments.
+//! The chain, as protocols see it: its events, its state, payments, and their say in it.
 
 use super::{Protocol, ProtocolContext, Protocols};
 use crate::chain::{AccountId, Block, BlockId, Ledger};
@@ -41,6 +41,23 @@ impl ProtocolContext<'_> {
     pub fn pay(&mut self, to: AccountId, amount: u64, fee: u64) {
         self.requests.push(Command::Transfer { to, amount, fee });
     }
+
+    /// Makes a block final on this node. From then on the main chain always contains it, even if another branch has more work, and also
+    /// after a restart. Other nodes do not learn of it: agreement is up to the protocol.
+    ///
+    /// The node first fetches and validates the block, if it has to. [`Protocol::on_final`] or [`Protocol::on_refused`] follows, unless
+    /// the block is final already.
+    pub fn finalize(&mut self, id: BlockId) {
+        self.requests.push(Command::Finalize(id));
+    }
+
+    /// Has the node build one block with transactions of its mempool, whether it mines or not: on `parent`, or with `None` on its tip.
+    /// The block has an ordinary seal. A new request replaces one that is not finished.
+    ///
+    /// The node first fetches and validates the parent, if it has to. [`Protocol::on_block_built`] or [`Protocol::on_refused`] follows.
+    pub fn request_block(&mut self, parent: Option<BlockId>) {
+        self.requests.push(Command::RequestBlock(parent));
+    }
 }
 
 impl Protocols {
@@ -57,7 +74,13 @@ impl Protocols {
     pub(crate) fn on_output(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, position: usize) {
         let own = cx.id.account();
         let event = match &cx.out[position] {
-            Output::Event(event @ (Event::TipChanged { .. } | Event::Reorg { .. })) => event.clone(),
+            Output::Event(
+                event @ (Event::TipChanged { .. }
+                | Event::Reorg { .. }
+                | Event::Finalized { .. }
+                | Event::BlockBuilt { .. }
+                | Event::DecisionRefused { .. }),
+            ) => event.clone(),
             Output::Event(event @ Event::Payment { transfer, .. }) if transfer.from == own || transfer.to == own => event.clone(),
             _ => return,
         };
@@ -67,6 +90,9 @@ impl Protocols {
                 protocol.on_reorg(cx, ChainReorg { depth, fork_height, old_tip, new_tip });
             }
             Event::Payment { id, transfer, status, .. } => protocol.on_payment(cx, *id, transfer, status),
+            Event::Finalized { id, height } => protocol.on_final(cx, *id, *height),
+            Event::BlockBuilt { id, height } => protocol.on_block_built(cx, *id, *height),
+            Event::DecisionRefused { refusal } => protocol.on_refused(cx, *refusal),
             _ => {}
         };
         self.call(cx, peers, ledger, |_, _| true, method);

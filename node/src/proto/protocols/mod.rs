@@ -13,7 +13,7 @@ use super::context::Context;
 use super::limits::PROTOCOL_VALUES;
 use super::peers::Peers;
 use super::timers::Timer;
-use super::{BehaviorWrapper, Command, ConnectionId, Event, HostPeer, ProtocolValue, State, Time, ValueError};
+use super::{BehaviorWrapper, Command, ConnectionId, Event, HostPeer, ProtocolValue, Refusal, State, Time, ValueError};
 use crate::chain::{BlockId, Hash256, Ledger, NodeId, PaymentStatus, Transfer, TxId};
 use crate::wire::Message;
 use bytes::Bytes;
@@ -67,6 +67,15 @@ pub trait Protocol: Send {
 
     /// A payment from or to this node's account has a new status.
     fn on_payment(&mut self, cx: &mut ProtocolContext<'_>, id: TxId, transfer: &Transfer, status: &PaymentStatus) {}
+
+    /// A block has become final; see [`ProtocolContext::finalize`]. After a restart, this reports the stored one.
+    fn on_final(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
+
+    /// The node has built a block for [`ProtocolContext::request_block`]. It need not be on the main chain.
+    fn on_block_built(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
+
+    /// The node has refused to make a block final, or to build on it.
+    fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: Refusal) {}
 }
 
 /// Creates the protocols of a node each time it starts.

@@ -228,7 +228,7 @@ impl PublishRelay {
                 }
             } else if neighbor.new_announcements.take(1, &rate, cx.now) {
                 self.missing.insert(*id, Missing { since: cx.now, announcers: vec![from] });
-                cx.set_timer(cx.config.timing.request.0, Timer::MissingPublication(*id));
+                cx.set_timer(cx.config.timing.shortest_request_timeout(), Timer::MissingPublication(*id));
             }
         }
     }
@@ -236,7 +236,7 @@ impl PublishRelay {
     /// An announced message has not arrived in time: requests it from the next neighbor that has it.
     pub(super) fn on_missing_timer(&mut self, cx: &mut Context, peers: &mut Peers, id: Hash256) {
         let Some(Missing { since, announcers }) = self.missing.get_mut(&id) else { return };
-        let timeout = cx.config.timing.request.0;
+        let timeout = cx.config.timing.shortest_request_timeout();
         // While other messages arrive, this one probably waits behind them.
         if cx.now.since(self.last_arrival) < timeout && cx.now.since(*since) < timeout * PUBLISH_TIMEOUTS {
             return cx.set_timer(timeout, Timer::MissingPublication(id));

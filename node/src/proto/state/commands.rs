@@ -23,6 +23,8 @@ impl State {
                 self.run_miner(Miner::update);
             }
             Command::MineBlock => self.run_miner(Miner::mine_block),
+            Command::Finalize(id) => self.finalize(id),
+            Command::RequestBlock(parent) => self.request_block(parent),
             Command::PauseSync(paused) => self.sync.set_paused(cx, peers, paused),
             Command::LookUp(node) => self.discovery.look_up(cx, peers, node),
             Command::Pin(address, id) => cx.config.pin(address, id),

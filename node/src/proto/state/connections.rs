@@ -6,7 +6,7 @@ use crate::proto::context::Context;
 use crate::proto::dials::DialPurpose;
 use crate::proto::discovery::Discovery;
 use crate::proto::limits::ANNOUNCE_TO_NEW;
-use crate::proto::peers::{Peer, Peers, Purpose, Stage};
+use crate::proto::peers::{Peer, Peers, Phase, Purpose};
 use crate::proto::report::report_balances;
 use crate::proto::timers::Timer;
 use crate::proto::{CloseReason, ConnectionId, DialError, Direction, DisconnectReason, Event, Misbehavior, canonical};
@@ -241,13 +241,13 @@ impl State {
     pub(super) fn on_disconnected(&mut self, connection: ConnectionId, reason: DisconnectReason) {
         if let Some(peer) = self.peers.get_mut(&connection).filter(|peer| !peer.is_closing()) {
             // First, so that nothing is requested from it again.
-            peer.stage = Stage::Closing(reason);
+            peer.phase = Phase::Closing(reason);
         }
         self.release_requests(connection);
         let Self { cx, peers, discovery, .. } = self;
         self.traversal.on_disconnected(discovery, connection);
         let Some(peer) = peers.remove(&connection) else { return };
-        let Stage::Closing(reason) = &peer.stage else { return };
+        let Phase::Closing(reason) = &peer.phase else { return };
         let mut reason = reason.clone();
         if peer.id == cx.id && peer.purpose != Purpose::Check && !peer.was_dismissed() && !cx.stopping {
             discovery.on_duplicate_key(cx, &peer);

@@ -44,7 +44,7 @@ impl State {
     /// Routes a message from a peer.
     fn on_message(&mut self, connection: ConnectionId, message: &Message) {
         let Self { cx, peers, discovery, traversal, relay, sync, mempool, .. } = self;
-        if is_news(message) && peers.get(&connection).is_some_and(|peer| cx.config.ignored.contains(&peer.id)) {
+        if is_announcement(message) && peers.get(&connection).is_some_and(|peer| cx.config.ignored.contains(&peer.id)) {
             return;
         }
         match message {
@@ -185,7 +185,7 @@ impl State {
 }
 
 /// Whether a message announces blocks or transactions, or contains them without a request.
-fn is_news(message: &Message) -> bool {
+fn is_announcement(message: &Message) -> bool {
     matches!(
         message,
         Message::NewBlock { .. }

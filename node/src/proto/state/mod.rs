@@ -1,12 +1,14 @@
 //! Owns the components and routes each input to the ones that it concerns.
 //!
 //! `commands` carries out commands, `connections` handles new and ended connections, `messages` checks the rate of messages from
-//! peers and dispatches them, `payments` connects the payments with the relay and the store, and `behavior` is the interface through
+//! peers and dispatches them, `payments` connects the payments with the relay and the store, `decisions` carries out what
+//! protocols decide about the chain, and `behavior` is the interface through
 //! which drivers run a node.
 
 mod behavior;
 mod commands;
 mod connections;
+mod decisions;
 mod messages;
 mod payments;
 
@@ -25,7 +27,7 @@ use super::protocols::{Protocol, Protocols};
 use super::relay::Relay;
 use super::report::{Report, report_balances, report_transfers, set_report_timer};
 use super::storage::Storage;
-use super::sync::Sync;
+use super::sync::Synchronizer;
 use super::timers::Timer;
 use super::traversal::Traversal;
 use super::{
@@ -36,6 +38,7 @@ use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{Block, Connected, KeyPair, Ledger, Mempool, NodeId, Reorg, Verdict};
 use crate::store::{SavedAddresses, SavedBan};
 use crate::wire::{Message, MessageKind};
+use decisions::Decisions;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -47,9 +50,10 @@ pub struct State {
     pub(super) discovery: Discovery,
     traversal: Traversal,
     pub(super) relay: Relay,
-    pub(super) sync: Sync,
+    pub(super) sync: Synchronizer,
     payments: Payments,
     protocols: Protocols,
+    decisions: Decisions,
     miner: Miner,
     storage: Storage,
     report: Report,
@@ -73,13 +77,14 @@ impl State {
             relay: Relay::new(now),
             payments: Payments::default(),
             protocols: Protocols::default(),
+            decisions: Decisions::new(&ledger),
             miner: Miner::default(),
             storage: Storage::default(),
             report: Report::new(&ledger, now),
             maintained: now,
             saved_bans: Vec::new(),
             cx: Context::new(config, keys, ledger.spec().chain, genesis, seed, now),
-            sync: Sync::new(ledger, &sync_config),
+            sync: Synchronizer::new(ledger, &sync_config),
         }
     }
 
@@ -188,6 +193,7 @@ impl State {
         let first = self.cx.out.len();
         work(self);
         self.release_closed();
+        self.follow_decisions();
         self.follow_chain_with_protocols(first);
         if self.payments.has_changes() {
             self.store(&[]);
@@ -399,7 +405,7 @@ impl State {
             self.sync.expire_refusals(cx);
             self.sync.prune_headers(peers);
             self.sync.schedule(cx, peers);
-            if self.sync.is_active() {
+            if self.sync.is_active() || !self.sync.ledger.wanted().is_empty() {
                 cx.set_timer(MAINTENANCE, Timer::Maintenance);
             }
         }
@@ -450,8 +456,8 @@ impl State {
         let cx = &mut self.cx;
         let disconnected = reorg.map_or(&[][..], |reorg| &reorg.disconnected);
         // While it downloads a long chain, nobody follows single transfers.
-        let is_news = !self.sync.is_behind(cx.now, REPORTED_BLOCKS);
-        let reports_all = cx.config.reports_transfers && is_news;
+        let is_recent = !self.sync.is_behind(cx.now, REPORTED_BLOCKS);
+        let reports_all = cx.config.reports_transfers && is_recent;
         for block in connected {
             let is_own = self.miner.on_connected(cx, &self.sync.ledger, block);
             if is_own || reports_all {
@@ -463,10 +469,10 @@ impl State {
             cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: tip.id });
         }
         self.report.on_new_tip(cx, &self.sync.ledger, connected, disconnected);
-        if is_news {
+        if is_recent {
             report_balances(cx, &self.sync.ledger, &self.peers);
         }
-        let returned = self.payments.on_new_tip(cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_news);
+        let returned = self.payments.on_new_tip(cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_recent);
         self.relay.forget_rejected(cx);
         if let Some(keep) = cx.config.sync.keep_blocks {
             self.sync.ledger.prune_history(keep);
@@ -478,7 +484,7 @@ impl State {
         }
         // Old blocks are not announced.
         if !self.sync.is_behind(cx.now, 1)
-            && let Some(block) = connected.last()
+            && let Some(block) = connected.last().filter(|block| block.header.height == tip.height)
         {
             self.relay.confirm_to_miners(cx, peers, connected);
             self.relay.announce_block(cx, peers, block, tip.id);
@@ -496,7 +502,8 @@ impl State {
 
     fn on_mined(&mut self, block: &Arc<Block>) {
         // Otherwise the tip has changed since.
-        if block.header.parent == self.sync.ledger.tip().id {
+        let (ledger, parent) = (&self.sync.ledger, &block.header.parent);
+        if *parent == ledger.tip().id || self.miner.is_requested(ledger, parent) {
             self.add_own_block(block);
         }
     }
@@ -510,7 +517,11 @@ impl State {
         let id = block.id();
         match self.sync.ledger.insert_header_with_id(id, &block.header, cx.clock()) {
             Ok(_) => {
-                self.miner.note_mined(&self.sync.ledger, id);
+                let is_for_protocol = self.miner.is_requested(&self.sync.ledger, &block.header.parent);
+                if is_for_protocol {
+                    self.decisions.note_mined(id);
+                }
+                self.miner.note_mined(&self.sync.ledger, id, is_for_protocol);
                 self.sync.add_body(cx, peers, None, id, block);
             }
             Err(error) => cx.warn(format!("a block of this node is invalid: {error}")),

@@ -1,6 +1,6 @@
 //! Requests the bodies of blocks and adds them to the ledger.
 
-use super::Sync;
+use super::Synchronizer;
 use super::claims::Distrust;
 use super::low_work::has_low_work;
 use crate::chain::{Block, BlockId, Branch, Hash256, HeaderError, Ledger};
@@ -33,7 +33,7 @@ pub(super) struct BodyRequest {
     pub(super) partial: Option<Box<PartialBlock>>,
 }
 
-impl Sync {
+impl Synchronizer {
     /// Requests missing bodies from the peers that may have them.
     pub(super) fn request_bodies(&mut self, cx: &mut Context, peers: &mut Peers) {
         if cx.now < self.paused_until {
@@ -152,6 +152,10 @@ impl Sync {
         answer: bool,
     ) {
         let id = block.id();
+        let is_sought = self.search.includes(&id);
+        if is_sought {
+            self.on_sought(cx, id, &block.header);
+        }
         let is_known = self.ledger.header(&id).is_some();
         let size = block.size() + cx.block_padding;
         let in_time = self.end_request(cx, peers, &id, connection, size);
@@ -178,6 +182,13 @@ impl Sync {
         if self.ledger.has_body(&id) || self.ledger.is_invalid(&id) {
             cx.report_dropped(Hash256(id.0), connection, DropReason::Duplicate);
             return self.schedule(cx, peers);
+        }
+        if is_sought && !is_known {
+            // Its parent is requested next.
+            return self.schedule(cx, peers);
+        }
+        if self.ledger.is_rival(&id, &block.header) {
+            return self.on_rival(cx, peers, connection);
         }
         if answer && !in_time && !is_known {
             // This was never requested.
@@ -280,7 +291,7 @@ impl Sync {
         expected
     }
 
-    /// A peer does not have a block. Returns false if the block was not requested from it. [`Sync::schedule`] has to follow.
+    /// A peer does not have a block. Returns false if the block was not requested from it. [`Synchronizer::schedule`] has to follow.
     pub(crate) fn on_not_found(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, id: BlockId) -> bool {
         if self.on_missing_snapshot(connection, &id) {
             return true;
@@ -335,7 +346,7 @@ impl Sync {
         let holders = branch.map(|branch| holders(peers, &self.ledger, &branch, self.distrust, cx.now)).unwrap_or_default();
         let has_other_source = peers.ready().any(|(other, peer)| {
             let may_have = holders.get(other).is_some_and(|most| *most >= height) || peer.sync.knows_block(&id);
-            *other != connection && may_have && peer.sync.free_requests(self.body_size) > 0
+            *other != connection && (may_have || self.search.includes(&id)) && peer.sync.free_requests(self.body_size) > 0
         });
         // If no peer sends anything, this node's own connection is slow or dead.
         let is_slow = waited < LONGEST_ANSWER_TIMEOUT && !peers.has_received(at);
@@ -391,7 +402,7 @@ impl Sync {
                 let times: Vec<_> =
                     measured.map(|(_, peer)| peer.sync.body_time.max(peer.sync.throughput.time_for(bytes))).collect();
                 let usual = times.iter().sum::<Duration>().checked_div(times.len() as u32)?;
-                Some((request.from, request.at, (usual * STALL_FACTOR).max(cx.config.timing.request.0)))
+                Some((request.from, request.at, (usual * STALL_FACTOR).max(cx.config.timing.shortest_request_timeout())))
             });
             let Some((connection, at, mut patience)) = next else { return };
             if cx.now >= at + patience {
@@ -436,11 +447,15 @@ impl Sync {
 }
 
 /// Up to which height each ready peer may have the blocks of a branch. A peer that claims more work than its known headers have
-/// may have all blocks up to its claimed height, unless it is distrusted.
+/// may have all blocks up to its claimed height, unless it is distrusted. Any peer may have a branch that a protocol names.
 fn holders(peers: &Peers, ledger: &Ledger, branch: &Branch<'_>, distrust: Distrust, now: Time) -> BTreeMap<ConnectionId, u64> {
+    if branch.is_wanted() {
+        return peers.ready().map(|(connection, _)| (*connection, u64::MAX)).collect();
+    }
     let heights = peers.ready().map(|(connection, peer)| {
         let shared = peer.sync.best_known.and_then(|best| branch.shared_height(&best)).unwrap_or(0);
-        let claimed = if Sync::claims_more_work(peer, ledger) && !distrust.applies_to(peer, now) { peer.sync.height } else { 0 };
+        let claimed =
+            if Synchronizer::claims_more_work(peer, ledger) && !distrust.applies_to(peer, now) { peer.sync.height } else { 0 };
         (*connection, shared.max(claimed))
     });
     heights.filter(|(_, height)| *height > 0).collect()

@@ -4,7 +4,7 @@
 //! *unproven peer* (an inbound peer that has sent no new header) has left a claim unproven, the node distrusts all unproven peers for a
 //! while: it still asks them for their headers, but does not wait for them.
 
-use super::Sync;
+use super::Synchronizer;
 use crate::chain::Ledger;
 use crate::proto::context::Context;
 use crate::proto::limits::CLAIM_TIMEOUT;
@@ -34,7 +34,7 @@ impl Distrust {
     }
 }
 
-impl Sync {
+impl Synchronizer {
     /// Whether a peer claims more work than its known headers have.
     pub(super) fn claims_more_work(peer: &Peer, ledger: &Ledger) -> bool {
         peer.sync.work > peer.sync.best_known.and_then(|best| ledger.work(&best)).unwrap_or(0)
@@ -42,7 +42,7 @@ impl Sync {
 
     /// Whether a peer claims a chain with more work than the tip, and has not proved it.
     pub(super) fn claims_better_chain(peer: &Peer, ledger: &Ledger) -> bool {
-        peer.sync.work > ledger.tip().work && Self::claims_more_work(peer, ledger)
+        ledger.is_outweighed_by(peer.sync.work) && Self::claims_more_work(peer, ledger)
     }
 
     /// Whether a peer is another node of the network: it has sent a new header, or it listens and all that it claims is proven.

@@ -1,6 +1,6 @@
 //! Completes compact blocks with transactions from the mempool and from the sender.
 
-use super::Sync;
+use super::Synchronizer;
 use crate::chain::{BlockId, Hash256, Mempool, Transaction};
 use crate::proto::context::Context;
 use crate::proto::peers::Peers;
@@ -11,7 +11,7 @@ use crate::wire::limits::MAX_IDS;
 use std::slice;
 use std::sync::Arc;
 
-impl Sync {
+impl Synchronizer {
     /// A compact block arrived: requested, or the announcement of a new block.
     pub(crate) fn on_compact_block(
         &mut self,
@@ -111,7 +111,7 @@ mod tests {
     /// What the receiver of a compact block sends and validates.
     struct Receiver {
         fixture: Fixture,
-        sync: Sync,
+        sync: Synchronizer,
         mempool: Mempool,
         sender: ConnectionId,
         block: Arc<Block>,
@@ -128,7 +128,7 @@ mod tests {
             let peer = fixture.peers.get_mut(&sender).unwrap();
             peer.capabilities = Capabilities::COMPACT_BLOCKS;
             peer.sync.on_hello(&hello, &Config::default().sync);
-            let sync = Sync::new(Ledger::new(easy_spec()), &Config::default().sync);
+            let sync = Synchronizer::new(Ledger::new(easy_spec()), &Config::default().sync);
             let mut mempool = Mempool::new(sync.ledger.state().clone());
             for transaction in &transactions[..known] {
                 mempool.insert(*transaction, fixture.cx.now.as_millis()).unwrap();

@@ -1,6 +1,6 @@
 //! Notices that the peers have dropped the blocks that come next, says so, and looks for a snapshot after them if the user allows it.
 
-use super::Sync;
+use super::Synchronizer;
 use crate::chain::BlockId;
 use crate::chain::limits::SNAPSHOT_DEPTH;
 use crate::proto::context::Context;
@@ -17,7 +17,7 @@ pub(super) struct Gap {
     due: Time,
 }
 
-impl Sync {
+impl Synchronizer {
     /// The first block of the best branch, if its body is missing and it is old enough for peers to drop it.
     fn next_old_block(&self) -> Option<(BlockId, u64)> {
         let branch = self.ledger.branches().next()?;

@@ -1,10 +1,10 @@
 //! Requests and checks headers.
 
-use super::Sync;
+use super::Synchronizer;
 use crate::chain::{BlockId, Header, HeaderError};
 use crate::proto::context::Context;
 use crate::proto::limits::{ANSWER_TIMEOUT, HEADERS_PATIENCE, HEADERS_TRIPS, KNOWN_BLOCKS_PER_PEER, LONGEST_ANSWER_TIMEOUT};
-use crate::proto::peer_data::HeadersRequest;
+use crate::proto::peer_data::{HeadersRequest, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Direction, Event, Misbehavior, Requested};
@@ -21,7 +21,7 @@ pub(super) struct HeaderBatch<'a> {
     pub(super) ids: Vec<BlockId>,
 }
 
-impl Sync {
+impl Synchronizer {
     /// Requests headers from the peer that claims the most work, unless a request is pending.
     pub(super) fn request_best_headers(&mut self, cx: &mut Context, peers: &mut Peers) {
         if self.headers_from.is_some_and(|from| peers.get(&from).is_some_and(is_pending)) {
@@ -60,7 +60,8 @@ impl Sync {
     pub(super) fn request_headers(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
         let is_on_main_chain =
             |id: &BlockId| self.ledger.header(id).is_some_and(|header| self.ledger.at_height(header.height) == Some(*id));
-        let known = peers.get(&connection).and_then(|peer| peer.sync.best_known).filter(|best| !is_on_main_chain(best));
+        let known = |peer: &Peer| peer.sync.best_known.filter(|best| peer.sync.repeats_headers || !is_on_main_chain(best));
+        let known = peers.get(&connection).and_then(known);
         let locator = self.ledger.locator(&known.unwrap_or(self.ledger.tip().id));
         self.request_headers_after(cx, peers, connection, locator);
     }
@@ -81,12 +82,16 @@ impl Sync {
         if !self.distrust.applies_to(peer, cx.now) {
             self.headers_from.get_or_insert(connection);
         }
-        peer.sync.headers_request =
-            Some(HeadersRequest { request, at: cx.now, timeout: ANSWER_TIMEOUT.max(cx.config.timing.request.0) });
+        peer.sync.headers_request = Some(HeadersRequest {
+            request,
+            at: cx.now,
+            timeout: ANSWER_TIMEOUT.max(cx.config.timing.shortest_request_timeout()),
+        });
+        let message = self.probe(peer).unwrap_or(Message::GetHeaders { locator });
         let patience = headers_patience(cx, peers, connection);
         cx.set_timer(patience, Timer::Headers(connection, request));
         cx.event(Event::RequestSent { connection, request: Requested::Headers });
-        peers.send(cx, connection, Message::GetHeaders { locator });
+        peers.send(cx, connection, message);
     }
 
     /// Headers arrived: the answer to a request, or the announcement of a block.
@@ -104,10 +109,17 @@ impl Sync {
                 return peers.penalize(cx, connection, Misbehavior::LateAnswer);
             }
             peer.note_answer(cx.now);
+            if peer.sync.side == Side::Probed {
+                return self.on_probed(cx, peers, connection, headers);
+            }
         }
+        let best_before = peer.sync.best_known;
         let batch = HeaderBatch { answer, headers, ids: headers.iter().map(Header::id).collect() };
         if headers.iter().skip(1).zip(&batch.ids).any(|(header, parent)| header.parent != *parent) {
             return peers.penalize(cx, connection, Misbehavior::UnconnectedHeaders);
+        }
+        if batch.ids.iter().zip(headers).any(|(id, header)| self.ledger.is_rival(id, header)) {
+            return self.on_rival(cx, peers, connection);
         }
         if !self.has_enough_work(cx, peers, connection, &batch) {
             return;
@@ -157,6 +169,7 @@ impl Sync {
             let more = last.is_some() && headers.len() >= MAX_HEADERS;
             peer.sync.best_known = last.or(peer.sync.best_known);
             peer.sync.has_more_headers = more && is_proof;
+            peer.sync.repeats_headers = more && !is_proof && (peer.sync.repeats_headers || best_before == last);
             if more {
                 let known = peer.sync.best_known.and_then(|best| self.ledger.work(&best));
                 peer.sync.work = peer.sync.work.max(known.unwrap_or(0).saturating_add(1));
@@ -228,6 +241,7 @@ impl Sync {
             }
             // The sender may not have seen the invalid body.
             HeaderError::UnknownParent(_) | HeaderError::InvalidParent => {}
+            HeaderError::Rival => self.on_rival(cx, peers, connection),
             HeaderError::Invalid(reason) => {
                 tracing::debug!(%reason, "invalid header");
                 peers.penalize(cx, connection, Misbehavior::InvalidHeader);
@@ -277,7 +291,10 @@ impl Sync {
         let (Some(work), Some(height)) = (self.ledger.work(id), self.ledger.header(id).map(|header| header.height)) else {
             return;
         };
-        let Some(peer) = peers.get_mut(&connection) else { return };
+        let Some(peer) = peers.get_mut(&connection).filter(|_| !self.ledger.is_known_rival(id)) else { return };
+        if peer.sync.side == Side::Rival && self.ledger.final_block().is_some_and(|block| height >= block.height) {
+            peer.sync.side = Side::Same;
+        }
         peer.note_announced_block(*id, cx.now);
         peer.sync.work = peer.sync.work.max(work);
         if peer.sync.best_known.and_then(|best| self.ledger.work(&best)).is_none_or(|known| known <= work) {
@@ -342,5 +359,5 @@ fn is_pending(peer: &Peer) -> bool {
 fn headers_patience(cx: &Context, peers: &Peers, connection: ConnectionId) -> Duration {
     let trips = peers.get(&connection).and_then(|peer| peer.ping.rtt).map(|trip| trip * HEADERS_TRIPS);
     // `clamp` panics if the first bound is above the other.
-    trips.unwrap_or(HEADERS_PATIENCE).min(ANSWER_TIMEOUT).max(cx.config.timing.request.0)
+    trips.unwrap_or(HEADERS_PATIENCE).min(ANSWER_TIMEOUT).max(cx.config.timing.shortest_request_timeout())
 }

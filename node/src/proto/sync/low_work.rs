@@ -5,7 +5,7 @@
 //! the headers again, compares them with these ids and stores them. This is Bitcoin Core's headers pre-synchronization, with ids
 //! instead of commitments.
 
-use super::Sync;
+use super::Synchronizer;
 use super::headers::HeaderBatch;
 use crate::chain::{Header, Ledger};
 use crate::proto::context::Context;
@@ -18,9 +18,7 @@ use std::collections::VecDeque;
 
 /// The work that a chain needs for its headers to be stored.
 fn least_work(ledger: &Ledger) -> u128 {
-    let tip = ledger.tip();
-    let difficulty = ledger.header(&tip.id).map_or(1, |header| header.difficulty);
-    tip.work.saturating_sub(u128::from(difficulty) * LOW_WORK_SLACK)
+    ledger.work_behind_tip(LOW_WORK_SLACK)
 }
 
 /// Whether the branch of a header has too little work for the header to be stored.
@@ -29,7 +27,7 @@ pub(super) fn has_low_work(ledger: &Ledger, header: &Header) -> bool {
     before.is_some_and(|before| before.saturating_add(u128::from(header.difficulty)) < least_work(ledger))
 }
 
-impl Sync {
+impl Synchronizer {
     /// Whether connected headers have enough work to be stored. If not, follows or refuses their chain.
     pub(super) fn has_enough_work(
         &mut self,

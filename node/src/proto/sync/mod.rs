@@ -13,6 +13,8 @@
 //! | `compact` | completes compact blocks |
 //! | `snapshot` | starts from a downloaded state, and downloads the blocks before it |
 //! | `dropped` | notices that no peer has the next block any more |
+//! | `wanted` | finds blocks that a protocol names |
+//! | `rivals` | ignores branches without the final block |
 //! | `progress` | reports the phase of synchronization and the downloads |
 
 mod bodies;
@@ -22,11 +24,13 @@ mod dropped;
 mod headers;
 mod low_work;
 mod progress;
+mod rivals;
 mod snapshot;
+mod wanted;
 
 use super::config;
 use super::context::Context;
-use super::limits::{BODY_SOURCES, KNOWN_BLOCKS_PER_PEER, RECENT_BLOCK_TIMES};
+use super::limits::{BODY_SOURCES, KNOWN_BLOCKS_PER_PEER, RECENT_BLOCK_TIMES, SOUGHT_HEADERS};
 use super::peer_data::PeerSync;
 use super::peers::{Peers, Sender};
 use super::{ConnectionId, Contribution, Event, Misbehavior, Output, SyncMode, SyncPhase, Time};
@@ -41,9 +45,10 @@ pub(crate) use snapshot::answer_state_part;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
+use wanted::Search;
 
 /// Downloads and validates chains.
-pub(crate) struct Sync {
+pub(crate) struct Synchronizer {
     pub(crate) ledger: Ledger,
     /// The peer that headers are requested from.
     headers_from: Option<ConnectionId>,
@@ -73,6 +78,7 @@ pub(crate) struct Sync {
     /// The reported number of blocks before the snapshot that are missing.
     reported_history: u64,
     gap: Option<Gap>,
+    search: Search,
     /// When the last [`Event::Downloads`] was emitted.
     reported_downloads: Option<Time>,
     /// Until when the node waits for proof of what its peers claim.
@@ -86,7 +92,7 @@ pub(crate) struct Sync {
     future_headers: LogThrottle,
 }
 
-impl Sync {
+impl Synchronizer {
     pub(crate) fn new(mut ledger: Ledger, config: &config::Sync) -> Self {
         let uses_snapshot = config.mode == SyncMode::Snapshot && ledger.tip().height == 0;
         ledger.set_snapshot_search(uses_snapshot);
@@ -108,6 +114,7 @@ impl Sync {
             reported: None,
             reported_history: 0,
             gap: None,
+            search: Search::default(),
             reported_downloads: None,
             claims_until: Time(0),
             checks_claims: true,
@@ -126,6 +133,7 @@ impl Sync {
             self.check_gap(cx, peers);
             self.request_best_headers(cx, peers);
             if !self.continue_snapshot(cx, peers) {
+                self.request_wanted(cx, peers);
                 self.request_bodies(cx, peers);
                 self.request_history(cx, peers);
             }
@@ -136,6 +144,7 @@ impl Sync {
     /// Whether there is nothing to do until something else than the time changes.
     pub(crate) fn is_settled(&self) -> bool {
         let waits = self.headers_from.is_some() || !self.requests.is_empty() || !self.refusals.is_empty() || self.gap.is_some();
+        let waits = waits || !self.ledger.wanted().is_empty();
         !waits && !self.uses_snapshot && !self.is_active() && !self.ledger.has_branches() && self.ledger.first_block() <= 1
     }
 
@@ -177,7 +186,7 @@ impl Sync {
         self.schedule(cx, peers);
     }
 
-    /// A block was validated. [`Sync::advance`] and [`Sync::schedule`] have to follow.
+    /// A block was validated. [`Synchronizer::advance`] and [`Synchronizer::schedule`] have to follow.
     pub(crate) fn on_validated(&mut self, cx: &mut Context, peers: &mut Peers, verdict: &Verdict) -> Connected {
         let id = verdict.id;
         let sender = self.senders.remove(&id);
@@ -266,12 +275,13 @@ impl Sync {
     }
 
     /// Sizes against their limits: name, size, limit.
-    pub(crate) fn sizes(&self, peers: &Peers, config: &config::Sync) -> [(&'static str, usize, usize); 3] {
+    pub(crate) fn sizes(&self, peers: &Peers, config: &config::Sync) -> [(&'static str, usize, usize); 4] {
         let most = |count: fn(&PeerSync) -> usize| peers.values().map(|peer| count(&peer.sync)).max().unwrap_or(0);
         [
             ("known blocks of one peer", most(|sync| sync.known_blocks.len()), KNOWN_BLOCKS_PER_PEER),
             ("bodies requested from one peer", most(|sync| sync.bodies.len()), config.parallel_downloads),
             ("senders of bodies", self.senders.len(), BODY_SOURCES),
+            ("headers of a search", self.search.len(), SOUGHT_HEADERS),
         ]
     }
 }

@@ -3,14 +3,14 @@
 //! Only a proven chain counts as better: the node has its headers and checked their work. It counts until one of its blocks turns
 //! out to be invalid. A node that has just found peers waits a limited time for proof of what they claim.
 
-use super::Sync;
+use super::Synchronizer;
 use crate::proto::context::Context;
 use crate::proto::limits::{BODY_WINDOW, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, REPORTED_BRANCHES, STEADY_LAG, SYNC_REPORT};
 use crate::proto::peers::Peers;
 use crate::proto::{Event, PeerDownloads, SyncPhase, Time};
 use std::collections::BTreeMap;
 
-impl Sync {
+impl Synchronizer {
     /// Whether a branch is more than `lag` blocks ahead, and its blocks arrive. Headers alone do not count, because any peer
     /// can make them up.
     pub(crate) fn is_behind(&self, now: Time, lag: u64) -> bool {
@@ -44,7 +44,7 @@ impl Sync {
         if has_peers && !had_peers && !self.is_paused && std::mem::take(&mut self.checks_claims) {
             self.claims_until = cx.now + CLAIM_TIMEOUT;
         }
-        let is_behind = best.work > tip.work;
+        let is_behind = self.ledger.is_outweighed_by(best.work);
         // Only a part of a long chain's headers is known. A peer that sends them knows how many there are, but may lie.
         let claimed = peers.ready().filter(|(_, peer)| peer.sync.has_more_headers).map(|(_, peer)| peer.sync.height).max();
         let target = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx))).max(best.height).max(tip.height);

@@ -1,7 +1,7 @@
 //! Joins a long chain with a snapshot: downloads all headers, the state after a recent block, and then only the blocks after it.
 //! Older blocks follow while nothing else is missing.
 
-use super::Sync;
+use super::Synchronizer;
 use crate::chain::{BlockId, Hash256, PartialState, Prefix, StatePart, Tip};
 use crate::proto::context::Context;
 use crate::proto::limits::{
@@ -39,7 +39,7 @@ impl StateDownload {
     }
 }
 
-impl Sync {
+impl Synchronizer {
     /// Continues a start from a snapshot. Returns false if there is none in progress, so that blocks are downloaded instead.
     pub(super) fn continue_snapshot(&mut self, cx: &mut Context, peers: &mut Peers) -> bool {
         if !self.uses_snapshot {
@@ -255,7 +255,7 @@ impl Sync {
 }
 
 /// Answers a request for a part of a state.
-pub(crate) fn answer_state_part(sync: &Sync, block: BlockId, prefix: Prefix) -> Message {
+pub(crate) fn answer_state_part(sync: &Synchronizer, block: BlockId, prefix: Prefix) -> Message {
     let part = sync.ledger.state_after(&block).filter(|_| sync.ledger.is_valid(&block)).and_then(|state| state.part(&prefix));
     let (children, accounts) = match part {
         None => return Message::NotFound { ids: vec![Hash256(block.0)] },

@@ -7,10 +7,10 @@ use crate::testing::chain::{Builder, easy_spec, pay};
 use crate::wire::Message;
 use std::collections::BTreeSet;
 
-fn fixture() -> (Fixture, Sync, Vec<Arc<Block>>) {
+fn fixture() -> (Fixture, Synchronizer, Vec<Arc<Block>>) {
     let mut builder = Builder::new(easy_spec());
     builder.grow(BODIES_PER_PEER * 2, 1);
-    let mut sync = Sync::new(Ledger::new(easy_spec()), &Config::default().sync);
+    let mut sync = Synchronizer::new(Ledger::new(easy_spec()), &Config::default().sync);
     sync.body_size = Some(300);
     (Fixture::new(Config::default()), sync, builder.blocks[1..].to_vec())
 }
@@ -27,7 +27,7 @@ fn headers(blocks: &[Arc<Block>]) -> Vec<Header> {
     blocks.iter().map(|block| block.header).collect()
 }
 
-fn close(Fixture { cx, peers }: &mut Fixture, sync: &mut Sync, connection: ConnectionId) {
+fn close(Fixture { cx, peers }: &mut Fixture, sync: &mut Synchronizer, connection: ConnectionId) {
     peers.close(cx, connection, CloseReason::Abrupt(DisconnectReason::ClosedByPeer));
     sync.release_requests(cx, peers, connection);
 }

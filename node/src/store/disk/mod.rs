@@ -112,6 +112,20 @@ impl DiskStore {
         Ok(checked)
     }
 
+    /// Forgets the final block, so that the node may choose any branch again. Returns that block, if there was one.
+    ///
+    /// # Errors
+    /// Those of the disk.
+    pub fn clear_finality(&mut self) -> Result<Option<BlockId>, StoreError> {
+        self.run(|_, database| {
+            let id = read_id(&database.begin_read()?.open_table(META)?, "final")?;
+            let write = database.begin_write()?;
+            write.open_table(META)?.remove("final")?;
+            write.commit()?;
+            Ok(id)
+        })
+    }
+
     /// Returns unused space to the file system. Returns the size of the file in bytes before and after.
     ///
     /// # Errors
@@ -229,7 +243,8 @@ impl DiskStore {
         if state.root() != root {
             return Err(damaged(format!("the accounts do not match the tip {}", tip.short())));
         }
-        Ok(Some(Stored { headers, tip, state, first_block, snapshot, payments: payments::read(&read)? }))
+        let (payments, finalized) = (payments::read(&read)?, read_id(&read.open_table(META)?, "final")?);
+        Ok(Some(Stored { headers, tip, state, first_block, snapshot, payments, finalized }))
     }
 
     fn write_batch(&self, database: &Database, batch: &Batch, committed: &Committed) -> Result<(), DatabaseFailure> {
@@ -267,6 +282,9 @@ impl DiskStore {
             meta.insert("format", FORMAT.to_le_bytes().as_slice())?;
             meta.insert("first-block", batch.first_block.to_le_bytes().as_slice())?;
             meta.insert("tip", batch.tip.0.as_slice())?;
+            if let Some(id) = batch.finalized {
+                meta.insert("final", id.0.as_slice())?;
+            }
         }
         Ok(write.commit()?)
     }

@@ -36,20 +36,20 @@ fn assert_no_panics() {
     assert!(panics.is_empty(), "{panics:#?}");
 }
 
-pub struct Lab {
+pub(super) struct Lab {
     pub spec: Arc<ChainSpec>,
     nodes: nodes::Lab,
 }
 
 impl Lab {
-    pub fn new() -> Self {
+    pub(super) fn new() -> Self {
         record_panics();
         let nodes = nodes::Lab::on(ChainSpec::lab().with_miners(BLOCK_MILLIS, MINING_RATE), 1);
         Self { spec: Arc::clone(&nodes.spec), nodes }
     }
 
     /// Starts a node that dials no addresses it learns, so that no attacker decides where it dials.
-    pub async fn node(&self, number: u32, listen: &str, configure: impl FnOnce(&mut Config)) -> (Node, EventLog) {
+    pub(super) async fn node(&self, number: u32, listen: &str, configure: impl FnOnce(&mut Config)) -> (Node, EventLog) {
         let mut config = Config { max_outbound: 0, max_inbound: 100, ..Config::default() };
         configure(&mut config);
         let (builder, events) = self.nodes.node(number, config);
@@ -57,7 +57,7 @@ impl Lab {
     }
 
     /// Starts an honest miner that connects to `address`.
-    pub async fn miner(&self, number: u32, address: SocketAddr) -> (Node, EventLog) {
+    pub(super) async fn miner(&self, number: u32, address: SocketAddr) -> (Node, EventLog) {
         self.node(number, "127.0.0.1:0", |config| {
             config.bootstrap = vec![address];
             config.max_outbound = 1;
@@ -68,7 +68,7 @@ impl Lab {
     }
 }
 
-pub struct Fixture {
+pub(super) struct Fixture {
     pub lab: Lab,
     pub victim: Node,
     pub events: EventLog,
@@ -79,20 +79,20 @@ pub struct Fixture {
 }
 
 impl Fixture {
-    pub async fn new() -> Self {
+    pub(super) async fn new() -> Self {
         Self::with(|_| ()).await
     }
 
     /// The victim ends no connection because of a timeout.
-    pub async fn patient() -> Self {
+    pub(super) async fn patient() -> Self {
         Self::with(|config| config.timing = PATIENT).await
     }
 
-    pub async fn with(configure: impl FnOnce(&mut Config)) -> Self {
+    pub(super) async fn with(configure: impl FnOnce(&mut Config)) -> Self {
         Self::listening("127.0.0.1:0", configure).await
     }
 
-    pub async fn listening(listen: &str, configure: impl FnOnce(&mut Config)) -> Self {
+    pub(super) async fn listening(listen: &str, configure: impl FnOnce(&mut Config)) -> Self {
         let lab = Lab::new();
         let (victim, events) = lab.node(1, listen, configure).await;
         let (honest, honest_events) = lab.miner(2, ipv4_address(&victim)).await;
@@ -102,24 +102,24 @@ impl Fixture {
         Self { lab, victim, events, honest, honest_events, checked: Mutex::default() }
     }
 
-    pub fn address(&self) -> SocketAddr {
+    pub(super) fn address(&self) -> SocketAddr {
         ipv4_address(&self.victim)
     }
 
     /// Connects an attacker, up to the end of the transport's handshake.
-    pub async fn connect(&self, number: u32) -> Session {
+    pub(super) async fn connect(&self, number: u32) -> Session {
         Session::dial(connect(self.address(), number).await, &Identity::new(number)).await
     }
 
     /// Connects an attacker that becomes a peer.
-    pub async fn connect_peer(&self, number: u32) -> Session {
+    pub(super) async fn connect_peer(&self, number: u32) -> Session {
         let mut session = self.connect(number).await;
         session.handshake(&self.lab.spec).await;
         session
     }
 
     /// Waits for the end of the victim's connection with `attacker`.
-    pub async fn disconnect_reason(&self, attacker: NodeId) -> DisconnectReason {
+    pub(super) async fn disconnect_reason(&self, attacker: NodeId) -> DisconnectReason {
         self.events
             .find("the end of the attacker's connection", |event| match event {
                 Event::Disconnected { peer, reason, .. } if *peer == attacker => Some(reason.clone()),
@@ -129,7 +129,7 @@ impl Fixture {
     }
 
     /// The total change of an attacker's reputation, in hundredths.
-    pub fn reputation_change(&self, attacker: NodeId) -> i32 {
+    pub(super) fn reputation_change(&self, attacker: NodeId) -> i32 {
         let deltas = self.events.collect(0, |event| match event {
             Event::Reputation { peer, delta, .. } if *peer == attacker => Some(*delta),
             _ => None,
@@ -138,23 +138,23 @@ impl Fixture {
     }
 
     /// How many connections the victim had with an attacker.
-    pub fn connection_count(&self, attacker: NodeId) -> usize {
+    pub(super) fn connection_count(&self, attacker: NodeId) -> usize {
         self.events.collect(0, |event| matches!(event, Event::Connected { peer, .. } if *peer == attacker).then_some(())).len()
     }
 
-    pub fn is_banned(&self, attacker: NodeId) -> bool {
+    pub(super) fn is_banned(&self, attacker: NodeId) -> bool {
         self.events.contains(0, |event| matches!(event, Event::Banned { peer, .. } if *peer == attacker))
     }
 
     /// Waits for a new block over the honest connection, and checks the connection.
-    pub async fn check_with_new_block(&self) {
+    pub(super) async fn check_with_new_block(&self) {
         self.events.reaches_height(self.honest_events.tip().1.max(self.events.tip().1) + 1).await;
         self.check();
     }
 
     /// Checks that since the last check the honest connection never ended, neither node lowered the other's reputation, and
     /// nothing panicked.
-    pub fn check(&self) {
+    pub(super) fn check(&self) {
         let mut checked = self.checked.lock().unwrap();
         let ends = [(&self.events, self.honest.id()), (&self.honest_events, self.victim.id())];
         for ((events, other), checked) in ends.into_iter().zip(checked.iter_mut()) {
@@ -174,7 +174,7 @@ impl Fixture {
     }
 
     /// Checks the honest connection a last time, and stops both nodes.
-    pub async fn finish(self) {
+    pub(super) async fn finish(self) {
         self.check_with_new_block().await;
         for (node, events) in [(self.honest, self.honest_events), (self.victim, self.events)] {
             nodes::stop(node, &events).await;
@@ -184,6 +184,6 @@ impl Fixture {
 }
 
 /// The node's address over IPv4, even if it listens on IPv6.
-pub fn ipv4_address(node: &Node) -> SocketAddr {
+pub(super) fn ipv4_address(node: &Node) -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], node.address().unwrap().port()))
 }

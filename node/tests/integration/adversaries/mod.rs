@@ -13,7 +13,7 @@
 //! | `handshake`, `identity` | invalid handshakes, duplicate connections |
 //! | `frames`, `memory`, `fuzz` | invalid frames, what they cost, and random changes |
 
-pub mod client;
+pub(crate) mod client;
 mod fixture;
 mod floods;
 mod frames;
@@ -21,6 +21,6 @@ mod fuzz;
 mod handshake;
 mod identity;
 mod memory;
-pub mod noise;
+pub(crate) mod noise;
 mod samples;
 mod silence;

@@ -5,7 +5,7 @@ use rumormill_node::chain::{KeyPair, NodeId, Signature};
 use x25519_dalek::{PublicKey, StaticSecret};
 
 /// Bytes of an authentication tag.
-pub const TAG: usize = 16;
+pub(crate) const TAG: usize = 16;
 
 const NAME: &[u8; 28] = b"Noise_XX_25519_AESGCM_SHA256";
 const DOMAIN: &[u8] = b"rumormill/noise-static/1";
@@ -28,7 +28,7 @@ fn hkdf(chaining: &[u8; 32], input: &[u8]) -> [[u8; 32]; 2] {
     [first, mac(&temporary, &[&first, &[2]])]
 }
 
-pub struct Cipher {
+pub(crate) struct Cipher {
     key: [u8; 32],
     nonce: u64,
 }
@@ -47,7 +47,7 @@ impl Cipher {
     }
 
     /// Returns the ciphertext with its tag.
-    pub fn seal(&mut self, associated: &[u8], plain: &[u8]) -> Vec<u8> {
+    pub(crate) fn seal(&mut self, associated: &[u8], plain: &[u8]) -> Vec<u8> {
         let (key, nonce) = self.next();
         let mut bytes = plain.to_vec();
         key.seal_in_place_append_tag(nonce, aead::Aad::from(associated), &mut bytes).unwrap();
@@ -55,7 +55,7 @@ impl Cipher {
     }
 
     /// Returns the plaintext, or `None` if a bit was changed.
-    pub fn open(&mut self, associated: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+    pub(crate) fn open(&mut self, associated: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
         let (key, nonce) = self.next();
         let mut bytes = sealed.to_vec();
         let length = key.open_in_place(nonce, aead::Aad::from(associated), &mut bytes).ok()?.len();
@@ -66,18 +66,18 @@ impl Cipher {
 
 /// An attacker's node keys and Noise key.
 #[derive(Clone)]
-pub struct Identity {
+pub(crate) struct Identity {
     pub keys: KeyPair,
     secret: [u8; 32],
 }
 
 impl Identity {
-    pub fn new(number: u32) -> Self {
+    pub(crate) fn new(number: u32) -> Self {
         let seed = |what: &[u8]| sha256(&[what, &number.to_be_bytes()]);
         Self { keys: KeyPair::from_seed(seed(b"node")), secret: seed(b"noise") }
     }
 
-    pub fn id(&self) -> NodeId {
+    pub(crate) fn id(&self) -> NodeId {
         self.keys.node_id()
     }
 
@@ -88,7 +88,7 @@ impl Identity {
 }
 
 /// A handshake in progress, on either side.
-pub struct Handshake {
+pub(crate) struct Handshake {
     identity: Identity,
     ephemeral: StaticSecret,
     initiator: bool,
@@ -100,7 +100,7 @@ pub struct Handshake {
 
 impl Handshake {
     /// `randomness` becomes the ephemeral key.
-    pub fn new(identity: &Identity, initiator: bool, randomness: [u8; 32]) -> Self {
+    pub(crate) fn new(identity: &Identity, initiator: bool, randomness: [u8; 32]) -> Self {
         let mut name = [0; 32];
         name[..NAME.len()].copy_from_slice(NAME);
         Self {
@@ -142,7 +142,7 @@ impl Handshake {
     }
 
     /// Returns the message of this turn, 0 to 2.
-    pub fn write(&mut self, turn: usize) -> Vec<u8> {
+    pub(crate) fn write(&mut self, turn: usize) -> Vec<u8> {
         let mut message = Vec::new();
         if turn < 2 {
             let public = PublicKey::from(&self.ephemeral);
@@ -164,7 +164,7 @@ impl Handshake {
     }
 
     /// Reads the other side's message of this turn. Returns `None` if it is invalid, and the node id once it is proven.
-    pub fn read(&mut self, turn: usize, message: &[u8]) -> Option<Option<NodeId>> {
+    pub(crate) fn read(&mut self, turn: usize, message: &[u8]) -> Option<Option<NodeId>> {
         let mut rest = message;
         if turn < 2 {
             let (public, after) = rest.split_first_chunk::<32>()?;
@@ -189,7 +189,7 @@ impl Handshake {
     }
 
     /// Returns the ciphers for sending and receiving.
-    pub fn finish(self) -> (Cipher, Cipher) {
+    pub(crate) fn finish(self) -> (Cipher, Cipher) {
         let [first, second] = hkdf(&self.chaining, &[]).map(Cipher::new);
         if self.initiator { (first, second) } else { (second, first) }
     }

@@ -43,7 +43,7 @@ fn header(spec: &ChainSpec, number: u64) -> Header {
 
 /// Returns a message of each kind, in the order of their codes. All numbers in them are `number`, and all lists have this many
 /// elements. Their blocks are invalid.
-pub fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: usize) -> Vec<Message> {
+pub(super) fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: usize) -> Vec<Message> {
     let hello = match number {
         0 => hello.clone(),
         number => Hello {

@@ -15,6 +15,7 @@ mod discovery;
 mod dishonest;
 mod downloads;
 mod events;
+mod finality;
 mod partitions;
 mod payments;
 mod peers;

@@ -5,8 +5,9 @@
 use crate::state::model::ClassTopology;
 use crate::topology::Topology;
 use rumormill_node::chain::NodeId;
+use rumormill_node::util::FixedHasher;
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{Hash, Hasher};
 
 /// Links of each member in a mesh. A smaller class is linked completely.
 const MESH: u32 = 32;
@@ -14,7 +15,7 @@ const MESH: u32 = 32;
 const RANDOM: usize = 3;
 
 /// The links between members as pairs of positions; `None` if they find their peers themselves.
-pub fn edges(topology: ClassTopology, members: &[NodeId]) -> Option<Vec<(usize, usize)>> {
+pub(super) fn edges(topology: ClassTopology, members: &[NodeId]) -> Option<Vec<(usize, usize)>> {
     let count = u32::try_from(members.len()).unwrap_or(u32::MAX);
     let regular = match topology {
         ClassTopology::Free => return None,
@@ -32,7 +33,7 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
     let mut edges = BTreeSet::new();
     for (position, id) in members.iter().enumerate() {
         let rank = |other: &usize| {
-            let mut hasher = DefaultHasher::new();
+            let mut hasher = FixedHasher::default();
             (id, &members[*other]).hash(&mut hasher);
             hasher.finish()
         };
@@ -46,7 +47,7 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
 /// The members that take blocks from the dashboard, although it would be a shortcut: one in each group of linked members, as far as
 /// no fault separates the groups. Members whose network allows no connections between them, or with an older program, are groups of
 /// their own.
-pub fn relays(members: &BTreeSet<u32>, links: &BTreeSet<(u32, u32)>, is_cut: impl Fn(u32, u32) -> bool) -> BTreeSet<u32> {
+pub(super) fn relays(members: &BTreeSet<u32>, links: &BTreeSet<(u32, u32)>, is_cut: impl Fn(u32, u32) -> bool) -> BTreeSet<u32> {
     let mut groups: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();
     let mut left = members.clone();
     while let Some(first) = left.pop_first() {

@@ -1,7 +1,8 @@
 //! The members of a class: their names, and what the dashboard wants of each.
 
 use crate::class::{MAX_MEMBERS, Orders};
-pub use crate::state::{MAX_NAME, default_name, is_in_name};
+pub(super) use crate::state::default_name;
+pub use crate::state::{MAX_NAME, is_in_name};
 use rumormill_node::chain::NodeId;
 use rumormill_node::util::lock;
 use std::collections::BTreeMap;

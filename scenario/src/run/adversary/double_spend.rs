@@ -19,7 +19,7 @@ const FEE: u64 = 1;
 
 /// Attempts that follow each other.
 #[derive(Clone, Copy)]
-pub struct Series {
+pub(crate) struct Series {
     pub attempt: DoubleSpend,
     /// `None`: no limit.
     pub count: Option<u32>,
@@ -28,7 +28,7 @@ pub struct Series {
 }
 
 /// A node that makes these attempts from its start, and one for each [`Command::DoubleSpend`].
-pub fn wrapper(keys: KeyPair, series: Option<Series>) -> BehaviorWrapper {
+pub(crate) fn wrapper(keys: KeyPair, series: Option<Series>) -> BehaviorWrapper {
     let keys = Arc::new(keys);
     Arc::new(move |node| {
         Box::new(DoubleSpender { node, keys: Arc::clone(&keys), series, paused: None, race: None, reported: BTreeSet::new() })
@@ -56,17 +56,7 @@ impl Race {
         connect_block(&mut self.ledger, block, now)?;
         self.blocks.push(Arc::clone(block));
         let (id, header, state) = (block.id(), block.header, self.ledger.state());
-        let reward = self.ledger.spec().stream(header.stream).map_or(0, |stream| stream.reward);
-        let mined = Event::BlockMined {
-            id,
-            parent: header.parent,
-            height: header.height,
-            transactions: block.transactions.len(),
-            size: block.size(),
-            difficulty: header.difficulty,
-            stream: header.stream,
-            reward: block.transactions.iter().fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee)),
-        };
+        let mined = Event::block_mined(self.ledger.spec(), block);
         let balance = state.get(&header.miner).map_or(0, |account| account.balance);
         let transactions = state.transfers();
         Some([mined, Event::TipChanged { id, height: header.height, balance, transactions }])

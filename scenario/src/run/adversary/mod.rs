@@ -23,14 +23,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The ids of all nodes that take part in an attack together.
-pub type ColluderIds = Arc<BTreeSet<NodeId>>;
+pub(super) type ColluderIds = Arc<BTreeSet<NodeId>>;
 
 /// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this one. A restarted node repeats
 /// its attack from `seed`.
 ///
 /// [`AttackKind::SlowLoris`] delays each message by the time that its bytes would take. On sockets, the driver also writes them
 /// one by one.
-pub fn wrapper(kind: AttackKind, seed: u64, colluders: ColluderIds) -> BehaviorWrapper {
+pub(super) fn wrapper(kind: AttackKind, seed: u64, colluders: ColluderIds) -> BehaviorWrapper {
     Arc::new(move |node| -> Box<dyn NodeBehavior> { Box::new(AdversarialNode::new(node, attack(&kind, &colluders), seed)) })
 }
 

@@ -31,7 +31,7 @@ pub(super) struct Storage {
 
 impl Storage {
     /// Errors name the store by its `path`.
-    pub fn new(store: Box<dyn Store>, addresses: AddressFile, path: PathBuf) -> Self {
+    pub(super) fn new(store: Box<dyn Store>, addresses: AddressFile, path: PathBuf) -> Self {
         let disk = DiskSwitch::default();
         let store = SharedStore::new(store).with_disk(disk.clone(), path);
         Self { store, addresses: addresses.with_disk(disk.clone()), disk }
@@ -49,7 +49,7 @@ pub(super) struct LocalNode {
 }
 
 impl LocalNode {
-    pub async fn start(
+    pub(super) async fn start(
         factory: &NodeFactory,
         start: &NodeStart,
         events: EventSink,

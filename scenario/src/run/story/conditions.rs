@@ -1,7 +1,8 @@
 //! What each `when` of a timeline means.
 
-use super::Stage;
+use super::RunView;
 use super::values::{Values, blocks};
+use crate::measure::has_caught_up;
 use crate::preset::trigger::Variable;
 use crate::preset::{Trigger, When};
 use crate::values::{Selection, format};
@@ -13,7 +14,7 @@ use std::collections::BTreeSet;
 const COMPARED_TIPS: usize = 8;
 
 /// An event that an entry has waited for.
-pub(super) struct Sighting {
+pub(super) struct Occurrence {
     values: Values,
     /// Of a reorg its depth, because the deepest one counts, and of a payment the height of its block.
     number: u64,
@@ -22,34 +23,34 @@ pub(super) struct Sighting {
 }
 
 /// Whether an entry about tips and heights is about a node.
-fn includes(trigger: &Trigger, node: u32, stage: Stage<'_>) -> bool {
-    trigger.nodes.contains(node) && (trigger.nodes != Selection::All || stage.facts.is_honest(node))
+fn includes(trigger: &Trigger, node: u32, run: RunView<'_>) -> bool {
+    trigger.nodes.contains(node) && (trigger.nodes != Selection::All || run.facts.is_honest(node))
 }
 
 /// Keeps an event if the entry waits for it.
-pub(super) fn note_event(trigger: &Trigger, sighting: &mut Option<Sighting>, event: &NodeEvent, stage: Stage<'_>) {
+pub(super) fn note_event(trigger: &Trigger, occurrence: &mut Option<Occurrence>, event: &NodeEvent, run: RunView<'_>) {
     if let Event::Payment { id, .. } = event.event {
         // It has lost its block, or is in another one now.
-        sighting.take_if(|sighting| sighting.payment == Some((id, event.node)));
+        occurrence.take_if(|occurrence| occurrence.payment == Some((id, event.node)));
     }
-    let Some(new) = sight(trigger, event, stage) else { return };
-    if sighting.as_ref().is_none_or(|old| trigger.when == When::Reorg && new.number > old.number) {
-        *sighting = Some(new);
+    let Some(new) = occurrence_of(trigger, event, run) else { return };
+    if occurrence.as_ref().is_none_or(|old| trigger.when == When::Reorg && new.number > old.number) {
+        *occurrence = Some(new);
     }
 }
 
-fn sight(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEvent, stage: Stage<'_>) -> Option<Sighting> {
+fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
     use Variable::*;
-    let (Stage { facts, names, .. }, at_least) = (stage, trigger.at_least);
+    let (RunView { facts, names, .. }, at_least) = (run, trigger.at_least);
     let owner = |account: &AccountId| facts.index(&NodeId(account.0));
     // Only what honest nodes think of a peer counts.
     let judged = |peer: &NodeId| facts.index(peer).filter(|peer| trigger.nodes.contains(*peer) && facts.is_honest(node));
     let pair = |subject: u32, peer: u32| Values::default().with(Node, names.of(subject)).with(Peer, names.of(peer));
-    let seen = |values| Sighting { values, number: 0, payment: None };
+    let seen = |values| Occurrence { values, number: 0, payment: None };
     Some(match (trigger.when, event) {
-        (When::Reorg, Event::Reorg { depth, fork_height, .. }) if *depth >= at_least && includes(trigger, node, stage) => {
+        (When::Reorg, Event::Reorg { depth, fork_height, .. }) if *depth >= at_least && includes(trigger, node, run) => {
             let values = Values::default().with(Node, names.of(node)).with(Fork, fork_height).with(Depth, blocks(*depth));
-            Sighting { number: *depth, ..seen(values) }
+            Occurrence { number: *depth, ..seen(values) }
         }
         (When::Penalty, Event::Reputation { peer, delta: ..0, value, reason, .. })
             if i128::from(*value) <= -100 * i128::from(at_least) =>
@@ -62,7 +63,7 @@ fn sight(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEvent, stag
             let values = pair(node, payer).with(Amount, format::coins(transfer.amount)).with(Fee, format::coins(transfer.fee));
             match (trigger.when, status) {
                 (When::Confirmed, PaymentStatus::Confirmed { height, .. }) => {
-                    Sighting { values, number: *height, payment: Some((*id, node)) }
+                    Occurrence { values, number: *height, payment: Some((*id, node)) }
                 }
                 (When::Reversed, PaymentStatus::Reversed { .. }) => seen(values),
                 _ => return None,
@@ -84,32 +85,31 @@ fn branches(first: u64, second: u64) -> String {
 }
 
 /// The values of an entry's note, if its condition holds now.
-pub(super) fn check(trigger: &Trigger, sighting: Option<&Sighting>, stage: Stage<'_>) -> Option<Values> {
-    let (facts, at_least) = (stage.facts, trigger.at_least);
-    let tips = || facts.running_tips().filter(|(node, ..)| includes(trigger, *node, stage));
+pub(super) fn check(trigger: &Trigger, occurrence: Option<&Occurrence>, run: RunView<'_>) -> Option<Values> {
+    let (facts, at_least) = (run.facts, trigger.at_least);
+    let tips = || facts.running_tips().filter(|(node, ..)| includes(trigger, *node, run));
     let holds = match trigger.when {
         When::Time => true,
-        When::Healed => !stage.has_faults,
+        When::Healed => !run.has_faults,
         When::Punched => facts.traversal.as_ref()?.links() >= at_least,
         When::Height => tips().map(|(_, height, ..)| height).min()? >= at_least,
         When::Synced => {
             let best = facts.running_tips().filter(|(node, ..)| facts.is_honest(*node)).map(|(_, height, ..)| height).max()?;
-            // The newest block may still be on its way.
-            tips().map(|(_, height, _, is_synced)| is_synced && height + 1 >= best).min()?
+            tips().map(|(_, height, _, is_synced)| is_synced && has_caught_up(height, best)).min()?
         }
         When::Agreement => {
             let (first, _, tip, _) = tips().next()?;
             tips().all(|(node, _, other, _)| other == tip && facts.are_connected(first, node))
         }
-        When::Fork => return fork(&tips().map(|(_, height, tip, _)| (height, tip)).collect(), at_least, stage),
+        When::Fork => return fork(&tips().map(|(_, height, tip, _)| (height, tip)).collect(), at_least, run),
         When::Lead => {
             let (node, height, ..) = tips().max_by_key(|(_, height, ..)| *height)?;
-            let others = facts.running_tips().filter(|(other, ..)| !includes(trigger, *other, stage));
+            let others = facts.running_tips().filter(|(other, ..)| !includes(trigger, *other, run));
             let lead = height.checked_sub(others.map(|(_, height, ..)| height).max()?).filter(|lead| *lead >= at_least)?;
-            return Some(Values::default().with(Variable::Node, stage.names.of(node)).with(Variable::Lead, blocks(lead)));
+            return Some(Values::default().with(Variable::Node, run.names.of(node)).with(Variable::Lead, blocks(lead)));
         }
         When::Confirmed => {
-            let Sighting { values, number: height, payment } = sighting?;
+            let Occurrence { values, number: height, payment } = occurrence?;
             let (_, tip, ..) = facts.running_tips().find(|(node, ..)| Some(*node) == payment.map(|(_, receiver)| receiver))?;
             let confirmations = (tip + 1).checked_sub(*height).filter(|confirmations| *confirmations >= at_least)?;
             return Some(
@@ -117,19 +117,19 @@ pub(super) fn check(trigger: &Trigger, sighting: Option<&Sighting>, stage: Stage
             );
         }
         When::Reorg | When::Penalty | When::Ban | When::Reversed | When::DoubleSpend | When::GaveUp => {
-            return Some(sighting?.values.clone());
+            return Some(occurrence?.values.clone());
         }
     };
     holds.then(Values::default)
 }
 
 /// The fork between these tips whose shorter branch is the longest, if that has enough blocks.
-fn fork(tips: &BTreeSet<(u64, BlockId)>, at_least: u64, stage: Stage<'_>) -> Option<Values> {
+fn fork(tips: &BTreeSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Option<Values> {
     let tips: Vec<_> = tips.iter().rev().take(COMPARED_TIPS).copied().collect();
     let pairs =
         tips.iter().enumerate().flat_map(|(position, higher)| tips[position + 1..].iter().map(move |lower| (*higher, *lower)));
     let forks = pairs.filter_map(|(higher, lower)| {
-        let common = stage.facts.miners.common_height(higher, lower)?;
+        let common = run.facts.miners.common_height(higher, lower)?;
         Some((lower.0 - common, higher.0 - common, common))
     });
     let (shorter, longer, common) = forks.max().filter(|(shorter, ..)| *shorter >= at_least.max(1))?;

@@ -1,7 +1,7 @@
 //! The values that notes and headlines name. Counts of blocks and confirmations include their noun, so that a sentence is right for
 //! one as for several.
 
-use super::Stage;
+use super::RunView;
 use crate::preset::Scene;
 use crate::preset::trigger::{UNKNOWN, Variable, fill};
 use crate::values::format;
@@ -17,26 +17,26 @@ pub(super) fn blocks(count: u64) -> String {
 }
 
 impl Values {
-    pub fn with(mut self, variable: Variable, value: impl Display) -> Self {
+    pub(super) fn with(mut self, variable: Variable, value: impl Display) -> Self {
         self.0.insert(variable, value.to_string());
         self
     }
 
     /// Replaces the names in a text by these values, and by those of the whole run.
-    pub fn fill(&self, text: &str, stage: Stage<'_>) -> String {
+    pub(super) fn fill(&self, text: &str, run: RunView<'_>) -> String {
         fill(text, |name| match name.parse::<Variable>().ok()? {
-            variable if variable.is_general() => Some(general(variable, stage).unwrap_or_else(|| UNKNOWN.to_owned())),
+            variable if variable.is_general() => Some(general(variable, run).unwrap_or_else(|| UNKNOWN.to_owned())),
             variable => self.0.get(&variable).cloned(),
         })
     }
 
-    pub fn fill_scene(&self, scene: Scene, stage: Stage<'_>) -> Scene {
-        Scene { note: scene.note.as_ref().map(|note| self.fill(note, stage)), ..scene }
+    pub(super) fn fill_scene(&self, scene: Scene, run: RunView<'_>) -> Scene {
+        Scene { note: scene.note.as_ref().map(|note| self.fill(note, run)), ..scene }
     }
 }
 
 /// A value of the whole run.
-fn general(variable: Variable, Stage { facts, .. }: Stage<'_>) -> Option<String> {
+fn general(variable: Variable, RunView { facts, .. }: RunView<'_>) -> Option<String> {
     let percent = |share: f64| format!("{:.0}%", share * 100.0);
     Some(match variable {
         Variable::Height => {
@@ -44,7 +44,7 @@ fn general(variable: Variable, Stage { facts, .. }: Stage<'_>) -> Option<String>
         }
         Variable::Blocks => blocks(facts.chain_growth()),
         Variable::Stale => blocks(facts.blocks.created.saturating_sub(facts.chain_growth())),
-        Variable::Propagation => format::millis(facts.blocks.times[2].median()?),
+        Variable::Propagation => format::millis(facts.blocks.time_to_all()?),
         Variable::AdversaryPower => percent(facts.adversary_power()?),
         Variable::AdversaryShare => percent(facts.adversary_share()?),
         Variable::AdversaryLinks => {

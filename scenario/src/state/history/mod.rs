@@ -4,7 +4,7 @@
 //! state, which the watcher moves to its own clock. The events before it only give the present state, for nodes of earlier versions
 //! and for programs that read them.
 
-use super::block_tree::Block;
+use super::block_tree::TreeBlock;
 use super::connections::sum_traffic;
 use super::incidents::Incident;
 use super::limits::{CLOCK_TOLERANCE, HISTORY_TRANSFERS, REORGS};
@@ -33,7 +33,7 @@ struct History {
     journal: Vec<Incident>,
     names: Vec<(NodeId, String)>,
     has_streams: bool,
-    blocks: Vec<Block>,
+    blocks: Vec<TreeBlock>,
     reorgs: Vec<Arc<Reorg>>,
     relays: Relays,
     payments: Vec<Arc<Payment>>,

@@ -236,6 +236,9 @@ pub struct Node {
     pub dials: Dials,
     /// Nodes of a cluster do not report it.
     pub address_book: Option<Arc<AddressBook>>,
+    /// Height of the last block that a protocol has made final.
+    #[serde(default)]
+    pub final_height: Option<u64>,
 }
 
 /// Ordered from good to bad.

@@ -47,12 +47,12 @@ pub(super) struct NodeView {
 }
 
 impl NodeView {
-    pub fn new(index: u32, name: String) -> Self {
+    pub(super) fn new(index: u32, name: String) -> Self {
         Self { node: Node { index, name, ..Node::default() }, ..Self::default() }
     }
 
     /// Resets everything but what the preset says, the address, the traffic history and whether a fault pauses the node.
-    pub fn restart(&mut self, at: Duration) {
+    pub(super) fn restart(&mut self, at: Duration) {
         self.skip_seconds(self.unmeasured(at).as_secs());
         let Node { index, name, group, adversary, is_paused, address, traffic, .. } = std::mem::take(&mut self.node);
         let sync = Sync { since: at, ..Sync::default() };
@@ -61,7 +61,7 @@ impl NodeView {
         *self = Self { node, measured_until: Some(at), ..Self::default() };
     }
 
-    pub fn stop(&mut self, at: Duration, reason: String) {
+    pub(super) fn stop(&mut self, at: Duration, reason: String) {
         set_state(&mut self.node, NodeState::Down, at);
         (self.node.reason, self.node.is_silent) = (Some(reason), false);
         self.node.sync = Sync::default();
@@ -75,7 +75,7 @@ impl NodeView {
 
     /// Of a node that is watched from now on, only the present is known. Its counters have grown since its start, and say nothing
     /// about the last seconds.
-    pub fn forget_past(&mut self, now: Duration) {
+    pub(super) fn forget_past(&mut self, now: Duration) {
         self.node.lacks_history = true;
         self.node.traffic.clear();
         self.connections.forget_rates();
@@ -84,7 +84,7 @@ impl NodeView {
     }
 
     /// Moves all its moments.
-    pub fn shift(&mut self, shift: Shift<'_>) {
+    pub(super) fn shift(&mut self, shift: Shift<'_>) {
         let Node { state_since, alone_since, tip_since, started_at, sync, absent_peers, warnings, bans, address_book, .. } =
             &mut self.node;
         [state_since, alone_since, tip_since, started_at, &mut sync.since].into_iter().for_each(shift);
@@ -99,7 +99,7 @@ impl NodeView {
         self.connections.shift(shift);
     }
 
-    pub fn set_tip(&mut self, at: Duration, height: u64, id: BlockId) {
+    pub(super) fn set_tip(&mut self, at: Duration, height: u64, id: BlockId) {
         let tip = id.to_string();
         if self.node.tip != tip {
             (self.node.tip, self.node.tip_since, self.node.stall) = (tip, at, None);
@@ -112,7 +112,7 @@ impl NodeView {
         self.blocks.tip = id;
     }
 
-    pub fn set_sync(&mut self, at: Duration, phase: SyncPhase, height: u64, target: u64) {
+    pub(super) fn set_sync(&mut self, at: Duration, phase: SyncPhase, height: u64, target: u64) {
         let sync = &mut self.node.sync;
         let was_downloading = is_downloading(sync.phase);
         // The steps of a synchronization have one time together.
@@ -140,12 +140,12 @@ impl NodeView {
     }
 
     /// The blocks that the current synchronization has added when the tip is at a height; `None` without one.
-    pub fn synchronized_blocks(&self, height: u64) -> Option<u64> {
+    pub(super) fn synchronized_blocks(&self, height: u64) -> Option<u64> {
         height.checked_sub(self.sync_start?)
     }
 
     /// Takes what the node reports while it downloads blocks. Peers that are not in the list have no requests.
-    pub fn set_downloads(&mut self, peers: &[PeerDownloads], requested: &[(u64, u64)], downloaded: &[(u64, u64)]) {
+    pub(super) fn set_downloads(&mut self, peers: &[PeerDownloads], requested: &[(u64, u64)], downloaded: &[(u64, u64)]) {
         let ranges = |ranges: &[(u64, u64)], state| {
             let ranges = ranges.iter().filter(|(first, last)| first <= last);
             ranges.take(DOWNLOAD_RANGES).map(|&(first, last)| BlockRange { first, last, state }).collect::<Vec<_>>()
@@ -163,7 +163,7 @@ impl NodeView {
     }
 
     /// Adds a ban. If there are too many, the one that ends first is removed.
-    pub fn add_ban(&mut self, ban: Ban) {
+    pub(super) fn add_ban(&mut self, ban: Ban) {
         let bans = &mut self.node.bans;
         bans.retain(|other| other.id != ban.id);
         if bans.len() >= BANS
@@ -175,7 +175,7 @@ impl NodeView {
     }
 
     /// Keeps a warning for a while.
-    pub fn add_warning(&mut self, at: Duration, text: &str) {
+    pub(super) fn add_warning(&mut self, at: Duration, text: &str) {
         self.node.warning_count = self.node.warning_count.saturating_add(1);
         let text = sanitize(text);
         self.node.warnings.retain(|(_, known)| *known != text);
@@ -183,7 +183,7 @@ impl NodeView {
     }
 
     /// Takes what fails. The warnings about it are no longer needed.
-    pub fn set_condition(&mut self, Condition { is_first, failures }: &Condition) {
+    pub(super) fn set_condition(&mut self, Condition { is_first, failures }: &Condition) {
         self.node.is_first = *is_first;
         self.node.failures = failures.iter().map(|failure| (sanitize(&failure.part), sanitize(&failure.error))).collect();
         let failures = &self.node.failures;
@@ -191,7 +191,7 @@ impl NodeView {
     }
 
     /// Takes the counters that a node reports every second. Returns the traffic since the last report.
-    pub fn update_traffic(&mut self, at: Duration, peers: &[PeerTraffic]) -> TrafficSample {
+    pub(super) fn update_traffic(&mut self, at: Duration, peers: &[PeerTraffic]) -> TrafficSample {
         // A report that is late or follows a lost one contains the traffic of several seconds.
         let seconds = self.unmeasured(at).saturating_add(Duration::from_millis(500)).as_secs();
         self.skip_seconds(seconds.saturating_sub(1));
@@ -203,7 +203,7 @@ impl NodeView {
     }
 
     /// Takes the counters of messages after those of the traffic, and adds the new messages to `totals`.
-    pub fn update_messages(&mut self, kinds: &[KindCount], totals: &mut BTreeMap<Cow<'static, str>, KindCount>) {
+    pub(super) fn update_messages(&mut self, kinds: &[KindCount], totals: &mut BTreeMap<Cow<'static, str>, KindCount>) {
         // New kinds appear between the known ones.
         let mut before = std::mem::take(&mut self.received).into_iter().peekable();
         for kind in kinds.iter().take(KINDS) {
@@ -242,13 +242,13 @@ impl NodeView {
     }
 
     /// Received messages by kind, with the number a second.
-    pub fn received_rates(&self) -> impl Iterator<Item = (&str, f64)> {
+    pub(super) fn received_rates(&self) -> impl Iterator<Item = (&str, f64)> {
         self.received.iter().map(|(kind, recent)| (&*kind.kind, recent.rate(self.seconds)))
     }
 
     /// Updates what depends on the time: lag, state, and expired bans. `end` is the height at which its branch ends. The lag counts up
     /// to `best`, which is higher if no other node follows that branch: the node misses the blocks of the others, but is not slow.
-    pub fn refresh(&mut self, now: Duration, end: u64, best: u64) {
+    pub(super) fn refresh(&mut self, now: Duration, end: u64, best: u64) {
         let unmeasured = self.unmeasured(now);
         if unmeasured >= STATS_GAP {
             self.skip_seconds(unmeasured.as_secs() - 1);
@@ -262,7 +262,7 @@ impl NodeView {
         refresh_node(&mut self.node, self.behind_since, now, best);
     }
 
-    pub fn snapshot(&self, now: Duration, best: u64) -> Node {
+    pub(super) fn snapshot(&self, now: Duration, best: u64) -> Node {
         let mut node = self.node.clone();
         refresh_node(&mut node, self.behind_since, now, best);
         node.peers = self.connections.list.iter().map(|connection| connection.peer_at(now)).collect();
@@ -325,7 +325,7 @@ pub(super) struct RecentBlocks {
 }
 
 impl RecentBlocks {
-    pub fn add(&mut self, id: BlockId, parent: BlockId, line: BlockLine) {
+    pub(super) fn add(&mut self, id: BlockId, parent: BlockId, line: BlockLine) {
         if self.blocks.iter().any(|(known, ..)| *known == id) {
             return;
         }
@@ -340,14 +340,14 @@ impl RecentBlocks {
     }
 
     /// A peer added a block of this node to its main chain.
-    pub fn accept(&mut self, id: BlockId) {
+    pub(super) fn accept(&mut self, id: BlockId) {
         if let Some((.., line)) = self.blocks.iter_mut().find(|(known, ..)| *known == id) {
             line.accepted += 1;
         }
     }
 
     /// Ids and names of the miners of all blocks.
-    pub fn miners_mut(&mut self) -> impl Iterator<Item = (NodeId, &mut String)> {
+    pub(super) fn miners_mut(&mut self) -> impl Iterator<Item = (NodeId, &mut String)> {
         self.blocks.iter_mut().map(|(.., line)| (line.miner_id, &mut line.miner))
     }
 

@@ -85,7 +85,7 @@ pub(super) struct Relays {
 
 impl Relays {
     /// Records an arrival. Only the first arrival at each node counts.
-    pub fn add_arrival(&mut self, item: Item<'_>, arrival: Arrival) {
+    pub(super) fn add_arrival(&mut self, item: Item<'_>, arrival: Arrival) {
         let (id, list) = match item {
             Item::Block(id, ..) => (id.0, OTHERS),
             Item::Transaction(id) => (id.0, TRANSACTIONS),
@@ -112,12 +112,12 @@ impl Relays {
     }
 
     /// A node had the block before it started, so its way to others is no news.
-    pub fn add_stored(&mut self, block: &BlockId) {
+    pub(super) fn add_stored(&mut self, block: &BlockId) {
         self.seen.insert(&block.0);
     }
 
     /// Counts a copy of an item that a node did not relay.
-    pub fn add_drop(&mut self, id: &Hash256, reason: &dyn Display) {
+    pub(super) fn add_drop(&mut self, id: &Hash256, reason: &dyn Display) {
         let key = Some(id_prefix(&id.0));
         if let Some(trace) = self.lists.iter_mut().flatten().find(|trace| trace.key == key) {
             count_drop(&mut trace.relay.drops, reason);
@@ -125,7 +125,7 @@ impl Relays {
     }
 
     /// Records the peers that a node passed an item on to.
-    pub fn add_receivers<'a>(&mut self, id: &Hash256, names: impl Iterator<Item = &'a String>) {
+    pub(super) fn add_receivers<'a>(&mut self, id: &Hash256, names: impl Iterator<Item = &'a String>) {
         let key = Some(id_prefix(&id.0));
         let Some(trace) = self.lists.iter_mut().flatten().find(|trace| trace.key == key) else { return };
         let sent_to = &mut trace.relay.sent_to;
@@ -137,7 +137,7 @@ impl Relays {
     }
 
     /// Adds an entry that is not traced.
-    pub fn add_note(&mut self, at: Duration, kind: RelayKind, path: Vec<String>, note: String) {
+    pub(super) fn add_note(&mut self, at: Duration, kind: RelayKind, path: Vec<String>, note: String) {
         let is_about_peers = matches!(kind, RelayKind::Peers | RelayKind::Connect | RelayKind::Disconnect);
         let list = if is_about_peers { PEERS } else { OTHERS };
         let relay = Relay { at, kind, path, note, ..Relay::default() };
@@ -145,12 +145,12 @@ impl Relays {
     }
 
     /// Moves all moments.
-    pub fn shift(&mut self, shift: Shift<'_>) {
+    pub(super) fn shift(&mut self, shift: Shift<'_>) {
         self.lists.iter_mut().flatten().for_each(|trace| shift(&mut trace.relay.at));
     }
 
     /// All entries, newest first. `with_miners`: the path of a block begins with its miner, also if that is not observed.
-    pub fn list(&mut self, names: &Names, reorgs: &[Arc<Reorg>], with_miners: bool) -> Vec<Arc<Relay>> {
+    pub(super) fn list(&mut self, names: &Names, reorgs: &[Arc<Reorg>], with_miners: bool) -> Vec<Arc<Relay>> {
         let relay = |trace: &mut Trace| {
             let mut path = if trace.key.is_some() { trace.path(names) } else { trace.relay.path.clone() };
             if let Some(miner) =

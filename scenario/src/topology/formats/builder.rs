@@ -17,13 +17,13 @@ use std::time::Duration;
 
 /// The values of one node or link, as texts.
 #[derive(Debug, Default)]
-pub struct Values<'t> {
+pub(super) struct Values<'t> {
     slots: [Option<(Column, Cow<'t, str>, usize)>; Field::COUNT],
 }
 
 impl<'t> Values<'t> {
     /// Sets a value that is written at a position. Empty values, and what programs write for them, are left out.
-    pub fn set(&mut self, column: Column, text: impl Into<Cow<'t, str>>, at: usize) {
+    pub(super) fn set(&mut self, column: Column, text: impl Into<Cow<'t, str>>, at: usize) {
         let text = match text.into() {
             Cow::Borrowed(text) => Cow::Borrowed(text.trim()),
             Cow::Owned(text) => Cow::Owned(text.trim().to_owned()),
@@ -44,7 +44,7 @@ impl<'t> Values<'t> {
         }
     }
 
-    pub fn has(&self, field: Field) -> bool {
+    pub(super) fn has(&self, field: Field) -> bool {
         self.slots[field as usize].is_some()
     }
 
@@ -101,7 +101,7 @@ struct Highest {
 }
 
 #[derive(Debug, Default)]
-pub struct Builder {
+pub(super) struct Builder {
     pub numbers: Numbers,
     pub remarks: Remarks,
     nodes: Vec<Draft>,
@@ -121,13 +121,13 @@ pub struct Builder {
 
 impl Builder {
     /// A builder with which to read the file again, if its numbers show that the last letter of a name such as `delays` is a unit.
-    pub fn with_seconds(&self) -> Option<Self> {
+    pub(super) fn with_seconds(&self) -> Option<Self> {
         let are_seconds = self.without_unit.map(|highest| highest.is_some_and(|highest| highest.value < highest.seconds_below));
         are_seconds.contains(&true).then(|| Self { are_seconds, ..Self::default() })
     }
 
     /// Notes the name of a column, with its meaning or without any.
-    pub fn name(&mut self, name: &str, column: Option<Column>) {
+    pub(super) fn name(&mut self, name: &str, column: Option<Column>) {
         if let Some(column) = column {
             self.remarks.name(column, name);
         } else if !is_drawing(name) && !self.unused.iter().any(|known| known == name) && self.unused.len() < limits::DEPTH {
@@ -136,7 +136,7 @@ impl Builder {
     }
 
     /// Adds a node that is described at a position.
-    pub fn node(&mut self, mut values: Values<'_>, at: usize) -> Result<(), Mistake> {
+    pub(super) fn node(&mut self, mut values: Values<'_>, at: usize) -> Result<(), Mistake> {
         let (id, name) = (values.text(Field::Id)?, values.text(Field::Name)?.map(|(name, _)| name));
         let Some((id, place)) = id.or_else(|| Some((name.clone()?, at))) else {
             return Err(Mistake::new(at, "a node has neither an id nor a name"));
@@ -161,7 +161,7 @@ impl Builder {
     }
 
     /// Adds a link that is described at a position. `is_directed` says whether it is one direction, if the link itself does not.
-    pub fn link(&mut self, mut values: Values<'_>, is_directed: bool, at: usize) -> Result<(), Mistake> {
+    pub(super) fn link(&mut self, mut values: Values<'_>, is_directed: bool, at: usize) -> Result<(), Mistake> {
         let mut end = |field, name| match values.text(field)? {
             Some((id, at)) => self.index(&id, at),
             None => Err(Mistake::new(at, format!("the {name} of a link is missing"))),
@@ -284,7 +284,7 @@ impl Builder {
     }
 
     /// The network, if its parts fit together.
-    pub fn finish(mut self) -> Result<(Network, Remarks), Mistake> {
+    pub(super) fn finish(mut self) -> Result<(Network, Remarks), Mistake> {
         if let Some((at, text)) = std::mem::take(&mut self.numbers).unclear() {
             let plain = text.replace([',', '.'], "");
             let decimal = text.replace(',', ".");

@@ -7,7 +7,7 @@ use crate::values::decimal::Decimal;
 /// A value of a node or a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 #[strum(serialize_all = "snake_case")]
-pub enum Field {
+pub(crate) enum Field {
     Id,
     Name,
     Region,
@@ -33,9 +33,9 @@ pub enum Field {
 }
 
 impl Field {
-    pub const COUNT: usize = Self::Bandwidth as usize + 1;
+    pub(crate) const COUNT: usize = Self::Bandwidth as usize + 1;
 
-    pub fn quantity(self) -> Option<Quantity> {
+    pub(crate) fn quantity(self) -> Option<Quantity> {
         match self {
             Self::Latency | Self::Jitter => Some(Quantity::Time),
             Self::Loss => Some(Quantity::Share),
@@ -46,7 +46,7 @@ impl Field {
     }
 
     /// The field that can have the unit of this one.
-    pub fn unit(self) -> Option<Self> {
+    pub(crate) fn unit(self) -> Option<Self> {
         match self {
             Self::Latency => Some(Self::LatencyUnit),
             Self::Bandwidth => Some(Self::BandwidthUnit),
@@ -57,7 +57,7 @@ impl Field {
 
 /// What a column contains.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Column {
+pub(crate) struct Column {
     pub field: Field,
     pub is_of_links: bool,
     /// The factor of the unit in its name.
@@ -140,11 +140,11 @@ const DRAWING: &[&str] =
     &["", "id", "edgeid", "label", "edgelabel", "name", "key", "x", "y", "z", "r", "g", "b", "size", "color", "timeset"];
 
 impl Column {
-    pub fn of_nodes(name: &str) -> Option<Self> {
+    pub(crate) fn of_nodes(name: &str) -> Option<Self> {
         Self::find(name, OF_NODES, false)
     }
 
-    pub fn of_links(name: &str) -> Option<Self> {
+    pub(crate) fn of_links(name: &str) -> Option<Self> {
         // The Internet Topology Zoo has this exact value beside `LinkSpeed`, which is a label.
         if compact(name) == "linkspeedraw" {
             return Some(Self { factor: Some(Decimal::new(125, -3)), ..Self::plain(Field::Bandwidth, true) });
@@ -156,7 +156,7 @@ impl Column {
     }
 
     /// A column without a unit, which counts more than all others.
-    pub fn plain(field: Field, is_of_links: bool) -> Self {
+    pub(crate) fn plain(field: Field, is_of_links: bool) -> Self {
         Self { field, is_of_links, factor: None, seconds_below: None, is_round_trip: false, rank: 0 }
     }
 
@@ -166,14 +166,14 @@ impl Column {
 }
 
 /// Whether a table can have this name for the ids or names of its nodes, or for the sources of its links.
-pub fn names_nodes(name: &str) -> bool {
+pub(super) fn names_nodes(name: &str) -> bool {
     let name = compact(name);
     let mut lists = OF_NODES.iter().chain(OF_LINKS).filter(|(field, _)| matches!(field, Field::Id | Field::Name | Field::Source));
     lists.any(|(_, known)| known.contains(&&*name))
 }
 
 /// Whether nobody expects an effect of this name.
-pub fn is_drawing(name: &str) -> bool {
+pub(super) fn is_drawing(name: &str) -> bool {
     DRAWING.contains(&&*compact(name))
 }
 

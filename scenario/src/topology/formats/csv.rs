@@ -46,7 +46,7 @@ impl Table {
     }
 }
 
-pub fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
+pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
     let (mut at, delimiter) = first_header(text)?;
     let mut reader = ReaderBuilder::new()
         .delimiter(delimiter)
@@ -101,7 +101,7 @@ pub fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
     Ok(builder)
 }
 
-pub fn has_header(text: &str) -> bool {
+pub(super) fn has_header(text: &str) -> bool {
     first_header(text).is_ok()
 }
 

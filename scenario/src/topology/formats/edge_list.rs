@@ -37,7 +37,7 @@ fn header(line: &Line<'_>) -> Option<Vec<Option<Column>>> {
 }
 
 /// Whether a text begins as an edge list does. A header with unknown names must not become a link.
-pub fn is_edge_list(text: &str) -> bool {
+pub(super) fn is_edge_list(text: &str) -> bool {
     let Some(first) = lines(text).next().filter(|first| first.cells.len() >= 2) else { return false };
     let has_only_numbers = first.cells[2..].iter().all(|cell| is_missing(cell) || cell.parse::<f64>().is_ok());
     let is_connected = || lines(text).skip(1).any(|line| line.cells.iter().take(2).any(|node| first.cells[..2].contains(node)));
@@ -45,7 +45,7 @@ pub fn is_edge_list(text: &str) -> bool {
     header(&first).is_some() || has_only_numbers && (has_numbered_nodes || is_connected())
 }
 
-pub fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
+pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
     let mut lines = lines(text).peekable();
     let named = lines.next_if(|line| header(line).is_some());
     let mut columns = [Field::Source, Field::Target].map(|field| Some(Column::plain(field, true))).to_vec();

@@ -100,7 +100,7 @@ impl<'t> Tokens<'t> {
 }
 
 /// Whether a text has the beginning of a graph, `graph [`, near its start.
-pub fn is_gml(text: &str) -> bool {
+pub(super) fn is_gml(text: &str) -> bool {
     let start = text[..text.floor_char_boundary(limits::VALUE)].to_ascii_lowercase();
     start.match_indices("graph").any(|(at, word)| {
         let is_word = !start[..at].ends_with(|c: char| c.is_alphanumeric() || c == '"');
@@ -114,7 +114,7 @@ struct Keys<'t> {
     known: HashMap<&'t str, Option<Column>>,
 }
 
-pub fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
+pub(super) fn read(text: &str, mut builder: Builder) -> Result<Builder, Mistake> {
     let mut tokens = Tokens { text, at: 0 };
     let mut network = None;
     while let Some((key, at)) = tokens.key(0)? {

@@ -39,7 +39,7 @@ struct GraphReader {
     text: Option<([Option<Column>; 2], String, usize)>,
 }
 
-pub fn read(text: &str, builder: Builder) -> Result<Builder, Mistake> {
+pub(super) fn read(text: &str, builder: Builder) -> Result<Builder, Mistake> {
     let mut reader = Reader::from_str(text);
     let mut state = GraphReader { builder, ..GraphReader::default() };
     let mut depth = 0;

@@ -6,7 +6,7 @@ use super::values::Quantity;
 use crate::values::decimal::Decimal;
 
 #[derive(Debug, Default)]
-pub struct Remarks {
+pub(crate) struct Remarks {
     columns: Vec<Usage>,
     /// What happened to the file, and what to do about it.
     pub warnings: Vec<(String, &'static str)>,
@@ -25,7 +25,7 @@ struct Usage {
 
 /// Where the unit of a number came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unit {
+pub(crate) enum Unit {
     Value,
     OtherColumn,
     Name(Decimal),
@@ -34,14 +34,14 @@ pub enum Unit {
 
 impl Remarks {
     /// Notes the name of a column.
-    pub fn name(&mut self, column: Column, name: &str) {
+    pub(crate) fn name(&mut self, column: Column, name: &str) {
         if self.columns.len() < limits::DEPTH && self.columns.iter().all(|usage| usage.column != column) {
             self.columns.push(Usage { column, name: name.to_owned(), range: None, units: Vec::new() });
         }
     }
 
     /// Notes a value that counts.
-    pub fn add(&mut self, column: Column, value: f64, unit: Unit) {
+    pub(crate) fn add(&mut self, column: Column, value: f64, unit: Unit) {
         let Some(usage) = self.columns.iter_mut().find(|usage| usage.column == column) else { return };
         usage.range = Some(usage.range.map_or((value, value), |(low, high)| (low.min(value), high.max(value))));
         if !usage.units.contains(&unit) {
@@ -50,7 +50,7 @@ impl Remarks {
     }
 
     /// A sentence for each column with numbers: `` `delay` is the latency of links, in ms (assumed): 11 ms to 118 ms ``.
-    pub fn columns(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn columns(&self) -> impl Iterator<Item = String> {
         self.columns.iter().filter_map(Usage::describe)
     }
 }

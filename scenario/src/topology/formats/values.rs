@@ -5,7 +5,7 @@ use crate::values::parse::{share_unit, size_unit, time_unit};
 
 /// What a number measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Quantity {
+pub(crate) enum Quantity {
     /// In nanoseconds.
     Time,
     /// In parts per million.
@@ -18,7 +18,7 @@ pub enum Quantity {
 
 impl Quantity {
     /// The factor of a unit; `None` if it is not one of this quantity.
-    pub fn factor(self, unit: &str) -> Option<Decimal> {
+    pub(crate) fn factor(self, unit: &str) -> Option<Decimal> {
         match self {
             // Units end at the second: `latency_min` is the lowest latency, and not one in minutes.
             Self::Time => time_unit(&unit.to_lowercase()).filter(|nanos| nanos.round() <= Some(1_000_000_000_u64)),
@@ -29,13 +29,13 @@ impl Quantity {
     }
 
     /// The same for the unit of a value, where a prefix alone stands for bits per second, as in `10G`.
-    pub fn value_factor(self, unit: &str) -> Option<Decimal> {
+    pub(crate) fn value_factor(self, unit: &str) -> Option<Decimal> {
         let is_prefix = self == Self::Bandwidth && matches!(unit, "k" | "K" | "M" | "G" | "T");
         if is_prefix { size_unit(&format!("{unit}bit")) } else { self.factor(unit) }
     }
 
     /// The name of the unit with this factor, if it is a usual one.
-    pub fn unit_name(self, factor: Decimal) -> Option<&'static str> {
+    pub(crate) fn unit_name(self, factor: Decimal) -> Option<&'static str> {
         let names: &[_] = match self {
             Self::Time => &["ns", "µs", "ms", "s"],
             Self::Share => &["percent", "fraction"],
@@ -47,7 +47,7 @@ impl Quantity {
     }
 
     /// Formats a value in the basic unit.
-    pub fn format(self, value: f64) -> String {
+    pub(crate) fn format(self, value: f64) -> String {
         let (number, unit) = match self {
             Self::Time => (value / 1e6, " ms"),
             Self::Share => (value / 1e4, "%"),
@@ -59,7 +59,7 @@ impl Quantity {
     }
 
     /// The factor of numbers without a unit, which are milliseconds, fractions, or Mbit/s.
-    pub fn default_factor(self) -> Decimal {
+    pub(crate) fn default_factor(self) -> Decimal {
         match self {
             Self::Time | Self::Share => Decimal::new(1, 6),
             Self::Bandwidth => Decimal::new(125, 3),
@@ -83,24 +83,24 @@ fn bandwidth_factor(unit: &str) -> Option<Decimal> {
 }
 
 /// Whether a text is what spreadsheets, R, pandas, NetworkX or igraph write for a number that is missing.
-pub fn is_missing(text: &str) -> bool {
+pub(super) fn is_missing(text: &str) -> bool {
     let words = ["", "-", "na", "n/a", "#n/a", "<na>", "nan", "+nan", "-nan", "nat", "null", "none"];
     words.iter().any(|word| text.eq_ignore_ascii_case(word))
 }
 
 /// Whether a text is what they write for infinity.
-pub fn is_infinite(text: &str) -> bool {
+pub(super) fn is_infinite(text: &str) -> bool {
     ["inf", "+inf", "infinity"].iter().any(|word| text.eq_ignore_ascii_case(word))
 }
 
 /// The number in `np.float64(1.5)`, which NetworkX writes for the values of NumPy. Other texts stay.
-pub fn without_numpy(text: &str) -> &str {
+pub(super) fn without_numpy(text: &str) -> &str {
     let is_wrapped = text.get(..3).is_some_and(|start| start.eq_ignore_ascii_case("np."));
     text.strip_suffix(')').filter(|_| is_wrapped).and_then(|text| text.split_once('(')).map_or(text, |(_, number)| number)
 }
 
 /// A number with its sign.
-pub struct Signed {
+pub(super) struct Signed {
     pub is_negative: bool,
     pub magnitude: Decimal,
 }
@@ -114,7 +114,7 @@ impl Signed {
 
 /// Reads the numbers of a file, and notices which decimal mark it has.
 #[derive(Debug, Default)]
-pub struct Numbers {
+pub(super) struct Numbers {
     /// The file separates its cells with something other than commas, so a comma is a decimal mark.
     pub has_decimal_commas: bool,
     /// The first number that certainly has a decimal comma, and the first with a decimal point.
@@ -127,7 +127,7 @@ pub struct Numbers {
 
 impl Numbers {
     /// The value of a number at a position in the file; `None` if it is not a finite number.
-    pub fn parse(&mut self, text: &str, at: usize) -> Option<Signed> {
+    pub(super) fn parse(&mut self, text: &str, at: usize) -> Option<Signed> {
         let (points, commas) = (text.matches('.').count(), text.matches(',').count());
         // Spaces and apostrophes between the digits of large numbers.
         let is_space = |c: char| matches!(c, ' ' | '\u{a0}' | '\u{202f}' | '\'' | '\u{2019}');
@@ -153,7 +153,7 @@ impl Numbers {
     }
 
     /// A number that can mean two things, where the others do not tell which.
-    pub fn unclear(self) -> Option<(usize, String)> {
+    pub(super) fn unclear(self) -> Option<(usize, String)> {
         let comma = self.unclear_comma.filter(|_| self.comma.is_none() && !self.has_decimal_commas);
         comma.or_else(|| self.unclear_point.filter(|_| self.comma.is_some() && self.point.is_none()))
     }

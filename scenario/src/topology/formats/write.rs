@@ -98,7 +98,7 @@ fn mark(text: &str) -> String {
 }
 
 /// Whether [`mark`] changed this text.
-pub fn is_marked(text: &str) -> bool {
+pub(super) fn is_marked(text: &str) -> bool {
     text.starts_with('\'') && text.trim_start_matches('\'').starts_with(FORMULA)
 }
 

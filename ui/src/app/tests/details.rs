@@ -362,3 +362,14 @@ fn screen_readers_hear_what_a_key_changes() {
     assert!(app.announcement(&buf, false).starts_with("8 nodes are down"));
     assert_eq!(app.announcement(&buf, false), "");
 }
+
+#[test]
+fn cards_mark_the_blocks_that_are_final_for_the_selected_node() {
+    let mut snapshot = snapshots::single_node(snapshots::TICK);
+    let height = snapshot.nodes[0].height - 2;
+    snapshot.nodes[0].final_height = Some(height);
+    let shown = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 130, 40));
+    let is_marked = |height: u64| shown.contains(&format!(" {height} ✓ "));
+    assert!(is_marked(height - 1) && is_marked(height) && !is_marked(height + 1), "{shown}");
+    assert!(shown.contains(&format!("✓ final up to {height}")), "{shown}");
+}

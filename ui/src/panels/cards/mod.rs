@@ -3,11 +3,11 @@
 mod lanes;
 
 use super::chain::heaviest_branch;
-use crate::app::state::RenderContext;
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::width;
+use crate::state::RenderContext;
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::width;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Snapshot};
@@ -104,7 +104,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
         Some(Rect::new(x, inside.y.saturating_add(lane as u16 * rows), CARD, rows))
             .filter(|card| card.intersection(inside) == *card)
     };
-    let mut joints = Joints::default();
+    let (mut joints, finals) = (Joints::default(), final_blocks(ctx));
     for (block, lane) in window.placed() {
         let Some(card) = place(block.height, lane) else { continue };
         let title = match block.place {
@@ -116,6 +116,12 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
         };
         let room = usize::from(CARD).saturating_sub(if rows > 1 { 4 } else { 3 + width(&block.miner) });
         let title = title.filter(|title| title.len() <= room).unwrap_or_else(|| block.height.to_string());
+        let is_final = finals.iter().any(|other| std::ptr::eq(*other, block));
+        let title = if is_final {
+            format!("{title}{}{}", if title.len() + 2 <= room { " " } else { "" }, final_mark(ctx))
+        } else {
+            title
+        };
         let content = match block.place {
             BlockPlace::Stale => "stale".to_owned(),
             // Its content is unknown.
@@ -150,6 +156,18 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     }
 }
 
+/// The blocks that are final for the selected node.
+fn final_blocks<'a>(ctx: &RenderContext<'a>) -> Vec<&'a ChainBlock> {
+    let chain = &ctx.snapshot.chain;
+    let Some(height) = ctx.ui.selected_node().and_then(|node| node.final_height) else { return Vec::new() };
+    let tip = chain.iter().find(|block| block.tip_of.contains(&ctx.ui.node));
+    std::iter::successors(tip, |block| chain.get(block.parent?)).filter(|block| block.height <= height).collect()
+}
+
+fn final_mark(ctx: &RenderContext<'_>) -> &'static str {
+    ctx.glyphs.set.choose("✓", "*")
+}
+
 /// A symbol for each payment, or their number if a card has no room for that.
 fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
     let (symbol, times) = (ctx.glyphs.in_block, ctx.glyphs.set.choose("×", "x"));
@@ -176,6 +194,10 @@ fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     let heaviest = heaviest_branch(snapshot).map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
     let notes = [
         (secret > 0).then(|| format!("{mark}: {}", format::plural(secret, "secret block", "secret blocks"))),
+        ctx.ui.selected_node().and_then(|node| Some((node, node.final_height?))).map(|(node, height)| {
+            let whose = if snapshot.is_single() { String::new() } else { format!(" for {}", node.name) };
+            format!("{} final{whose} up to {height}", final_mark(ctx))
+        }),
         heaviest.filter(|_| ctx.ui.summary.has_fork),
         snapshot.chain.iter().any(|block| block.stream > 0).then(|| "a row for each stream".to_owned()),
         (rows > 2).then(|| format!("{} is a payment", ctx.glyphs.in_block)),
@@ -211,7 +233,7 @@ fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, content]: [&
             .put(left, style)
             .put(title, bold)
             .skip(1)
-            .left(inner.saturating_sub(title.len() + 1), text, plain)
+            .left(inner.saturating_sub(width(title) + 1), text, plain)
             .put(right, style);
         return;
     }

@@ -1,8 +1,8 @@
 //! Explains the symbols of nodes and the lines of links.
 
 use super::links::{DrawnLink, Kind};
-use crate::app::state::{Condition, RenderContext};
-use crate::widgets::line_writer::width;
+use crate::canvas::line_writer::width;
+use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::NodeState;

@@ -1,7 +1,7 @@
 //! Chooses the links that the topology shows, and draws them as lines.
 
 use super::{Metric, SPARSE_LINKS};
-use crate::app::state::RenderContext;
+use crate::state::RenderContext;
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -39,7 +39,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    pub fn style(self, ctx: &RenderContext<'_>) -> Style {
+    pub(super) fn style(self, ctx: &RenderContext<'_>) -> Style {
         match self {
             Self::Faint => ctx.theme.border,
             // During a fork, the few colors of a terminal are for the branches.

@@ -8,10 +8,10 @@ pub(super) use legend::draw_states;
 
 use super::cells::{self, CellContent};
 use super::values::{self, Colors};
-use crate::app::state::{Condition, Hit, RenderContext};
+use crate::canvas::layout::{self, Size};
+use crate::canvas::line_writer::width;
+use crate::state::{Condition, Hit, RenderContext};
 use crate::style::palette::NODE_COLORS;
-use crate::widgets::layout::{self, Size};
-use crate::widgets::line_writer::width;
 use links::{DrawnLink, MAX_LABELS};
 use places::{Place, Places};
 use ratatui::layout::{Margin, Rect};
@@ -48,17 +48,17 @@ pub(crate) struct Topology {
 }
 
 impl Topology {
-    pub fn next_metric(&mut self) {
+    pub(crate) fn next_metric(&mut self) {
         self.metric += 1;
     }
 
     /// The width from which each node of a large network has a cell of its own.
-    pub fn cells_width(nodes: usize, height: u16) -> u16 {
+    pub(crate) fn cells_width(nodes: usize, height: u16) -> u16 {
         let rows = usize::from(height.saturating_sub(OTHER_ROWS)).max(1);
         u16::try_from(nodes.div_ceil(rows)).unwrap_or(u16::MAX).saturating_add(OTHER_COLUMNS)
     }
 
-    pub fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let snapshot = ctx.snapshot;
         // Nodes that are added find room between the others, unless they become many.
         let all = snapshot.nodes.len() + snapshot.external_peers.len();

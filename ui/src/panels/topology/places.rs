@@ -41,7 +41,7 @@ pub(super) struct Places {
 impl Places {
     /// `names` are the columns of each name. They are left out if not all of them find room. Without a layout, an ellipse has places
     /// for the first `planned` nodes.
-    pub fn new(snapshot: &Snapshot, planned: usize, sides: &[Vec<u32>], area: Rect, names: &[u16]) -> Self {
+    pub(super) fn new(snapshot: &Snapshot, planned: usize, sides: &[Vec<u32>], area: Rect, names: &[u16]) -> Self {
         let points = points(snapshot, planned);
         let sides = if sides.len() <= MAX_SIDES { sides } else { &[] };
         // What is on no side, such as a node that is down, goes with the first one.

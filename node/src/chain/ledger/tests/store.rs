@@ -161,3 +161,50 @@ fn unvalidated_bodies_stay_within_the_limit() {
     }
     assert_eq!(node.ledger.tip().id, builder.tip());
 }
+
+/// Everything that a ledger knows of each block, and its branches.
+fn knowledge(ledger: &Ledger) -> impl PartialEq + std::fmt::Debug + use<> {
+    let block = |index: Index| {
+        let entry = ledger.tree.get(index);
+        let flags = [entry.validated, entry.invalid, entry.is_rival, entry.stored, entry.in_memory, entry.requested];
+        (entry.id, (flags, ledger.states.get(index).is_some()))
+    };
+    let blocks: BTreeMap<_, _> = ledger.tree.after(GENESIS).into_iter().map(block).collect();
+    (blocks, ledger.tip(), ledger.final_block(), ledger.branches().map(|branch| branch.tip()).collect::<Vec<_>>())
+}
+
+#[test]
+fn reopened_ledger_knows_what_a_restored_one_knows() {
+    let mut main = Builder::new(easy_spec());
+    main.grow(12, 1);
+    for final_height in [None, Some(3), Some(7)] {
+        let mut node = Node::new(easy_spec());
+        // Branches that were the main chain, and one of which only headers have arrived.
+        for (fork, length) in [(2, 3), (5, 4), (11, 5)] {
+            let mut branch = main.fork_at(fork);
+            branch.grow(length, fork as u8 + 2);
+            if fork < 11 { node.add(&branch.blocks[1..]) } else { node.headers(&branch.blocks[1..]) }
+        }
+        node.add(&main.blocks[1..]);
+        let finalized = final_height.map(|height: usize| main.blocks[height].id());
+        finalized.iter().for_each(|id| drop(node.ledger.finalize(id)));
+        let mut headers: Vec<_> = node.store.values().map(|block| block.header).collect();
+        headers.sort_by_key(|header| header.height);
+        assert_eq!(headers.len(), 12 + 3 + 4);
+
+        let stored = Stored { finalized, ..Stored::new(headers, main.tip(), main.state.clone()) };
+        let reopened = node.ledger.reopen(&stored).unwrap();
+        assert_eq!(knowledge(&reopened), knowledge(&Ledger::restore(easy_spec(), stored).unwrap()));
+    }
+}
+
+#[test]
+fn final_block_that_an_earlier_release_has_left_is_wanted_back() {
+    let mut main = Builder::new(easy_spec());
+    main.grow(4, 1);
+    let left = main.fork_at(2).mine(Vec::new(), 2);
+    let headers = main.blocks[1..].iter().chain([&left]).map(|block| block.header).collect();
+    let stored = Stored { finalized: Some(left.id()), ..Stored::new(headers, main.tip(), main.state.clone()) };
+    let ledger = Ledger::restore(easy_spec(), stored).unwrap();
+    assert_eq!((ledger.wanted(), ledger.branches().next().map(|branch| branch.tip().id)), (&[left.id()][..], Some(left.id())));
+}

@@ -56,7 +56,11 @@ impl Identity {
     }
 }
 
-pub async fn handshake(stream: &mut impl ByteStream, identity: &Identity, direction: Direction) -> Result<Secured, SecureError> {
+pub(super) async fn handshake(
+    stream: &mut impl ByteStream,
+    identity: &Identity,
+    direction: Direction,
+) -> Result<Secured, SecureError> {
     exchange(stream, identity, direction, identity.builder()?).await
 }
 

@@ -114,7 +114,7 @@ impl AddressBook {
     fn count_failure(&mut self, cx: &Context, address: SocketAddr, online: Time) {
         let now = cx.now;
         let Some(entry) = self.entries.get(&address).filter(|entry| online > entry.counted_failure) else { return };
-        if entry.successes == 0 || now.since(entry.counted_failure) >= cx.config.timing.redial.1 {
+        if entry.successes == 0 || now.since(entry.counted_failure) >= cx.config.timing.longest_redial_pause() {
             self.update(&address, |entry| {
                 entry.attempted(false);
                 entry.counted_failure = now;
@@ -144,7 +144,7 @@ impl AddressBook {
             |entry: &AddressEntry| !entry.bootstrap && entry.attempts >= LEAST_ATTEMPTS && entry.quality() < LEAST_QUALITY;
         if self.entries.get(&address).is_some_and(unreliable) {
             self.remove(&address);
-            self.block(address, cx.now + cx.config.timing.redial.1);
+            self.block(address, cx.now + cx.config.timing.longest_redial_pause());
         }
     }
 
@@ -170,7 +170,7 @@ impl AddressBook {
         if end == ConnectionEnd::Failed {
             self.count_failure(cx, address, online);
         }
-        wait.unwrap_or(cx.config.timing.redial.1)
+        wait.unwrap_or(cx.config.timing.longest_redial_pause())
     }
 
     /// A feeler succeeded: the address answers and can be dialed soon.
@@ -178,13 +178,13 @@ impl AddressBook {
         self.update(&address, |entry| {
             entry.connection = ConnectionState::None;
             entry.failures = 0;
-            entry.next = entry.next.max(cx.now + cx.config.timing.redial.0);
+            entry.next = entry.next.max(cx.now + cx.config.timing.first_redial_pause());
         });
     }
 
     /// An inbound peer disconnected. It is not dialed immediately.
     pub(crate) fn note_inbound_lost(&mut self, cx: &Context, address: SocketAddr) {
-        self.update(&address, |entry| entry.next = entry.next.max(cx.now + cx.config.timing.redial.0));
+        self.update(&address, |entry| entry.next = entry.next.max(cx.now + cx.config.timing.first_redial_pause()));
     }
 }
 

@@ -184,7 +184,12 @@ impl Discovery {
         let Some(peer) = peers.get(&connection) else { return };
         let nonce = cx.rng.next_u64();
         let timing = &cx.config.timing;
-        let timeout = peer.ping.rtt.map_or(timing.handshake, |rtt| rtt * 3).min(timing.request.1).max(timing.request.0);
+        let timeout = peer
+            .ping
+            .rtt
+            .map_or(timing.handshake, |rtt| rtt * 3)
+            .min(timing.longest_request_timeout())
+            .max(timing.shortest_request_timeout());
         let deadline = cx.now + timeout;
         self.kademlia.queries.insert(nonce, Query { lookup, node: peer.id, connection, deadline });
         cx.timers.set(deadline, Timer::FindNode(nonce));

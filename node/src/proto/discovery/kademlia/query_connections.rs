@@ -7,7 +7,7 @@ use crate::proto::counters::Metric;
 use crate::proto::dials::DialPurpose;
 use crate::proto::discovery::Discovery;
 use crate::proto::limits::QUERY_CONNECTIONS;
-use crate::proto::peers::{Peers, Stage};
+use crate::proto::peers::{Peers, Phase};
 use crate::proto::{ConnectionId, Direction, DisconnectReason};
 use crate::wire::{Capabilities, GoodbyeReason, Hello, NodeRecord};
 use std::net::SocketAddr;
@@ -112,7 +112,7 @@ impl Discovery {
     /// The handshake of a query connection completed: sends the query.
     pub(crate) fn on_query_ready(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, hello: &Hello) {
         let Some(peer) = peers.get_mut(&connection) else { return };
-        peer.stage = Stage::Querying;
+        peer.phase = Phase::Querying;
         let (address, id) = (peer.address, peer.id);
         let Some(lookup) = self.kademlia.connections.get(&address).map(|query| query.lookup) else { return };
         let answers = hello.capabilities.has(Capabilities::DHT);

@@ -32,6 +32,21 @@ fn stores_load_what_was_committed() {
 }
 
 #[test]
+fn final_block_stays_until_it_is_cleared() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut chain, mut store) = (Chain::new(), open(directory.path()));
+    store.commit(&chain.batch_of(3)).unwrap();
+    assert_eq!(store.clear_finality().unwrap(), None);
+    let finalized = Some(chain.ids[2]);
+    store.commit(&crate::store::Batch { finalized, ..chain.batch() }).unwrap();
+    store.commit(&chain.batch()).unwrap();
+    drop(store);
+    let mut store = open(directory.path());
+    assert_eq!((store.load().unwrap().unwrap().finalized, store.clear_finality().unwrap()), (finalized, finalized));
+    assert_eq!((store.load().unwrap().unwrap().finalized, check(&mut store)), (None, Some((chain.ids[5], 5))));
+}
+
+#[test]
 fn chain_continues_after_reopening() {
     let directory = tempfile::tempdir().unwrap();
     let mut chain = Chain::new();

@@ -418,14 +418,14 @@ fn block_reaches_all_running_nodes_only_once() {
     run.checker.on_node_down(S, 2);
     run.event(2 * S, 0, mined.clone()).event(3 * S, 1, received(1)).event(4 * S, 2, started(2)).event(9 * S, 2, received(2));
     let blocks = &run.checker.facts().blocks;
-    assert_eq!((blocks.times[2].median(), blocks.median_hops()), (Some(S), Some(1)));
+    assert_eq!((blocks.time_to_all(), blocks.median_hops()), (Some(S), Some(1)));
     // n0 and n1 end before n2 receives it: more nodes have received it than run.
     let mut run = Run::new(expectation(What::SameTip, AT_END));
     run.event(2 * S, 0, mined).event(3 * S, 1, received(1));
     run.checker.on_node_down(3 * S, 0);
     run.checker.on_node_down(3 * S, 1);
     run.event(6 * S, 2, received(2));
-    assert_eq!(run.checker.facts().blocks.times[2].median(), Some(4 * S));
+    assert_eq!(run.checker.facts().blocks.time_to_all(), Some(4 * S));
 }
 
 #[test]

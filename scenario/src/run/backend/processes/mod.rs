@@ -60,14 +60,14 @@ pub struct ChildSetup {
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[expect(clippy::large_enum_variant, reason = "almost all are events")]
-pub enum Response<'a> {
+pub(super) enum Response<'a> {
     /// The address on which the node listens, or why it could not start.
     Started(Result<SocketAddr, String>),
     Event(Cow<'a, NodeEvent>),
 }
 
 /// Encodes a value as a line.
-pub fn to_line(value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
+pub(super) fn to_line(value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
     let mut line = serde_json::to_vec(value)?;
     line.push(b'\n');
     match line.len() > MAX_CHANNEL_LINE {
@@ -77,7 +77,7 @@ pub fn to_line(value: &impl serde::Serialize) -> io::Result<Vec<u8>> {
 }
 
 /// Reads the next line into `line`, without its line break. False at the end of the channel; an incomplete last line is ignored.
-pub fn read_line(reader: &mut impl BufRead, line: &mut Vec<u8>) -> io::Result<bool> {
+pub(super) fn read_line(reader: &mut impl BufRead, line: &mut Vec<u8>) -> io::Result<bool> {
     line.clear();
     reader.by_ref().take(MAX_CHANNEL_LINE as u64).read_until(b'\n', line)?;
     match line.pop() {

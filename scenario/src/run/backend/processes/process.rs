@@ -18,7 +18,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
 /// A node's process. Dropping it kills and reaps it.
-pub struct Process {
+pub(super) struct Process {
     shared: Arc<Shared>,
     requests: SyncSender<Vec<u8>>,
     /// The result of the start. Closes once the process has been reaped.
@@ -46,7 +46,12 @@ impl Shared {
 impl Process {
     /// Starts a node's process and waits until the node listens. Returns the address, or why the node did not start. The
     /// process's standard error goes to the file `stderr`.
-    pub fn start(program: &Path, setup: &ChildSetup, stderr: &Path, events: EventSink) -> Result<(Self, SocketAddr), String> {
+    pub(super) fn start(
+        program: &Path,
+        setup: &ChildSetup,
+        stderr: &Path,
+        events: EventSink,
+    ) -> Result<(Self, SocketAddr), String> {
         let first_line = to_line(setup).map_err(|error| error.to_string())?;
         let log = File::create(stderr).map_err(|error| format!("cannot write {}: {error}", stderr.display()))?;
         let mut command = Command::new(program);

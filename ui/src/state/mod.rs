@@ -1,17 +1,16 @@
 //! State shared by all views (the snapshot and the selection), and what panels need to draw.
 
-use super::spread::Spread;
-use super::status::Status;
-use super::time_zone::TimeZone;
-use super::tints::Tints;
-use crate::input::fault_keys::Outcome;
-use crate::input::keys::{Action, KeyMap};
-use crate::panels::relays;
+pub(crate) mod spread;
+pub(crate) mod status;
+pub(crate) mod time_zone;
+mod tints;
+
+use crate::canvas::layout;
+use crate::canvas::line_writer::{LineWriter, width};
+use crate::keys::{Action, KeyMap};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
-use crate::views::{Panel, ViewId};
-use crate::widgets::layout;
-use crate::widgets::line_writer::{LineWriter, width};
+use crate::view_id::{Panel, ViewId};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -21,9 +20,13 @@ use rumormill_scenario::state::model::{
     Snapshot, Totals,
 };
 use rumormill_scenario::values::format;
+use spread::Spread;
+use status::Status;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+use time_zone::TimeZone;
+use tints::Tints;
 
 #[derive(Default)]
 pub(crate) struct UiState {
@@ -60,6 +63,15 @@ pub(crate) struct UiState {
     pub time_zone: TimeZone,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
+}
+
+/// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
+pub(crate) type RelayKey = (Duration, RelayKind, String, Vec<String>, String);
+
+pub(crate) fn relay_key(relay: &Relay) -> RelayKey {
+    // The path of a message with an id grows.
+    let (path, note) = if relay.id.is_empty() { (relay.path.clone(), relay.note.clone()) } else { Default::default() };
+    (relay.at, relay.kind, relay.id.clone(), path, note)
 }
 
 /// Values computed once for each snapshot instead of for each frame.
@@ -99,18 +111,18 @@ impl Summary {
 }
 
 impl UiState {
-    pub fn new(time_zone: TimeZone) -> Self {
+    pub(crate) fn new(time_zone: TimeZone) -> Self {
         Self { time_zone, ..Self::default() }
     }
 
     /// Makes the counters start from zero.
-    pub fn reset_counters(&mut self) {
+    pub(crate) fn reset_counters(&mut self) {
         self.counted_before = Some((self.latest.totals, self.latest.messages.clone()));
         self.show(Arc::clone(&self.latest));
     }
 
     /// Shows another snapshot and keeps the selection as far as possible.
-    pub fn show(&mut self, mut snapshot: Arc<Snapshot>) {
+    pub(crate) fn show(&mut self, mut snapshot: Arc<Snapshot>) {
         self.latest = Arc::clone(&snapshot);
         if let Some((totals, messages)) = &self.counted_before {
             let snapshot = Arc::make_mut(&mut snapshot);
@@ -134,8 +146,8 @@ impl UiState {
         }
         self.tints.update(&snapshot, self.planned);
         if let Some(traced) = &mut self.traced {
-            let key = relays::key(traced);
-            if let Some(relay) = snapshot.relays.iter().find(|relay| relays::key(relay) == key) {
+            let key = relay_key(traced);
+            if let Some(relay) = snapshot.relays.iter().find(|relay| relay_key(relay) == key) {
                 Relay::clone_from(traced, relay);
             }
         }
@@ -145,11 +157,11 @@ impl UiState {
         }
     }
 
-    pub fn selected_node(&self) -> Option<&Node> {
+    pub(crate) fn selected_node(&self) -> Option<&Node> {
         self.snapshot.node(self.node)
     }
 
-    pub fn select_node(&mut self, index: u32) {
+    pub(crate) fn select_node(&mut self, index: u32) {
         if self.node != index {
             self.node = index;
             self.connection = None;
@@ -158,12 +170,12 @@ impl UiState {
     }
 
     /// The selected node, if the view shows only that one.
-    pub fn shown_node(&self) -> Option<u32> {
+    pub(crate) fn shown_node(&self) -> Option<u32> {
         self.one_node.then_some(self.node)
     }
 
     /// Shows all nodes, only the selected one, or the one before or after it.
-    pub fn choose_node(&mut self, action: Action) {
+    pub(crate) fn choose_node(&mut self, action: Action) {
         let shows_one_node = std::mem::replace(&mut self.one_node, action != Action::AllNodes);
         if shows_one_node && self.one_node {
             let nodes: Vec<u32> = self.snapshot.nodes.iter().map(|node| node.index).collect();
@@ -172,7 +184,7 @@ impl UiState {
     }
 
     /// Selects the node `by` positions away in a list.
-    pub fn step_node(&mut self, nodes: &[u32], by: isize) {
+    pub(crate) fn step_node(&mut self, nodes: &[u32], by: isize) {
         let position = nodes.iter().position(|node| *node == self.node).unwrap_or(0);
         if let Some(node) = nodes.get(position.saturating_add_signed(by).min(nodes.len().saturating_sub(1))) {
             self.select_node(*node);
@@ -180,7 +192,7 @@ impl UiState {
     }
 
     /// Selects the next link of the selected node; after the last one, all links.
-    pub fn next_link(&mut self) {
+    pub(crate) fn next_link(&mut self) {
         let linked = self.snapshot.linked_nodes(self.node);
         self.link_to = match self.link_to {
             None => linked.first().copied(),
@@ -189,17 +201,17 @@ impl UiState {
     }
 
     /// Opens the path of a message in the Messages view, or a reorg in the Chain view.
-    pub fn trace(&mut self, relay: Option<Relay>) -> Outcome {
+    pub(crate) fn trace(&mut self, relay: Option<Relay>) -> Option<ViewId> {
         if let Some(relay) = relay.as_ref().filter(|relay| relay.kind == RelayKind::Reorg) {
             self.reorg = self.snapshot.reorg_of(relay).cloned();
-            return Outcome::Open(ViewId::Chain);
+            return Some(ViewId::Chain);
         }
         self.traced_elsewhere = relay.is_some();
         self.traced = relay;
-        if self.traced.is_some() { Outcome::Open(ViewId::Messages) } else { Outcome::Nothing }
+        self.traced.is_some().then_some(ViewId::Messages)
     }
 
-    pub fn toggle_mark(&mut self) {
+    pub(crate) fn toggle_mark(&mut self) {
         if !self.marked.remove(&self.node) {
             self.marked.insert(self.node);
         }
@@ -283,28 +295,28 @@ fn branch_name(branch: u8) -> &'static str {
 
 impl RenderContext<'_> {
     /// A writer for the first row of `area`.
-    pub fn line(&mut self, area: Rect) -> LineWriter<'_> {
+    pub(crate) fn line(&mut self, area: Rect) -> LineWriter<'_> {
         LineWriter::new(self.buf, area, self.glyphs)
     }
 
-    pub fn hit(&mut self, area: Rect, hit: Hit) {
+    pub(crate) fn hit(&mut self, area: Rect, hit: Hit) {
         if !area.is_empty() {
             self.hits.push((area, hit));
         }
     }
 
     /// Applies the style of something small that is selected.
-    pub fn highlight(&mut self, area: Rect) {
+    pub(crate) fn highlight(&mut self, area: Rect) {
         self.buf.set_style(area.intersection(self.buf.area), self.theme.cursor);
     }
 
     /// Applies the style of the selected row.
-    pub fn highlight_row(&mut self, row: Rect) {
+    pub(crate) fn highlight_row(&mut self, row: Rect) {
         self.buf.set_style(row.intersection(self.buf.area), self.theme.selection);
     }
 
     /// Marks the row of a list if it is selected, and makes it react to clicks.
-    pub fn finish_row(&mut self, row: Rect, selected: bool, hit: Hit) {
+    pub(crate) fn finish_row(&mut self, row: Rect, selected: bool, hit: Hit) {
         if selected {
             let (pointer, style) = (self.glyphs.pointer, self.theme.accent);
             self.line(row).put(pointer, style);
@@ -315,13 +327,13 @@ impl RenderContext<'_> {
     }
 
     /// The first key of an action that the run supports.
-    pub fn key_label(&self, action: Action) -> Option<String> {
+    pub(crate) fn key_label(&self, action: Action) -> Option<String> {
         let mut bindings = self.keys.bindings().iter().filter(|binding| binding.requires.is_met(self.snapshot));
         Some(bindings.find(|binding| binding.action == action)?.keys.first()?.label(self.glyphs.set))
     }
 
     /// The number of nodes that tables leave room for: some more than the run began with.
-    pub fn expected_nodes(&self) -> usize {
+    pub(crate) fn expected_nodes(&self) -> usize {
         if self.snapshot.kind == RunKind::Watch {
             self.snapshot.nodes.len().max(4)
         } else if self.snapshot.controls.joining || self.snapshot.ranking.is_some() {
@@ -332,27 +344,27 @@ impl RenderContext<'_> {
     }
 
     /// Columns of the times of this run in whole seconds.
-    pub fn time_columns(&self) -> usize {
+    pub(crate) fn time_columns(&self) -> usize {
         self.ui.time(self.snapshot.clock.elapsed).len().max("12:05".len())
     }
 
     /// Whether a name is that of the single node whose dashboard this is.
-    pub fn is_own(&self, name: &str) -> bool {
+    pub(crate) fn is_own(&self, name: &str) -> bool {
         self.ui.tints.get(name) == Tint::Own
     }
 
     /// The color of a node or a peer.
-    pub fn name_style(&self, name: &str) -> Style {
+    pub(crate) fn name_style(&self, name: &str) -> Style {
         self.theme.tint(self.ui.tints.get(name))
     }
 
     /// What a node or a peer is called here, and its color.
-    pub fn name<'a>(&self, name: &'a str) -> (&'a str, Style) {
+    pub(crate) fn name<'a>(&self, name: &'a str) -> (&'a str, Style) {
         (if self.is_own(name) { "you" } else { name }, self.name_style(name))
     }
 
     /// Writes a sentence in which the names of nodes have their colors.
-    pub fn put_with_names(&mut self, area: Rect, text: &str, style: Style) {
+    pub(crate) fn put_with_names(&mut self, area: Rect, text: &str, style: Style) {
         self.line(area).put(text, style);
         let mut rest = layout::row(area, 0);
         for piece in text.split_inclusive(' ') {
@@ -366,7 +378,7 @@ impl RenderContext<'_> {
     }
 
     /// Symbol, word and style of a state.
-    pub const fn state(&self, state: NodeState) -> (&'static str, &'static str, Style) {
+    pub(crate) const fn state(&self, state: NodeState) -> (&'static str, &'static str, Style) {
         let (symbol, style) = match state {
             NodeState::Starting => (self.glyphs.starting, self.theme.label),
             NodeState::Ok => (self.glyphs.ok, self.theme.ok),
@@ -378,7 +390,7 @@ impl RenderContext<'_> {
     }
 
     /// What matters most about a node.
-    pub fn condition<'a>(&self, node: &'a Node) -> Condition<'a> {
+    pub(crate) fn condition<'a>(&self, node: &'a Node) -> Condition<'a> {
         match &node.adversary {
             _ if node.is_silent => Condition::Silent,
             _ if node.state == NodeState::Down && self.snapshot.kind == RunKind::Watch && !node.id.is_empty() => {
@@ -399,7 +411,7 @@ impl RenderContext<'_> {
     }
 
     /// Symbol, word and style of a condition.
-    pub fn describe<'a>(&self, condition: Condition<'a>) -> (&'static str, &'a str, Style) {
+    pub(crate) fn describe<'a>(&self, condition: Condition<'a>) -> (&'static str, &'a str, Style) {
         match condition {
             Condition::State(state) => self.state(state),
             Condition::Stopped => (self.glyphs.down, "stopped", self.theme.bad),
@@ -414,7 +426,7 @@ impl RenderContext<'_> {
     }
 
     /// The symbol of a node, which has its color while all is well, and also shows who is behind a router.
-    pub fn node_symbol(&self, node: &Node) -> (&'static str, Style) {
+    pub(crate) fn node_symbol(&self, node: &Node) -> (&'static str, Style) {
         let condition = self.condition(node);
         let (symbol, _, style) = self.describe(condition);
         let has_color = condition == Condition::State(NodeState::Ok) && self.name_style(&node.name) != self.theme.text;
@@ -422,12 +434,12 @@ impl RenderContext<'_> {
         (if is_behind_router { self.glyphs.router } else { symbol }, if has_color { self.name_style(&node.name) } else { style })
     }
 
-    pub fn node_state<'a>(&self, node: &'a Node) -> (&'static str, &'a str, Style) {
+    pub(crate) fn node_state<'a>(&self, node: &'a Node) -> (&'static str, &'a str, Style) {
         self.describe(self.condition(node))
     }
 
     /// The condition of a node, and the word that explains it.
-    pub fn explained_state(&self, node: &Node) -> (String, &'static str) {
+    pub(crate) fn explained_state(&self, node: &Node) -> (String, &'static str) {
         let condition = self.condition(node);
         let explained = match condition {
             Condition::State(state) => state.into_str(),
@@ -444,12 +456,12 @@ impl RenderContext<'_> {
     }
 
     /// `Peers of n3`, or just `Peers` for a single node.
-    pub fn title_of(&self, title: &str, node: &Node) -> String {
+    pub(crate) fn title_of(&self, title: &str, node: &Node) -> String {
         if self.snapshot.is_single() { title.to_owned() } else { format!("{title} of {}", node.name) }
     }
 
     /// `node 3 of 8`; empty for a single node.
-    pub fn node_position(&self, node: &Node) -> String {
+    pub(crate) fn node_position(&self, node: &Node) -> String {
         match self.snapshot.nodes.len() {
             1 => String::new(),
             count => {
@@ -460,7 +472,7 @@ impl RenderContext<'_> {
     }
 
     /// When the node entered the state that [`Self::condition`] returns.
-    pub fn state_since(&self, node: &Node) -> Duration {
+    pub(crate) fn state_since(&self, node: &Node) -> Duration {
         if let Some(fault) = self.snapshot.active_fault(FaultKind::Pause, node.index).filter(|_| node.is_paused) {
             return fault.since;
         }
@@ -479,7 +491,7 @@ impl RenderContext<'_> {
     }
 
     /// Symbol and style of a severity.
-    pub const fn severity(&self, severity: Severity) -> (&'static str, Style) {
+    pub(crate) const fn severity(&self, severity: Severity) -> (&'static str, Style) {
         match severity {
             Severity::Notice => (self.glyphs.notice, self.theme.busy),
             Severity::Warning => (self.glyphs.lagging, self.theme.warn),

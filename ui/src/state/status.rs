@@ -13,7 +13,7 @@ pub(crate) struct Status {
 }
 
 impl Status {
-    pub fn new(snapshot: &Snapshot) -> Self {
+    pub(crate) fn new(snapshot: &Snapshot) -> Self {
         let (severity, text) = match &snapshot.nodes[..] {
             [] => (Some(Severity::Notice), "starting".to_owned()),
             [node] => of_node(snapshot, node),
@@ -23,13 +23,13 @@ impl Status {
     }
 
     /// The status of one node of a cluster.
-    pub fn of_node(snapshot: &Snapshot, node: &Node) -> Self {
+    pub(crate) fn of_node(snapshot: &Snapshot, node: &Node) -> Self {
         let (severity, text) = of_node(snapshot, node);
         Self { severity, text }
     }
 
     /// The text without its numbers, which change with each block.
-    pub fn topic(&self) -> String {
+    pub(crate) fn topic(&self) -> String {
         self.text.replace(|character: char| character.is_ascii_digit() || character == ',', "")
     }
 }

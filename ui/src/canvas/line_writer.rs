@@ -76,33 +76,33 @@ pub(crate) struct LineWriter<'a> {
 
 impl<'a> LineWriter<'a> {
     /// Writes into the first row of `area`.
-    pub fn new(buf: &'a mut Buffer, area: Rect, glyphs: &'a Glyphs) -> Self {
+    pub(crate) fn new(buf: &'a mut Buffer, area: Rect, glyphs: &'a Glyphs) -> Self {
         let area = area.intersection(buf.area);
         let end = if area.height == 0 { area.x } else { area.right() };
         Self { buf, x: area.x, y: area.y, start: area.x, end, glyphs }
     }
 
     /// The number of free columns.
-    pub fn room(&self) -> usize {
+    pub(crate) fn room(&self) -> usize {
         usize::from(self.end.saturating_sub(self.x))
     }
 
     /// The cells that `write` fills.
-    pub fn area_of(&mut self, write: impl FnOnce(&mut Self) -> &mut Self) -> Rect {
+    pub(crate) fn area_of(&mut self, write: impl FnOnce(&mut Self) -> &mut Self) -> Rect {
         let start = self.x;
         write(self);
         Rect::new(start, self.y, self.x - start, 1)
     }
 
     /// Writes a text. If it does not fit, it ends with an ellipsis.
-    pub fn put(&mut self, text: &str, style: Style) -> &mut Self {
+    pub(crate) fn put(&mut self, text: &str, style: Style) -> &mut Self {
         let room = self.room();
         self.write(text, room, style);
         self
     }
 
     /// Writes a left-aligned cell.
-    pub fn left(&mut self, columns: usize, text: &str, style: Style) -> &mut Self {
+    pub(crate) fn left(&mut self, columns: usize, text: &str, style: Style) -> &mut Self {
         let columns = columns.min(self.room());
         let start = self.x;
         self.write(text, columns, style);
@@ -111,33 +111,33 @@ impl<'a> LineWriter<'a> {
     }
 
     /// Writes a right-aligned cell.
-    pub fn right(&mut self, columns: usize, text: &str, style: Style) -> &mut Self {
+    pub(crate) fn right(&mut self, columns: usize, text: &str, style: Style) -> &mut Self {
         let columns = columns.min(self.room());
         let padding = columns.saturating_sub(width(text));
         self.skip(padding).left(columns - padding, text, style)
     }
 
-    pub fn skip(&mut self, columns: usize) -> &mut Self {
+    pub(crate) fn skip(&mut self, columns: usize) -> &mut Self {
         self.x = self.x.saturating_add(columns.min(self.room()) as u16);
         self
     }
 
     /// Moves forward to `columns` before the right edge.
-    pub fn end_at(&mut self, columns: usize) -> &mut Self {
+    pub(crate) fn end_at(&mut self, columns: usize) -> &mut Self {
         let x = self.end.saturating_sub(u16::try_from(columns).unwrap_or(u16::MAX));
         self.x = self.x.max(x);
         self
     }
 
     /// Moves forward to a column, counted from the start of the row.
-    pub fn column(&mut self, column: usize) -> &mut Self {
+    pub(crate) fn column(&mut self, column: usize) -> &mut Self {
         let x = self.start.saturating_add(u16::try_from(column).unwrap_or(u16::MAX)).min(self.end);
         self.x = self.x.max(x);
         self
     }
 
     /// Draws a bar, `columns` wide including its ends: `━━━╸────` or `[|||   ]`. A value above zero fills at least half a cell.
-    pub fn bar(&mut self, columns: usize, value: f64, max: f64, fill: Style, track: Style) -> &mut Self {
+    pub(crate) fn bar(&mut self, columns: usize, value: f64, max: f64, fill: Style, track: Style) -> &mut Self {
         let [start, end] = self.glyphs.set.choose(["", ""], ["[", "]"]);
         // Empty, half full, full. They are thin, so that bars in adjacent rows stay apart.
         let symbols = self.glyphs.set.choose(["─", "╸", "━"], [" ", "|", "|"]);
@@ -157,7 +157,7 @@ impl<'a> LineWriter<'a> {
     }
 
     /// Draws a bar that begins in the middle of about `columns`, and reaches the right end for 1 and the left one for -1.
-    pub fn centered_bar(&mut self, columns: usize, share: f64, fill: Style, track: Style) -> &mut Self {
+    pub(crate) fn centered_bar(&mut self, columns: usize, share: f64, fill: Style, track: Style) -> &mut Self {
         let [empty, middle, full, to_right, to_left] =
             self.glyphs.set.choose(["─", "┼", "━", "╸", "╺"], ["-", "|", "=", "=", "="]);
         let cells = columns.saturating_sub(1) / 2;
@@ -176,7 +176,7 @@ impl<'a> LineWriter<'a> {
     }
 
     /// Draws the last `columns` values, newest on the right. It leaves a gap above `max`, so that rows stay apart.
-    pub fn sparkline(&mut self, columns: usize, values: &[u64], max: u64, style: Style) -> &mut Self {
+    pub(crate) fn sparkline(&mut self, columns: usize, values: &[u64], max: u64, style: Style) -> &mut Self {
         let symbols = self.glyphs.set.choose(&EIGHTHS[..6], &["_", ".", "-", "=", "*", "#"]);
         let values = &values[values.len().saturating_sub(columns)..];
         self.skip(columns - values.len());

@@ -4,7 +4,7 @@
 mod bindings;
 
 use crate::style::glyphs::GlyphSet;
-use crate::views::ViewId;
+use crate::view_id::ViewId;
 use bindings::KEY_BINDINGS;
 pub(crate) use bindings::main_actions;
 use rumormill_scenario::state::model::{Abilities, Recording, Snapshot};
@@ -131,7 +131,7 @@ pub(crate) enum Action {
 
 impl Action {
     /// The name in the configuration: `page-up`, or for a view its name.
-    pub fn name(self) -> String {
+    pub(crate) fn name(self) -> String {
         if let Self::Show(view) = self { view.name().to_lowercase() } else { self.into_str().to_owned() }
     }
 }
@@ -177,7 +177,7 @@ pub(crate) enum Requires {
 }
 
 impl Requires {
-    pub const fn is_met(self, snapshot: &Snapshot) -> bool {
+    pub(crate) const fn is_met(self, snapshot: &Snapshot) -> bool {
         let (controls, is_replay) = (snapshot.controls, snapshot.recording.is_some());
         match self {
             Self::Nothing => true,
@@ -197,7 +197,7 @@ impl Requires {
     }
 
     /// Why it is not met, and where it is.
-    pub const fn reason(self, snapshot: &Snapshot) -> &'static str {
+    pub(crate) const fn reason(self, snapshot: &Snapshot) -> &'static str {
         match self {
             Self::Faults | Self::Cluster | Self::Peers | Self::SingleNode | Self::Traffic | Self::Members
                 if snapshot.recording.is_some() =>
@@ -248,7 +248,7 @@ pub(crate) enum InputMode {
 }
 
 impl KeyBinding {
-    pub fn is_enabled(&self, mode: InputMode, snapshot: &Snapshot) -> bool {
+    pub(crate) fn is_enabled(&self, mode: InputMode, snapshot: &Snapshot) -> bool {
         self.requires.is_met(snapshot) && self.works_in(mode)
     }
 
@@ -266,13 +266,13 @@ impl KeyBinding {
     }
 
     /// All keys as one text: `↑ k`.
-    pub fn key_labels(&self, set: GlyphSet) -> String {
+    pub(crate) fn key_labels(&self, set: GlyphSet) -> String {
         let labels: Vec<_> = self.keys.iter().map(|key| key.label(set)).collect();
         labels.join(" ")
     }
 
     /// The names of the views that it works in, or such as `everywhere` or `pop-up`.
-    pub fn scope_label(&self) -> String {
+    pub(crate) fn scope_label(&self) -> String {
         match self.scope {
             Scope::Everywhere => "everywhere".to_owned(),
             Scope::Input => "filter, command line".to_owned(),

@@ -77,6 +77,9 @@ pub struct EventLine {
     pub json: Arc<RawValue>,
 }
 
+/// Changes the log level. Returns why a level is invalid.
+pub type SetLevel = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
+
 /// The latest snapshot, for the thread that draws it.
 pub type SnapshotSlot = Arc<Mutex<Arc<Snapshot>>>;
 
@@ -224,7 +227,7 @@ impl LiveRun {
     }
 
     /// Passes on what has happened so far. Returns whether there are subscribers.
-    pub(super) fn flush(&self) -> bool {
+    pub(crate) fn flush(&self) -> bool {
         drop(self.process());
         self.subscribers.receiver_count() > 0
     }
@@ -234,7 +237,7 @@ impl LiveRun {
     }
 
     /// The journal of a single node.
-    pub(super) fn journal(&self) -> Vec<Incident> {
+    pub(crate) fn journal(&self) -> Vec<Incident> {
         self.process().fold.state.journal(0).to_vec()
     }
 

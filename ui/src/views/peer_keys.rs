@@ -1,14 +1,14 @@
 //! The keys that connect a node to a peer, disconnect or ban the selected peer, or forget an address.
 
-use super::fault_keys::Outcome;
-use super::keys::Action;
-use super::popup::PopUp;
-use crate::app::state::UiState;
+use crate::input::fault_keys::Outcome;
+use crate::input::popup::PopUp;
+use crate::keys::Action;
 use crate::panels::peer_table::Peers;
+use crate::state::UiState;
 use rumormill_scenario::state::model::UserCommand;
 
 /// Handles one of these keys. `has_focus`: the user sees which peer of the table is selected.
-pub(crate) fn outcome(action: Action, ui: &UiState, table: &Peers, has_focus: bool) -> Outcome {
+pub(super) fn outcome(action: Action, ui: &UiState, table: &Peers, has_focus: bool) -> Outcome {
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
     if action == Action::Connect {
         let command = UserCommand::Connect { node: node.index, address: String::new() };

@@ -3,7 +3,7 @@
 use super::Requires::{self, Class, Cluster, Faults, Live, Pause, Peers, Replay, Speed, Step};
 use super::Scope::{self, Everywhere, Number, PopUp, Views};
 use super::{Action, InputMode, Key, KeyBinding, KeyCode};
-use crate::views::ViewId;
+use crate::view_id::ViewId;
 use rumormill_scenario::state::model::Snapshot;
 use std::sync::LazyLock;
 

@@ -1,6 +1,6 @@
 //! Times as the dashboard shows them: the time of day for real nodes, and run times in an experiment.
 
-use super::state::UiState;
+use super::UiState;
 use rumormill_scenario::state::model::{RecentEvent, Time};
 use rumormill_scenario::values::format;
 use std::time::Duration;
@@ -32,17 +32,17 @@ impl UiState {
     }
 
     /// A moment in whole seconds.
-    pub fn time(&self, at: Duration) -> String {
+    pub(crate) fn time(&self, at: Duration) -> String {
         self.time_of_day(at).unwrap_or_else(|| format::minutes(at))
     }
 
     /// A moment as precise as eight columns allow.
-    pub fn moment(&self, at: Duration) -> String {
+    pub(crate) fn moment(&self, at: Duration) -> String {
         self.time_of_day(at).unwrap_or_else(|| format::moment(at))
     }
 
     /// Events can be days old.
-    pub fn event_time(&self, event: &RecentEvent) -> String {
+    pub(crate) fn event_time(&self, event: &RecentEvent) -> String {
         let clock = self.snapshot.clock;
         clock
             .origin

@@ -20,7 +20,7 @@ const COMPACT: (u16, u16) = (60, 15);
 const FULL: (u16, u16) = (100, 30);
 
 impl Size {
-    pub const fn of(area: Rect) -> Self {
+    pub(crate) const fn of(area: Rect) -> Self {
         if area.width < COMPACT.0 || area.height < COMPACT.1 {
             Self::Tiny
         } else if area.width < FULL.0 || area.height < FULL.1 {
@@ -31,7 +31,7 @@ impl Size {
     }
 
     /// Rows that the frame of a panel takes.
-    pub fn border_rows(self) -> u16 {
+    pub(crate) fn border_rows(self) -> u16 {
         if self == Self::Full { 2 } else { 1 }
     }
 }

@@ -9,7 +9,7 @@ use tokio::sync::watch;
 
 /// Why a run ends. The first reason counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reason {
+pub(crate) enum Reason {
     Signal,
     /// The user quit the dashboard.
     Quit,
@@ -24,7 +24,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    pub fn exit_code(self) -> ExitCode {
+    pub(crate) fn exit_code(self) -> ExitCode {
         if matches!(self, Self::DashboardFailed | Self::Panic | Self::ProgramFailed) {
             ExitCode::FAILURE
         } else {
@@ -35,31 +35,31 @@ impl Reason {
 
 /// A handle to trigger the shutdown and to wait for it.
 #[derive(Clone)]
-pub struct Shutdown {
+pub(crate) struct Shutdown {
     reason: watch::Sender<Option<Reason>>,
     /// Set by the trigger, for threads that poll.
     pub flag: Arc<AtomicBool>,
 }
 
 impl Shutdown {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { reason: watch::Sender::new(None), flag: Arc::new(AtomicBool::new(false)) }
     }
 
-    pub fn trigger(&self, reason: Reason) {
+    pub(crate) fn trigger(&self, reason: Reason) {
         self.reason.send_modify(|current| *current = current.or(Some(reason)));
         self.flag.store(true, Ordering::Release);
     }
 
-    pub fn is_triggered(&self) -> bool {
+    pub(crate) fn is_triggered(&self) -> bool {
         self.flag.load(Ordering::Acquire)
     }
 
-    pub fn reason(&self) -> Option<Reason> {
+    pub(crate) fn reason(&self) -> Option<Reason> {
         *self.reason.borrow()
     }
 
-    pub async fn wait(&self) -> Reason {
+    pub(crate) async fn wait(&self) -> Reason {
         let mut reason = self.reason.subscribe();
         // The sender lives as long as `self`, so this cannot fail.
         match reason.wait_for(Option::is_some).await.map(|reason| *reason) {
@@ -70,7 +70,7 @@ impl Shutdown {
 }
 
 /// Makes a panic end the run, which would continue incompletely otherwise. A panic that is caught is only logged.
-pub fn install_panic_hook(shutdown: Shutdown) {
+pub(crate) fn install_panic_hook(shutdown: Shutdown) {
     std::panic::set_hook(Box::new(move |info| {
         if rumormill_node::util::is_panic_caught() {
             return tracing::error!("caught a panic: {}", describe(info));

@@ -24,7 +24,7 @@ pub(crate) struct Spread {
 
 impl Spread {
     /// Lets time pass on the screen. Shows the newest block next, and skips those that are older. Returns whether the picture changes.
-    pub fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
+    pub(crate) fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
         if let Some(block) = &mut self.block {
             self.shown += by;
             // It may still be spreading.
@@ -46,12 +46,12 @@ impl Spread {
     }
 
     /// Ends the spread, and skips all blocks so far, because they are no longer the present.
-    pub fn skip(&mut self, snapshot: &Snapshot) {
+    pub(crate) fn skip(&mut self, snapshot: &Snapshot) {
         let newest = snapshot.relays.iter().find(has_spread).map(|block| block.id.clone());
         *self = Self { last: newest.unwrap_or_default(), ..Self::default() };
     }
 
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.block.is_some()
     }
 
@@ -61,23 +61,23 @@ impl Spread {
     }
 
     /// Whether a node has the block already; `None` if no spread is shown, or it does not get the block, as in another partition.
-    pub fn has_arrived(&self, node: u32) -> Option<bool> {
+    pub(crate) fn has_arrived(&self, node: u32) -> Option<bool> {
         let block = self.block.as_ref()?;
         self.arrivals.get(&node).map(|(after, _)| *after <= self.now(block))
     }
 
     /// The hops from the miner to a node that has the block already. They stay until the next block spreads.
-    pub fn hops(&self, node: u32) -> Option<u8> {
+    pub(crate) fn hops(&self, node: u32) -> Option<u8> {
         self.arrivals.get(&node).filter(|_| self.has_arrived(node) != Some(false)).map(|(_, hops)| *hops)
     }
 
     /// Sorts nodes by their hops from the miner, and then by when they get the block.
-    pub fn order(&self, node: u32) -> (u8, Duration) {
+    pub(crate) fn order(&self, node: u32) -> (u8, Duration) {
         self.arrivals.get(&node).map_or((u8::MAX, Duration::MAX), |(after, hops)| (*hops, *after))
     }
 
     /// The copies on their way: sender, receiver, and the share of the way.
-    pub fn in_transit(&self) -> Vec<(u32, u32, f64)> {
+    pub(crate) fn in_transit(&self) -> Vec<(u32, u32, f64)> {
         let Some(block) = &self.block else { return Vec::new() };
         let now = self.now(block);
         let copy = |hop: &Hop| {
@@ -91,7 +91,7 @@ impl Spread {
     }
 
     /// `block 41 in slow motion`
-    pub fn title(&self, clock: &Clock) -> Option<String> {
+    pub(crate) fn title(&self, clock: &Clock) -> Option<String> {
         let block = self.block.as_ref()?;
         let height = block.height.map(|height| format!(" {height}")).unwrap_or_default();
         let speed = f64::from(clock.measured_percent.unwrap_or(clock.speed_percent)) / 100.0;

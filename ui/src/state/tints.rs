@@ -15,12 +15,12 @@ const REMEMBERED_PEERS: usize = 256;
 pub(crate) struct Tints(BTreeMap<String, Tint>);
 
 impl Tints {
-    pub fn get(&self, name: &str) -> Tint {
+    pub(crate) fn get(&self, name: &str) -> Tint {
         self.0.get(name).copied().unwrap_or_default()
     }
 
     /// `planned` is the number of nodes that the run began with. Nodes that are added do not change the colors of the others.
-    pub fn update(&mut self, snapshot: &Snapshot, planned: usize) {
+    pub(crate) fn update(&mut self, snapshot: &Snapshot, planned: usize) {
         match snapshot.nodes.first().filter(|_| snapshot.is_single()) {
             Some(node) => self.add_peers(node),
             None => self.0 = of_cluster(&snapshot.nodes, planned),

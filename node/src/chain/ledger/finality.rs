@@ -1,0 +1,134 @@
+//! Blocks that a custom protocol names: the ledger validates them whatever their work, and makes them final. `fork_choice` says what
+//! follows from that.
+
+use super::branches::Paths;
+use super::fork_choice::may_be_chosen;
+use super::tree::{GENESIS, Index};
+use super::{Connected, Ledger, Tip};
+use crate::chain::BlockId;
+
+/// Why a node does not make a block final, or does not build on it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum RefusalReason {
+    /// The block or one of its ancestors breaks a rule.
+    #[error("it is invalid")]
+    Invalid,
+    /// The node would have to leave the branch of a final block.
+    #[error("that would contradict a final block")]
+    Rival,
+    /// The node still waited for the block when too many later ones were named.
+    #[error("it has not arrived, and too many later blocks wait")]
+    Displaced,
+}
+
+/// Whether the ledger can continue from a block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Readiness {
+    /// The block is validated, and the state after it is kept.
+    Ready,
+    /// It can once this block is downloaded and validated, or its state is computed again; see [`Ledger::set_wanted`].
+    Needs(BlockId),
+    Refused(RefusalReason),
+}
+
+impl Ledger {
+    /// The last block that a protocol has made final. The main chain always contains it.
+    pub fn final_block(&self) -> Option<Tip> {
+        (self.choice.finalized != GENESIS).then(|| self.tree.tip(self.choice.finalized))
+    }
+
+    /// Whether a block can be [made final](Ledger::finalize).
+    pub(crate) fn can_finalize(&self, id: &BlockId) -> Readiness {
+        self.readiness(id, |index| self.best_tip_above(index))
+    }
+
+    /// Whether a block can be the parent of a new one.
+    pub(crate) fn can_extend(&self, id: &BlockId) -> Readiness {
+        let is_below_final = self.header(id).is_some_and(|header| header.height < self.tree.height(self.choice.finalized));
+        if is_below_final { Readiness::Refused(RefusalReason::Rival) } else { self.readiness(id, |index| index) }
+    }
+
+    /// `goal` leads from the validated block to the one whose state is needed.
+    fn readiness(&self, id: &BlockId, goal: impl Fn(Index) -> Index) -> Readiness {
+        let Some(index) = self.tree.find(id) else { return Readiness::Needs(*id) };
+        match self.tree.get(index) {
+            entry if entry.invalid => Readiness::Refused(RefusalReason::Invalid),
+            entry if entry.is_rival => Readiness::Refused(RefusalReason::Rival),
+            entry if !entry.validated => Readiness::Needs(*id),
+            _ => match goal(index) {
+                goal if self.states.get(goal).is_some() => Readiness::Ready,
+                goal => Readiness::Needs(self.tree.get(goal).id),
+            },
+        }
+    }
+
+    /// The blocks that are validated, and whose states are computed, whatever their work.
+    pub(crate) fn wanted(&self) -> &[BlockId] {
+        &self.choice.wanted
+    }
+
+    pub(crate) fn set_wanted(&mut self, wanted: Vec<BlockId>) {
+        self.choice.wanted = wanted;
+        let threshold = self.threshold();
+        for index in threshold.wanted.iter().filter(|index| may_be_chosen(&self.tree, **index)) {
+            self.paths.include(&self.tree, *index);
+        }
+        self.paths.drop_hopeless(&self.tree, &threshold);
+    }
+
+    /// The wanted blocks that are validated, but whose states are not kept.
+    pub(super) fn wanted_states(&self) -> Vec<Index> {
+        let known = self.choice.wanted.iter().filter_map(|id| self.tree.find(id));
+        known.filter(|index| self.tree.get(*index).validated && self.states.get(*index).is_none()).collect()
+    }
+
+    /// Validated blocks that the store lacks, and without which such a state cannot be computed.
+    pub(crate) fn lost_bodies(&self) -> impl Iterator<Item = BlockId> + '_ {
+        let next = |last| self.tree.back_from(last).take_while(|index| self.states.get(*index).is_none()).last();
+        let entries = self.wanted_states().into_iter().filter_map(next).map(|index| self.tree.get(index));
+        entries.filter(|entry| !entry.has_body()).map(|entry| entry.id)
+    }
+
+    /// Makes a block final, if it [can](Ledger::can_finalize) be and is above the last final one. Returns the new tip, if the main
+    /// chain did not contain the block.
+    pub(crate) fn finalize(&mut self, id: &BlockId) -> Option<Connected> {
+        let index = self.tree.find(id).filter(|_| self.can_finalize(id) == Readiness::Ready)?;
+        if self.tree.height(index) <= self.tree.height(self.choice.finalized) {
+            return None;
+        }
+        let tip = self.best_tip_above(index);
+        let state = self.states.get(tip).filter(|_| tip != self.main.last()).cloned();
+        let moved = state.map(|state| self.move_tip(tip, state));
+        self.exclude_rivals(index);
+        let threshold = self.threshold();
+        if moved.is_some() {
+            self.first_block = self.first_block.min(self.main.height() + 1);
+            // Branches that were lighter than the old tip may be better than the new one.
+            self.paths = Paths::default();
+            let unvalidated = self.tree.after(index).into_iter().filter(|index| !self.tree.get(*index).validated);
+            unvalidated.for_each(|index| self.paths.add(&self.tree, index, &threshold));
+        } else {
+            self.paths.truncate(&self.tree, &threshold, |index| may_be_chosen(&self.tree, index));
+        }
+        moved
+    }
+
+    /// Restores the final block of a store. An earlier release does not know it, and may have left its branch. Then it is wanted.
+    pub(super) fn restore_final(&mut self, id: BlockId) {
+        match self.tree.find(&id).filter(|index| self.main.contains(&self.tree, *index)) {
+            Some(index) => self.exclude_rivals(index),
+            None => self.choice.wanted = vec![id],
+        }
+    }
+
+    /// Whether a start from the snapshot after this block would leave out the validation of a wanted block, or leave its branch.
+    pub(super) fn skips_wanted(&self, snapshot: Index) -> bool {
+        let height = self.tree.height(snapshot);
+        let is_above = |index: Index| {
+            index != snapshot && self.tree.back_from(index).find(|below| self.tree.height(*below) <= height) == Some(snapshot)
+        };
+        !self.threshold().wanted.into_iter().all(is_above)
+    }
+}

@@ -1,0 +1,125 @@
+//! Continues from what a store holds.
+//!
+//! A ledger that was restored has the stored headers, and the states of genesis, tip and snapshot. It takes only the main chain for
+//! validated. A simulation gets the same ledger by reopening the one that it had, which saves reading and hashing all headers.
+
+use super::branches::Paths;
+use super::fork_choice::ForkChoice;
+use super::snapshot::States;
+use super::tree::GENESIS;
+use super::{Ledger, Snapshot, Stored};
+use crate::chain::limits::BODIES_AT_START;
+use crate::chain::{Block, BlockId, ChainSpec, Header, RestoreError};
+use std::sync::Arc;
+
+impl Ledger {
+    /// Restores a ledger from a store. The ancestors of the tip were validated, or a snapshot made that unnecessary.
+    ///
+    /// Checks that the headers form a tree and the states belong to their blocks, but not the rules for headers. Only the states of
+    /// genesis, tip and snapshot are available, so a reorg shortly afterwards may replay many blocks.
+    pub fn restore(spec: Arc<ChainSpec>, stored: Stored) -> Result<Self, RestoreError> {
+        Self::new(spec).with_stored(stored)
+    }
+
+    /// [`Ledger::restore`] for a ledger that has only the genesis block.
+    pub(crate) fn with_stored(self, mut stored: Stored) -> Result<Self, RestoreError> {
+        let headers = std::mem::take(&mut stored.headers);
+        self.with_headers(headers.into_iter().map(|header| (header.id(), header)), &stored)
+    }
+
+    /// The same with headers whose ids are known, in place of the stored ones.
+    pub(super) fn with_headers(
+        self,
+        headers: impl Iterator<Item = (BlockId, Header)>,
+        stored: &Stored,
+    ) -> Result<Self, RestoreError> {
+        let (mut ledger, &Stored { tip, first_block, .. }) = (self, stored);
+        let expected = ledger.tip().id;
+        let damaged = |what: String| Err(RestoreError::Damaged(what));
+        for (id, header) in headers {
+            if ledger.tree.find(&id).is_some() {
+                return damaged(format!("duplicate block {id}"));
+            }
+            let Some(parent) = ledger.tree.find(&header.parent) else {
+                return match header.height {
+                    1 => Err(RestoreError::WrongGenesis { found: header.parent, expected }),
+                    height => damaged(format!("missing parent of block {id} at height {height}")),
+                };
+            };
+            if ledger.tree.height(parent).checked_add(1) != Some(header.height) {
+                return damaged(format!("block {id} has the wrong height {}", header.height));
+            }
+            let index = ledger.tree.insert(id, header, parent);
+            ledger.tree.update(index, |entry| entry.stored = entry.header.height >= first_block);
+        }
+        let Some(index) = ledger.tree.find(&tip) else {
+            return match ledger.tree.len() {
+                1 => Err(RestoreError::WrongGenesis { found: tip, expected }),
+                _ => damaged(format!("missing tip {tip}")),
+            };
+        };
+        if stored.state.root() != ledger.tree.get(index).header.state_root {
+            return damaged(format!("the state does not match the tip {tip}"));
+        }
+        ledger.main.set_last(&ledger.tree, index);
+        for index in ledger.main.from(1) {
+            ledger.tree.update(*index, |entry| entry.validated = true);
+        }
+        Ok(ledger.resume(stored))
+    }
+
+    /// Forgets all that the store does not have, with the same result as [`Ledger::restore`]. It does not read `stored.headers`.
+    ///
+    /// All validated blocks must be in the store. Returns `None` if the store has another tip, or lacks old blocks.
+    pub(crate) fn reopen(mut self, stored: &Stored) -> Option<Self> {
+        if stored.tip != self.tip().id || stored.first_block > 1 || self.first_block > 1 {
+            return None;
+        }
+        let in_memory: Vec<_> = self.bodies.indexes().filter(|index| *index != GENESIS).collect();
+        in_memory.into_iter().for_each(|index| self.drop_body(index));
+        (self.job, self.replay, self.loads) = Default::default();
+        (self.paths, self.choice) = (Paths::default(), ForkChoice::default());
+        self.prune([]);
+        if self.tree.without_body(GENESIS..=usize::MAX, true).next().is_some() {
+            return None;
+        }
+        for index in self.tree.beside(&self.main) {
+            self.tree.update(index, |entry| (entry.validated, entry.invalid, entry.is_rival) = (false, false, false));
+        }
+        self.states = States::new(self.states.get(GENESIS)?.clone());
+        Some(self.resume(stored))
+    }
+
+    /// Completes a ledger that has the stored headers and its main chain.
+    fn resume(mut self, stored: &Stored) -> Self {
+        self.states.insert(self.main.last(), stored.state.clone(), 0);
+        (self.state, self.first_block) = (stored.state.clone(), stored.first_block);
+        if let Some(Snapshot { id, state }) = &stored.snapshot
+            && let Some(index) = self.tree.find(id)
+            && self.tree.get(index).header.state_root == state.root()
+        {
+            self.states.insert(index, state.clone(), 0);
+        }
+        stored.finalized.into_iter().for_each(|id| self.restore_final(id));
+        // Stored blocks of other branches may still become part of a better chain.
+        let threshold = self.threshold();
+        for index in self.tree.beside(&self.main).into_iter().filter(|index| self.tree.get(*index).stored) {
+            self.paths.add(&self.tree, index, &threshold);
+        }
+        self
+    }
+
+    /// Takes the last blocks of the main chain into memory, as far as `read` finds them intact in the store.
+    pub(crate) fn read_last_bodies(&mut self, read: impl Fn(&BlockId) -> Option<Arc<Block>>) {
+        let tip = self.tip().height;
+        for height in tip.saturating_sub(BODIES_AT_START) + 1..=tip {
+            let Some(index) = self.main.at(height) else { continue };
+            let entry = self.tree.get(index);
+            let block = (entry.stored && !entry.in_memory).then(|| read(&entry.id)).flatten();
+            if let Some(block) = block.filter(|block| block.header == entry.header && block.body_matches()) {
+                self.keep_body(index, block);
+            }
+        }
+        self.shrink_bodies();
+    }
+}

@@ -1,0 +1,97 @@
+//! What a miner does with a job. Both drivers follow this plan, so that a simulated miner finds its blocks as often as a real one.
+//!
+//! | What | Rule |
+//! |---|---|
+//! | Start | A miner waits from when it has first got a job with this parent. Other transactions do not make it wait again, and a pause does not count |
+//! | Plot | The miner's own, or else one in memory with the job's entries, up to [`MAX_MEMORY_PLOT`] |
+//! | Rate | The streams with proof of work share the job's tries equally |
+//!
+//! Only the search differs: a real miner hashes, and a simulated one draws how long that takes.
+
+use super::limits::MAX_MEMORY_PLOT;
+use super::{AccountId, Block, BlockId, MiningJob, Plot, PlotSource, SealKind, Template};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The first block for which a miner only has to wait.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Turn {
+    /// Unix milliseconds of a correct clock.
+    pub(crate) time: u64,
+    pub(crate) stream: u8,
+}
+
+/// What a miner keeps from job to job.
+#[derive(Default)]
+pub(crate) struct Planner {
+    given_plot: Option<Arc<dyn PlotSource>>,
+    memory_plot: Option<Plot>,
+    /// The parent of the current job, and the time since 1970 at which the miner began with it.
+    began: Option<(BlockId, Duration)>,
+}
+
+impl MiningJob {
+    /// The streams with proof of work, each with its tries per second.
+    pub(crate) fn searches(&self) -> impl Iterator<Item = (u8, u64)> + '_ {
+        let streams = || self.spec.streams().filter(|(_, stream)| stream.seal == SealKind::Work && self.tries_per_second > 0);
+        let rate = self.tries_per_second.checked_div(streams().count() as u64).unwrap_or(0).max(1);
+        streams().map(move |(number, _)| (number, rate))
+    }
+}
+
+impl Planner {
+    #[cfg(feature = "tcp")]
+    pub(crate) fn with_plot(given_plot: Option<Arc<dyn PlotSource>>) -> Self {
+        Self { given_plot, ..Self::default() }
+    }
+
+    /// Begins a job. `now` is the time since 1970. Computing a new plot can take seconds.
+    pub(crate) fn start(&mut self, job: &MiningJob, now: Duration) {
+        self.began = self.began.filter(|(parent, _)| *parent == job.parent_id).or(Some((job.parent_id, now)));
+        let needs_plot = job.spec.streams().any(|(_, stream)| stream.seal == SealKind::Space) && self.given(job.miner).is_none();
+        let entries = job.plot_entries.min(MAX_MEMORY_PLOT);
+        let fits = |plot: &Plot| plot.miner() == job.miner && plot.entries().len() as u64 == entries;
+        if needs_plot && !self.memory_plot.as_ref().is_some_and(fits) {
+            self.memory_plot = Some(Plot::new(job.miner, 0..entries));
+        }
+    }
+
+    pub(crate) fn stop(&mut self) {
+        self.began = None;
+    }
+
+    /// The miner did not run for this long.
+    pub(crate) fn postpone(&mut self, pause: Duration) {
+        self.began.iter_mut().for_each(|(_, time)| *time += pause);
+    }
+
+    /// The first turn in the streams without proof of work, and why the plot cannot be used, if it cannot.
+    pub(crate) fn turn(&self, job: &MiningJob) -> (Option<Turn>, Option<String>) {
+        let mut error = None;
+        let waiting = job.spec.streams().filter(|(_, stream)| stream.seal != SealKind::Work);
+        let turns = waiting.filter_map(|(number, stream)| {
+            let found = self.wait(&job.draft(number, &stream, self.began()?)).map_err(|reason| error = Some(reason)).ok()?;
+            found.map(|(time, _)| Turn { time, stream: number })
+        });
+        (turns.min_by_key(|turn| turn.time), error)
+    }
+
+    /// Builds and seals the block of a turn.
+    pub(crate) fn seal(&self, job: &MiningJob, stream: u8) -> Option<Block> {
+        let template = job.build_for(stream, &job.spec.stream(stream)?, self.began()?);
+        self.wait(&template).ok()?.map(|(_, block)| block)
+    }
+
+    /// Unix milliseconds.
+    fn began(&self) -> Option<u64> {
+        self.began.and_then(|(_, time)| u64::try_from(time.as_millis()).ok())
+    }
+
+    fn given(&self, miner: AccountId) -> Option<&dyn PlotSource> {
+        self.given_plot.as_deref().filter(|plot| plot.miner() == miner)
+    }
+
+    fn wait(&self, template: &Template) -> Result<Option<(u64, Block)>, String> {
+        template.wait(self.given(template.block.header.miner).or(self.memory_plot.as_ref().map(|plot| plot as _)))
+    }
+}

@@ -1,0 +1,141 @@
+//! Carries out what a custom protocol decides about the chain: which blocks are final, and on which one the node builds.
+//!
+//! A decision waits until the ledger is ready for its block, which the synchronization fetches meanwhile. It is looked at again after
+//! every input.
+
+use super::{Miner, State};
+use crate::chain::{BlockId, Connected, Ledger, Readiness, RefusalReason};
+use crate::proto::limits::FINAL_CANDIDATES;
+use crate::proto::miner::Parent;
+use crate::proto::{Decision, Event, Refusal};
+use std::collections::VecDeque;
+
+#[derive(Default)]
+pub(super) struct Decisions {
+    /// Blocks that are to become final, in the order in which they were named.
+    candidates: VecDeque<BlockId>,
+    request: Option<BlockRequest>,
+}
+
+#[derive(Clone, Copy)]
+enum BlockRequest {
+    Mining(Parent),
+    /// The block is found.
+    Validating(BlockId),
+}
+
+impl Decisions {
+    /// A restored ledger may want a final block back.
+    pub(super) fn new(ledger: &Ledger) -> Self {
+        Self { candidates: ledger.wanted().iter().copied().collect(), request: None }
+    }
+
+    pub(super) fn note_mined(&mut self, id: BlockId) {
+        self.request = Some(BlockRequest::Validating(id));
+    }
+}
+
+impl State {
+    pub(super) fn finalize(&mut self, id: BlockId) {
+        let candidates = &mut self.decisions.candidates;
+        if !candidates.contains(&id) {
+            candidates.push_back(id);
+        }
+        self.follow_decisions();
+        if self.decisions.candidates.len() > FINAL_CANDIDATES
+            && let Some(oldest) = self.decisions.candidates.pop_front()
+        {
+            self.refuse(oldest, Decision::Finalize, RefusalReason::Displaced);
+            self.follow_decisions();
+        }
+    }
+
+    pub(super) fn request_block(&mut self, parent: Option<BlockId>) {
+        self.decisions.request = Some(BlockRequest::Mining(parent.map_or(Parent::Tip, Parent::Block)));
+        self.follow_decisions();
+    }
+
+    /// Carries out the decisions that no longer have to wait.
+    pub(super) fn follow_decisions(&mut self) {
+        if self.decisions.candidates.is_empty() && self.decisions.request.is_none() || self.cx.stopping {
+            return;
+        }
+        let mut wanted = self.follow_candidates();
+        wanted.extend(self.follow_request());
+        self.sync.set_wanted(&mut self.cx, &mut self.peers, wanted);
+    }
+
+    /// Returns the blocks that the other candidates wait for.
+    fn follow_candidates(&mut self) -> Vec<BlockId> {
+        let mut wanted = Vec::new();
+        while let Some(&id) = self.decisions.candidates.get(wanted.len()) {
+            let position = wanted.len();
+            match self.unless_search_failed(self.sync.ledger.can_finalize(&id)) {
+                Readiness::Needs(needed) => {
+                    wanted.push(needed);
+                    continue;
+                }
+                Readiness::Refused(reason) => self.refuse(id, Decision::Finalize, reason),
+                Readiness::Ready => {
+                    self.make_final(id);
+                    // Earlier candidates may be its ancestors or its rivals.
+                    wanted.clear();
+                }
+            }
+            self.decisions.candidates.remove(position);
+        }
+        wanted
+    }
+
+    fn make_final(&mut self, id: BlockId) {
+        let before = self.sync.ledger.final_block();
+        let moved = self.sync.ledger.finalize(&id);
+        let Some(block) = self.sync.ledger.final_block().filter(|block| Some(*block) != before) else { return };
+        match moved {
+            Some(Connected::Tip { connected, reorg }) => self.on_new_tip(&connected, reorg.as_ref()),
+            _ => self.store(&[]),
+        }
+        self.cx.event(Event::Finalized { id, height: block.height });
+        self.sync.on_finalized(&mut self.cx, &mut self.peers);
+    }
+
+    /// Returns the block that the request waits for, if it does.
+    fn follow_request(&mut self) -> Option<BlockId> {
+        let (request, ledger) = (self.decisions.request?, &self.sync.ledger);
+        let id = match request {
+            BlockRequest::Mining(parent) => parent.id(ledger),
+            BlockRequest::Validating(id) => id,
+        };
+        let height = ledger.header(&id).map_or(0, |header| header.height);
+        let (parent, wanted) = match (self.unless_search_failed(ledger.can_extend(&id)), request) {
+            (Readiness::Needs(needed), _) => (None, Some(needed)),
+            (Readiness::Ready, BlockRequest::Mining(parent)) => (Some(parent), None),
+            (Readiness::Ready, BlockRequest::Validating(_)) => {
+                self.cx.event(Event::BlockBuilt { id, height });
+                (None, None)
+            }
+            (Readiness::Refused(reason), _) => {
+                self.refuse(id, Decision::Build, reason);
+                (None, None)
+            }
+        };
+        let has_ended = parent.is_none() && wanted.is_none();
+        if has_ended {
+            self.decisions.request = None;
+        }
+        // The driver stops with a block that it has found, so the miner needs a new job at the end.
+        if std::mem::replace(&mut self.miner.request, parent) != parent || has_ended {
+            self.run_miner(Miner::update);
+        }
+        wanted
+    }
+
+    fn unless_search_failed(&self, readiness: Readiness) -> Readiness {
+        let Readiness::Needs(id) = readiness else { return readiness };
+        self.sync.refusal_of(&id).map_or(readiness, Readiness::Refused)
+    }
+
+    fn refuse(&mut self, id: BlockId, decision: Decision, reason: RefusalReason) {
+        self.cx.event(Event::DecisionRefused { refusal: Refusal { id, decision, reason } });
+    }
+}

@@ -1,0 +1,127 @@
+//! Finds blocks that a custom protocol names by their ids.
+//!
+//! Such a block may be on a branch that no peer announces, but peers serve every block that they have validated. So the node requests
+//! it from one peer after the other, then its parent, and so on until it reaches a known block. Each id authenticates the next header,
+//! so a peer cannot lead the search astray. The ledger then downloads and validates the branch like any other.
+
+use super::Synchronizer;
+use crate::chain::{BlockId, Header, HeaderError, RefusalReason};
+use crate::proto::context::Context;
+use crate::proto::limits::{MAINTENANCE, SOUGHT_HEADERS};
+use crate::proto::peers::Peers;
+use crate::proto::timers::Timer;
+use crate::proto::{ConnectionId, Time};
+use crate::wire::Message;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Default)]
+pub(super) struct Search {
+    /// Headers that do not connect to the ledger yet.
+    headers: BTreeMap<BlockId, Header>,
+    /// For each wanted block that the ledger lacks, the block that is needed next, or why its branch is useless.
+    progress: BTreeMap<BlockId, Result<BlockId, RefusalReason>>,
+}
+
+impl Search {
+    /// Whether this block is requested for the search, or has been.
+    pub(super) fn includes(&self, id: &BlockId) -> bool {
+        self.headers.contains_key(id) || self.progress.values().any(|next| *next == Ok(*id))
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.headers.len()
+    }
+}
+
+impl Synchronizer {
+    /// Sets the blocks that are fetched and validated whatever their work.
+    pub(crate) fn set_wanted(&mut self, cx: &mut Context, peers: &mut Peers, wanted: Vec<BlockId>) {
+        if wanted != self.ledger.wanted() {
+            self.ledger.set_wanted(wanted);
+            // Peers that lack a block are asked again, even if nothing else happens.
+            cx.set_timer(MAINTENANCE, Timer::Maintenance);
+            self.advance(cx);
+            self.schedule(cx, peers);
+        }
+    }
+
+    /// Why the search for a wanted block has failed, if it has.
+    pub(crate) fn refusal_of(&self, id: &BlockId) -> Option<RefusalReason> {
+        self.search.progress.get(id)?.err()
+    }
+
+    /// A block of the search has arrived.
+    pub(super) fn on_sought(&mut self, cx: &Context, id: BlockId, header: &Header) {
+        if self.search.len() < SOUGHT_HEADERS {
+            self.search.headers.insert(id, *header);
+        }
+        self.continue_search(cx);
+    }
+
+    fn continue_search(&mut self, cx: &Context) {
+        let earlier = std::mem::take(&mut self.search.progress);
+        for target in self.ledger.wanted().to_vec() {
+            let next = earlier.get(&target).copied().unwrap_or(Ok(target)).and_then(|next| self.follow_parents(cx, target, next));
+            if self.ledger.header(&target).is_none() {
+                self.search.progress.insert(target, next);
+            }
+        }
+        if self.search.progress.is_empty() {
+            self.search.headers.clear();
+        }
+    }
+
+    /// Goes back from `next` to the first block that has not arrived. If the ledger knows that one, it gets the headers up to `target`.
+    fn follow_parents(&mut self, cx: &Context, target: BlockId, mut next: BlockId) -> Result<BlockId, RefusalReason> {
+        let (ledger, headers) = (&mut self.ledger, &self.search.headers);
+        while let Some(header) = headers.get(&next).filter(|_| ledger.header(&next).is_none()) {
+            if ledger.is_rival(&next, header) {
+                return Err(RefusalReason::Rival);
+            }
+            next = header.parent;
+        }
+        if ledger.header(&next).is_none() {
+            return Ok(next);
+        }
+        let branch = std::iter::successors(Some(target), |id| headers.get(id).map(|header| header.parent));
+        let branch: Vec<_> = branch.take_while(|id| *id != next).filter_map(|id| Some((id, headers.get(&id)?))).collect();
+        for (id, header) in branch.into_iter().rev() {
+            match ledger.insert_header_with_id(id, header, cx.clock()) {
+                Ok(()) => {}
+                Err(HeaderError::Rival) => return Err(RefusalReason::Rival),
+                Err(HeaderError::Invalid(_) | HeaderError::InvalidParent) => return Err(RefusalReason::Invalid),
+                Err(HeaderError::FromTheFuture { .. } | HeaderError::UnknownParent(_)) => break,
+            }
+        }
+        Ok(next)
+    }
+
+    /// Requests the blocks that the search needs next.
+    pub(super) fn request_wanted(&mut self, cx: &mut Context, peers: &mut Peers) {
+        if self.ledger.wanted().is_empty() && self.search.progress.is_empty() {
+            return;
+        }
+        self.continue_search(cx);
+        // A node that catches up probably gets them anyway, and faster.
+        let searches = !self.is_behind(cx.now, 1) && self.search.len() < SOUGHT_HEADERS;
+        let unknown = self.search.progress.values().flatten().filter(|id| searches && self.ledger.header(id).is_none());
+        for id in unknown.copied().chain(self.ledger.lost_bodies()).collect::<BTreeSet<_>>() {
+            if let Some(connection) = self.source_of(peers, &id).filter(|_| !self.requests.contains_key(&id)) {
+                self.expect_body(cx, peers, connection, id);
+                peers.send(cx, connection, Message::GetBlock { id });
+            }
+        }
+    }
+
+    /// The peer to ask next for a block: one that is known to have it, or else the one that has last sent a new block.
+    fn source_of(&self, peers: &Peers, id: &BlockId) -> Option<ConnectionId> {
+        let has_refused = |connection| self.refusals.get(id).is_some_and(|refusals| refusals.contains_key(connection));
+        let able =
+            peers.ready().filter(|(connection, peer)| !has_refused(*connection) && peer.sync.free_requests(self.body_size) > 0);
+        let best = able.max_by_key(|(connection, peer)| {
+            (peer.sync.knows_block(id), !peer.sync.withholding, peer.times.block.unwrap_or(Time(0)), Reverse(**connection))
+        });
+        best.map(|(connection, _)| *connection)
+    }
+}

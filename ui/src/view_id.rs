@@ -1,0 +1,63 @@
+//! Names the views and their panels, for keys, state and panels, which lead to them.
+
+/// The number of a panel in its view.
+pub(crate) type Panel = u8;
+
+/// The views, in the order of the keys that open them. These never change, because users remember them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(const_into_str)]
+pub(crate) enum ViewId {
+    #[default]
+    Cluster,
+    Node,
+    Peers,
+    Messages,
+    Sync,
+    Chain,
+    Faults,
+    Logs,
+    Payments,
+}
+
+impl ViewId {
+    pub(crate) const ALL: &[Self] = <Self as strum::VariantArray>::VARIANTS;
+
+    /// The key that opens it.
+    pub(crate) const fn digit(self) -> char {
+        (b'1' + self as u8) as char
+    }
+
+    pub(crate) const fn name(self) -> &'static str {
+        self.into_str()
+    }
+
+    /// What it shows, for the list of keys.
+    pub(crate) const fn help(self) -> &'static str {
+        match self {
+            Self::Cluster => "All nodes: the network, relayed messages, events, bandwidth, the chain",
+            Self::Node => "The selected node: peers, relayed messages, events, bandwidth, the chain, mining",
+            Self::Peers => "The selected node's connections, reputations with reasons, bans",
+            Self::Messages => "Relayed messages by kind and node, and the path of each",
+            Self::Sync => "Chain synchronization: the progress of all nodes, or the downloads of one",
+            Self::Chain => "The recent blocks of all branches, the nodes' tips, reorgs",
+            Self::Faults => "Active faults, the preset's timeline and expectations, and links as configured and as measured",
+            Self::Logs => "Log lines by node and level",
+            Self::Payments => "Balances, waiting and recent payments, and the life of each",
+        }
+    }
+
+    /// The view with a name, in any case.
+    pub(crate) fn find(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|view| view.name().eq_ignore_ascii_case(name))
+    }
+
+    /// The number of its panels.
+    pub(crate) const fn panels(self) -> Panel {
+        match self {
+            Self::Cluster | Self::Node => 6,
+            Self::Messages | Self::Faults => 4,
+            Self::Peers | Self::Sync | Self::Chain | Self::Payments => 3,
+            Self::Logs => 1,
+        }
+    }
+}
