@@ -113,7 +113,7 @@ mod tests {
     #[test]
     fn uncaught_panic_ends_the_run() {
         let program = std::env::current_exe().unwrap();
-        let arguments = ["session::shutdown::tests::hook_in_own_process", "--exact", "--ignored", "--nocapture"];
+        let arguments = ["shutdown::tests::hook_in_own_process", "--exact", "--ignored", "--nocapture"];
         let output = std::process::Command::new(program).args(arguments).output().unwrap();
         let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
         assert!(output.status.success() && out.contains("1 passed"), "{out}{err}");

@@ -8,7 +8,7 @@ use rumormill_node::testing::nodes::{Lab, keys};
 use std::sync::Arc;
 use std::time::Duration;
 
-const BLOCKS: u64 = 12;
+const BLOCKS: u64 = 40;
 /// Tries per second, of which a quarter are entries of the plot.
 const RATE: u64 = 200;
 const ENTRIES: u64 = 50;
@@ -65,10 +65,10 @@ async fn miners_that_wait_take_the_same_turns() {
 #[tokio::test(flavor = "multi_thread")]
 async fn streams_with_proof_of_work_share_the_tries() {
     let work = stream(SealKind::Work, RATE / 40);
-    for blocks in mine_on_both(spec(work, vec![Stream { initial_difficulty: u64::MAX, ..work }]), false).await {
-        // With all tries, the first stream would need 25 ms for a block. A busy machine only takes longer.
+    for blocks in mine_on_both(spec(work, vec![Stream { initial_difficulty: u64::MAX, ..work }; 3]), false).await {
+        // The blocks take 3.9 s on average, and would take 1 s with all tries. A busy machine only takes longer.
         let time = blocks[blocks.len() - 1].header.time - blocks[0].header.time;
-        assert!(time >= 100 && blocks.iter().all(|block| block.header.stream == 0), "{time} ms");
+        assert!(time >= 1_500 && blocks.iter().all(|block| block.header.stream == 0), "{time} ms");
     }
 }
 

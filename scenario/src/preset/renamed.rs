@@ -29,6 +29,7 @@ const MODULES: &[(&str, &str)] = &[
     ("rumormill_scenario::telemetry::recording", "rumormill_scenario::recording"),
     ("rumormill_scenario::telemetry", "rumormill_scenario::recording"),
     ("rumormill::cli", "rumormill::session"),
+    ("rumormill::session::shutdown", "rumormill::shutdown"),
 ];
 
 /// The current name of a key in a table.

@@ -38,7 +38,8 @@ fn filters_are_levels_or_lists() {
         ("rumormill::scenario", "rumormill_scenario::run::runner"),
         ("rumormill_scenario::telemetry", "rumormill_scenario::recording::recorder"),
         ("rumormill_scenario::telemetry::recording", "rumormill_scenario::recording::recorder"),
-        ("rumormill::cli::shutdown", "rumormill::session::shutdown"),
+        ("rumormill::cli::shutdown", "rumormill::shutdown"),
+        ("rumormill::session::shutdown", "rumormill::shutdown"),
         ("rumormill::telemetry", "rumormill_scenario::recording::recorder"),
     ] {
         let filter = parse_filter(&format!("info,{earlier}=debug")).unwrap();
