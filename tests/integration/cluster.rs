@@ -135,7 +135,7 @@ fn miners_get_the_same_shares_on_sockets_and_in_simulation() {
     for (mining, tries, streams) in kinds {
         let path = directory.path().join("shares.toml");
         let preset = format!(
-            "title = \"Shares\"\nabout = \"One miner has half of the power.\"\nduration = \"80s\"\n\
+            "title = \"Shares\"\nabout = \"One miner has half of the power.\"\nseed = 1\nduration = \"80s\"\n\
              [nodes]\ncount = 3\nmining = {{ nodes = \"all\", tries_per_second = {tries}, {mining} }}\n\
              [[nodes.group]]\nname = \"large\"\ncount = 1\nhash_power = \"50%\"\n{streams}\n[topology]\nkind = \"mesh\"\n\
              [[expect]]\nwhat = \"main-chain-share\"\nnodes = \"large\"\nat_least = \"42%\"\nat_most = \"58%\"\n"
