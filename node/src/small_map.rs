@@ -20,6 +20,16 @@ impl<K, V> Default for SmallMap<K, V> {
     }
 }
 
+impl<K: Ord, V> FromIterator<(K, V)> for SmallMap<K, V> {
+    fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
+        let entries = entries.into_iter();
+        let most = entries.size_hint().1.unwrap_or(0);
+        let mut map = Self { keys: Vec::with_capacity(most), values: Vec::with_capacity(most) };
+        entries.for_each(|(key, value)| drop(map.insert(key, value)));
+        map
+    }
+}
+
 impl<K, V> SmallMap<K, V> {
     pub const fn new() -> Self {
         Self { keys: Vec::new(), values: Vec::new() }

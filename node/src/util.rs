@@ -196,12 +196,20 @@ pub fn is_unprintable(character: char) -> bool {
 
 /// Replaces the [unprintable](is_unprintable) characters of a text from an untrusted source, which makes it a single line.
 pub fn sanitize(text: &str) -> String {
-    text.replace(is_unprintable, "\u{fffd}")
+    if is_printable_ascii(text) { text.to_owned() } else { text.replace(is_unprintable, "\u{fffd}") }
+}
+
+/// Nearly all texts are, and their bytes are checked much faster than their characters.
+fn is_printable_ascii(text: &str) -> bool {
+    text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
 }
 
 /// Makes whole output safe for a terminal: writes [unprintable](is_unprintable) characters as `\u001b`, except for tabs and the ends
 /// of lines. JSON has the same value afterwards.
 pub fn escape_unprintable(text: &str) -> Cow<'_, str> {
+    if is_printable_ascii(text) {
+        return text.into();
+    }
     let (mut escaped, mut copied) = (String::new(), 0);
     for (at, character) in text.char_indices().filter(|(_, character)| is_unprintable(*character)) {
         if !matches!(character, '\t' | '\n') && !text[at..].starts_with("\r\n") {

@@ -1,6 +1,6 @@
 //! Blocks, headers, and the Merkle root of a block's transactions.
 
-use super::{AccountId, BlockId, Hash256, Seal, Transaction, TxId, encode, seal};
+use super::{AccountId, BlockId, Hash256, Seal, Transaction, TxId, encode, seal, shared};
 use sha2::{Digest, Sha256};
 use std::fmt;
 
@@ -45,7 +45,7 @@ impl Header {
 
     /// The block's id: double SHA-256 of the canonical encoding.
     pub fn id(&self) -> BlockId {
-        BlockId(encode::header_hash(encode::header_midstate(self), self.seal.number()))
+        shared::header_id(self, || BlockId(encode::header_hash(encode::header_midstate(self), self.seal.number())))
     }
 
     /// Whether a header with this id has the work of its own difficulty. Whether that difficulty is right, and whether a seal that
@@ -101,6 +101,10 @@ const EMPTY_TAG: &[u8; 24] = b"rumormill/merkle/empty/1";
 /// Different lists have different roots. In Bitcoin's tree, which pairs such a node with itself, they can have the same root
 /// (CVE-2012-2459), so a changed body could get a valid header marked as invalid.
 pub fn transaction_root(ids: &[TxId]) -> Hash256 {
+    shared::transaction_root(ids, || merkle_root(ids))
+}
+
+fn merkle_root(ids: &[TxId]) -> Hash256 {
     let mut level: Vec<[u8; 32]> = ids.iter().map(|id| merkle_hash(LEAF_TAG, &id.0, &[])).collect();
     while level.len() > 1 {
         let parents = level.chunks(2).map(|pair| match pair {

@@ -1,15 +1,18 @@
-//! Transactions that exist once, however many mempools hold them.
+//! Values that a thread computes once, however often its nodes need them.
 //!
-//! Each thread remembers the last transactions that entered a mempool. In a simulation, the thousands of nodes that get the same
-//! transaction then share its memory, and only the first of them computes its id. A single node finds the ids of copies and of the
-//! transactions in new blocks there. What is remembered has no effect on any result.
+//! Each thread remembers the last transactions that entered a mempool, the ids of the last headers, and the last Merkle root. In a
+//! simulation, the thousands of nodes that get the same transaction then share its memory, and only the first node that gets a
+//! transaction or a block hashes it. A single node finds the ids of copies there, and the id of a block on its way from the
+//! connection to the store. A value is found only by its whole input, so what is remembered has no effect on any result.
 
-use super::{Transaction, TxId};
+use super::{BlockId, Hash256, Header, Transaction, TxId};
 use std::cell::RefCell;
 use std::sync::Arc;
 
-/// Size of the table, which takes up to 1 MB. A transaction replaces the one in its slot.
+/// Size of the table of transactions, which takes up to 1 MB. A transaction replaces the one in its slot.
 const SLOTS: usize = 4_096;
+/// The same for headers. Only few blocks spread at a time.
+const HEADER_SLOTS: usize = 32;
 
 /// A transaction with its id.
 pub(super) struct Identified {
@@ -20,6 +23,8 @@ pub(super) struct Identified {
 thread_local! {
     /// Empty until the thread shares a transaction.
     static RECENT: RefCell<Vec<Option<Arc<Identified>>>> = const { RefCell::new(Vec::new()) };
+    static HEADERS: RefCell<[Option<(Header, BlockId)>; HEADER_SLOTS]> = const { RefCell::new([None; HEADER_SLOTS]) };
+    static LAST_ROOT: RefCell<Option<(Vec<TxId>, Hash256)>> = const { RefCell::new(None) };
 }
 
 fn slot(transaction: &Transaction) -> usize {
@@ -46,11 +51,44 @@ pub(super) fn share(id: TxId, transaction: Transaction) -> Arc<Identified> {
     })
 }
 
+/// The id of a header. Calls `compute` unless it is remembered.
+pub(super) fn header_id(header: &Header, compute: impl FnOnce() -> BlockId) -> BlockId {
+    let slot = (header.time.wrapping_add(header.height) % HEADER_SLOTS as u64) as usize;
+    HEADERS.with_borrow_mut(|headers| match &mut headers[slot] {
+        Some((known, id)) if known == header => *id,
+        slot => slot.insert((*header, compute())).1,
+    })
+}
+
+/// The same for the Merkle root of transaction ids.
+pub(super) fn transaction_root(ids: &[TxId], compute: impl FnOnce() -> Hash256) -> Hash256 {
+    LAST_ROOT.with_borrow_mut(|last| match last {
+        Some((known, root)) if known == ids => *root,
+        _ if ids.len() > SLOTS => compute(),
+        _ => last.insert((ids.to_vec(), compute())).1,
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::chain::Transfer;
-    use crate::testing::chain::pay;
+    use crate::testing::chain::{easy_spec, pay};
+
+    #[test]
+    fn id_of_a_header_is_computed_once_and_never_taken_for_another() {
+        let header = Header { time: 77, ..easy_spec().genesis().0.header };
+        let in_same_slot = Header { difficulty: header.difficulty + 1, ..header };
+        let ids = [(header, 1), (header, 2), (in_same_slot, 3), (header, 4)];
+        assert_eq!(ids.map(|(header, byte)| header_id(&header, || BlockId([byte; 32])).0[0]), [1, 1, 3, 4]);
+    }
+
+    #[test]
+    fn last_root_is_computed_once_unless_its_list_is_long() {
+        let (short, long) = ([TxId([1; 32]), TxId([2; 32])], vec![TxId([1; 32]); SLOTS + 1]);
+        let lists = [(&short[..], 1), (&short, 2), (&long, 3), (&long, 4), (&short[..1], 5)];
+        assert_eq!(lists.map(|(ids, byte)| transaction_root(ids, || Hash256([byte; 32])).0[0]), [1, 1, 3, 4, 5]);
+    }
 
     #[test]
     fn equal_transactions_share_memory_and_others_keep_their_own_id() {

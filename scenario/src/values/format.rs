@@ -49,9 +49,9 @@ pub fn count(value: u64) -> String {
 
 /// `12,011`
 pub fn exact(value: u64) -> String {
-    let digits = value.to_string();
-    let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
-    groups.collect::<Vec<_>>().join(",")
+    let mut text = value.to_string();
+    (1..text.len().saturating_sub(2)).rev().step_by(3).for_each(|place| text.insert(place, ','));
+    text
 }
 
 /// `2.4`, `1,970`: a decimal only where it matters.
@@ -191,7 +191,7 @@ pub fn percentile<T: Copy>(sorted: &[T], percent: usize) -> Option<T> {
 
 /// `1 block`, `2 blocks`
 pub fn plural(count: u64, one: &str, many: &str) -> String {
-    format!("{} {}", exact(count), if count == 1 { one } else { many })
+    [exact(count).as_str(), if count == 1 { one } else { many }].join(" ")
 }
 
 pub fn phase(phase: SyncPhase) -> &'static str {
@@ -241,7 +241,7 @@ mod tests {
         assert_eq!(count(1_240), "1.2k");
         assert_eq!([count(1_288_644), count(99_950), bytes(9_960)], ["1.3M", "100k", "10 kB"]);
         assert_eq!(exact(1_234_567), "1,234,567");
-        assert_eq!(exact(999), "999");
+        assert_eq!([0, 999, 1_000, 999_999].map(exact), ["0", "999", "1,000", "999,999"]);
         assert_eq!(duration(Duration::from_secs(221)), "3m 41s");
         assert_eq!(clock(Duration::from_secs(221)), "00:03:41");
         assert_eq!(moment(Duration::from_millis(41_250)), "41.2s");

@@ -194,6 +194,17 @@ impl Ledger {
         order.into_iter().map(|position| Branch { ledger: self, path: self.paths.get(position) })
     }
 
+    /// The first of them.
+    pub(crate) fn best_branch(&self) -> Option<Branch<'_>> {
+        let path = self.paths.iter().min_by_key(|path| download_order(&self.tree, path.last()))?;
+        Some(Branch { ledger: self, path })
+    }
+
+    /// Whether a branch has a body among its next `window` blocks that is neither known nor requested.
+    pub(crate) fn wants_bodies(&self, window: usize) -> bool {
+        self.paths.iter().any(|path| Branch { ledger: self, path }.wanted_bodies(window).next().is_some())
+    }
+
     /// Number of known blocks left to validate on the chain of this block.
     pub fn headers_ahead(&self, member: &BlockId) -> usize {
         let Some(member) = self.tree.find(member) else { return 0 };

@@ -216,7 +216,7 @@ impl Ledger {
 
     /// The last header of the heaviest branch, or the tip if there is none.
     pub fn best_header(&self) -> Tip {
-        self.branches().next().map_or_else(|| self.tip(), |branch| branch.tip())
+        self.best_branch().map_or_else(|| self.tip(), |branch| branch.tip())
     }
 
     /// The state after the tip.
@@ -392,7 +392,7 @@ impl Ledger {
                 .streams()
                 .map(|(number, stream)| validation::next_difficulty(&self.tree, &self.spec, tip, number, &stream))
                 .collect(),
-            earliest_time: validation::median_time(&self.tree, tip).saturating_add(1),
+            earliest_time: entry.median_time.saturating_add(1),
             miner,
             transactions: Vec::new(),
             clock_skew: 0,

@@ -1,7 +1,7 @@
 //! Blocks on request: their times, and how many can follow at once without raising the difficulty.
 
-use super::tree::{GENESIS, Index, Tree};
-use super::validation::{median, next_difficulty};
+use super::tree::{GENESIS, Index, Tree, median};
+use super::validation::next_difficulty;
 use crate::chain::limits::{MAX_SOLVE_BLOCK_TIMES, MEDIAN_SPAN, REQUESTED_FUTURE_MS, REQUESTED_STEP_PERCENT};
 use crate::chain::{ChainSpec, SealKind, seal};
 use std::collections::VecDeque;

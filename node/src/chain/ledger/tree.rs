@@ -1,6 +1,6 @@
 //! The tree of headers, and the main chain by height.
 
-use crate::chain::limits::MAX_STREAMS;
+use crate::chain::limits::{MAX_STREAMS, MEDIAN_SPAN};
 use crate::chain::{BlockId, Header, Tip};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -9,6 +9,9 @@ use std::ops::RangeInclusive;
 pub(super) type Index = usize;
 
 pub(super) const GENESIS: Index = 0;
+
+/// Most ids that a node looks up are those of the last few headers. So many are compared before the map of all ids is searched.
+const NEWEST: usize = 3;
 
 /// A header and the state of its block.
 pub(super) struct TreeNode {
@@ -20,6 +23,8 @@ pub(super) struct TreeNode {
     last_of_streams: [Index; MAX_STREAMS],
     /// Total work up to and including this block.
     pub(super) work: u128,
+    /// The [`median`] time of the last [`MEDIAN_SPAN`] blocks up to and including this one.
+    pub(super) median_time: u64,
     /// The block and all its ancestors were found valid.
     pub(super) validated: bool,
     /// The block or one of its ancestors was found invalid.
@@ -49,7 +54,8 @@ impl TreeNode {
 /// All known headers.
 #[derive(Default)]
 pub(super) struct Tree {
-    entries: BTreeMap<Index, Box<TreeNode>>,
+    /// Sorted by index. The position of a header is its index, less the number of pruned headers before it.
+    entries: Vec<(Index, Box<TreeNode>)>,
     by_id: BTreeMap<BlockId, Index>,
     next: Index,
     /// Blocks that are neither validated nor stored. Their number is limited by [`Tree::prune`], since peers can add any number
@@ -70,6 +76,14 @@ fn set_member(set: &mut BTreeSet<Index>, index: Index, was_in: bool, is_in: bool
     }
 }
 
+/// The median of up to [`MEDIAN_SPAN`] times. If their number is even, the later of the two in the middle, as in Bitcoin.
+pub(super) fn median(times: impl Iterator<Item = u64>) -> u64 {
+    let mut sorted = [0; MEDIAN_SPAN];
+    let count = sorted.iter_mut().zip(times).map(|(place, time)| *place = time).count();
+    sorted[..count].sort_unstable();
+    sorted[count / 2]
+}
+
 impl Tree {
     pub(super) fn new(genesis: Header) -> Self {
         let mut tree = Self::default();
@@ -81,8 +95,9 @@ impl Tree {
     /// Adds a header that is not in the tree yet.
     pub(super) fn insert(&mut self, id: BlockId, header: Header, parent: Index) -> Index {
         let index = self.next;
-        self.next += 1;
-        let before = self.entries.get(&parent);
+        let before = self.position(parent).ok().map(|position| &self.entries[position].1);
+        let ancestors = before.into_iter().flat_map(|_| self.back_from(parent));
+        let times = std::iter::once(header.time).chain(ancestors.map(|index| self.get(index).header.time));
         let (work, invalid) = before.map_or((0, false), |parent| (parent.work, parent.invalid));
         let mut last_of_streams = before.map_or([GENESIS; MAX_STREAMS], |parent| parent.last_of_streams);
         if let Some(last) = last_of_streams.get_mut(usize::from(header.stream)) {
@@ -94,6 +109,7 @@ impl Tree {
             parent,
             last_of_streams,
             work: work.saturating_add(u128::from(header.difficulty)),
+            median_time: median(times),
             validated: false,
             invalid,
             is_rival: false,
@@ -101,7 +117,8 @@ impl Tree {
             in_memory: false,
             requested: false,
         };
-        self.entries.insert(index, Box::new(entry));
+        self.entries.push((index, Box::new(entry)));
+        self.next += 1;
         self.by_id.insert(id, index);
         self.unvalidated.insert(index);
         self.without_body.insert(index);
@@ -118,16 +135,35 @@ impl Tree {
     }
 
     pub(super) fn find(&self, id: &BlockId) -> Option<Index> {
-        self.by_id.get(id).copied()
+        let newest = self.entries.iter().rev().take(NEWEST).find(|(_, entry)| entry.id == *id);
+        newest.map(|(index, _)| index).or_else(|| self.by_id.get(id)).copied()
+    }
+
+    /// Where a header is in `entries`, or would be if it were not pruned.
+    fn position(&self, index: Index) -> Result<usize, usize> {
+        // That is exact for all headers after the last pruned one.
+        let guess = index.saturating_sub(self.next - self.entries.len());
+        match self.entries.get(guess) {
+            Some((found, _)) if *found == index => Ok(guess),
+            _ => self.entries.binary_search_by_key(&index, |(index, _)| *index),
+        }
+    }
+
+    /// The headers from this index on.
+    fn from(&self, index: Index) -> &[(Index, Box<TreeNode>)] {
+        let (Ok(position) | Err(position)) = self.position(index);
+        &self.entries[position..]
     }
 
     pub(super) fn get(&self, index: Index) -> &TreeNode {
-        &self.entries[&index]
+        let position = self.position(index).unwrap_or_else(|_| unreachable!("the ledger keeps no index of a pruned header"));
+        &self.entries[position].1
     }
 
     /// Changes the state of a block.
     pub(super) fn update(&mut self, index: Index, change: impl FnOnce(&mut TreeNode)) {
-        let Some(entry) = self.entries.get_mut(&index) else { return };
+        let Ok(position) = self.position(index) else { return };
+        let entry = &mut self.entries[position].1;
         let (had_body, was_wanted) = (entry.has_body(), entry.is_wanted());
         change(entry);
         set_member(&mut self.without_body, index, !had_body, !entry.has_body());
@@ -142,13 +178,12 @@ impl Tree {
     /// Removes and returns the unvalidated headers that are not in `keep`, which must contain the ancestors of its members.
     pub(super) fn prune(&mut self, keep: &BTreeSet<Index>) -> Vec<Index> {
         let removed: Vec<Index> = self.unvalidated.difference(keep).copied().collect();
-        for index in &removed {
-            self.unvalidated.remove(index);
-            self.without_body.remove(index);
-            self.wanted.remove(index);
-            if let Some(entry) = self.entries.remove(index) {
-                self.by_id.remove(&entry.id);
-            }
+        let Some(first) = removed.first().and_then(|first| self.position(*first).ok()) else { return removed };
+        for (index, entry) in self.entries.extract_if(first.., |(index, _)| removed.binary_search(index).is_ok()) {
+            self.unvalidated.remove(&index);
+            self.without_body.remove(&index);
+            self.wanted.remove(&index);
+            self.by_id.remove(&entry.id);
         }
         removed
     }
@@ -182,7 +217,7 @@ impl Tree {
     /// The block and its descendants, parents first.
     pub(super) fn with_descendants(&self, index: Index) -> BTreeSet<Index> {
         let mut found = BTreeSet::from([index]);
-        for (child, entry) in self.entries.range(index + 1..) {
+        for (child, entry) in self.from(index + 1) {
             if found.contains(&entry.parent) {
                 found.insert(*child);
             }
@@ -193,19 +228,19 @@ impl Tree {
     /// Blocks without descendants.
     pub(super) fn leaves(&self) -> impl Iterator<Item = Index> + '_ {
         let parents: BTreeSet<Index> = self.entries.iter().skip(1).map(|(_, entry)| entry.parent).collect();
-        self.entries.keys().copied().filter(move |index| !parents.contains(index))
+        self.entries.iter().map(|(index, _)| *index).filter(move |index| !parents.contains(index))
     }
 
     /// The blocks that have arrived after this one, parents first.
     pub(super) fn after(&self, index: Index) -> Vec<Index> {
-        self.entries.range(index + 1..).map(|(index, _)| *index).collect()
+        self.from(index + 1).iter().map(|(index, _)| *index).collect()
     }
 
     /// The blocks that are not on a chain, parents first.
     pub(super) fn beside(&self, chain: &Chain) -> Vec<Index> {
         // The indexes of a chain ascend too.
         let mut on_chain = chain.blocks.iter().peekable();
-        self.entries.keys().copied().filter(|index| on_chain.next_if_eq(&index).is_none()).collect()
+        self.entries.iter().map(|(index, _)| *index).filter(|index| on_chain.next_if_eq(&index).is_none()).collect()
     }
 }
 
@@ -250,5 +285,33 @@ impl Chain {
         let removed = self.blocks.split_off(common);
         self.blocks.extend(added.iter().rev());
         (common as u64 - 1, removed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::chain::easy_spec;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn headers_are_found_whichever_were_pruned(rounds in prop::collection::vec(prop::collection::vec(any::<bool>(), 0..9), 1..6)) {
+            let genesis = easy_spec().genesis().0.header;
+            let (mut tree, mut kept, mut pruned) = (Tree::new(genesis), BTreeMap::new(), Vec::new());
+            for round in rounds {
+                for is_kept in round {
+                    let header = Header { height: 1, time: tree.next as u64, ..genesis };
+                    let index = tree.insert(header.id(), header, GENESIS);
+                    if is_kept { kept.extend([(index, header.id())]) } else { pruned.push(header.id()) }
+                }
+                tree.prune(&kept.keys().copied().collect());
+                prop_assert!(kept.iter().all(|(index, id)| tree.find(id) == Some(*index) && tree.get(*index).id == *id));
+                prop_assert!(pruned.iter().all(|id| tree.find(id).is_none()));
+                for index in GENESIS..tree.next {
+                    prop_assert_eq!(tree.after(index), Vec::from_iter(kept.range(index + 1..).map(|(index, _)| *index)));
+                }
+            }
+        }
     }
 }

@@ -3,7 +3,7 @@
 use super::bodies::{BodyStatus, Eviction};
 use super::tree::{GENESIS, Index, Tree};
 use super::{Connected, Ledger, Need, Reorg, Replay};
-use crate::chain::limits::{FOLLOWING_TRANSACTIONS, HEADER_VERSION, LOAD_BATCH, MEDIAN_SPAN, VALIDATION_BATCH};
+use crate::chain::limits::{FOLLOWING_TRANSACTIONS, HEADER_VERSION, LOAD_BATCH, VALIDATION_BATCH};
 use crate::chain::{
     Block, BlockError, BlockId, ChainSpec, Header, HeaderError, HeaderRule, State, Stream, ValidationJob, Verdict, seal,
 };
@@ -271,24 +271,12 @@ pub(super) fn check(tree: &Tree, spec: &ChainSpec, id: &BlockId, header: &Header
     require(HeaderRule::Height, tree.height(parent).checked_add(1) == Some(header.height))?;
     require(HeaderRule::Difficulty, header.difficulty == next_difficulty(tree, spec, parent, header.stream, &stream))?;
     require(HeaderRule::Seal, seal::is_valid(spec, &tree.get(parent).header, id, header))?;
-    require(HeaderRule::MedianTime, header.time > median_time(tree, parent))?;
+    require(HeaderRule::MedianTime, header.time > tree.get(parent).median_time)?;
     let allowed = stream.max_future_ms();
     if header.time > now.saturating_add(allowed) {
         return Err(HeaderError::FromTheFuture { time: header.time, now, allowed });
     }
     Ok(parent)
-}
-
-/// The median time of the last 11 blocks up to this one. If their number is even, the later of the two in the middle, as in
-/// Bitcoin.
-pub(super) fn median_time(tree: &Tree, index: Index) -> u64 {
-    median(tree.back_from(index).take(MEDIAN_SPAN).map(|index| tree.get(index).header.time))
-}
-
-pub(super) fn median(times: impl Iterator<Item = u64>) -> u64 {
-    let mut times: Vec<u64> = times.collect();
-    times.sort_unstable();
-    times[times.len() / 2]
 }
 
 /// The difficulty of the next block of a stream after this block.

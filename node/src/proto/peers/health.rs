@@ -78,7 +78,9 @@ fn median(mut times: Vec<Duration>) -> Option<Duration> {
 impl Peers {
     /// Updates all scores and limits. Each score depends on the round-trip times of all peers.
     pub(crate) fn update_health(&mut self, now: Time) {
-        let median = median(self.ready().filter_map(|(_, peer)| peer.ping.rtt).collect());
+        let mut times = Vec::with_capacity(self.connections.len());
+        times.extend(self.ready().filter_map(|(_, peer)| peer.ping.rtt));
+        let median = median(times);
         for peer in self.connections.values_mut() {
             peer.set_reputation(self.reputations.value(&peer.id, now));
             peer.health.score = score(peer.ping.rtt, median, peer.health.pongs, peer.health.answers);

@@ -195,7 +195,7 @@ impl State {
         peer.set_ready(cx.now);
         peer.capabilities = hello.capabilities;
         if !cx.config.ignored.contains(&peer.id) {
-            peer.sync.on_hello(hello, &cx.config.sync);
+            self.sync.on_hello(cx, &mut peer.sync, hello);
         }
         if peer.direction == Direction::Inbound && hello.port != 0 {
             let mut listens = peer.address;

@@ -13,6 +13,7 @@ use crate::proto::peers::{Peer, Peers};
 use crate::proto::relay::blocks::PartialBlock;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Requested, Time};
+use crate::small_map::SmallMap;
 use crate::wire::{Capabilities, Message};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,20 +41,22 @@ impl Synchronizer {
             return;
         }
         self.replace_stalled(cx, peers);
+        if !self.ledger.wants_bodies(BODY_WINDOW) {
+            return;
+        }
         let tip = self.ledger.tip().height;
         let mut requests = Vec::new();
         let mut requested = BTreeSet::new();
         // How many more bodies can be requested from each peer.
-        let mut free: Option<BTreeMap<ConnectionId, usize>> = None;
+        let free = peers.ready().map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
+        let mut free: SmallMap<_, _> = free.filter(|(_, slots)| *slots > 0).collect();
         for branch in self.ledger.branches() {
-            let free = free.get_or_insert_with(|| {
-                let free = peers.ready().map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
-                free.filter(|(_, slots)| *slots > 0).collect()
-            });
             if free.is_empty() {
                 break;
             }
-            let holders = holders(peers, &self.ledger, &branch, self.distrust, cx.now);
+            let held = held_height(&self.ledger, &branch, self.distrust, cx.now);
+            let holders = peers.ready().map(|(connection, peer)| (*connection, held(peer)));
+            let holders: SmallMap<_, _> = holders.filter(|(_, height)| *height > 0).collect();
             // More than can be requested now, because free peers may not have the first ones. But a branch that no peer sends is not
             // searched to its end.
             let most = self.requests.len() + requests.len() + free.values().sum::<usize>();
@@ -343,9 +346,9 @@ impl Synchronizer {
         let waited = cx.now.since(if due == latest { request.due_since } else { silent_since });
         let height = self.ledger.header(&id).map_or(0, |header| header.height);
         let branch = self.ledger.branches().find(|branch| branch.shared_height(&id).is_some());
-        let holders = branch.map(|branch| holders(peers, &self.ledger, &branch, self.distrust, cx.now)).unwrap_or_default();
+        let holds = |branch, peer| held_height(&self.ledger, branch, self.distrust, cx.now)(peer) >= height;
         let has_other_source = peers.ready().any(|(other, peer)| {
-            let may_have = holders.get(other).is_some_and(|most| *most >= height) || peer.sync.knows_block(&id);
+            let may_have = branch.as_ref().is_some_and(|branch| holds(branch, peer)) || peer.sync.knows_block(&id);
             *other != connection && (may_have || self.search.includes(&id)) && peer.sync.free_requests(self.body_size) > 0
         });
         // If no peer sends anything, this node's own connection is slow or dead.
@@ -389,19 +392,18 @@ impl Synchronizer {
     /// it, so it does not get the time that other blocks have.
     fn replace_stalled(&mut self, cx: &mut Context, peers: &mut Peers) {
         loop {
-            let next = self.ledger.branches().next().and_then(|branch| {
+            let next = self.ledger.best_branch().and_then(|branch| {
                 let (id, height) = branch.missing_bodies(1).next()?;
                 let request = self.requests.get(&id)?;
-                let holders = holders(peers, &self.ledger, &branch, self.distrust, cx.now);
+                let held = held_height(&self.ledger, &branch, self.distrust, cx.now);
                 // How long the other peers that have it would take for all that this one has to send.
-                let others = peers.ready().filter(|(other, peer)| {
-                    **other != request.from && !peer.sync.withholding && holders.get(other).is_some_and(|most| *most >= height)
-                });
+                let others = peers.ready().filter(|(other, _)| **other != request.from).map(|(_, peer)| peer);
+                let measured =
+                    others.filter(|peer| !peer.sync.withholding && !peer.sync.body_time.is_zero() && held(peer) >= height);
                 let bytes = peers.get(&request.from)?.sync.expected_bytes(self.body_size);
-                let measured = others.filter(|(_, peer)| !peer.sync.body_time.is_zero());
-                let times: Vec<_> =
-                    measured.map(|(_, peer)| peer.sync.body_time.max(peer.sync.throughput.time_for(bytes))).collect();
-                let usual = times.iter().sum::<Duration>().checked_div(times.len() as u32)?;
+                let times = measured.map(|peer| peer.sync.body_time.max(peer.sync.throughput.time_for(bytes)));
+                let (sum, count) = times.fold((Duration::ZERO, 0), |(sum, count), time| (sum + time, count + 1));
+                let usual = sum.checked_div(count)?;
                 Some((request.from, request.at, (usual * STALL_FACTOR).max(cx.config.timing.shortest_request_timeout())))
             });
             let Some((connection, at, mut patience)) = next else { return };
@@ -446,17 +448,16 @@ impl Synchronizer {
     }
 }
 
-/// Up to which height each ready peer may have the blocks of a branch. A peer that claims more work than its known headers have
-/// may have all blocks up to its claimed height, unless it is distrusted. Any peer may have a branch that a protocol names.
-fn holders(peers: &Peers, ledger: &Ledger, branch: &Branch<'_>, distrust: Distrust, now: Time) -> BTreeMap<ConnectionId, u64> {
-    if branch.is_wanted() {
-        return peers.ready().map(|(connection, _)| (*connection, u64::MAX)).collect();
-    }
-    let heights = peers.ready().map(|(connection, peer)| {
+/// Up to which height a peer may have the blocks of a branch. A peer that claims more work than its known headers have may have all
+/// blocks up to its claimed height, unless it is distrusted. Any peer may have a branch that a protocol names.
+fn held_height(ledger: &Ledger, branch: &Branch<'_>, distrust: Distrust, now: Time) -> impl Fn(&Peer) -> u64 {
+    let is_wanted = branch.is_wanted();
+    move |peer| {
+        if is_wanted {
+            return u64::MAX;
+        }
         let shared = peer.sync.best_known.and_then(|best| branch.shared_height(&best)).unwrap_or(0);
-        let claimed =
-            if Synchronizer::claims_more_work(peer, ledger) && !distrust.applies_to(peer, now) { peer.sync.height } else { 0 };
-        (*connection, shared.max(claimed))
-    });
-    heights.filter(|(_, height)| *height > 0).collect()
+        let is_believed = Synchronizer::claims_more_work(peer, ledger) && !distrust.applies_to(peer, now);
+        shared.max(if is_believed { peer.sync.height } else { 0 })
+    }
 }

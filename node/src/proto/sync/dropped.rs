@@ -20,7 +20,7 @@ pub(super) struct Gap {
 impl Synchronizer {
     /// The first block of the best branch, if its body is missing and it is old enough for peers to drop it.
     fn next_old_block(&self) -> Option<(BlockId, u64)> {
-        let branch = self.ledger.branches().next()?;
+        let branch = self.ledger.best_branch()?;
         branch.missing_bodies(1).next().filter(|(_, height)| branch.tip().height - height >= SNAPSHOT_DEPTH)
     }
 

@@ -28,8 +28,13 @@ impl Synchronizer {
             return;
         }
         self.headers_from = None;
+        let offers = |peer: &Peer| peer.sync.announced_more || Self::claims_better_chain(peer, &self.ledger);
+        let any_offers = || peers.ready().any(|(_, peer)| offers(peer));
+        debug_assert!(self.has_offers || !any_offers(), "a peer offers headers unnoticed");
+        self.has_offers = self.has_offers && any_offers();
         // A request to a distrusted peer leaves room for another one.
-        while self.headers_from.is_none()
+        while self.has_offers
+            && self.headers_from.is_none()
             && !self.is_paused
             && let Some(connection) = self.best_source_of_headers(peers)
         {
@@ -109,6 +114,7 @@ impl Synchronizer {
                 return peers.penalize(cx, connection, Misbehavior::LateAnswer);
             }
             peer.note_answer(cx.now);
+            self.has_offers = true;
             if peer.sync.side == Side::Probed {
                 return self.on_probed(cx, peers, connection, headers);
             }
@@ -197,6 +203,7 @@ impl Synchronizer {
     ) {
         if let Some(peer) = peers.get_mut(&connection) {
             (peer.sync.claimed_tip, peer.sync.announced_more) = (tip, true);
+            self.has_offers = true;
         }
         // The headers that another peer sends probably contain this one.
         self.request_best_headers(cx, peers);

@@ -37,6 +37,7 @@ use super::{ConnectionId, Contribution, Event, Misbehavior, Output, SyncMode, Sy
 use crate::chain::{Block, BlockError, BlockId, Connected, Ledger, Need, Verdict};
 use crate::small_map::SmallMap;
 use crate::util::LogThrottle;
+use crate::wire::Hello;
 use bodies::BodyRequest;
 use claims::Distrust;
 use dropped::Gap;
@@ -52,6 +53,9 @@ pub(crate) struct Synchronizer {
     pub(crate) ledger: Ledger,
     /// The peer that headers are requested from.
     headers_from: Option<ConnectionId>,
+    /// Whether a peer may offer headers that the node lacks. Whatever can make that true sets it, so that the peers are not searched
+    /// after every message.
+    has_offers: bool,
     requests: SmallMap<BlockId, BodyRequest>,
     /// Peers that did not send a body, and since when.
     refusals: BTreeMap<BlockId, BTreeMap<ConnectionId, Time>>,
@@ -99,6 +103,7 @@ impl Synchronizer {
         Self {
             ledger,
             headers_from: None,
+            has_offers: true,
             requests: SmallMap::new(),
             refusals: BTreeMap::new(),
             senders: SmallMap::new(),
@@ -139,6 +144,12 @@ impl Synchronizer {
             }
         }
         self.report(cx, peers);
+    }
+
+    /// A peer has reported its chain in the handshake. [`Synchronizer::schedule`] has to follow.
+    pub(crate) fn on_hello(&mut self, cx: &Context, peer: &mut PeerSync, hello: &Hello) {
+        peer.on_hello(hello, &cx.config.sync);
+        self.has_offers = true;
     }
 
     /// Whether there is nothing to do until something else than the time changes.

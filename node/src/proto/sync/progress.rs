@@ -45,9 +45,6 @@ impl Synchronizer {
             self.claims_until = cx.now + CLAIM_TIMEOUT;
         }
         let is_behind = self.ledger.is_outweighed_by(best.work);
-        // Only a part of a long chain's headers is known. A peer that sends them knows how many there are, but may lie.
-        let claimed = peers.ready().filter(|(_, peer)| peer.sync.has_more_headers).map(|(_, peer)| peer.sync.height).max();
-        let target = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx))).max(best.height).max(tip.height);
         // A new block that is being downloaded does not change the phase.
         let was_synced = matches!(self.reported, Some((SyncPhase::Synced, _)));
         let is_synced = match is_behind {
@@ -63,7 +60,7 @@ impl Synchronizer {
         } else if self.state_download.is_some() {
             SyncPhase::State
         } else if is_behind && !self.awaits_headers(peers) {
-            let is_missing = self.ledger.branches().next().is_some_and(|branch| branch.missing_bodies(1).next().is_some());
+            let is_missing = self.ledger.best_branch().is_some_and(|branch| branch.missing_bodies(1).next().is_some());
             if self.requests.is_empty() && !is_missing { SyncPhase::Validating } else { SyncPhase::Blocks }
         } else if peers.ready().any(|(_, peer)| peer.sync.headers_request.is_some()) {
             SyncPhase::Headers
@@ -83,6 +80,9 @@ impl Synchronizer {
         };
         if self.reported.is_none_or(is_due) {
             self.reported = Some((phase, cx.now));
+            // Only a part of a long chain's headers is known. A peer that sends them knows how many there are, but may lie.
+            let claimed = peers.ready().filter(|(_, peer)| peer.sync.has_more_headers).map(|(_, peer)| peer.sync.height).max();
+            let target = claimed.map_or(0, |claimed| claimed.min(self.possible_height(cx))).max(best.height).max(tip.height);
             let (headers, downloaded) = (best.height.min(target), self.downloaded);
             let state = self.state_download.as_ref().map(|download| download.percent());
             self.reported_history = history;

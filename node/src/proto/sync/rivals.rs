@@ -34,6 +34,8 @@ impl Synchronizer {
             note_rival(&mut peer.sync);
             peer.sync.announced_more = true;
         }
+        // The tip may also have less work than before.
+        self.has_offers = true;
         self.advance(cx);
         self.schedule(cx, peers);
     }

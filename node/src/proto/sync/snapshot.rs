@@ -74,7 +74,7 @@ impl Synchronizer {
 
     /// Whether the node looks for a snapshot, and a peer is in the middle of sending the headers of the best branch.
     pub(super) fn awaits_headers(&self, peers: &Peers) -> bool {
-        let is_on_best_branch = |id: BlockId| self.ledger.branches().next().is_some_and(|best| best.shared_height(&id).is_some());
+        let is_on_best_branch = |id: BlockId| self.ledger.best_branch().is_some_and(|best| best.shared_height(&id).is_some());
         let continues = |peer: &Peer| peer.sync.has_more_headers && peer.sync.best_known.is_some_and(is_on_best_branch);
         self.uses_snapshot && peers.ready().any(|(_, peer)| continues(peer))
     }

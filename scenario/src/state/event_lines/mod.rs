@@ -61,7 +61,7 @@ fn plain_line(event: &NodeEvent, names: &Names, peer_name: &dyn Fn(ConnectionId)
     }
     let text = describe(&event.event, names, peer_name);
     let prefix = if matches!(event.event, Event::Warning { .. }) { "warning: " } else { "" };
-    Some(format!("{} {} {prefix}{text}", plain_time(event.at), names.node(event.node)))
+    Some([&plain_time(event.at), " ", &names.node(event.node), " ", prefix, &text].concat())
 }
 
 /// The JSON line of an event without a line feed; `None` if the event is not printed.
