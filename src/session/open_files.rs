@@ -19,6 +19,6 @@ pub(crate) fn raise(needed: u64) -> Option<u64> {
 
 /// Sockets have no such limit on Windows.
 #[cfg(not(unix))]
-pub const fn raise(_needed: u64) -> Option<u64> {
+pub(crate) const fn raise(_needed: u64) -> Option<u64> {
     None
 }
