@@ -2,7 +2,7 @@
 //!
 //! * `rate`: complete handshakes (TCP or UDP, transport, node) per second, next to Noise handshakes in memory on as many threads. Clients run on the
 //!   same cores. Rounds alternate; compare the ratio of the medians, by the clock and by processor time of both sides.
-//! * `memory`: resident memory of the node for each of 5,000 idle TCP connections. The client is another process, and each transport has its own
+//! * `memory`: resident memory of the node for each of 5,000 idle connections. The client is another process, and each transport has its own
 //!   node process, because memory freed by one would hide what the next takes.
 //! * `refusals`: connections per second that a full node, and one with a limit per address, refuse; and connections per second that each evict
 //!   another peer, which costs the transport's handshake and two rankings of all peers.
