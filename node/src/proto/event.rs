@@ -560,7 +560,7 @@ pub enum Event {
     },
     /// The node has not done what a custom protocol has decided.
     DecisionRefused {
-        /// What, and why.
+        /// The block, the decision that was refused, and the reason.
         refusal: super::Refusal,
     },
 }

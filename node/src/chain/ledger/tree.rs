@@ -10,7 +10,7 @@ pub(super) type Index = usize;
 
 pub(super) const GENESIS: Index = 0;
 
-/// Most ids that a node looks up are those of the last few headers. So many are compared before the map of all ids is searched.
+/// Number of recent headers that a lookup compares before it searches the map of all ids. Most lookups are for one of them.
 const NEWEST: usize = 3;
 
 /// A header and the state of its block.
@@ -141,7 +141,7 @@ impl Tree {
 
     /// Where a header is in `entries`, or would be if it were not pruned.
     fn position(&self, index: Index) -> Result<usize, usize> {
-        // That is exact for all headers after the last pruned one.
+        // The guess is exact for all headers after the last pruned one.
         let guess = index.saturating_sub(self.next - self.entries.len());
         match self.entries.get(guess) {
             Some((found, _)) if *found == index => Ok(guess),

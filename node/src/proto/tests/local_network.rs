@@ -121,7 +121,7 @@ fn private_addresses_travel_only_over_private_connections() {
 
     test.wait_with_pongs(Timing::LAB.gossip.0 * 2, &[1, 2, 3, 4]);
     test.find(3, Some(test.record(3, [192, 168, 1, 3])));
-    let mut told = |n: u8| {
+    let mut sent_to = |n: u8| {
         test.receive(n.into(), Message::GetPeers);
         test.find(n, None);
         let ips = test.take_sent(n.into()).into_iter().flat_map(|message| match &*message {
@@ -131,6 +131,6 @@ fn private_addresses_travel_only_over_private_connections() {
         });
         ips.collect::<std::collections::BTreeSet<_>>().into_iter().collect::<Vec<_>>()
     };
-    assert_eq!(told(1), [""; 0]);
-    assert_eq!(told(2), ["192.168.1.3", "40.1.0.1", "record 192.168.1.3"]);
+    assert_eq!(sent_to(1), [""; 0]);
+    assert_eq!(sent_to(2), ["192.168.1.3", "40.1.0.1", "record 192.168.1.3"]);
 }

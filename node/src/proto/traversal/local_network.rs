@@ -1,7 +1,7 @@
 //! Connects two nodes behind one router over their local network. Many routers do not loop back what is sent to their outer address.
 //!
 //! A common peer that sees two nodes at one IP address asks the first for its local address, and passes that on to the second, which
-//! dials it. If the second cannot, it sends its own address the same way back. A node thus tells its private address only within such
+//! dials it. If the second cannot, it sends its own address the same way back. A node thus sends its private address only within such
 //! an introduction, and only to a peer that it has dialed itself.
 
 use super::Traversal;
@@ -89,7 +89,7 @@ impl Traversal {
         self.peers.get(&connection)?.local_ip.filter(|ip| is_private(*ip) && peer.discovery.observed_ip != Some(*ip))
     }
 
-    /// Tells `node`, through the common peer on `via`, where this node listens in its local network.
+    /// Sends this node's address in its local network to `node`, through the common peer on `via`.
     pub(crate) fn send_local_address(&self, cx: &mut Context, peers: &mut Peers, via: ConnectionId, node: NodeId) {
         let Some(local) = self.address_behind_router(cx, peers, via).filter(|_| is_wanted(cx, peers, node)) else { return };
         let ip = match cx.config.listen {

@@ -1,8 +1,8 @@
 //! TCP hole punching (Ford, Srisuresh and Kegel 2005, *Peer-to-Peer Communication Across Network Address Translators*).
 //!
-//! A router lets in what answers a packet from inside. So two nodes dial each other at the same moment, from their listening ports, and
-//! each router takes the other node's packet for an answer. TCP makes one connection of the two dials. A common peer has told both the
-//! address, the moment, and which of them begins the handshake.
+//! A router accepts replies to packets from inside. So two nodes dial each other at the same moment, from their listening ports, and
+//! each router treats the other node's packet as a reply. TCP merges the two dials into one connection (a simultaneous open). A common
+//! peer sends both nodes the address, the moment, and which of them begins the handshake.
 
 use super::Traversal;
 use crate::chain::NodeId;
