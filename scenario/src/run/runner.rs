@@ -37,8 +37,10 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 /// Intervals between readings of the nodes' counters, in time of the run.
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
 const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
-/// Least number of points in the charts of a long run, and of lines with the statistics of a node.
+/// Least number of points in the charts of a long run, and most lines with the statistics of a node.
 const CHART_SAMPLES: u32 = 200;
+/// Most lines with statistics in the log of a simulation, unless it has more nodes. More would bury all other lines.
+const STATISTICS_LINES: u32 = 2_000;
 /// Real time between progress messages without a dashboard.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// Real time between readings of the process's memory.
@@ -135,7 +137,8 @@ impl<'a> ScenarioRunner<'a> {
             (false, false) => None,
         };
         let can_be_sparse = !observers && backend.kind() == EngineKind::Simulation;
-        let statistics = if can_be_sparse { STATISTICS_INTERVAL.max(chart_interval) } else { STATISTICS_INTERVAL };
+        let sparse = settings.duration.unwrap_or_default() / (STATISTICS_LINES / plan.count.max(1)).clamp(1, CHART_SAMPLES);
+        let statistics = if can_be_sparse { STATISTICS_INTERVAL.max(sparse) } else { STATISTICS_INTERVAL };
         let statistics = (observers || lines).then_some(statistics);
         Self {
             faults: FaultScheduler::new(plan),

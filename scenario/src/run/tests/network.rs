@@ -82,3 +82,20 @@ timeline = [{ at = "29s", fault = { kill = "city-7, west" } }]
     let exported = Network::parse("export", &preset.to_network().to_graphml()).unwrap();
     assert_eq!(exported.links, network.links);
 }
+
+#[test]
+fn statistics_do_not_fill_the_log_of_a_large_simulation() {
+    let text = "title = ''\nabout = ''\nseed = 1\nnodes = { count = 50, profile = 'public' }\ntopology.kind = 'ring'";
+    let preset = Preset::parse("idle", text).unwrap();
+    let lines = Arc::new(Mutex::new(0));
+    let counted = Arc::clone(&lines);
+    let sink: EventSink =
+        Arc::new(move |event| *counted.lock().unwrap() += u32::from(matches!(event.event, Event::Statistics { .. })));
+    let readers = Readers { lines: true, ..Readers::default() };
+    let settings = RunSettings { duration: Some(Duration::from_secs(1_000)), readers, ..RunSettings::default() };
+    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+    let runner =
+        ScenarioRunner::new(&mut backend, &Plan::new(&preset), settings, vec![sink], Arc::new(()), Box::new(|_| String::new()));
+    runner.run(&channel::<UserCommand>().1, &AtomicBool::new(false));
+    assert_eq!(*lines.lock().unwrap(), 2_000);
+}
