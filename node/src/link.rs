@@ -3,6 +3,8 @@
 //! Both drivers use a [`Shaper`], so a preset behaves the same on TCP and in the simulation. Nodes communicate over TCP, so lost,
 //! reordered and duplicated packets only delay data: a lost packet costs a retransmission timeout, a reordered one delays the
 //! data after it, a duplicated one uses bandwidth twice. A corrupted packet makes decryption fail and ends the connection.
+//!
+//! A datagram is a single packet that nobody repeats, so it is really lost, overtaken or delivered twice.
 
 use crate::proto::Time;
 use rand::rngs::Xoshiro128PlusPlus;
@@ -52,6 +54,12 @@ const MAX_RETRANSMISSIONS: u32 = 6;
 /// Packets of a message whose loss is simulated: as many as the largest message has.
 const MAX_SIMULATED_PACKETS: u64 = 12_000;
 
+/// How long a datagram may wait for a link with limited bandwidth. Later ones are dropped, as by a router whose queue is full.
+pub(crate) const DATAGRAM_QUEUE: Duration = Duration::from_secs(1);
+/// Longest additional delay of a reordered datagram, unless four times the latency is longer. Later ones have to overtake it, also if
+/// they are sent at the usual intervals of a protocol.
+const DATAGRAM_REORDERING: Duration = Duration::from_millis(200);
+
 /// The outcome of a transmission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Transmission {
@@ -81,6 +89,8 @@ pub struct Shaper {
     free: Time,
     /// When the last transmission arrives. Later ones do not overtake it.
     last_arrival: Time,
+    /// When the first one arrives, which ends the handshake. Datagrams do not overtake it.
+    first_arrival: Time,
     packets: Packets,
 }
 
@@ -88,7 +98,7 @@ impl Shaper {
     /// Creates a shaper with random numbers from `seed`.
     pub fn new(conditions: LinkConditions, seed: u64) -> Self {
         let rng = Xoshiro128PlusPlus::seed_from_u64(seed);
-        Self { conditions, rng, free: Time(0), last_arrival: Time(0), packets: Packets::default() }
+        Self { conditions, rng, free: Time(0), last_arrival: Time(0), first_arrival: Time::MAX, packets: Packets::default() }
     }
 
     /// When the next transmission can start.
@@ -110,16 +120,48 @@ impl Shaper {
         let mut delay = self.losses(packets);
         let duplicated = self.happens(conditions.duplicate, packets);
         let sent = start + transmission_time(bytes.saturating_mul(if duplicated { 2 } else { 1 }), conditions.bandwidth);
-        if conditions.jitter > Duration::ZERO {
-            delay = delay.saturating_add(Duration::from_micros(self.rng.random_range(0..=conditions.jitter.as_micros() as u64)));
-        }
+        delay = delay.saturating_add(self.up_to(conditions.jitter));
         if self.happens(conditions.reorder, packets) {
             delay = delay.saturating_add(conditions.jitter.max(conditions.latency / 4).max(Duration::from_millis(1)));
         }
         let corrupted = self.happens(conditions.corrupt, packets);
         let arrives = (sent + conditions.latency + delay).max(self.last_arrival);
-        (self.free, self.last_arrival) = (sent, arrives);
+        (self.free, self.last_arrival, self.first_arrival) = (sent, arrives, self.first_arrival.min(arrives));
         Transmission { arrives, corrupted }
+    }
+
+    /// Transmits a datagram of `bytes` at `start`. Returns when its copies arrive.
+    pub(crate) fn transmit_datagram(&mut self, start: Time, bytes: usize) -> [Option<Time>; 2] {
+        let LinkConditions { latency, jitter, bandwidth, cut, .. } = self.conditions;
+        if cut || self.first_arrival == Time::MAX {
+            return [None; 2];
+        }
+        let sent = start.max(self.free) + transmission_time(bytes as u64, bandwidth);
+        if bandwidth.is_some() {
+            self.free = sent;
+        }
+        self.datagram_copies().map(|delay| Some((sent + latency + delay? + self.up_to(jitter)).max(self.first_arrival)))
+    }
+
+    /// Decides whether a datagram is lost, duplicated or reordered. Returns the additional delay of each copy that arrives.
+    pub(crate) fn datagram_copies(&mut self) -> [Option<Duration>; 2] {
+        let LinkConditions { latency, loss, reorder, duplicate, corrupt, cut, .. } = self.conditions;
+        // The receiver cannot decrypt a corrupted one, and drops it.
+        let is_lost = cut || self.happens(loss, 1) || self.happens(corrupt, 1);
+        if loss > 0 {
+            self.packets.sent += 1;
+            self.packets.lost += u64::from(is_lost);
+        }
+        [!is_lost, !is_lost && self.happens(duplicate, 1)].map(|arrives| {
+            let is_reordered = arrives && self.happens(reorder, 1);
+            let longest = if is_reordered { DATAGRAM_REORDERING.max(latency.saturating_mul(4)) } else { Duration::ZERO };
+            arrives.then(|| self.up_to(longest))
+        })
+    }
+
+    /// A random duration. Uses no random number if there is no choice.
+    fn up_to(&mut self, most: Duration) -> Duration {
+        if most.is_zero() { most } else { Duration::from_micros(self.rng.random_range(0..=most.as_micros() as u64)) }
     }
 
     /// Loses packets, and returns the delay that they cause. TCP retransmits after a timeout that doubles each time.

@@ -81,7 +81,7 @@ fn folders_use_only_those_below_them() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 27] = [
+const PROTO: [&str; 28] = [
     "limits",
     "time",
     "outbox",
@@ -93,6 +93,7 @@ const PROTO: [&str; 27] = [
     "timers",
     "counters",
     "io",
+    "barrier",
     "config",
     "dials",
     "context",

@@ -28,7 +28,7 @@ pub use error::{BlockError, ExecutionError, HeaderError, HeaderRule, PoolError, 
 pub use ids::{AccountId, BlockId, Hash256, NodeId, TxId, decode_hex};
 pub use keys::{KeyPair, Signature};
 pub(crate) use ledger::Readiness;
-pub use ledger::{Branch, Connected, Ledger, Need, RefusalReason, Reorg, Snapshot, Stored, Tip};
+pub use ledger::{Branch, Connected, Ledger, Need, ProtocolData, RefusalReason, Reorg, Snapshot, Stored, Tip};
 pub use mempool::Mempool;
 pub(crate) use miner_plan::Planner;
 pub use mining::{MiningJob, Template};

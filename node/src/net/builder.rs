@@ -14,7 +14,7 @@ use super::port_mapping::{Upnp, UpnpError};
 use super::secure::{Credentials, SecureError, Transport};
 use super::store_thread::{Storage, StoreThread};
 use super::workers::Workers;
-use crate::chain::{ChainSpec, KeyPair, Ledger, PlotSource, RestoreError, StoredPayments};
+use crate::chain::{ChainSpec, KeyPair, Ledger, PlotSource, ProtocolData, RestoreError, StoredPayments};
 use crate::proto::{BehaviorWrapper, Command, Config, EventSink, Input, Mining, NatTraversal, NodeBehavior, Protocol, State};
 use crate::store::{AddressFile, DataDirectory, DiskStore, MemoryStore, SavedAddresses, Store, StoreError, identity};
 use crate::wire::block_payload;
@@ -264,7 +264,7 @@ impl NodeBuilder {
         let (chain, largest_block) = (spec.chain, block_payload(spec.most_transactions()));
         let (keys, directory, store, address_file) = (self.keys, self.data_directory, self.store, self.address_file);
         let loading = tokio::task::spawn_blocking(move || load(spec, keys, directory, store, address_file));
-        let Loaded { keys, ledger, storage, addresses, payments, warnings } =
+        let Loaded { keys, ledger, storage, addresses, payments, protocol_data, warnings } =
             loading.await.map_err(|error| StartError::System(format!("thread to load the chain: {error}")))??;
 
         // Bounded by the work that the driver starts.
@@ -281,6 +281,7 @@ impl NodeBuilder {
         let (timing, bandwidth, traversal) = (config.timing, config.bandwidth, config.traversal);
         let mut state = State::new(config, keys, ledger, seed, clock.now());
         state.restore_payments(payments);
+        state.restore_protocol_data(protocol_data);
         if let Some(addresses) = addresses {
             state.restore_addresses(&addresses, clock.now());
         }
@@ -332,6 +333,7 @@ struct Loaded {
     storage: Storage,
     addresses: Option<SavedAddresses>,
     payments: StoredPayments,
+    protocol_data: ProtocolData,
     /// What the user should know about the files.
     warnings: Vec<String>,
 }
@@ -360,13 +362,21 @@ fn load(
         (None, None) => Box::new(MemoryStore::new()),
     };
     let address_file = address_file.or_else(|| directory.as_ref().map(|directory| AddressFile::in_directory(directory.path())));
-    let (payments, mut ledger) = match store.load()? {
-        Some(mut stored) => (std::mem::take(&mut stored.payments), Ledger::restore(spec, stored)?),
-        None => (StoredPayments::default(), Ledger::new(spec)),
+    let ((payments, protocol_data), mut ledger) = match store.load()? {
+        Some(mut stored) => (stored.take_beside_chain(), Ledger::restore(spec, stored)?),
+        None => (Default::default(), Ledger::new(spec)),
     };
     // A block that cannot be read is reported when the node needs it.
     ledger.read_last_bodies(|id| store.block(id).ok().flatten());
     let (addresses, warning) = address_file.as_ref().map(AddressFile::load).unwrap_or_default();
     let warnings = notice.into_iter().chain(warning).collect();
-    Ok(Loaded { keys, ledger, storage: Storage { store, addresses: address_file, directory }, addresses, payments, warnings })
+    Ok(Loaded {
+        keys,
+        ledger,
+        storage: Storage { store, addresses: address_file, directory },
+        addresses,
+        payments,
+        protocol_data,
+        warnings,
+    })
 }

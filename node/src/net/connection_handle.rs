@@ -1,7 +1,7 @@
 //! State that the node task and a connection's task share: the outbox, link conditions, and whether to close.
 
 use super::pause_control::PauseControl;
-use crate::link::{LinkConditions, Packets};
+use crate::link::{LinkConditions, Packets, Shaper};
 use crate::proto::limits::SMALL_CHUNK;
 use crate::proto::{Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority, ReceiveLimits, Time};
 use crate::util::lock;
@@ -11,6 +11,7 @@ use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -29,6 +30,8 @@ struct SharedState {
     /// Link conditions that the task has not seen yet.
     new_conditions: Option<LinkConditions>,
     packets: Packets,
+    /// Decides what becomes of datagrams, if the link has conditions.
+    datagrams: Option<Box<Shaper>>,
 }
 
 /// Limits what a node sends to all peers together.
@@ -67,12 +70,18 @@ pub struct ConnectionHandle {
     wake: Notify,
 }
 
+/// Its random numbers differ from those of the stream.
+fn datagram_shaper(conditions: LinkConditions, seed: u64) -> Box<Shaper> {
+    Box::new(Shaper::new(conditions, !seed))
+}
+
 impl ConnectionHandle {
     pub(super) fn new(pause: Arc<PauseControl>, uplink: Arc<Uplink>, conditions: LinkConditions, seed: u64) -> Self {
         let new_conditions = Some(conditions).filter(|conditions| !conditions.is_clear());
+        let datagrams = new_conditions.map(|conditions| datagram_shaper(conditions, seed));
         let pacer = Pacer::new(uplink.bandwidth.peer);
         Self {
-            state: Mutex::new(SharedState { new_conditions, pacer, ..SharedState::default() }),
+            state: Mutex::new(SharedState { new_conditions, pacer, datagrams, ..SharedState::default() }),
             seed,
             pause,
             uplink,
@@ -96,8 +105,16 @@ impl ConnectionHandle {
 
     /// Changes the link conditions of frames sent from now on.
     pub fn set_conditions(&self, conditions: LinkConditions) {
-        lock(&self.state).new_conditions = Some(conditions);
+        let mut state = lock(&self.state);
+        state.new_conditions = Some(conditions);
+        state.datagrams.get_or_insert_with(|| datagram_shaper(conditions, self.seed)).conditions = conditions;
+        drop(state);
         self.wake.notify_one();
+    }
+
+    /// How long each copy of a datagram waits before it is queued. There is none if the link loses it.
+    pub(super) fn datagram_copies(&self) -> [Option<Duration>; 2] {
+        lock(&self.state).datagrams.as_mut().map_or([Some(Duration::ZERO), None], |shaper| shaper.datagram_copies())
     }
 
     /// The conditions, if they have changed since the last call.

@@ -12,7 +12,7 @@ use std::thread;
 use tokio::sync::oneshot;
 
 pub(super) enum StoreRequest {
-    Store(Batch),
+    Store(Box<Batch>),
     /// Answered by [`Input::Loaded`].
     Load(u64, Vec<BlockId>),
     /// Loads one block for a query of the handle.
@@ -97,7 +97,7 @@ fn run(
                 return Err(StopError::new("the node was killed"));
             }
             match request {
-                StoreRequest::Store(batch) => queue.merge(batch),
+                StoreRequest::Store(batch) => queue.merge(*batch),
                 // Loads see the blocks that were stored before them.
                 StoreRequest::Load(number, ids) => {
                     queue.commit(&mut *store, &results);
@@ -241,7 +241,7 @@ mod tests {
         let blocks = blocks(20);
         let held = lock.lock().unwrap();
         for block in &blocks {
-            thread.request(StoreRequest::Store(batch(block)));
+            thread.request(StoreRequest::Store(batch(block).into()));
         }
         drop(held);
         thread.finish().await.unwrap();
@@ -257,7 +257,7 @@ mod tests {
     fn loads_see_blocks_stored_before_them() {
         let Fixture { thread, results, .. } = fixture();
         let blocks = blocks(2);
-        thread.request(StoreRequest::Store(batch(&blocks[0])));
+        thread.request(StoreRequest::Store(batch(&blocks[0]).into()));
         thread.request(StoreRequest::Load(5, vec![blocks[1].id(), blocks[0].id()]));
         assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::Stored(_))));
         let Ok(Input::Loaded { request: 5, blocks: loaded }) = results.recv_timeout(TIMEOUT) else { panic!("not loaded") };
@@ -272,9 +272,9 @@ mod tests {
         let Fixture { thread, log, results, .. } = fixture();
         log.lock().unwrap().failures = 1;
         let blocks = blocks(2);
-        thread.request(StoreRequest::Store(batch(&blocks[0])));
+        thread.request(StoreRequest::Store(batch(&blocks[0]).into()));
         assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space")));
-        thread.request(StoreRequest::Store(batch(&blocks[1])));
+        thread.request(StoreRequest::Store(batch(&blocks[1]).into()));
         let Ok(Input::Stored(ids)) = results.recv_timeout(TIMEOUT) else { panic!("not stored") };
         assert_eq!(ids, [blocks[0].id(), blocks[1].id()]);
     }
@@ -291,7 +291,7 @@ mod tests {
         let mut all = chain.batch_of(30);
         disk.lock().full_at = Some(0);
         for _ in 0..60 {
-            thread.request(StoreRequest::Store(all.clone()));
+            thread.request(StoreRequest::Store(all.clone().into()));
             assert!(matches!(results.recv_timeout(TIMEOUT), Ok(Input::StoreFailed(reason)) if reason.contains("no space")));
             // A load does not repeat the commit. It fails too, because reopening the file takes room.
             thread.request(StoreRequest::Load(1, vec![all.tip]));
@@ -303,10 +303,10 @@ mod tests {
         disk.lock().full_at = None;
         // Sent before the node learns of the last failure. Its parent is still in the queue.
         let last = chain.batch();
-        thread.request(StoreRequest::Store(Batch {
+        thread.request(StoreRequest::Store(Box::new(Batch {
             blocks: vec![Arc::clone(all.blocks.last().unwrap()), Arc::clone(&last.blocks[0])],
             ..last
-        }));
+        })));
         let Ok(Input::Stored(ids)) = results.recv_timeout(TIMEOUT) else { panic!("not stored") };
         assert_eq!(ids, chain.ids[1..], "each once, parents first");
         assert_eq!(thread.finish().await, Ok(()));
@@ -318,12 +318,12 @@ mod tests {
         let Fixture { thread, log, lock, results } = fixture();
         let blocks = blocks(3);
         let held = lock.lock().unwrap();
-        thread.request(StoreRequest::Store(batch(&blocks[0])));
+        thread.request(StoreRequest::Store(batch(&blocks[0]).into()));
         while log.lock().unwrap().started == 0 {
             std::thread::yield_now();
         }
-        thread.request(StoreRequest::Store(batch(&blocks[1])));
-        thread.request(StoreRequest::Store(batch(&blocks[2])));
+        thread.request(StoreRequest::Store(batch(&blocks[1]).into()));
+        thread.request(StoreRequest::Store(batch(&blocks[2]).into()));
         // As in `abandon`, but before the lock is released.
         thread.abandoned.store(true, Ordering::Release);
         drop(held);

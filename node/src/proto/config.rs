@@ -1,7 +1,7 @@
 //! Configuration of a node.
 
 use super::limits::{BODIES_PER_PEER, CHECK_RETRY_INTERVALS, INITIAL_DOWNLOAD, REFUSAL};
-use super::{HostPeer, canonical};
+use super::{HostPeer, Situation, canonical};
 use crate::chain::{AccountId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
@@ -68,6 +68,8 @@ pub struct Config {
     pub announce: Option<(String, u16)>,
     /// Makes a plot in memory smaller; see [`Mining::plot_entries`]. All nodes of a network need the same, so that their shares stay.
     pub plot_divisor: u64,
+    /// What custom protocols are told about this node and its cluster.
+    pub situation: Option<Arc<Situation>>,
 }
 
 /// What a node does about network address translation, for itself and for its peers.
@@ -441,6 +443,7 @@ impl Default for Config {
             listen: None,
             announce: None,
             plot_divisor: 1,
+            situation: None,
         }
     }
 }

@@ -563,6 +563,31 @@ pub enum Event {
         /// The block, the decision that was refused, and the reason.
         refusal: super::Refusal,
     },
+    /// The block that a custom protocol has named is downloaded and validated. It need not be on the main chain.
+    BlockFetched {
+        /// The block.
+        id: BlockId,
+        /// Its height.
+        height: u64,
+    },
+    /// A custom protocol claims that a key has this value on all nodes. The end of a long text is replaced by a hash.
+    Agreed {
+        /// The protocol.
+        protocol: String,
+        /// What the nodes have to agree on.
+        key: String,
+        /// Its value on this node.
+        value: String,
+    },
+    /// A custom protocol cannot go on.
+    ProtocolFailed {
+        /// The protocol.
+        protocol: String,
+        /// What went wrong, in one line.
+        text: String,
+        /// Further lines, such as a traceback.
+        details: String,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {

@@ -142,6 +142,8 @@ pub enum Command {
     Finalize(BlockId),
     /// See [`ProtocolContext::request_block`](super::ProtocolContext::request_block).
     RequestBlock(Option<BlockId>),
+    /// See [`ProtocolContext::fetch_block`](super::ProtocolContext::fetch_block).
+    FetchBlock(BlockId),
 }
 
 /// The parameters of an attempt to spend coins twice.
@@ -294,6 +296,8 @@ pub enum Input {
         /// The IP address of this machine.
         ip: IpAddr,
     },
+    /// Answers [`Output::Confirm`] with its number.
+    Confirmed(u64),
 }
 
 /// An output of the state machine.
@@ -332,7 +336,7 @@ pub enum Output {
     /// Mine on this template instead of any before; `None`: stop mining. Answered by `Mined` when a block is found.
     Mine(Option<Box<MiningJob>>),
     /// Store blocks and payments. Answered by `Stored` or `StoreFailed`. After a failure, the node sends the blocks again, and the
-    /// driver adds the payments to the next batch.
+    /// driver adds the payments and the data of protocols to the next batch.
     Store(Batch),
     /// Save the address book in place of the one before. Answered by `AddressesSaved`.
     SaveAddresses(Box<SavedAddresses>),
@@ -353,6 +357,15 @@ pub enum Output {
         /// reports its failure. An inbound one fails silently.
         direction: Direction,
     },
+    /// Send a message that the conditions of the link may lose, duplicate or reorder, and that a cut link drops.
+    SendDatagram {
+        /// The receiver.
+        to: ConnectionId,
+        /// The message.
+        message: Arc<Message>,
+    },
+    /// Answered by `Confirmed` with this number once all batches before it are durable, and not at all if that fails.
+    Confirm(u64),
 }
 
 /// An event with its time and node.

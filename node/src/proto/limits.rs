@@ -455,8 +455,23 @@ pub const PUNCH_BUDGET: u64 = 3 * PUNCH_BUDGET_OF_PEER;
 /// How long peers cannot bring back an address that the user has removed.
 pub(crate) const FORGOTTEN_ADDRESS: Duration = Duration::from_secs(86_400);
 
-/// Blocks that wait to become final, because they have not arrived or are not validated. Later ones usually descend from earlier ones.
+/// Blocks that a protocol waits for, because they have not arrived or are not validated. Later ones usually descend from earlier ones.
 pub(crate) const FINAL_CANDIDATES: usize = 64;
 
 /// Headers that the search for such a block holds until they connect to the ledger: 2 MB, and one round trip for each.
 pub(crate) const SOUGHT_HEADERS: usize = 10_000;
+
+/// Bytes of a value that a protocol stores. Each change writes the whole value again.
+pub const MAX_STORED_VALUE: usize = 128 << 10;
+
+/// Bytes of all keys and values that a protocol stores on a node. They stay in memory.
+pub const STORED_BYTES: usize = 16 << 20;
+
+/// Messages of protocols that wait for a commit, and those that a node has sent to itself. A program sends half as many in a second.
+pub(crate) const HELD_MESSAGES: usize = 10_000;
+
+/// How long the message of a node to itself takes, like one over loopback. With none, answers to answers would stop the time.
+pub(crate) const OWN_MESSAGE_DELAY: Duration = Duration::from_micros(50);
+
+/// Bytes of a key or a value in [`Event::Agreed`](super::Event::Agreed): room for a few ids, and little enough to keep many.
+pub(crate) const MAX_AGREED_TEXT: usize = 256;

@@ -19,6 +19,7 @@
 //!
 //! `peers` is below the other components: `peer_data` has what they remember about each peer. No two modules use each other.
 
+mod barrier;
 mod config;
 mod connection;
 mod context;
@@ -57,7 +58,7 @@ pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};
 pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output};
 pub use outbox::{Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub use peers::reputation::decayed;
-pub use protocols::{ChainReorg, Protocol, ProtocolContext, ProtocolFactories};
+pub use protocols::{ChainReorg, Protocol, ProtocolContext, ProtocolFactories, Situation, StorageError};
 pub use readings::{BookEntry, Condition, Counters, DialState, Failure, KindCount, NamedCount, PeerTraffic, Reachability};
 pub use reason::{
     BanReason, ChainTag, Contribution, Decision, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, Refusal,

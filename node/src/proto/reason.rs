@@ -346,6 +346,8 @@ pub enum Decision {
     Finalize,
     /// To build on it. That also stands for the block that was built, if it has become a rival before it was validated.
     Build,
+    /// To download and validate it.
+    Fetch,
 }
 
 /// A node has not done what a custom protocol has decided.
@@ -366,6 +368,7 @@ impl std::fmt::Display for Refusal {
         match self.decision {
             Decision::Finalize => write!(f, "refused to make block {id} final: {reason}"),
             Decision::Build => write!(f, "refused to build on block {id}: {reason}"),
+            Decision::Fetch => write!(f, "refused to fetch block {id}: {reason}"),
         }
     }
 }

@@ -1,11 +1,13 @@
-//! Stores validated blocks and changes to payments. If the store fails, they stay in memory and are stored again later.
+//! Stores validated blocks, changes to payments, and the data of protocols. If the store fails, they stay in memory and are stored again
+//! later.
 
+use super::barrier::Barrier;
 use super::context::Context;
 use super::limits::STORE_RETRY;
 use super::timers::Timer;
 use super::{Failure, Output};
 use crate::chain::{Block, BlockId, Ledger, PaymentChanges, Snapshot};
-use crate::store::Batch;
+use crate::store::{Batch, ProtocolChanges};
 use crate::util::LogThrottle;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,6 +18,8 @@ pub(super) struct Storage {
     unconfirmed: BTreeMap<(u64, BlockId), Arc<Block>>,
     /// Changes that go into the next batch.
     pub(super) payments: PaymentChanges,
+    protocols: ProtocolChanges,
+    pub(super) barrier: Barrier,
     /// Whether the store does not have the headers before the snapshot that the node started from.
     lacks_headers: bool,
     /// Whether the last attempt failed and [`Timer::StoreRetry`] is set.
@@ -43,6 +47,17 @@ impl Storage {
         self.store(cx, ledger, &[]);
     }
 
+    /// Adds changes to the next batch.
+    pub(super) fn add_protocol_changes(&mut self, changes: ProtocolChanges) {
+        self.protocols.extend(changes);
+        self.barrier.on_change();
+    }
+
+    /// Lets the messages of protocols among the outputs from `first` on leave only if their data is durable.
+    pub(super) fn hold_messages(&mut self, cx: &mut Context, first: usize) {
+        self.barrier.filter(&mut cx.out, first, self.waits_for_retry);
+    }
+
     /// Number of blocks that wait because the store has failed.
     pub(super) fn unstored(&self) -> u64 {
         if self.error.is_some() { self.unconfirmed.len() as u64 } else { 0 }
@@ -50,7 +65,9 @@ impl Storage {
 
     fn problem(&self, error: &str) -> String {
         let (count, seconds) = (self.unconfirmed.len(), STORE_RETRY.as_secs());
-        format!("blocks not stored: {count}; {error}. Trying again every {seconds} s")
+        let protocols =
+            self.barrier.pending().map_or("", |_| "the data of a protocol is not stored, so its messages are dropped; ");
+        format!("{protocols}blocks not stored: {count}; {error}. Trying again every {seconds} s")
     }
 
     pub(super) fn on_stored(&mut self, cx: &mut Context, ledger: &mut Ledger, ids: &[BlockId]) {
@@ -88,7 +105,8 @@ impl Storage {
 
     /// Whether the store has confirmed everything.
     pub(super) fn is_complete(&self) -> bool {
-        self.unconfirmed.is_empty() && !self.lacks_headers && self.payments.is_empty() && self.error.is_none()
+        let has_changes = !self.payments.is_empty() || self.barrier.pending().is_some();
+        self.unconfirmed.is_empty() && !self.lacks_headers && !has_changes && self.error.is_none()
     }
 
     /// Stores all unconfirmed blocks again.
@@ -108,6 +126,8 @@ impl Storage {
             snapshot: ledger.snapshot().map(|(tip, state)| Snapshot { id: tip.id, state: state.clone() }),
             payments: std::mem::take(&mut self.payments),
             finalized: ledger.final_block().map(|block| block.id),
+            protocols: std::mem::take(&mut self.protocols),
         }));
+        cx.out.extend(self.barrier.pending().map(Output::Confirm));
     }
 }

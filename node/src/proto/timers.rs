@@ -92,6 +92,8 @@ pub(super) enum Timer {
     Punch(u64),
     /// Resolves the name that the node announces.
     AnnouncedName,
+    /// Delivers the messages that protocols have sent to their own node.
+    OwnMessages,
 }
 
 #[derive(Default)]
@@ -109,6 +111,12 @@ impl Timers {
 
     pub(super) fn cancel(&mut self, at: Time, timer: Timer) {
         self.queue.remove(&(at, timer));
+        self.update_next();
+    }
+
+    /// Cancels a timer, however often and for whichever times it is set.
+    pub(super) fn cancel_all(&mut self, timer: Timer) {
+        self.queue.retain(|(_, set)| *set != timer);
         self.update_next();
     }
 

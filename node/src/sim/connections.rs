@@ -70,6 +70,15 @@ impl Host {
         Ok(())
     }
 
+    /// Sends a message beside the stream of an open connection.
+    pub(super) fn send_datagram(&mut self, id: ConnectionId, payload: &Payload, cx: &mut Context<'_>) {
+        let Some(connection) = self.connections.get_mut(&id).filter(|connection| connection.phase == Phase::Open) else { return };
+        let peer = connection.peer;
+        for arrives in connection.link.send_datagram(payload.bytes(), cx.now, self.uplink.as_deref_mut()).into_iter().flatten() {
+            self.send_event(peer, arrives + LOOPBACK, SimEvent::Deliver { connection: other(id), payload: payload.clone() }, cx);
+        }
+    }
+
     /// Sends what the link can take, and schedules the rest.
     fn transmit(&mut self, id: ConnectionId, cx: &mut Context<'_>) {
         self.transmit_to(id, cx);

@@ -63,6 +63,13 @@ impl Host {
                 }
                 return;
             }
+            Output::SendDatagram { to, message } => {
+                cx.worker.encoded.clear();
+                let bytes = append(&message, &mut cx.worker.encoded);
+                self.trace(cx.now, "datagram", to.0);
+                self.trace.write(&cx.worker.encoded);
+                return self.send_datagram(to, &Payload::message(&message, bytes), cx);
+            }
             Output::Close { connection, reason: CloseReason::Graceful(reason) } => {
                 return self.disconnect(connection, reason, true, cx);
             }
@@ -81,6 +88,9 @@ impl Host {
             }
             Output::Mine(job) => return cx.worker.answers.extend(self.mine(job, cx.now)),
             Output::Store(batch) => return cx.worker.answers.extend(self.commit(batch)),
+            Output::Confirm(number) => {
+                return cx.worker.answers.extend(self.unstored.is_empty().then_some(Input::Confirmed(number)));
+            }
             Output::SaveAddresses(addresses) => {
                 let result = self.check_disk().map(|()| self.addresses = Some(addresses));
                 Input::AddressesSaved(result.map_err(|error| error.to_string()))

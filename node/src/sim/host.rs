@@ -8,7 +8,7 @@ use super::miner::Miner;
 use super::queue::{Numbers, Queue, RemoteEvent, SimEvent};
 use super::worker::Worker;
 use super::world::{Genesis, World};
-use crate::chain::{KeyPair, Ledger, MiningJob, StoredPayments};
+use crate::chain::{KeyPair, Ledger, MiningJob, ProtocolData, StoredPayments};
 use crate::proto::{
     Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Pacer, State, Time,
 };
@@ -110,7 +110,7 @@ impl Host {
     /// Starts the node from what the store holds.
     pub(super) fn start(&mut self, cx: &mut Context<'_>) -> Result<(), StoreError> {
         self.starts += 1;
-        let (mut ledger, payments) = self.load(&cx.world.genesis)?;
+        let (mut ledger, (payments, protocol_data)) = self.load(&cx.world.genesis)?;
         ledger.read_last_bodies(|id| self.store.block(id).ok().flatten());
         // Each start has another seed.
         let seed = derived_seed(cx.world.seed, self.index as u64) ^ self.starts.wrapping_mul(0xd1b5_4a32_d192_ed03);
@@ -118,6 +118,7 @@ impl Host {
         state.set_block_padding(cx.world.block_padding);
         state.share_records(&cx.world.records);
         state.restore_payments(payments);
+        state.restore_protocol_data(protocol_data);
         if let Some(saved) = &self.addresses {
             state.restore_addresses(saved, cx.now);
         }
@@ -134,18 +135,18 @@ impl Host {
     }
 
     /// What the store holds.
-    fn load(&mut self, genesis: &Genesis) -> Result<(Ledger, StoredPayments), StoreError> {
+    fn load(&mut self, genesis: &Genesis) -> Result<(Ledger, (StoredPayments, ProtocolData)), StoreError> {
         // To read the whole chain at each start would take longer and longer.
         if let Some(ledger) = self.stored_ledger.take()
-            && let Some(stored) = self.store.load_without_headers()?
+            && let Some(mut stored) = self.store.load_without_headers()?
             && let Some(ledger) = ledger.reopen(&stored)
         {
-            return Ok((ledger, stored.payments));
+            return Ok((ledger, stored.take_beside_chain()));
         }
         let ledger = Ledger::with_genesis(genesis.spec.clone(), genesis.block.clone(), genesis.state.clone());
-        let Some(mut stored) = self.store.load()? else { return Ok((ledger, StoredPayments::default())) };
-        let payments = std::mem::take(&mut stored.payments);
-        Ok((ledger.with_stored(stored).map_err(|error| StoreError::Damaged(error.to_string()))?, payments))
+        let Some(mut stored) = self.store.load()? else { return Ok((ledger, Default::default())) };
+        let beside = stored.take_beside_chain();
+        Ok((ledger.with_stored(stored).map_err(|error| StoreError::Damaged(error.to_string()))?, beside))
     }
 
     /// Ends the node's process. Only its store and the system's connections remain.

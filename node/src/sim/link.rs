@@ -1,6 +1,6 @@
 //! One direction of a connection: the messages that wait, and how they travel.
 
-use crate::link::{LinkConditions, Packets, Shaper};
+use crate::link::{DATAGRAM_QUEUE, LinkConditions, Packets, Shaper};
 use crate::proto::{ConnectionId, DisconnectReason, Event, Outbox, OutboxFull, OutboxStats, Pacer, Priority, Time};
 use crate::wire::Message;
 use std::sync::Arc;
@@ -125,6 +125,17 @@ impl SimLink {
         let is_idle = !self.waits && self.end.is_none() && !self.ended;
         (is_clear && is_idle && payload.bytes() <= self.max_chunk(None))
             .then(|| self.shaper.transmit(now, payload.bytes()).arrives)
+    }
+
+    /// Sends a datagram. Returns when its copies arrive. `total` is the bandwidth that the sender uses for all peers.
+    pub(super) fn send_datagram(&mut self, bytes: usize, now: Time, total: Option<&mut Pacer>) -> [Option<Time>; 2] {
+        let pacers = [Some(&self.pacer), total.as_deref()].into_iter().flatten();
+        let start = pacers.map(|pacer| pacer.ready(Priority::Normal)).fold(now.max(self.shaper.free()), Time::max);
+        if start.since(now) > DATAGRAM_QUEUE || self.ended {
+            return [None; 2];
+        }
+        [Some(&mut self.pacer), total].into_iter().flatten().for_each(|pacer| pacer.spend(bytes, now));
+        self.shaper.transmit_datagram(start, bytes)
     }
 
     /// Bytes that are sent at once. A link without limits is free again immediately, so chunks would make no difference.

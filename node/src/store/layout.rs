@@ -8,9 +8,10 @@
 //! | `accounts` | id | balance u64, nonce u64 |
 //! | `snapshot-accounts` | the same after the block `snapshot` | |
 //! | `payments` | id, or no bytes for the mempool | first 8 bytes of the value's SHA-256, payment or list of transactions |
+//! | `protocols` | name of a custom protocol, key | first 8 bytes of the value's SHA-256, value |
 //!
-//! Format 1 has no `first-block` and no snapshot. The table `payments` and the key `final` are optional in both formats, and versions
-//! without them leave them alone.
+//! Format 1 has no `first-block` and no snapshot. The tables `payments` and `protocols` and the key `final` are optional in both formats, and
+//! versions without them leave them alone.
 //!
 //! Headers and blocks are encoded by bincode, as on the wire. Everything is verified when it is read: a header against the id in
 //! its key, a block against its checksum and id, the accounts against the state root of the tip.
@@ -32,6 +33,8 @@ pub(super) const SNAPSHOT_ACCOUNTS: TableDefinition<'_, &[u8; 32], &[u8; 16]> = 
 pub(super) const PAYMENTS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("payments");
 /// The key of the mempool in [`PAYMENTS`].
 pub(super) const MEMPOOL: &[u8] = &[];
+
+pub(super) const PROTOCOLS: TableDefinition<'_, (&str, &str), &[u8]> = TableDefinition::new("protocols");
 
 pub(super) fn header_key(height: u64, id: &BlockId) -> [u8; 40] {
     let mut key = [0; 40];
@@ -81,7 +84,13 @@ pub(super) fn decode_record<T: bincode::Decode<()>>(bytes: &[u8]) -> Result<T, S
     record.map(|(record, _)| record).map_err(|error| damaged(&error.to_string()))
 }
 
-fn with_checksum(bytes: &[u8]) -> Vec<u8> {
+pub(super) fn decode_protocol_value(protocol: &str, bytes: &[u8]) -> Result<Vec<u8>, StoreError> {
+    without_checksum(bytes)
+        .map(<[u8]>::to_vec)
+        .map_err(|what| StoreError::Damaged(format!("a value of the protocol {protocol}: {what}")))
+}
+
+pub(super) fn with_checksum(bytes: &[u8]) -> Vec<u8> {
     [&checksum(bytes)[..], bytes].concat()
 }
 

@@ -1,7 +1,7 @@
 //! Stores for simulated nodes and for nodes of a scenario.
 
 use super::{Batch, Store, StoreError};
-use crate::chain::{Block, BlockId, Header, Snapshot, State, Stored, StoredPayments};
+use crate::chain::{Block, BlockId, Header, ProtocolData, Snapshot, State, Stored, StoredPayments};
 use crate::util::lock;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -19,6 +19,7 @@ pub struct MemoryStore {
     snapshot: Option<Snapshot>,
     payments: StoredPayments,
     finalized: Option<BlockId>,
+    protocols: ProtocolData,
 }
 
 impl MemoryStore {
@@ -47,6 +48,7 @@ impl Store for MemoryStore {
             snapshot,
             payments,
             finalized: self.finalized,
+            protocols: self.protocols.clone(),
         }))
     }
 
@@ -69,6 +71,12 @@ impl Store for MemoryStore {
         self.first_block = batch.first_block;
         self.finalized = batch.finalized.or(self.finalized);
         self.payments.apply(&batch.payments);
+        for (key, value) in &batch.protocols {
+            match value {
+                Some(value) => self.protocols.insert(key.clone(), value.clone()),
+                None => self.protocols.remove(key),
+            };
+        }
         if batch.snapshot.is_some() {
             self.snapshot.clone_from(&batch.snapshot);
         }
@@ -121,7 +129,7 @@ impl SharedStore {
     /// Those of the store.
     pub fn copy(&self) -> Result<Option<Batch>, StoreError> {
         let mut store = lock(&self.store);
-        let Some(Stored { headers, tip, state, first_block, snapshot, payments, finalized }) = store.load()? else {
+        let Some(Stored { headers, tip, state, first_block, snapshot, payments, finalized, protocols }) = store.load()? else {
             return Ok(None);
         };
         let (mut blocks, mut missing) = (Vec::new(), Vec::new());
@@ -131,7 +139,8 @@ impl SharedStore {
                 None => missing.push(header),
             }
         }
-        Ok(Some(Batch { headers: missing, blocks, tip, state, first_block, snapshot, payments: payments.into(), finalized }))
+        let (payments, protocols) = (payments.into(), protocols.into_iter().map(|(key, value)| (key, Some(value))).collect());
+        Ok(Some(Batch { headers: missing, blocks, tip, state, first_block, snapshot, payments, finalized, protocols }))
     }
 
     /// Replaces the store. No node may use it at the moment.

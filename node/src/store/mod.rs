@@ -14,6 +14,7 @@
 //! | [`limits`] | every limit with its reason |
 
 use crate::chain::{Block, BlockId, Header, PaymentChanges, Snapshot, State, Stored};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[cfg(feature = "tcp")]
@@ -70,7 +71,12 @@ pub struct Batch {
     pub payments: PaymentChanges,
     /// The last block that a protocol has made final. `None` leaves the stored one as it is.
     pub finalized: Option<BlockId>,
+    /// Changes to the data of custom protocols.
+    pub protocols: ProtocolChanges,
 }
+
+/// New values in [`ProtocolData`](crate::chain::ProtocolData), and `None` for those that are removed.
+pub type ProtocolChanges = BTreeMap<(String, String), Option<Vec<u8>>>;
 
 impl Batch {
     /// Blocks of a chain without gaps.
@@ -84,6 +90,7 @@ impl Batch {
             snapshot: None,
             payments: PaymentChanges::default(),
             finalized: None,
+            protocols: ProtocolChanges::new(),
         }
     }
 }

@@ -4,7 +4,7 @@ use super::{Batch, StoreError};
 use crate::chain::BlockId;
 use std::collections::BTreeSet;
 
-/// Joins batches into one, and keeps that through a failed commit: the node sends payments only once, and the blocks that it sends
+/// Joins batches into one, and keeps that through a failed commit: the node sends changes only once, and the blocks that it sends
 /// before it learns of the failure build on those of the failed batch.
 #[derive(Default)]
 pub(crate) struct WriteQueue(Option<Box<Queued>>);
@@ -18,7 +18,6 @@ struct Queued {
 }
 
 impl WriteQueue {
-    #[cfg(feature = "tcp")]
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_none()
     }
@@ -30,8 +29,11 @@ impl WriteQueue {
             self.0 = Some(Box::new(Queued { batch, ids, known: BTreeSet::new() }));
             return;
         };
-        let Queued { batch: Batch { mut headers, mut blocks, mut payments, snapshot, finalized, .. }, mut ids, mut known } =
-            *queued;
+        let Queued {
+            batch: Batch { mut headers, mut blocks, mut payments, mut protocols, snapshot, finalized, .. },
+            mut ids,
+            mut known,
+        } = *queued;
         if known.is_empty() {
             known.extend(&ids);
         }
@@ -41,8 +43,13 @@ impl WriteQueue {
         }
         headers.append(&mut batch.headers);
         payments.extend(batch.payments);
+        protocols.extend(batch.protocols);
         let (snapshot, finalized) = (batch.snapshot.or(snapshot), batch.finalized.or(finalized));
-        self.0 = Some(Box::new(Queued { batch: Batch { headers, blocks, payments, snapshot, finalized, ..batch }, ids, known }));
+        self.0 = Some(Box::new(Queued {
+            batch: Batch { headers, blocks, payments, protocols, snapshot, finalized, ..batch },
+            ids,
+            known,
+        }));
     }
 
     /// Commits the queue with `write`, unless it is empty. Returns the ids of its blocks.

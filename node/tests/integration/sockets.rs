@@ -367,3 +367,48 @@ async fn behavior_wrapper_changes_the_node() {
     stop(silent, &events).await;
     stop(honest, &honest_events).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn datagrams_are_duplicated_and_reordered_after_their_data_is_stored() {
+    use rumormill_node::chain::NodeId;
+    use rumormill_node::link::MILLION;
+    use rumormill_node::proto::{Protocol, ProtocolContext};
+
+    struct Counts;
+    impl Protocol for Counts {
+        fn name(&self) -> &'static str {
+            "counts"
+        }
+
+        fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
+            (0..50).for_each(|number| assert!(cx.send_datagram(peer, "", vec![number])));
+            cx.store("sent", [50]).unwrap();
+        }
+
+        fn on_message(&mut self, cx: &mut ProtocolContext<'_>, _: NodeId, _: &str, data: &[u8]) {
+            cx.report(format!("{:02}", data[0]));
+        }
+    }
+
+    let (lab, mut store) = (Lab::new(), shared_store());
+    let (builder, sender_events) = lab.node(1, config(&[], false));
+    let sender = builder.protocol(Counts).store(store.clone()).spawn().await.unwrap();
+    sender.set_link(keys(2).node_id(), LinkConditions { duplicate: MILLION, reorder: MILLION, ..LinkConditions::default() });
+    let (builder, events) = lab.node(2, config(&[address(&sender)], false));
+    let receiver = builder.protocol(Counts).spawn().await.unwrap();
+
+    let text = |event: &Event| if let Event::Custom { text, .. } = event { Some(text.clone()) } else { None };
+    events.find("a datagram", text).await;
+    assert_eq!(store.load().unwrap().unwrap().protocols.into_values().collect::<Vec<_>>(), [[50]]);
+    let mut received = Vec::new();
+    let has_all = |event: &Event| {
+        received.extend(text(event));
+        received.len() == 100
+    };
+    events.wait_for("two copies of each", has_all).await;
+    assert!(!received.is_sorted(), "{received:?}");
+    received.sort_unstable();
+    assert_eq!(received, (0..100).map(|number| format!("{:02}", number / 2)).collect::<Vec<_>>());
+    stop(sender, &sender_events).await;
+    stop(receiver, &events).await;
+}

@@ -7,7 +7,7 @@ use super::tree::{GENESIS, Index};
 use super::{Connected, Ledger, Tip};
 use crate::chain::BlockId;
 
-/// Why a node does not make a block final, or does not build on it.
+/// Why a node does not make a block final, does not build on it, or does not fetch it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -48,6 +48,11 @@ impl Ledger {
     pub(crate) fn can_extend(&self, id: &BlockId) -> Readiness {
         let is_below_final = self.header(id).is_some_and(|header| header.height < self.tree.height(self.choice.finalized));
         if is_below_final { Readiness::Refused(RefusalReason::Rival) } else { self.readiness(id, |index| index) }
+    }
+
+    /// Whether a block is validated, and may become a part of the main chain. Its state does not matter.
+    pub(crate) fn has_validated(&self, id: &BlockId) -> Readiness {
+        self.readiness(id, |_| self.main.last())
     }
 
     /// `goal` leads from the validated block to the one whose state is needed.

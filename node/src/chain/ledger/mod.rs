@@ -84,12 +84,23 @@ pub struct Stored {
     pub payments: StoredPayments,
     /// The last block that a protocol has made final.
     pub finalized: Option<BlockId>,
+    /// What custom protocols have stored. The ledger does not use it.
+    pub protocols: ProtocolData,
 }
+
+/// The values that custom protocols have stored, by the name of the protocol and their key.
+pub type ProtocolData = std::collections::BTreeMap<(String, String), Vec<u8>>;
 
 impl Stored {
     /// A chain without gaps.
     pub fn new(headers: Vec<Header>, tip: BlockId, state: State) -> Self {
-        Self { headers, tip, state, first_block: 1, snapshot: None, payments: StoredPayments::default(), finalized: None }
+        let (payments, protocols) = Default::default();
+        Self { headers, tip, state, first_block: 1, snapshot: None, payments, finalized: None, protocols }
+    }
+
+    /// Removes and returns what the ledger does not use.
+    pub(crate) fn take_beside_chain(&mut self) -> (StoredPayments, ProtocolData) {
+        (std::mem::take(&mut self.payments), std::mem::take(&mut self.protocols))
     }
 }
 

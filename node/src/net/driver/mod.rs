@@ -384,6 +384,7 @@ impl Driver {
                         self.send(&to, &message, priority);
                     }
                 }
+                Output::SendDatagram { to, message } => self.send_datagram(to, &message),
                 Output::Close { connection, reason } => {
                     if let Some(connection) = self.connections.get_mut(&connection) {
                         connection.closing = true;
@@ -405,7 +406,16 @@ impl Driver {
                     });
                 }
                 Output::Mine(job) => self.mine(job),
-                Output::Store(batch) => self.store.request(StoreRequest::Store(batch)),
+                Output::Store(batch) => self.store.request(StoreRequest::Store(Box::new(batch))),
+                Output::Confirm(number) => {
+                    let shared = Arc::clone(&self.shared);
+                    let answer = move |is_stored| {
+                        if is_stored {
+                            shared.send_result(Input::Confirmed(number));
+                        }
+                    };
+                    self.store.request(StoreRequest::Confirm(Box::new(answer)));
+                }
                 Output::Load { request, ids } => self.store.request(StoreRequest::Load(request, ids)),
                 Output::SaveAddresses(addresses) => self.store.request(StoreRequest::SaveAddresses(addresses)),
                 Output::Event(event) => {

@@ -1,4 +1,4 @@
-//! Tasks that the driver spawns: dials, handshakes and connections, DNS lookups, port mapping.
+//! Tasks that the driver spawns: dials, handshakes and connections, delayed datagrams, DNS lookups, port mapping.
 
 use super::{Driver, Shared};
 use crate::net::carrier::Incoming;
@@ -12,6 +12,7 @@ use crate::net::port_mapping::MappingRequest;
 use crate::net::secure::{SecureError, Secured, Transport, secure_until};
 use crate::net::stream::Stream;
 use crate::proto::{ConnectionId, DialError, Direction, Event, Input};
+use crate::wire::{Message, encode};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -81,6 +82,25 @@ impl Driver {
                 Some(Err(_)) | None => {}
             }
         });
+    }
+
+    /// Queues the copies of a datagram that its link does not lose. From there on they are messages of the connection.
+    pub(super) fn send_datagram(&mut self, to: ConnectionId, message: &Arc<Message>) {
+        let Some(handle) = self.connections.get(&to).map(|connection| Arc::clone(&connection.handle)) else { return };
+        let priority = message.kind().priority();
+        for delay in handle.datagram_copies().into_iter().flatten() {
+            if delay.is_zero() {
+                self.send(&[to], message, priority);
+                continue;
+            }
+            let (shared, handle, frame) = (Arc::clone(&self.shared), Arc::clone(&handle), encode(message));
+            self.tasks.spawn(async move {
+                if shared.until_stopped(tokio::time::sleep(delay)).await.is_some() {
+                    // A datagram for which there is no room is lost.
+                    let _ = handle.push(&frame, priority, Instant::now());
+                }
+            });
+        }
     }
 
     /// Warns that a node with another transport has dialed this one.

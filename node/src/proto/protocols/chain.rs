@@ -58,6 +58,12 @@ impl ProtocolContext<'_> {
     pub fn request_block(&mut self, parent: Option<BlockId>) {
         self.requests.push(Command::RequestBlock(parent));
     }
+
+    /// Has the node download and validate a block, on any branch, so that the protocol can vote on it. [`Protocol::on_block_fetched`] or
+    /// [`Protocol::on_refused`] follows once a peer has the block, or at once if the node has it already.
+    pub fn fetch_block(&mut self, id: BlockId) {
+        self.requests.push(Command::FetchBlock(id));
+    }
 }
 
 impl Protocols {
@@ -79,6 +85,7 @@ impl Protocols {
                 | Event::Reorg { .. }
                 | Event::Finalized { .. }
                 | Event::BlockBuilt { .. }
+                | Event::BlockFetched { .. }
                 | Event::DecisionRefused { .. }),
             ) => event.clone(),
             Output::Event(event @ Event::Payment { transfer, .. }) if transfer.from == own || transfer.to == own => event.clone(),
@@ -92,6 +99,7 @@ impl Protocols {
             Event::Payment { id, transfer, status, .. } => protocol.on_payment(cx, *id, transfer, status),
             Event::Finalized { id, height } => protocol.on_final(cx, *id, *height),
             Event::BlockBuilt { id, height } => protocol.on_block_built(cx, *id, *height),
+            Event::BlockFetched { id, height } => protocol.on_block_fetched(cx, *id, *height),
             Event::DecisionRefused { refusal } => protocol.on_refused(cx, *refusal),
             _ => {}
         };

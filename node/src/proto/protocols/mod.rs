@@ -1,25 +1,32 @@
 //! Custom protocols: state machines of users. They run over sockets and in the simulation.
 //!
 //! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those with Plumtree (epidemic broadcast
-//! trees), and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols.
+//! trees), and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
+//! their cluster and parameters, `stable` keeps their data through restarts, and `observation` has what they tell observers.
 
 mod chain;
+mod observation;
 mod publish;
 mod receipts;
+mod situation;
+mod stable;
 
 pub use chain::ChainReorg;
+pub use situation::Situation;
+pub use stable::StorageError;
 
 use super::context::Context;
-use super::limits::PROTOCOL_VALUES;
+use super::limits::{HELD_MESSAGES, OWN_MESSAGE_DELAY};
 use super::peers::Peers;
 use super::timers::Timer;
-use super::{BehaviorWrapper, Command, ConnectionId, Event, HostPeer, ProtocolValue, Refusal, State, Time, ValueError};
+use super::{BehaviorWrapper, Command, ConnectionId, HostPeer, Output, ProtocolValue, Refusal, State, Time};
 use crate::chain::{BlockId, Hash256, Ledger, NodeId, PaymentStatus, Transfer, TxId};
 use crate::wire::Message;
 use bytes::Bytes;
 use publish::PublishRelay;
 use rand::Rng;
 use receipts::Receipts;
+use stable::StableStorage;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -45,7 +52,7 @@ pub trait Protocol: Send {
     /// A peer disconnected.
     fn on_peer_disconnected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {}
 
-    /// A peer sent a message to this node; see [`ProtocolContext::send`].
+    /// A peer, or this node itself, sent a message; see [`ProtocolContext::send`] and [`ProtocolContext::send_datagram`].
     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, kind: &str, data: &[u8]) {}
 
     /// A node published a message; see [`ProtocolContext::publish`]. A message arrives once, unless someone repeats it after
@@ -74,8 +81,11 @@ pub trait Protocol: Send {
     /// The node has built a block for [`ProtocolContext::request_block`]. It need not be on the main chain.
     fn on_block_built(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
-    /// The node has refused to make a block final, or to build on it.
+    /// The node has refused to make a block final, to build on it, or to fetch it.
     fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: Refusal) {}
+
+    /// The node has validated the block of [`ProtocolContext::fetch_block`]. It need not be on the main chain.
+    fn on_block_fetched(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 }
 
 /// Creates the protocols of a node each time it starts.
@@ -123,7 +133,12 @@ pub struct ProtocolContext<'a> {
     ledger: &'a Ledger,
     requests: &'a mut Vec<Command>,
     values: &'a mut BTreeMap<String, ProtocolValue>,
+    stable: &'a mut StableStorage,
+    own_messages: &'a mut Vec<OwnMessage>,
 }
+
+/// The position of a protocol, and the kind and the data of a message that it has sent to its own node.
+type OwnMessage = (usize, String, Bytes);
 
 impl ProtocolContext<'_> {
     /// The current time.
@@ -161,17 +176,53 @@ impl ProtocolContext<'_> {
         (self.cx.rng.next_u64() % end.max(1) as u64) as usize
     }
 
-    /// Sends a message to a peer. `kind` names it on the dashboard. Returns false if the peer is not connected, or if the data is
-    /// longer than [`MAX_DATA`](crate::wire::limits::MAX_DATA).
+    /// Sends a message to a peer, or to this node itself. `kind` names it on the dashboard. Returns false if the peer is not connected,
+    /// or if the data is longer than [`MAX_DATA`](crate::wire::limits::MAX_DATA).
+    ///
+    /// While the connection lasts, these messages arrive once and in order. A bad link delays them.
     pub fn send(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
-        let (data, connection) = (data.into(), self.relay.connection(&to));
-        let Some(connection) = connection.filter(|_| publish::fits(kind, &data)) else { return false };
+        self.send_with(to, kind, data.into(), Peers::send)
+    }
+
+    /// The same, but the [conditions](crate::LinkConditions) of the link lose, duplicate and reorder these messages, and a cut link
+    /// drops them.
+    pub fn send_datagram(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
+        self.send_with(to, kind, data.into(), |peers, cx, to, message| {
+            // It is counted like any other message.
+            let first = cx.out.len();
+            peers.send(cx, to, message);
+            for output in &mut cx.out[first..] {
+                if let Output::Send { message, .. } = output {
+                    *output = Output::SendDatagram { to, message: Arc::clone(message) };
+                }
+            }
+        })
+    }
+
+    fn send_with(
+        &mut self,
+        to: NodeId,
+        kind: &str,
+        data: Bytes,
+        send: fn(&mut Peers, &mut Context, ConnectionId, Message),
+    ) -> bool {
+        if !publish::fits(kind, &data) {
+            return false;
+        }
+        if to == self.cx.id && self.own_messages.len() < HELD_MESSAGES {
+            if self.own_messages.is_empty() {
+                self.cx.set_timer(OWN_MESSAGE_DELAY, Timer::OwnMessages);
+            }
+            self.own_messages.push((self.index, kind.to_owned(), data));
+            return true;
+        }
+        let Some(connection) = self.relay.connection(&to) else { return false };
         let (protocol, kind) = (self.protocol.to_owned(), kind.to_owned());
-        self.peers.send(self.cx, connection, Message::Custom { receipt: 0, protocol, kind, data });
+        send(self.peers, self.cx, connection, Message::Custom { receipt: 0, protocol, kind, data });
         true
     }
 
-    /// Sends a message and waits for a receipt. Without one, it is sent again after 3 s, up to three times in total, also over a
+    /// Sends a message to a peer and waits for a receipt. Without one, it is sent again after 3 s, up to three times in total, also over a
     /// new connection. The peer's protocol gets it at most once. Returns its number for [`Protocol::on_delivery`], or `None` if
     /// the data is too long or 1,024 messages wait for their receipts.
     pub fn deliver(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> Option<u64> {
@@ -192,26 +243,9 @@ impl ProtocolContext<'_> {
         self.cx.set_timer(after, Timer::Protocol(self.index, timer));
     }
 
-    /// Reports what happened, as [`Event::Custom`]. The dashboard and the log show it.
-    pub fn report(&mut self, text: impl Into<String>) {
-        self.cx.event(Event::Custom { protocol: self.protocol.to_owned(), text: text.into() });
-    }
-
-    /// Sets a named value of this node, such as "leader" or "round". The dashboard shows it, and expectations and reports use it. All
-    /// protocols of a node have the same names.
-    ///
-    /// # Errors
-    /// The name or the value is beyond a limit, and nothing is set.
-    pub fn set_value(&mut self, name: &str, value: impl Into<ProtocolValue>) -> Result<(), ValueError> {
-        let value = value.into();
-        value.check(name)?;
-        match self.values.get(name) {
-            Some(old) if *old == value => return Ok(()),
-            None if self.values.len() >= PROTOCOL_VALUES => return Err(ValueError::TooMany),
-            _ => self.values.insert(name.to_owned(), value.clone()),
-        };
-        self.cx.event(Event::Value { name: name.to_owned(), value });
-        Ok(())
+    /// Cancels all timers with this number.
+    pub fn cancel_timer(&mut self, timer: u64) {
+        self.cx.timers.cancel_all(Timer::Protocol(self.index, timer));
     }
 }
 
@@ -224,6 +258,8 @@ pub(super) struct Protocols {
     /// What the node does for them when their methods have returned.
     requests: Vec<Command>,
     values: BTreeMap<String, ProtocolValue>,
+    stable: StableStorage,
+    own_messages: Vec<OwnMessage>,
 }
 
 impl Protocols {
@@ -240,11 +276,23 @@ impl Protocols {
         matches: impl Fn(usize, &dyn Protocol) -> bool,
         method: impl Fn(&mut dyn Protocol, &mut ProtocolContext<'_>),
     ) {
-        for (index, protocol) in self.list.iter_mut().enumerate() {
+        let Self { list, relay, receipts, requests, values, stable, own_messages } = self;
+        for (index, protocol) in list.iter_mut().enumerate() {
             if matches(index, protocol.as_ref()) {
-                let (name, relay, receipts) = (protocol.name(), &mut self.relay, &mut self.receipts);
-                let (requests, values) = (&mut self.requests, &mut self.values);
-                let mut cx = ProtocolContext { protocol: name, index, cx, peers, relay, receipts, ledger, requests, values };
+                let name = protocol.name();
+                let mut cx = ProtocolContext {
+                    protocol: name,
+                    index,
+                    cx,
+                    peers,
+                    relay,
+                    receipts,
+                    ledger,
+                    requests,
+                    values,
+                    stable,
+                    own_messages,
+                };
                 method(protocol.as_mut(), &mut cx);
             }
         }
@@ -276,6 +324,18 @@ impl Protocols {
 
     pub(super) fn on_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, index: usize, timer: u64) {
         self.call(cx, peers, ledger, |other, _| other == index, |protocol, cx| protocol.on_timer(cx, timer));
+    }
+
+    pub(super) fn deliver_own_messages(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger) {
+        for (index, kind, data) in std::mem::take(&mut self.own_messages) {
+            self.call(
+                cx,
+                peers,
+                ledger,
+                |other, _| other == index,
+                |protocol, cx| protocol.on_message(cx, cx.id(), &kind, &data),
+            );
+        }
     }
 
     /// A receipt is missing.

@@ -2,7 +2,7 @@ use super::*;
 use crate::chain::ChainSpec;
 use crate::proto::limits::{ANNOUNCE_BURST, PROTOCOL_BURST, PUBLISH_BURST};
 use crate::proto::testing::Fixture;
-use crate::proto::{Config, Discovery, DropReason, NodeEvent};
+use crate::proto::{Config, Discovery, DropReason, Event, NodeEvent};
 use crate::sim::Simulation;
 use crate::store::MemoryStore;
 use crate::wire::MessageKind;

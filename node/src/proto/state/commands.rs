@@ -3,7 +3,7 @@
 use super::{Miner, State};
 use crate::chain::NodeId;
 use crate::proto::payments::Origin;
-use crate::proto::{BanReason, Command, DisconnectReason, Event, Failure};
+use crate::proto::{BanReason, Command, Decision, DisconnectReason, Event, Failure};
 
 impl State {
     pub(super) fn on_command(&mut self, command: Command) {
@@ -23,7 +23,8 @@ impl State {
                 self.run_miner(Miner::update);
             }
             Command::MineBlock => self.run_miner(Miner::mine_block),
-            Command::Finalize(id) => self.finalize(id),
+            Command::Finalize(id) => self.add_candidate(id, Decision::Finalize),
+            Command::FetchBlock(id) => self.add_candidate(id, Decision::Fetch),
             Command::RequestBlock(parent) => self.request_block(parent),
             Command::PauseSync(paused) => self.sync.set_paused(cx, peers, paused),
             Command::LookUp(node) => self.discovery.look_up(cx, peers, node),

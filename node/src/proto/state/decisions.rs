@@ -1,4 +1,4 @@
-//! Carries out what a custom protocol decides about the chain: which blocks are final, and on which one the node builds.
+//! Carries out what a custom protocol decides about the chain: which blocks the node fetches, which are final, and on which one it builds.
 //!
 //! A decision waits until the ledger is ready for its block, which the synchronization fetches meanwhile. It is looked at again after
 //! every input.
@@ -12,8 +12,8 @@ use std::collections::VecDeque;
 
 #[derive(Default)]
 pub(super) struct Decisions {
-    /// Blocks that are to become final, in the order in which they were named.
-    candidates: VecDeque<BlockId>,
+    /// Blocks that are to become final, or only to be fetched, in the order in which they were named.
+    candidates: VecDeque<(BlockId, Decision)>,
     request: Option<BlockRequest>,
 }
 
@@ -27,7 +27,7 @@ enum BlockRequest {
 impl Decisions {
     /// A restored ledger may want a final block back.
     pub(super) fn new(ledger: &Ledger) -> Self {
-        Self { candidates: ledger.wanted().iter().copied().collect(), request: None }
+        Self { candidates: ledger.wanted().iter().map(|id| (*id, Decision::Finalize)).collect(), request: None }
     }
 
     pub(super) fn note_mined(&mut self, id: BlockId) {
@@ -36,16 +36,16 @@ impl Decisions {
 }
 
 impl State {
-    pub(super) fn finalize(&mut self, id: BlockId) {
+    pub(super) fn add_candidate(&mut self, id: BlockId, decision: Decision) {
         let candidates = &mut self.decisions.candidates;
-        if !candidates.contains(&id) {
-            candidates.push_back(id);
+        if !candidates.contains(&(id, decision)) {
+            candidates.push_back((id, decision));
         }
         self.follow_decisions();
         if self.decisions.candidates.len() > FINAL_CANDIDATES
-            && let Some(oldest) = self.decisions.candidates.pop_front()
+            && let Some((oldest, decision)) = self.decisions.candidates.pop_front()
         {
-            self.refuse(oldest, Decision::Finalize, RefusalReason::Displaced);
+            self.refuse(oldest, decision, RefusalReason::Displaced);
             self.follow_decisions();
         }
     }
@@ -68,14 +68,19 @@ impl State {
     /// Returns the blocks that the other candidates wait for.
     fn follow_candidates(&mut self) -> Vec<BlockId> {
         let mut wanted = Vec::new();
-        while let Some(&id) = self.decisions.candidates.get(wanted.len()) {
-            let position = wanted.len();
-            match self.unless_search_failed(self.sync.ledger.can_finalize(&id)) {
+        while let Some(&(id, decision)) = self.decisions.candidates.get(wanted.len()) {
+            let (position, ledger) = (wanted.len(), &self.sync.ledger);
+            let readiness = if decision == Decision::Fetch { ledger.has_validated(&id) } else { ledger.can_finalize(&id) };
+            match self.unless_search_failed(readiness) {
                 Readiness::Needs(needed) => {
                     wanted.push(needed);
                     continue;
                 }
-                Readiness::Refused(reason) => self.refuse(id, Decision::Finalize, reason),
+                Readiness::Refused(reason) => self.refuse(id, decision, reason),
+                Readiness::Ready if decision == Decision::Fetch => {
+                    let height = ledger.header(&id).map_or(0, |header| header.height);
+                    self.cx.event(Event::BlockFetched { id, height });
+                }
                 Readiness::Ready => {
                     self.make_final(id);
                     // Earlier candidates may be its ancestors or its rivals.

@@ -1,9 +1,9 @@
 //! Owns the components and routes each input to the ones that it concerns.
 //!
 //! `commands` carries out commands, `connections` handles new and ended connections, `messages` checks the rate of messages from
-//! peers and dispatches them, `payments` connects the payments with the relay and the store, `decisions` carries out what
-//! protocols decide about the chain, and `behavior` is the interface through
-//! which drivers run a node.
+//! peers and dispatches them, `payments` connects the payments with the relay and the store, `protocols` does so for custom
+//! protocols, `decisions` carries out what they decide about the chain, and `behavior` is the interface through which
+//! drivers run a node.
 
 mod behavior;
 mod commands;
@@ -11,6 +11,7 @@ mod connections;
 mod decisions;
 mod messages;
 mod payments;
+mod protocols;
 
 pub use behavior::{BehaviorWrapper, NodeBehavior};
 
@@ -23,7 +24,7 @@ use super::limits::{
 use super::miner::{Conditions, Miner};
 use super::payments::Payments;
 use super::peers::Peers;
-use super::protocols::{Protocol, Protocols};
+use super::protocols::Protocols;
 use super::relay::Relay;
 use super::report::{Report, report_balances, report_transfers, set_report_timer};
 use super::storage::Storage;
@@ -86,11 +87,6 @@ impl State {
             cx: Context::new(config, keys, ledger.spec().chain, genesis, seed, now),
             sync: Synchronizer::new(ledger, &sync_config),
         }
-    }
-
-    /// Adds a custom protocol. Call it before [`State::start`].
-    pub fn add_protocol(&mut self, protocol: Box<dyn Protocol>) {
-        self.protocols.add(protocol);
     }
 
     /// The node's id.
@@ -194,24 +190,13 @@ impl State {
         work(self);
         self.release_closed();
         self.follow_decisions();
-        self.follow_chain_with_protocols(first);
+        if !self.protocols.is_empty() {
+            self.serve_protocols(first);
+        }
         if self.payments.has_changes() {
             self.store(&[]);
         }
         std::mem::swap(&mut self.cx.out, out);
-    }
-
-    /// Shows the protocols the outputs from a position on, and makes their payments, which add more outputs. They run last, so that they
-    /// see the chain and the mempool in a consistent state.
-    fn follow_chain_with_protocols(&mut self, mut position: usize) {
-        while !self.protocols.is_empty() && !self.cx.stopping {
-            self.protocols.take_requests().into_iter().for_each(|command| self.on_command(command));
-            if position == self.cx.out.len() {
-                return;
-            }
-            self.protocols.on_output(&mut self.cx, &mut self.peers, &self.sync.ledger, position);
-            position += 1;
-        }
     }
 
     /// After this node itself did not run for a while (a suspended machine, a stopped process), every deadline seems missed.
@@ -308,6 +293,7 @@ impl State {
                     self.sync.schedule(cx, peers);
                 }
             }
+            Input::Confirmed(change) => self.storage.barrier.on_durable(change),
             Input::StoreFailed(error) => self.storage.on_store_failed(cx, &error),
             Input::ReadFailed(error) => self.storage.on_read_failed(cx, &error),
         }
@@ -348,6 +334,7 @@ impl State {
             Timer::ExpireMempool => self.expire_mempool(),
             Timer::Reannounce => self.announce_payments_again(),
             Timer::Protocol(index, timer) => self.protocols.on_timer(cx, peers, &self.sync.ledger, index, timer),
+            Timer::OwnMessages => self.protocols.deliver_own_messages(cx, peers, &self.sync.ledger),
             Timer::Receipt(number) => self.protocols.on_receipt_timer(cx, peers, &self.sync.ledger, number),
             Timer::AnnouncePublished => self.protocols.on_announce_timer(cx, peers),
             Timer::MissingPublication(id) => self.protocols.on_missing_timer(cx, peers, id),

@@ -116,7 +116,7 @@ impl TestNode {
                 }
                 Output::Dial(address) | Output::DialFromPort { address, .. } => self.dialed.push(address),
                 Output::Resolve(name) => self.resolved.push(name),
-                Output::Mine(_) | Output::Load { .. } => {}
+                Output::Mine(_) | Output::Load { .. } | Output::SendDatagram { .. } | Output::Confirm(_) => {}
             }
         }
     }

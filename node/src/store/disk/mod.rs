@@ -4,6 +4,7 @@
 
 mod file;
 mod payments;
+mod protocols;
 
 use super::directory::{create_private, lock_holder, sync_directory};
 use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
@@ -244,7 +245,7 @@ impl DiskStore {
             return Err(damaged(format!("the accounts do not match the tip {}", tip.short())));
         }
         let (payments, finalized) = (payments::read(&read)?, read_id(&read.open_table(META)?, "final")?);
-        Ok(Some(Stored { headers, tip, state, first_block, snapshot, payments, finalized }))
+        Ok(Some(Stored { headers, tip, state, first_block, snapshot, payments, finalized, protocols: protocols::read(&read)? }))
     }
 
     fn write_batch(&self, database: &Database, batch: &Batch, committed: &Committed) -> Result<(), DatabaseFailure> {
@@ -270,6 +271,7 @@ impl DiskStore {
                 }
             }
             payments::write(&write, &batch.payments)?;
+            protocols::write(&write, &batch.protocols)?;
             let mut meta = write.open_table(META)?;
             write_accounts(&mut write.open_table(ACCOUNTS)?, &committed.state, &batch.state)?;
             if let Some(snapshot) =

@@ -214,6 +214,22 @@ fn requested_block_has_the_named_parent_and_any_kind_of_seal() {
     }
 }
 
+#[test]
+fn fetched_block_is_validated_and_changes_nothing() {
+    let [heavy, light] = fork(3, [9, 5]);
+    let mut net = Net::after(&heavy);
+    net.add_with(fixed(&[]), &[&light]);
+    net.add_with(fixed(&[0]), &[&heavy]);
+    for id in [light.tip(), heavy.blocks[1].id()] {
+        net.order(1, Command::FetchBlock(id));
+        assert_eq!(net.last(1, |event| if let Event::BlockFetched { id, .. } = event { Some(*id) } else { None }), Some(id));
+    }
+    assert_eq!((net.tip(1).id, net.final_id(1)), (heavy.tip(), None));
+    net.order(1, Command::Finalize(heavy.tip()));
+    net.order(1, Command::FetchBlock(light.tip()));
+    assert_eq!(net.refusal(1), Some((light.tip(), RefusalReason::Rival)));
+}
+
 /// The nodes take turns: each builds on the last final block, and tells all to make its block final.
 struct RoundRobin {
     position: u64,

@@ -19,6 +19,7 @@ mod finality;
 mod partitions;
 mod payments;
 mod peers;
+mod protocols;
 mod routers;
 mod slow_lines;
 mod snapshot;

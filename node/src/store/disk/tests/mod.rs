@@ -47,6 +47,21 @@ fn final_block_stays_until_it_is_cleared() {
 }
 
 #[test]
+fn data_of_protocols_is_changed_key_by_key() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut chain, mut store) = (Chain::new(), open(directory.path()));
+    let key = |protocol: &str, key: &str| (protocol.to_owned(), key.to_owned());
+    let first = [key("raft", "term"), key("raft", "vote"), key("other", "term")].map(|key| (key, Some(vec![1])));
+    let second = [(key("raft", "term"), Some(vec![2])), (key("raft", "vote"), None)];
+    for protocols in [first.into(), second.into(), [].into()] {
+        store.commit(&crate::store::Batch { protocols, ..chain.batch() }).unwrap();
+    }
+    drop(store);
+    let stored = open(directory.path()).load().unwrap().unwrap().protocols;
+    assert_eq!(stored, [(key("raft", "term"), vec![2]), (key("other", "term"), vec![1])].into());
+}
+
+#[test]
 fn chain_continues_after_reopening() {
     let directory = tempfile::tempdir().unwrap();
     let mut chain = Chain::new();

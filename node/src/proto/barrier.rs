@@ -1,0 +1,103 @@
+//! Holds back the messages of custom protocols until what they have stored is durable.
+//!
+//! A message can reveal any earlier change, and the relay and the receipts repeat messages later. So all of them wait, and not only
+//! those of the input that has made the change.
+
+use super::limits::HELD_MESSAGES;
+use super::{Event, Output};
+use crate::wire::Message;
+use std::collections::VecDeque;
+
+#[derive(Default)]
+pub(super) struct Barrier {
+    /// The number of the last change, and of the last one that the store has committed.
+    changed: u64,
+    durable: u64,
+    /// In the order in which they were sent, each with the change that it waits for.
+    held: VecDeque<(u64, Output)>,
+}
+
+impl Barrier {
+    pub(super) fn on_change(&mut self) {
+        self.changed += 1;
+    }
+
+    /// The number of the last change, unless it is durable.
+    pub(super) fn pending(&self) -> Option<u64> {
+        (self.changed > self.durable).then_some(self.changed)
+    }
+
+    pub(super) fn on_durable(&mut self, change: u64) {
+        self.durable = self.durable.max(change);
+    }
+
+    /// Takes the messages that have to wait out of the outputs from `first` on, and adds those that no longer have to. While the store
+    /// fails, they are dropped instead.
+    pub(super) fn filter(&mut self, out: &mut Vec<Output>, first: usize, store_fails: bool) {
+        if self.pending().is_none() && self.held.is_empty() {
+            return;
+        }
+        for output in out.extract_if(first.., |output| comes_from_protocol(output)) {
+            if self.held.len() < HELD_MESSAGES {
+                self.held.push_back((self.changed, output));
+            }
+        }
+        let ready = self.held.partition_point(|(change, _)| *change <= self.durable);
+        out.extend(self.held.drain(..ready).map(|(_, output)| output));
+        if store_fails {
+            self.held.clear();
+        }
+    }
+}
+
+fn comes_from_protocol(output: &Output) -> bool {
+    match output {
+        Output::Send { message, .. } => matches!(
+            **message,
+            Message::Custom { .. } | Message::Receipt { .. } | Message::Publish { .. } | Message::AnnouncePublished { .. }
+        ),
+        Output::SendDatagram { .. } | Output::Event(Event::Agreed { .. }) => true,
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn claim(key: &str) -> Output {
+        Output::Event(Event::Agreed { protocol: String::new(), key: key.to_owned(), value: String::new() })
+    }
+
+    /// The keys of the claims that leave, and `other` for anything else.
+    fn pass(barrier: &mut Barrier, mut out: Vec<Output>, store_fails: bool) -> Vec<String> {
+        barrier.filter(&mut out, 0, store_fails);
+        out.into_iter()
+            .map(|output| if let Output::Event(Event::Agreed { key, .. }) = output { key } else { "other".into() })
+            .collect()
+    }
+
+    #[test]
+    fn messages_wait_for_their_change_and_keep_their_order() {
+        let mut barrier = Barrier::default();
+        assert_eq!(pass(&mut barrier, vec![claim("a")], false), ["a"]);
+        barrier.on_change();
+        assert_eq!(pass(&mut barrier, vec![claim("b"), Output::Mine(None)], false), ["other"]);
+        barrier.on_change();
+        assert!(pass(&mut barrier, vec![claim("c")], false).is_empty());
+        barrier.on_durable(1);
+        assert_eq!(pass(&mut barrier, vec![claim("d")], false), ["b"]);
+        barrier.on_durable(2);
+        assert_eq!(pass(&mut barrier, vec![claim("e")], false), ["c", "d", "e"]);
+    }
+
+    #[test]
+    fn failing_store_drops_only_what_depends_on_it() {
+        let mut barrier = Barrier::default();
+        assert_eq!(pass(&mut barrier, vec![claim("a")], true), ["a"]);
+        barrier.on_change();
+        assert!(pass(&mut barrier, vec![claim("b")], true).is_empty());
+        barrier.on_durable(1);
+        assert_eq!(pass(&mut barrier, vec![claim("c")], false), ["c"]);
+    }
+}

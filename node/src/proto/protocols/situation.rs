@@ -1,0 +1,62 @@
+//! What the protocols of a node are told before it starts.
+
+use super::ProtocolContext;
+use crate::chain::NodeId;
+use crate::proto::Time;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+use std::sync::Arc;
+
+/// The name of a node, the members of its cluster, and the parameters of its protocols.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Situation {
+    /// What people call the node.
+    pub name: String,
+    /// In the same order on all nodes. This node need not be among them.
+    pub members: Arc<[NodeId]>,
+    /// All protocols of the node get the same.
+    pub params: Map<String, Value>,
+}
+
+impl Situation {
+    /// The situation of a node, for [`Config::situation`](crate::proto::Config::situation).
+    pub fn new(name: String, members: Arc<[NodeId]>, params: Map<String, Value>) -> Self {
+        Self { name, members, params }
+    }
+}
+
+impl ProtocolContext<'_> {
+    /// The name of this node, such as `n3`; by default its short id.
+    pub fn name(&self) -> String {
+        self.situation().map_or_else(|| self.id().short(), |situation| situation.name.clone())
+    }
+
+    /// The members of the cluster, whether they run or not, in the same order on all nodes. They do not change during a run, so a node
+    /// that was added is not among them. A node without a [`Situation`] is the only member.
+    pub fn members(&self) -> &[NodeId] {
+        self.situation().map_or(std::slice::from_ref(&self.cx.id), |situation| &situation.members)
+    }
+
+    /// All parameters of this node, by their names.
+    pub fn params(&self) -> impl Iterator<Item = (&str, &Value)> {
+        self.situation().into_iter().flat_map(|situation| &situation.params).map(|(name, value)| (name.as_str(), value))
+    }
+
+    /// A parameter of this node; `None` if it is not set.
+    ///
+    /// # Errors
+    /// It has another type.
+    pub fn param<'de, T: Deserialize<'de>>(&'de self, name: &str) -> Result<Option<T>, serde_json::Error> {
+        self.situation().and_then(|situation| situation.params.get(name)).map(T::deserialize).transpose()
+    }
+
+    /// The time by this node's own clock, which a fault can skew. [`Self::now`] and timers are not affected by that.
+    pub fn clock(&self) -> Time {
+        Time(self.cx.now.0.saturating_add_signed(self.cx.clock_skew.saturating_mul(1_000)))
+    }
+
+    fn situation(&self) -> Option<&Situation> {
+        self.cx.config.situation.as_deref()
+    }
+}
