@@ -155,3 +155,6 @@ pub const MAX_HASH_POWER: u32 = 990_000;
 
 /// Longest name of a node, in characters: what a table's column holds.
 pub const MAX_NODE_NAME: usize = 16;
+
+/// Keys on which the nodes have to agree that a run remembers. They take at most 70 MB, and usually a quarter of that.
+pub(crate) const AGREED_KEYS: usize = 100_000;

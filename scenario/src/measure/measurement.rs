@@ -213,20 +213,38 @@ impl Measurement {
         }
     }
 
+    fn running_members<'f>(&'f self, facts: &'f RunFacts) -> impl Iterator<Item = u32> + Clone {
+        (0..).zip(&facts.nodes).filter(|(index, node)| node.is_running && self.includes(*index)).map(|(index, _)| index)
+    }
+
     /// The value of a protocol on each running node; `None` where it is not set.
     fn values<'f>(&'f self, facts: &'f RunFacts) -> impl Iterator<Item = Option<&'f ProtocolValue>> + Clone {
         let name = self.expectation.what.value_name().unwrap_or_default();
-        let running = (0..).zip(&facts.nodes).filter(|(index, node)| node.is_running && self.includes(*index));
-        running.map(move |(index, _)| facts.values.get(index, name))
+        self.running_members(facts).map(move |index| facts.values.get(index, name))
+    }
+
+    /// Whether it is about a value of a protocol that a running node has never set, or that no node has.
+    pub(super) fn lacks_value(&self, facts: &RunFacts) -> bool {
+        let Some(name) = self.expectation.what.value_name() else { return false };
+        facts.values.setters(name).is_none_or(|has_set| !self.running_members(facts).all(has_set))
+    }
+
+    /// A node that has just started has no value yet, which is no violation at every moment. [`Self::lacks_value`] finds one that never
+    /// gets it.
+    fn are_values_within_bounds(&self, facts: &RunFacts) -> bool {
+        let Expectation { what, at_least, at_most, from, .. } = &self.expectation;
+        let mut values = self.values(facts).filter(|value| value.is_some() || from.is_none()).peekable();
+        let Some(&first) = values.peek() else { return from.is_some() };
+        let is_within = |number| at_least.is_none_or(|least| number >= least) && at_most.is_none_or(|most| number <= most);
+        values.all(|value| match what {
+            What::SameValue { .. } => value.is_some() && value == first,
+            _ => value.and_then(ProtocolValue::number).is_some_and(is_within),
+        })
     }
 
     pub(super) fn is_within_bounds(&self, facts: &RunFacts) -> bool {
         match self.expectation.what {
-            What::SameValue { .. } => {
-                let mut values = self.values(facts);
-                values.next().flatten().is_some_and(|first| values.all(|value| value == Some(first)))
-            }
-            What::Value { .. } if self.values(facts).any(|value| value.and_then(ProtocolValue::number).is_none()) => false,
+            What::SameValue { .. } | What::Value { .. } => self.are_values_within_bounds(facts),
             // Where nodes mine, all have the same tip at the start: agreement takes a block. Nodes that cannot reach each other
             // have the same tip only until one of them finds a block.
             What::SameTip => {

@@ -4,9 +4,9 @@ use rumormill_node::proto::ProtocolValue;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// By name, and then by node.
+/// By name, and then by node. `None`: the node has set the value before it stopped.
 #[derive(Clone, Debug, Default)]
-pub struct ProtocolValues(BTreeMap<String, BTreeMap<u32, ProtocolValue>>);
+pub struct ProtocolValues(BTreeMap<String, BTreeMap<u32, Option<ProtocolValue>>>);
 
 /// One value on all nodes. Without numbers among them, it has only the counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -38,20 +38,27 @@ impl ValueTotals {
 
 impl ProtocolValues {
     pub(super) fn set(&mut self, node: u32, name: &str, value: &ProtocolValue) {
-        self.0.entry(name.to_owned()).or_default().insert(node, value.clone());
+        self.0.entry(name.to_owned()).or_default().insert(node, Some(value.clone()));
     }
 
     /// A node that stops loses its state.
     pub(super) fn forget(&mut self, node: u32) {
-        self.0.values_mut().for_each(|values| drop(values.remove(&node)));
+        self.0.values_mut().filter_map(|values| values.get_mut(&node)).for_each(|value| *value = None);
     }
 
     pub(super) fn get(&self, node: u32, name: &str) -> Option<&ProtocolValue> {
-        self.0.get(name)?.get(&node)
+        self.0.get(name)?.get(&node)?.as_ref()
+    }
+
+    /// The nodes that have set a value at any time; `None` if there are none.
+    pub(super) fn setters(&self, name: &str) -> Option<impl Fn(u32) -> bool> {
+        self.0.get(name).map(|values| |node| values.contains_key(&node))
     }
 
     /// Each name with the values of all nodes, and one of these.
     pub fn totals(&self) -> impl Iterator<Item = (&str, ValueTotals, Option<&ProtocolValue>)> {
-        self.0.iter().map(|(name, values)| (&**name, ValueTotals::of(values.values()), values.values().next()))
+        self.0
+            .iter()
+            .map(|(name, values)| (&**name, ValueTotals::of(values.values().flatten()), values.values().flatten().next()))
     }
 }

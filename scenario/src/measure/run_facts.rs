@@ -6,6 +6,7 @@ use super::miners::Miners;
 use super::payments::{DoubleSpends, FeeWaits};
 use super::propagation::Propagation;
 use super::protocol_values::ProtocolValues;
+use super::protocol_verdicts::ProtocolVerdicts;
 use super::series::{ChartPoint, Charts, Series, Spread};
 use super::tallies::{RoundTrips, Tallies};
 use super::traversal::Traversal;
@@ -129,6 +130,7 @@ pub struct RunFacts {
     pub double_spends: DoubleSpends,
     pub fee_waits: FeeWaits,
     pub values: ProtocolValues,
+    pub verdicts: ProtocolVerdicts,
     /// Only in a run with routers.
     pub traversal: Option<Traversal>,
     /// The scenes that the run has reached, with the values of their notes. Known at its end.
@@ -150,6 +152,7 @@ impl RunFacts {
             published: Propagation::new(regions()),
             tallies: Arc::new(Tallies::new(plan.count)),
             fee_waits: plan.traffic.own_fees().map(FeeWaits::new).unwrap_or_default(),
+            verdicts: ProtocolVerdicts::new((0..).zip(plan.names.iter().cloned()).collect()),
             traversal: plan.has_routers.then(Traversal::default),
             block_history: BlockHistory::new(plan.keeps_tree, plan.keeps_arrivals),
             ..Self::default()
@@ -333,6 +336,9 @@ impl RunFacts {
             }
             Event::Stopped => self.set_down(index),
             Event::Value { name, value } => self.values.set(index, name, value),
+            Event::Agreed { .. } | Event::ProtocolFailed { .. } => {
+                self.verdicts.on_event(&event.event, index, event.at.since(self.start), &self.indices);
+            }
             Event::MiningChanged { tries_per_second } => node.tries = tries_per_second.unwrap_or(0),
             Event::Payment { .. } | Event::DoubleSpend { .. } => {
                 self.double_spends.on_event(&event.event);

@@ -1,8 +1,8 @@
 //! Applies the changes of `--set` to a preset, before it is checked.
 
-use super::schema::Variant;
+use super::schema::{Variant, is_free_table};
 use super::trigger::without_event_values;
-use crate::values::toml_errors::{Diagnostic, Report};
+use crate::values::toml_errors::{Diagnostic, Report, nearest};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use toml::Spanned;
@@ -26,6 +26,13 @@ pub(super) fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: 
         *note = without_event_values(note).into();
     }
     for (key, value) in changes {
+        if is_free_table(schema)
+            && !table.contains_key(key.get_ref().as_ref())
+            && let Some(meant) = nearest(key.get_ref(), table.keys().map(|known| known.get_ref().as_ref()))
+        {
+            let added = Diagnostic::new(key.span(), format!("this adds the parameter `{}`", key.get_ref()));
+            report.add(added.label(format!("did you mean `{meant}`?")).warning());
+        }
         let schema = variants.iter().find_map(|variant| variant.property(key.get_ref())).unwrap_or(&Value::Null);
         match (table.get_mut(key.get_ref().as_ref()).map(Spanned::get_mut), value.get_ref()) {
             (Some(DeValue::Table(old)), DeValue::Table(new)) => apply(old, new, schema, report),
@@ -173,6 +180,13 @@ mod tests {
         assert!(built_in("spam", &["timeline.0.select = 'n99'"]).unwrap_err().contains("n99"));
         let own = Preset::text("spam").unwrap().replace("floods", "spams");
         assert!(Preset::parse_with("own", &own, &honest.map(str::to_owned)).is_err(), "its author can correct it");
+    }
+
+    #[test]
+    fn new_parameter_with_a_similar_name_is_a_warning() {
+        for (name, warnings) in [("batch", 0), ("bacth", 1), ("timeout", 0)] {
+            assert_eq!(changed(&["params.batch = 1", &format!("params.{name} = 2")]).unwrap().warnings.len(), warnings, "{name}");
+        }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use super::names::NodeNames;
 use super::renamed::current_value;
-use super::schema::{Variant, names};
+use super::schema::{Variant, is_free_table, names};
 use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest, number, whole};
 use crate::values::units::Unit;
 use serde_json::{Map, Value, json};
@@ -157,6 +157,7 @@ impl<'a> Checker<'a> {
                 return node.map(|node| json!(node));
             }
             (Some(unit), found) => unit.parse(found).filter(|(_, magnitude)| in_range(*magnitude)).map(|(plain, _)| plain),
+            (None, DeValue::Table(_)) if is_free_table(schema) => return self.free_value(key, value),
             (None, DeValue::Table(table)) if schema["type"] == "object" || schema.get("oneOf").is_some() => {
                 Some(Value::Object(self.table(schema, &format!("[{path}]"), &value.span(), table)))
             }
@@ -187,6 +188,27 @@ impl<'a> Checker<'a> {
             } else {
                 diagnostic
             });
+        }
+        converted
+    }
+
+    /// Converts a value that has no schema, if JSON can hold it.
+    fn free_value(&self, key: &str, value: &SpannedValue<'_>) -> Option<Value> {
+        let converted = match value.get_ref() {
+            DeValue::String(text) => Some(json!(text)),
+            DeValue::Boolean(flag) => Some(json!(flag)),
+            DeValue::Integer(whole) => i64::from_str_radix(whole.as_str(), whole.radix()).ok().map(Value::from),
+            found @ DeValue::Float(_) => number(found).map(Value::from),
+            DeValue::Array(list) => Some(list.iter().filter_map(|item| self.free_value(key, item)).collect()),
+            DeValue::Table(table) => {
+                let entries = table.iter().map(|(key, value)| (key.get_ref().as_ref(), value));
+                Some(entries.filter_map(|(key, value)| Some((key, self.free_value(key, value)?))).collect())
+            }
+            DeValue::Datetime(_) => None,
+        };
+        if converted.is_none() {
+            let diagnostic = Diagnostic::new(value.span(), format!("`{key}` is {}", describe(value.get_ref())));
+            self.report.add(diagnostic.label("wanted: a string, a number of 64 bits, true, false, an array or a table"));
         }
         converted
     }

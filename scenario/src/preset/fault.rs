@@ -1,7 +1,7 @@
 //! The faults that can be injected into a run.
 
 use super::DoubleSpend;
-use crate::limits::{DEFAULT_FEE, MAX_HASH_POWER};
+use crate::limits::{DEFAULT_FEE, MAX_HASH_POWER, MAX_SIMULATED_NODES};
 use crate::values::units::{clock_skew, coins, node, share};
 use crate::values::{LinkChange, NameTable, Selection, exact, format, format_duration};
 use schemars::JsonSchema;
@@ -104,6 +104,14 @@ pub enum Fault {
         #[serde(rename = "partition")]
         groups: Vec<Selection>,
     },
+    /// A partition whose groups are drawn from the seed when it begins.
+    #[serde(untagged)]
+    RandomPartition {
+        /// A partition into this many groups, whose sizes and nodes are drawn anew each time.
+        #[serde(rename = "random_partition")]
+        #[schemars(range(min = 2, max = MAX_SIMULATED_NODES))]
+        groups: u32,
+    },
     /// The clocks of `nodes` are wrong.
     #[serde(untagged)]
     ClockSkew {
@@ -151,6 +159,10 @@ impl Fault {
         matches!(self, Self::Link { .. } | Self::Partition { .. } | Self::Add { .. } | Self::Connect { .. } | Self::Unlink { .. })
     }
 
+    pub(crate) fn is_partition(&self) -> bool {
+        matches!(self, Self::Partition { .. } | Self::RandomPartition { .. })
+    }
+
     /// The two nodes of a fault between single nodes.
     pub(crate) fn pair(&self) -> Option<(u32, u32)> {
         match *self {
@@ -188,9 +200,12 @@ impl Fault {
             | Self::Remove(nodes)
             | Self::Add { to: nodes, .. }
             | Self::ClockSkew { nodes, .. } => vec![nodes],
-            Self::Connect { .. } | Self::Unlink { .. } | Self::HashPower { .. } | Self::Pay { .. } | Self::DoubleSpend { .. } => {
-                Vec::new()
-            }
+            Self::Connect { .. }
+            | Self::Unlink { .. }
+            | Self::HashPower { .. }
+            | Self::Pay { .. }
+            | Self::DoubleSpend { .. }
+            | Self::RandomPartition { .. } => Vec::new(),
             Self::Partition { groups } => groups.iter_mut().collect(),
             Self::Link { from, to, .. } => vec![from, to],
         }
@@ -211,6 +226,7 @@ impl Fault {
                 }
                 format!("partition {}", sides.join(" | "))
             }
+            Self::RandomPartition { groups } => format!("partition into {groups} random groups"),
             Self::Pause(nodes) => format!("pause {}", nodes.named(names)),
             Self::Kill(nodes) => format!("kill {}", nodes.named(names)),
             Self::Restart(nodes) => format!("restart {}", nodes.named(names)),

@@ -106,6 +106,9 @@ impl TimedFault {
             let key = if matches!(self.kind, Fault::DoubleSpend { .. }) { "victim" } else { "to" };
             objections.push(Objection::Value(key, format!("n{node} is named twice"), "wanted: two different nodes"));
         }
+        if self.kind.is_partition() && nodes.count > MAX_MESHED && nodes.seek_peers() {
+            objections.push(Objection::CanBeBypassed);
+        }
         match &self.kind {
             Fault::HashPower { .. } if nodes.mining.as_ref().is_none_or(|mining| mining.seal != Seal::Work) => {
                 let what = "only miners with proof of work can change their speed".to_owned();
@@ -123,10 +126,11 @@ impl TimedFault {
                 let has_link = edges.is_none_or(|edges| edges.iter().any(|pair| connects(from, to, false, *pair)));
                 objections.extend((!has_link).then_some(Objection::NoLink { from, to }));
             }
+            Fault::RandomPartition { groups } if *groups > nodes.count => {
+                let what = format!("{} nodes cannot form {groups} groups", nodes.count);
+                objections.push(Objection::Value("random_partition", what, "wanted: at most the number of nodes"));
+            }
             Fault::Partition { groups } => {
-                if nodes.count > MAX_MESHED && nodes.seek_peers() {
-                    objections.push(Objection::CanBeBypassed);
-                }
                 for (group, members) in groups.iter().enumerate() {
                     let is_taken = |node: &u32| groups[..group].iter().any(|earlier| earlier.contains(*node));
                     let taken = members.iter(nodes.count).find(is_taken);

@@ -24,6 +24,7 @@ use rumormill_node::sim::Router;
 use rumormill_node::util::derived_seed;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -115,6 +116,9 @@ pub struct Preset {
     /// What is expected of the run.
     #[serde(default, rename = "expect")]
     pub expectations: Vec<Expectation>,
+    /// Parameters of custom protocols, with any names.
+    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    pub params: Map<String, Value>,
 }
 
 /// The nodes `n0` and following. Those of groups come last.
@@ -292,6 +296,9 @@ pub struct Group {
     pub joins: Option<Duration>,
     #[serde(flatten)]
     pub settings: Settings,
+    /// Parameters of custom protocols on these nodes. They replace those in `[params]` that have the same names.
+    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    pub params: Map<String, Value>,
 }
 
 impl Group {

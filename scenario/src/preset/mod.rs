@@ -44,7 +44,7 @@ pub use figure::Figure;
 pub use file_format::{Chain, Group, LinkRule, Links, Mining, Nat, NetworkProfile, Nodes, Preset, Seal, Settings, Uploads};
 pub use link_table::Profile;
 pub use plan::Plan;
-pub use read::read_fault;
+pub use read::{read_fault, read_param};
 pub use schema::schema;
 pub use shared_keys::{SHARED_TABLES, SharedKey};
 pub use timeline::{FaultRate, Moment, RandomFault, Scene, TimedFault, TimelineEntry};
@@ -67,6 +67,9 @@ pub const DEFAULT: &str = "ring-8";
 pub fn preset_change(text: &str) -> Result<String, String> {
     let (key, value) = text.split_once('=').ok_or("write KEY=VALUE, as in relay.fan_out=5")?;
     let (key, value) = (key.trim(), value.trim());
+    // As a string, the `False` of Python would be true for its program.
+    let is_param = key.split('.').any(|part| part == "params");
+    let value = if is_param && matches!(value, "True" | "False") { &value.to_lowercase() } else { value };
     let line = format!("{key} = {value}");
     Ok(if toml::from_str::<toml::Table>(&line).is_ok() { line } else { format!("{key} = {}", toml::Value::from(value)) })
 }

@@ -87,7 +87,7 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
     } else {
         let pair = |word: &str| {
             let (key, value) = word.split_once('=').ok_or_else(|| format!("{word:?}: write KEY=VALUE, as in kill=n3 for=20s"))?;
-            let is_plain = matches!(key, "confirmations" | "give_up" | "one_way" | "cut");
+            let is_plain = matches!(key, "confirmations" | "give_up" | "one_way" | "cut" | "random_partition");
             Ok(format!("{key} = {}", if is_plain { value.to_owned() } else { toml::Value::from(value).to_string() }))
         };
         let pairs = text.split_whitespace().map(pair).collect::<Result<Vec<_>, String>>()?;
@@ -107,6 +107,21 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
             Err("the fault itself is missing, such as kill=n3".to_owned())
         }
         _ => Ok(fault),
+    }
+}
+
+/// Reads a parameter of protocols from `NAME=VALUE`, as `--set params.NAME=VALUE` would.
+///
+/// # Errors
+/// What is wrong with it.
+pub fn read_param(text: &str) -> Result<serde_json::Map<String, Value>, String> {
+    let line = super::preset_change(&format!("params.{text}")).map_err(|_| "write NAME=VALUE, as in batch=2")?;
+    let document = DeTable::parse(&line).map_err(|error| error.message().to_owned())?;
+    let (report, names) = (Report::default(), NodeNames::default());
+    let check = |table| Checker::new(&report, &names).value(&schema()["properties"]["params"], "params", "", table);
+    match document.get_ref().get("params").and_then(check) {
+        Some(Value::Object(params)) if report.is_empty() => Ok(params),
+        _ => Err(report.sentences()),
     }
 }
 
@@ -194,7 +209,7 @@ impl<'d, 'i> Reader<'d, 'i> {
         timeline.extend(entries.into_iter().map(|(entry, _)| entry));
         timeline.sort_by_key(|entry| entry.at);
         story.sort_by_key(|moment| moment.at);
-        let transport = self.read("transport").unwrap_or_default();
+        let (transport, params) = (self.read("transport").unwrap_or_default(), self.read("params").unwrap_or_default());
         let preset = Preset {
             name: name.to_owned(),
             changes: Vec::new(),
@@ -225,6 +240,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             triggers: triggers.into_iter().map(|(trigger, _)| trigger).collect(),
             adversaries: adversaries.into_iter().map(|(some, _)| some).collect(),
             expectations: expectations.into_iter().map(|(expectation, _)| expectation).collect(),
+            params,
         };
         self.check_hash_rates(&preset);
         Some(preset)

@@ -49,6 +49,8 @@ pub fn rename_keys(document: &mut DeTable<'_>) {
 /// The same in the value of a key.
 fn rename_in(name: &str, value: &mut DeValue<'_>) {
     match value {
+        // Its keys are the user's own.
+        _ if name == "params" => {}
         DeValue::Table(table) => {
             let renamed = KEYS.iter().filter(|(tables, _, current)| tables.contains(&name) && !table.contains_key(*current));
             for (_, earlier, current) in renamed.collect::<Vec<_>>() {

@@ -162,6 +162,11 @@ impl<'s> Variant<'s> {
     }
 }
 
+/// Whether it is a table with any keys and values.
+pub(super) fn is_free_table(schema: &Value) -> bool {
+    schema["additionalProperties"] == true
+}
+
 /// The names that a value can have, if it is one of several.
 pub(crate) fn names(schema: &Value) -> Option<Vec<&str>> {
     let names = schema["enum"].as_array().map(|names| names.iter().filter_map(Value::as_str).collect());

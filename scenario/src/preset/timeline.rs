@@ -70,7 +70,7 @@ impl fmt::Display for RandomFault {
             write!(f, " for {}", format_duration(duration))?;
         }
         match self.rate {
-            FaultRate::Every { every } if matches!(self.fault.kind, Fault::Partition { .. }) => {
+            FaultRate::Every { every } if self.fault.kind.is_partition() => {
                 write!(f, ", about every {}", format_duration(every))
             }
             FaultRate::Every { every } => write!(f, ", one of them about every {}", format_duration(every)),

@@ -4,7 +4,7 @@ use super::document::{SpannedValue, keys};
 use super::read::{Reader, items, key_span, value_span};
 use super::schema::{Variant, fault_schema};
 use super::trigger::{Variable, fill};
-use super::{Fault, FaultRate, Nodes, Objection, RandomFault, Scene, TimedFault, TimelineEntry, Trigger, When};
+use super::{FaultRate, Nodes, Objection, RandomFault, Scene, TimedFault, TimelineEntry, Trigger, When};
 use crate::limits::MAX_MESHED;
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span};
@@ -116,7 +116,7 @@ impl Reader<'_, '_> {
             if fault.kind.is_edit() {
                 self.mistake(key_span(table, "fault"), "this fault cannot occur at random", "use `at` or `when`");
             }
-            if let (FaultRate::Session { .. }, Fault::Partition { .. }) = (rate, &fault.kind) {
+            if matches!(rate, FaultRate::Session { .. }) && fault.kind.is_partition() {
                 let label = "use `every`: a partition is not a fault of one node";
                 self.mistake(key_span(table, "session"), "`session` cannot be used with `partition`", label);
             }

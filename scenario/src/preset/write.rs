@@ -1,6 +1,6 @@
 //! Writes a preset as a TOML file.
 
-use super::schema::{Variant, schema};
+use super::schema::{Variant, is_free_table, schema};
 use super::tuning::Tuning;
 use super::{Preset, TimelineEntry};
 use crate::values::units::Unit;
@@ -50,6 +50,7 @@ impl TimelineEntry {
 fn write_table(text: &mut String, path: &str, schema: &Value, table: &Map<String, Value>) {
     let has_header = |key: &str, value: &Value| match value {
         Value::Array(list) => list.first().is_some_and(Value::is_object),
+        _ if is_free_table(property(schema, table, key)) => false,
         value => value.is_object() && path.is_empty() && Unit::of(property(schema, table, key)).is_none(),
     };
     for (key, value) in table.iter().filter(|(key, value)| !has_header(key, value)) {
@@ -89,6 +90,7 @@ fn inline(schema: &Value, value: &Value) -> Option<String> {
     let quoted = |text: String| toml::Value::String(text).to_string();
     let written = match (Unit::of(schema), value) {
         (_, Value::Null) => return None,
+        _ if is_free_table(schema) => toml::Value::try_from(value).ok()?.to_string(),
         (Some(unit), value) => {
             let text = unit.text(value);
             return (schema["default"] != text.as_str()).then(|| quoted(text));
@@ -134,6 +136,12 @@ mod tests {
     const COUNT: u32 = PLAIN + GROUPED;
     /// Length of the run in milliseconds.
     const RUN: u64 = 600_000;
+
+    /// Values of each type, and keys that mean something in other tables.
+    fn params() -> Map<String, Value> {
+        let params = json!({ "a b": [], "list": [{ "kind": -1 }, [0.1, 1.0]], "seed": "two\nlines", "timing": { "shortest_request": true } });
+        params.as_object().unwrap().clone()
+    }
 
     fn text() -> impl Strategy<Value = String> {
         prop_oneof!["[ -~]{0,20}", any::<String>()]
@@ -359,7 +367,7 @@ mod tests {
                 mining: mining.map(|(nodes, tries_per_second, block_time)| Mining { nodes, seal: Seal::Work, tries_per_second, block_time }),
                 starts,
                 settings,
-                groups: vec![Group { names: Vec::new(), name, count: GROUPED, first: PLAIN, mining: None, hash_power: None, joins: None, settings: own }],
+                groups: vec![Group { names: Vec::new(), name, count: GROUPED, first: PLAIN, mining: None, hash_power: None, joins: None, settings: own, params: params() }],
             }
         }
     }
@@ -399,7 +407,7 @@ mod tests {
                         reward: blocks,
                     }).collect(),
                 };
-            let mut preset = Preset { headline: None, speed: Some(0.25), triggers: Vec::new(),
+            let mut preset = Preset { headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
                 name: "mine".to_owned(),
@@ -487,6 +495,7 @@ mod tests {
             Fault::Leave(nodes()),
             Fault::DiskFull(nodes()),
             Fault::Partition { groups: vec![nodes()] },
+            Fault::RandomPartition { groups: 3 },
             Fault::ClockSkew { millis: -90_000, nodes: nodes() },
             Fault::Link { change, from: nodes(), to: Selection::All, one_way: true },
             Fault::Remove(nodes()),

@@ -61,6 +61,8 @@ impl RunReport {
             faults: Some(facts.faults.iter().map(fault).collect()),
             spread: Some(facts.median_spread().into_iter().collect()),
             tree: Some(facts.block_history.tree(&facts.tips())),
+            failure: facts.verdicts.failures().next().map(|failure| failure.text.clone()),
+            failure_details: facts.verdicts.failures().flat_map(|failure| failure.details.lines()).map(str::to_owned).collect(),
             ..Self::default()
         }
     }

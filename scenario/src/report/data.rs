@@ -67,6 +67,11 @@ pub struct RunReport {
     /// The name of each node of a class.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub names: Option<Vec<String>>,
+    /// The violated agreement, or the error of a protocol, that has ended the run.
+    pub failure: Option<String>,
+    /// Further lines about an error, such as its traceback.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub failure_details: Vec<String>,
 }
 
 /// Reports write verdicts in lowercase, unlike recordings.

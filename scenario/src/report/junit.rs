@@ -30,7 +30,11 @@ impl Report<'_> {
         let case = |(line, time): (&ExpectationLine, Duration)| {
             let time = time.as_secs_f64();
             let (text, measured) = (escape_xml(&line.text), escape_xml(&line.measured));
+            let error = self.facts.verdicts.error().filter(|error| error.text == line.measured);
             let result = match line.verdict {
+                Verdict::Missed if let Some(error) = error => {
+                    format!("<failure message=\"{measured}\">{}</failure>", escape_xml(&error.details))
+                }
                 Verdict::Met => format!("<system-out>{measured}</system-out>"),
                 Verdict::Missed => format!("<failure message=\"{measured}\"/>"),
                 Verdict::Pending | Verdict::Ungraded => format!("<skipped message=\"not decided: {measured}\"/>"),

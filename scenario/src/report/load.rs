@@ -15,6 +15,10 @@ pub fn load_limits(preset: &Preset, facts: &RunFacts) -> Vec<String> {
     }
     let (rate, capacity) = (preset.traffic.transactions_per_second, capacity(preset));
     let (submitted, mined) = facts.transfers();
+    // Without miners, a protocol decides how many blocks there are.
+    if preset.nodes.mining.is_none() && facts.blocks.created > 0 {
+        return limits;
+    }
     if planned.count > 0 && capacity < rate && mined < submitted {
         limits.push(format!(
             "{mined} of {submitted} submitted payments are on the main chain: with its max_transactions and block_time, it has room for \

@@ -44,7 +44,11 @@ impl Report<'_> {
             1 => "one node".to_owned(),
             count => format!("{count} nodes"),
         };
-        let end = if self.outcome.has_verdict { "" } else { ", until it was stopped" };
+        let end = match self.outcome.has_verdict {
+            false => ", until it was stopped",
+            true if self.facts.verdicts.failures().next().is_some() => ", until its protocol failed",
+            true => "",
+        };
         let _ = writeln!(text, "{} with {nodes} ran for {}{end}", self.preset.title, format_duration(self.outcome.elapsed));
         if let Some(from) = self.preset.measure_from {
             let reached = if from < self.outcome.elapsed { "" } else { ", which this run did not reach" };
@@ -114,6 +118,9 @@ impl Report<'_> {
 
     /// The verdict in one line: `seed 3: met, 4 of 5 expectations met, 1 not decided; all 16 nodes agree on block 42 (2385cc5e)`.
     pub fn line(&self) -> String {
+        if let Some(failure) = self.facts.verdicts.failures().next() {
+            return format!("seed {}: {}; {}", self.preset.seed, Verdict::Missed.into_str(), failure.text);
+        }
         let (met, all) = (self.outcome.count(Verdict::Met), self.outcome.lines.len());
         let pending = match self.outcome.count(Verdict::Pending) {
             0 => String::new(),

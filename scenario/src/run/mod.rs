@@ -18,6 +18,7 @@ mod runner;
 mod save;
 mod settings;
 mod story;
+mod verdict;
 
 pub use backend::{Action, Backend, NodeAction, SimulationBackend, clock_lead, system_time};
 #[cfg(feature = "tcp")]

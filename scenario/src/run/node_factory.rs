@@ -10,7 +10,9 @@ use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
 use rumormill_node::chain::limits::{COIN, RETARGET_BLOCKS};
 use rumormill_node::chain::{AccountId, Block, ChainSpec, KeyPair, Ledger, MiningJob, Need, NodeId, Snapshot, Stream};
 use rumormill_node::link::MILLION;
-use rumormill_node::proto::{BehaviorWrapper, Config, Discovery, Mining, NatTraversal, ProtocolFactories, Relay, Timing};
+use rumormill_node::proto::{
+    BehaviorWrapper, Config, Discovery, Mining, NatTraversal, ProtocolFactories, Relay, Situation, Timing,
+};
 use rumormill_node::store::{Batch, MemoryStore, Store, StoreError};
 use rumormill_node::util::derived_seed;
 use sha2::{Digest, Sha256};
@@ -286,6 +288,13 @@ impl NodeFactory {
         Arc::new(ids.map(|(_, id)| *id).collect())
     }
 
+    /// The members are the nodes of the preset, so one that is added to the run is none.
+    fn situation(&self, node: u32) -> Situation {
+        let mut params = self.preset.params.clone();
+        params.extend(self.preset.group(node).into_iter().flat_map(|group| group.params.clone()));
+        Situation::new(self.preset.node_name(node), Arc::clone(&self.ids), params)
+    }
+
     fn config(&self, node: u32, bootstrap: Vec<SocketAddr>) -> Config {
         let defaults = Config::default();
         let degree = self.neighbors(node).len();
@@ -319,6 +328,7 @@ impl NodeFactory {
                 (true, _) => NatTraversal::Punching,
             },
             plot_divisor: self.plot_divisor,
+            situation: (!self.protocols.is_empty()).then(|| Arc::new(self.situation(node))),
             ..defaults
         };
         let mut tuning = self.preset.tuning();

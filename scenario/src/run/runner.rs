@@ -11,12 +11,9 @@ use super::listener::RunListener;
 use super::pace::Pace;
 use super::settings::{Readers, RunSettings};
 use super::story::{RunView, Story};
-use crate::limits::AGREEMENT_GRACE;
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
 use crate::preset::{EngineKind, Plan, Scene, TimelineEntry};
-use crate::state::model::{ExpectationLine, Verdict};
 use crate::state::{RunEvent, tee};
-use crate::values::Speed;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
 use rumormill_node::store::Batch;
@@ -45,8 +42,6 @@ const STATISTICS_LINES: u32 = 2_000;
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// Real time between readings of the process's memory.
 const MEMORY_INTERVAL: Duration = Duration::from_millis(500);
-/// By how much a run is extended at a time if its nodes do not agree at the end.
-const EXTENSION: Duration = Duration::from_millis(100);
 
 /// Something that is done at intervals of the run.
 struct Repeated {
@@ -77,7 +72,7 @@ pub struct ScenarioRunner<'a> {
     pub(super) faults: FaultScheduler,
     pub(super) story: Story,
     pub(super) checker: ExpectationChecker,
-    min_height: u64,
+    pub(super) min_height: u64,
     /// Mines a block at the start, so that users see one soon. In simulation, which measures, all blocks take their time.
     first_miner: Option<u32>,
     pub(super) settings: RunSettings,
@@ -89,10 +84,12 @@ pub struct ScenarioRunner<'a> {
     /// The chains of all nodes at the moments that the user saved.
     pub(super) snapshots: Vec<Vec<Option<Batch>>>,
     /// When the expectations are evaluated. Moves while the nodes do not agree.
-    end: Option<Duration>,
-    outcome: Option<Outcome>,
+    pub(super) end: Option<Duration>,
+    pub(super) outcome: Option<Outcome>,
     /// Whether the user has changed the run, which therefore gets no verdict.
     pub(super) is_play: bool,
+    /// The number of failures of protocols that `outcome` has.
+    pub(super) failures: usize,
     next_report: Duration,
     /// When [`Counters::Traffic`] and [`Counters::Statistics`] are read.
     traffic: Option<Repeated>,
@@ -157,6 +154,7 @@ impl<'a> ScenarioRunner<'a> {
             snapshots: Vec::new(),
             outcome: None,
             is_play: false,
+            failures: 0,
             next_report: REPORT_INTERVAL,
             traffic: traffic.map(Repeated::new),
             statistics: statistics.map(Repeated::new),
@@ -237,7 +235,7 @@ impl<'a> ScenarioRunner<'a> {
     /// The result of the run, with what the expectations and faults know. The nodes still run afterwards.
     pub fn finish(mut self) -> (Outcome, ExpectationChecker, FaultScheduler) {
         self.process_events();
-        let outcome = self.outcome.take().filter(|_| !self.is_play).unwrap_or_else(|| {
+        let outcome = self.outcome.take().filter(|_| !self.is_play && self.new_failure().is_none()).unwrap_or_else(|| {
             self.read_last(self.backend.elapsed());
             self.create_outcome(false)
         });
@@ -302,11 +300,12 @@ impl<'a> ScenarioRunner<'a> {
         {
             self.listener.control(self.now(), RunEvent::Headline { text });
         }
+        self.end_on_failure(now);
         self.publish_expectations();
     }
 
     /// Completes totals and charts.
-    fn read_last(&mut self, now: Duration) {
+    pub(super) fn read_last(&mut self, now: Duration) {
         self.read(Counters::Traffic);
         self.checker.sample(now);
     }
@@ -368,33 +367,6 @@ impl<'a> ScenarioRunner<'a> {
         }
     }
 
-    /// Evaluates the expectations, or extends the run if a little more time may let the nodes agree.
-    fn on_end(&mut self, end: Duration, elapsed: Duration) {
-        self.faults.begin_grace_period();
-        let agree = || self.checker.facts().tips().is_agreed_at(self.min_height);
-        let is_settled = self.checker.is_settled() && (self.checker.can_decide_all(elapsed) || agree());
-        let planned_end = self.settings.duration.unwrap_or(end);
-        if !is_settled && end < planned_end.saturating_add(AGREEMENT_GRACE) {
-            self.end = Some(end + EXTENSION);
-            return;
-        }
-        self.measure_memory();
-        self.read_last(elapsed);
-        self.checker.finish(elapsed);
-        let outcome = self.outcome.insert(self.create_outcome(!self.is_play)).clone();
-        if !self.is_over() {
-            self.faults.end_grace_period(elapsed);
-            if self.settings.end_after_verdict {
-                if self.pace.speed == Speed::FULL {
-                    // Otherwise days of virtual time would pass before the user reacts.
-                    self.pace.set(Speed::FULL, true, Instant::now(), elapsed);
-                }
-                self.listener.on_failed_run_kept(&outcome);
-            }
-        }
-        self.publish_all();
-    }
-
     /// Processes the next event of a paused simulation, or what the fault scheduler does before it.
     pub(super) fn step(&mut self) {
         // Nothing happens before the next event.
@@ -417,33 +389,6 @@ impl<'a> ScenarioRunner<'a> {
         self.process_events();
         // When the run is resumed, it continues from here.
         self.pace.set(self.pace.speed, true, Instant::now(), self.backend.elapsed());
-    }
-
-    fn create_outcome(&self, has_verdict: bool) -> Outcome {
-        Outcome {
-            elapsed: self.backend.elapsed(),
-            has_verdict,
-            lines: self.expectations(),
-            decided: self.checker.decided().collect(),
-            tips: self.checker.facts().tips(),
-            min_height: self.min_height,
-            trace_hash: self.backend.trace_hash(),
-        }
-    }
-
-    pub(super) fn expectations(&self) -> Vec<ExpectationLine> {
-        let mut lines = self.checker.lines();
-        lines
-            .iter_mut()
-            .filter(|line| self.is_play && line.verdict == Verdict::Missed)
-            .for_each(|line| line.verdict = Verdict::Ungraded);
-        lines
-    }
-
-    /// Whether the run ends after its verdict.
-    fn is_over(&self) -> bool {
-        let has_failed = self.outcome.as_ref().is_some_and(Outcome::has_failed);
-        self.settings.end_after_verdict && !(self.settings.keep_if_failed && has_failed)
     }
 
     /// Has the backend perform the fault scheduler's actions.
@@ -534,7 +479,7 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     /// Measures the memory of this process and of all that run nodes.
-    fn measure_memory(&mut self) {
+    pub(super) fn measure_memory(&mut self) {
         if let Some(memory) = resident_memory("self") {
             self.checker.set_memory(memory.saturating_add(self.backend.memory()));
         }

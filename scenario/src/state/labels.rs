@@ -57,7 +57,8 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::Custom { .. } => (Info, "protocol"),
         Event::Finalized { .. } => (Info, "chain"),
         Event::DecisionRefused { .. } => (Warn, "protocol"),
-        Event::Value { .. } | Event::BlockBuilt { .. } => (Debug, "protocol"),
+        Event::ProtocolFailed { .. } => (LogLevel::Error, "protocol"),
+        Event::Value { .. } | Event::BlockBuilt { .. } | Event::BlockFetched { .. } | Event::Agreed { .. } => (Debug, "protocol"),
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
         Event::StoredBlocks { .. }
         | Event::Transfers { .. }
@@ -191,7 +192,12 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
                 DoubleSpendStage::GaveUp => format!("gives up with {secret} against {public}: {victim} keeps {amount}"),
             }
         }
-        Event::Custom { protocol, text } => format!("{protocol}: {}", names.replace_ids(text)),
+        Event::Custom { protocol, text } => format!("{protocol}: {}", names.replace_known_ids(&text.replace('\t', "    "))),
+        Event::Agreed { protocol, key, value } => {
+            names.replace_known_ids(&format!("{protocol}: all nodes must agree that {key} is {value}"))
+        }
+        Event::ProtocolFailed { protocol, text, .. } => format!("{protocol} has failed: {text}"),
+        Event::BlockFetched { id, height } => format!("fetched block {height} {} on request", id.short()),
         Event::Finalized { id, height } => format!("block {height} {} is final", id.short()),
         Event::BlockBuilt { id, height } => format!("built block {height} {} on request", id.short()),
         Event::DecisionRefused { refusal } => refusal.to_string(),

@@ -42,6 +42,7 @@ pub use fold::EventFold;
 pub use incidents::{Happening, Incident, NamedPeer};
 pub use labels::{describe, level};
 pub use log_buffer::is_users_payment;
+pub(crate) use names::replace_ids;
 pub use names::{MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name};
 pub use payment_warnings::{fee_warning, lag_warning};
 pub use payments::{describe_payment, describe_status};

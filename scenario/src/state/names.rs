@@ -179,17 +179,30 @@ impl Names {
 
     /// A text with each word of 64 hexadecimal digits replaced by the name of that node, or else shortened.
     pub fn replace_ids(&self, text: &str) -> String {
-        let replace = |piece: &str| {
-            let word = piece.trim_end_matches(|c: char| !c.is_ascii_alphanumeric());
-            word.parse().map_or_else(|_| piece.to_owned(), |id| self.peer(&id) + &piece[word.len()..])
-        };
-        text.split_inclusive(|c: char| !c.is_ascii_alphanumeric()).map(replace).collect()
+        replace_ids(text, |id| Some(self.peer(id)))
     }
 
-    /// The same for the node that an account belongs to.
+    /// The same for the ids of known nodes alone. Other such words, like a hash that a program prints, stay whole.
+    pub(super) fn replace_known_ids(&self, text: &str) -> String {
+        let is_known = |id: &NodeId| {
+            self.index_of(id).is_some() || self.peers.contains_key(id) || self.learned.iter().any(|(known, _)| known == id)
+        };
+        replace_ids(text, |id| is_known(id).then(|| self.peer(id)))
+    }
+
+    /// The name of the node that an account belongs to.
     pub fn account(&self, account: &AccountId) -> String {
         self.peer(&NodeId(account.0))
     }
+}
+
+/// A text with each word of 64 hexadecimal digits replaced by its name, if it has one.
+pub(crate) fn replace_ids(text: &str, name: impl Fn(&NodeId) -> Option<String>) -> String {
+    let replace = |piece: &str| {
+        let word = piece.trim_end_matches(|c: char| !c.is_ascii_alphanumeric());
+        word.parse().ok().and_then(|id| name(&id)).map_or_else(|| piece.to_owned(), |name| name + &piece[word.len()..])
+    };
+    text.split_inclusive(|c: char| !c.is_ascii_alphanumeric()).map(replace).collect()
 }
 
 #[cfg(test)]

@@ -13,6 +13,9 @@ use std::time::Duration;
 /// The target of [`RunEvent::fault`].
 pub(super) const FAULTS: &str = "faults";
 
+/// The target of [`RunEvent::violation`].
+pub(super) const AGREEMENT: &str = "agreement";
+
 /// What is known of a run before its first event. The first line of a recording contains it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunInfo {
@@ -156,6 +159,11 @@ impl RunEvent {
     /// The log line about a fault that begins or ends, or about a lasting change of a cluster.
     pub(crate) fn fault(text: String) -> Self {
         Self::Log { level: LogLevel::Warn, node: None, target: FAULTS.to_owned(), text }
+    }
+
+    /// The log line about a key on which the nodes do not agree.
+    pub(crate) fn violation(text: String) -> Self {
+        Self::Log { level: LogLevel::Error, node: None, target: AGREEMENT.to_owned(), text }
     }
 
     /// Whether it describes a state rather than an event.

@@ -95,6 +95,7 @@ impl Scenario {
         let honest = Selection::of_nodes(self.honest_nodes());
         let end = self.duration + GRACE;
         Preset {
+            params: Default::default(),
             headline: None,
             speed: None,
             triggers: Vec::new(),

@@ -167,6 +167,9 @@ impl ExpectationChecker {
             let lapse = tracked.held_until.map(|until| until.saturating_add(tracked.tolerance)).filter(|lapse| *lapse > from);
             for moment in [Some(from), lapse].into_iter().flatten().filter(|at| self.now < *at && *at <= now) {
                 tracked.update(moment, &self.facts);
+                if tracked.verdict == Verdict::Pending && tracked.measurement.lacks_value(&self.facts) {
+                    tracked.decide(Verdict::Missed, moment, &self.facts);
+                }
             }
         }
         self.now = now;
@@ -199,7 +202,7 @@ impl ExpectationChecker {
         let is_shortened = self.duration.is_some_and(|duration| now < duration);
         let undecided = |tracked: &&mut TrackedExpectation| tracked.verdict == Verdict::Pending && tracked.can_decide(now);
         for tracked in self.expectations.iter_mut().filter(undecided) {
-            let holds = tracked.holds(now, &self.facts);
+            let holds = tracked.is_met(now, &self.facts);
             if let Some(duration) = self.duration.filter(|duration| !holds && tracked.held_until > Some(*duration))
                 && tracked.measurement.has_limit_for_count()
             {
@@ -239,6 +242,11 @@ impl ExpectationChecker {
     /// When each expectation got its verdict, in the order of [`Self::lines`].
     pub fn decided(&self) -> impl Iterator<Item = Option<Duration>> {
         self.expectations.iter().map(|tracked| tracked.decided)
+    }
+
+    /// The lines that custom protocols add to those of the expectations, each with the time at which it was missed.
+    pub(crate) fn protocol_lines(&self) -> impl Iterator<Item = (ExpectationLine, Option<Duration>)> {
+        self.facts.verdicts.lines(self.finished)
     }
 
     /// Counts frequent events on the threads of the nodes: [`on_event`](Self::on_event) does not need those that it counted. `None` if an
@@ -292,6 +300,11 @@ impl TrackedExpectation {
         self.held_since.is_some() || self.held_until.is_some_and(|until| now < until.saturating_add(self.tolerance))
     }
 
+    /// Whether it is met if this is its last moment.
+    fn is_met(&mut self, now: Duration, facts: &RunFacts) -> bool {
+        self.holds(now, facts) && !self.measurement.lacks_value(facts)
+    }
+
     fn update(&mut self, now: Duration, facts: &RunFacts) {
         if self.verdict != Verdict::Pending {
             return;
@@ -307,7 +320,7 @@ impl TrackedExpectation {
     /// Decides a pending expectation at its last moment.
     fn close(&mut self, at: Duration, facts: &RunFacts) {
         if self.verdict == Verdict::Pending {
-            let verdict = if self.holds(at, facts) { Verdict::Met } else { Verdict::Missed };
+            let verdict = if self.is_met(at, facts) { Verdict::Met } else { Verdict::Missed };
             self.decide(verdict, at, facts);
         }
     }

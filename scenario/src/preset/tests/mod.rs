@@ -446,3 +446,18 @@ fn fault_is_read_as_in_a_preset_and_in_words() {
         assert!(error.contains(part), "{text}: {error}");
     }
 }
+
+#[test]
+fn parameters_have_any_names_and_what_json_can_hold() {
+    let with = |change: &str| Preset::find_with("hello", &[preset_change(change).unwrap()]).map(|preset| preset.params);
+    for change in ["batch=-2", "rate=0.1", "mode=fast", "lies=true", "weights.n1=[1, 'a']"] {
+        assert_eq!(with(&format!("params.{change}")).unwrap(), read_param(change).unwrap(), "{change}");
+    }
+    assert_eq!(serde_json::json!(read_param("a.b=[-2, 0.1, 'c']").unwrap()), serde_json::json!({ "a": { "b": [-2, 0.1, "c"] } }));
+    for change in ["rate=nan", "day=2026-01-01"] {
+        assert!(with(&format!("params.{change}")).unwrap_err().to_string().contains("wanted: a string, a number"), "{change}");
+        assert!(read_param(change).is_err(), "{change}");
+    }
+    assert_eq!(read_param("lies=False"), read_param("lies=false"));
+    assert!(with("params=1").is_err() && read_param("batch").is_err());
+}

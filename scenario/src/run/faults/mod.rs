@@ -226,6 +226,8 @@ impl FaultScheduler {
             return Err("this fault cannot be undone: omit its duration".to_owned());
         }
         let limits = entry.fault.cap();
+        // A saved preset has these groups, although its times are rounded.
+        self.random.draw_groups(&mut entry, self.count);
         self.manual.push(entry.clone());
         let description = self.begin_fault(entry, Some(self.manual.len() - 1));
         Ok(if limits.is_empty() { description } else { format!("{description} ({})", limits.join(", ")) })
@@ -350,8 +352,11 @@ impl FaultScheduler {
                 let (from, to) = (from.named(&self.names), to.named(&self.names));
                 Err(format!("no link goes from {from} to {to}: choose two nodes that are linked"))
             }
+            Fault::RandomPartition { groups } if !(2..=self.count).contains(groups) => {
+                Err(format!("{} nodes cannot be separated into {groups} groups: choose another number", self.count))
+            }
             // Nodes would connect around the partition.
-            Fault::Partition { .. } if self.partitions_leak => Err(format!(
+            _ if fault.is_partition() && self.partitions_leak => Err(format!(
                 "nodes that look for peers can bypass a partition in a network of more than {MAX_MESHED} nodes: use a smaller network"
             )),
             Fault::Kill(nodes) | Fault::Leave(nodes) | Fault::Pause(nodes) => match nodes.iter(self.count).next() {
@@ -362,7 +367,8 @@ impl FaultScheduler {
         }
     }
 
-    fn begin_fault(&mut self, entry: TimelineEntry, manual_index: Option<usize>) -> String {
+    fn begin_fault(&mut self, mut entry: TimelineEntry, manual_index: Option<usize>) -> String {
+        self.random.draw_groups(&mut entry, self.count);
         let mut description = entry.fault.kind.named(&self.names);
         let (at, text, changes_links) = (entry.at, description.clone(), entry.fault.kind.changes_links());
         let stays_active = match &entry.fault.kind {

@@ -1,4 +1,4 @@
-//! Random faults: when each of them occurs, and which node it hits.
+//! Random faults: when each of them occurs, which node it hits, and the groups of a random partition.
 //!
 //! The times follow from the seed alone, and the node also from which nodes run. So a run repeats exactly, and a fault that the user
 //! injects does not shift later ones.
@@ -8,7 +8,9 @@ use crate::preset::{Fault, FaultRate, Plan, RandomFault, TimedFault, TimelineEnt
 use crate::values::Selection;
 use crate::values::format::truncate;
 use rand::rngs::ChaCha8Rng;
+use rand::seq::{SliceRandom, index};
 use rand::{Rng, SeedableRng};
+use rumormill_node::util::derived_seed;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -81,6 +83,22 @@ impl RandomFaults {
         Some(occurrence)
     }
 
+    /// Draws the groups of a random partition among `count` nodes, which depend on the time. Other faults stay as they are.
+    pub(super) fn draw_groups(&self, entry: &mut TimelineEntry, count: u32) {
+        let Fault::RandomPartition { groups } = entry.fault.kind else { return };
+        let seed = derived_seed(self.seed ^ u64::from_le_bytes(*b"groups  "), entry.at.as_micros() as u64);
+        let (mut random, mut nodes) = (ChaCha8Rng::seed_from_u64(seed), Vec::from_iter(0..count));
+        nodes.shuffle(&mut random);
+        // The positions after which a group ends. So none is empty, and small ones are as likely as large ones.
+        let gaps = nodes.len().saturating_sub(1);
+        let mut ends = index::sample(&mut random, gaps, gaps.min(groups.saturating_sub(1) as usize)).into_vec();
+        ends.sort_unstable();
+        let mut groups: Vec<_> = ends.into_iter().rev().map(|end| nodes.split_off(end + 1)).collect();
+        groups.push(nodes);
+        groups.sort_by_key(|group| group.iter().min().copied());
+        entry.fault.kind = Fault::Partition { groups: groups.into_iter().map(Selection::of_nodes).collect() };
+    }
+
     /// The fault of an occurrence among `count` nodes. `can_hit` says whether a fault has an effect on a node; `None` if it has none on
     /// any of them.
     pub(super) fn entry(
@@ -106,5 +124,5 @@ impl RandomFaults {
 
 /// The nodes of which a fault hits one at a time; `None` for a partition.
 fn target(fault: &mut Fault) -> Option<&mut Selection> {
-    if matches!(fault, Fault::Partition { .. }) { None } else { fault.selections_mut().into_iter().next() }
+    if fault.is_partition() { None } else { fault.selections_mut().into_iter().next() }
 }

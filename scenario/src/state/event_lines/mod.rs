@@ -31,6 +31,7 @@
 use super::labels::{describe, is_history, level};
 use super::limits::{HISTORY_BLOCKS, PROGRESS_INTERVAL};
 use super::model::LogLevel;
+use super::records::AGREEMENT;
 use super::sync_progress::{Progress, SyncStatus};
 use super::{EventQueue, Names, Record, RunEvent, RunInfo};
 use crate::preset::Scene;
@@ -232,7 +233,7 @@ impl<W: Write> Lines<W> {
         line.map_or(Ok(()), |line| self.print(&line))
     }
 
-    /// Takes new names of nodes, and prints notes and that a node is down.
+    /// Takes new names of nodes, and prints notes, a violated agreement, and that a node is down.
     fn control(&mut self, at: Time, control: &RunEvent) -> std::io::Result<()> {
         let at = if self.format == Format::Json { json_time(at) } else { plain_time(at) };
         match control {
@@ -253,6 +254,12 @@ impl<W: Write> Lines<W> {
                         json!({ "at": at, "node": node, "event": "down", "reason": reason, "silent": true }).to_string()
                     }
                     Format::Plain => format!("{at} {node} is down or does not answer: {reason}"),
+                });
+            }
+            RunEvent::Log { target, text, .. } if target == AGREEMENT && self.prints(LogLevel::Error) => {
+                return self.print(&match self.format {
+                    Format::Json => json!({ "at": at, "event": "violation", "text": text }).to_string(),
+                    Format::Plain => format!("{at} {}", sanitize(text)),
                 });
             }
             RunEvent::Scene(Scene { note: Some(note), .. }) if self.prints(LogLevel::Info) => {

@@ -8,6 +8,7 @@ use rumormill_node::proto::{
 use std::net::{Ipv4Addr, SocketAddr};
 
 mod duration;
+mod values;
 
 const START: Time = Time(1_000_000);
 const S: Duration = Duration::from_secs(1);

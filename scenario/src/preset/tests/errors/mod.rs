@@ -85,20 +85,20 @@ fn keys() {
     check(&[
         (
             change("seed = 1", "seed = 1\nsead = 3"),
-            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params",
         ),
         (
             change("seed = 1", "seed = 1\nmoonshine = 3"),
-            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params",
         ),
         (change("seed = 1\n", ""), "`seed` is missing in the preset | t |  | seed: an integer, at least 0"),
         (
             change("seed", "sede"),
-            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params",
         ),
         (
             change("[topology]", "[topolgy]"),
-            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect",
+            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params",
         ),
     ]);
 }
@@ -292,11 +292,11 @@ fn timelines() {
         ),
         (
             fault("1s", "for = \"3s\""),
-            r#"this entry has no fault | { for = "3s" } | wanted: one of pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way"#,
+            r#"this entry has no fault | { for = "3s" } | wanted: one of pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, random_partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way"#,
         ),
         (
             fault("1s", "kil = \"n3\""),
-            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way",
+            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, random_partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way",
         ),
         (
             fault("1s", "join = \"n3\""),

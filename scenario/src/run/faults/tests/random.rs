@@ -93,3 +93,18 @@ fn random_faults_of_links_and_partitions_occur_within_their_time() {
         ["latency 900ms n0..n1 <-> all for 1s, one of them about every 2s", "partition n0..n1 | rest for 1s, about every 2s"]
     );
 }
+
+#[test]
+fn random_partition_has_other_groups_each_time() {
+    let plan = with(vec![every(10, Fault::RandomPartition { groups: 2 }, Some(1))]);
+    let faults = course(&plan, 1_000 * S);
+    let distinct: BTreeSet<_> = faults.iter().map(|(_, text)| text.as_str()).collect();
+    // All ways to divide four nodes.
+    assert!(distinct.len() == 7 && distinct.contains("partition n0, n3 | n1..n2"), "{distinct:?}");
+    assert_eq!(faults, course(&plan, 1_000 * S));
+
+    let mut scheduler = started(&plan);
+    assert!(scheduler.inject(S, Fault::RandomPartition { groups: 5 }, None).unwrap_err().contains("5 groups"));
+    assert_eq!(scheduler.inject(S, Fault::RandomPartition { groups: 4 }, None).unwrap(), "fault #1: partition n0 | n1 | n2 | n3");
+    assert!(matches!(scheduler.manual_faults()[0].fault.kind, Fault::Partition { .. }));
+}

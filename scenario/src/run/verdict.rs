@@ -1,0 +1,111 @@
+//! How a run comes to its verdict: at its end, or when a protocol fails.
+
+use super::runner::ScenarioRunner;
+use crate::limits::AGREEMENT_GRACE;
+use crate::measure::{Outcome, ProtocolFailure};
+use crate::preset::EngineKind;
+use crate::state::RunEvent;
+use crate::state::model::{ExpectationLine, Verdict};
+use crate::values::Speed;
+use std::time::Duration;
+use web_time::Instant;
+
+/// By how much a run is extended at a time if its nodes do not agree at the end.
+const EXTENSION: Duration = Duration::from_millis(100);
+
+impl ScenarioRunner<'_> {
+    /// Evaluates the expectations, or extends the run if a little more time may let the nodes agree.
+    pub(super) fn on_end(&mut self, end: Duration, elapsed: Duration) {
+        self.faults.begin_grace_period();
+        let agree = || self.checker.facts().tips().is_agreed_at(self.min_height);
+        let is_settled = self.checker.is_settled() && (self.checker.can_decide_all(elapsed) || agree());
+        let planned_end = self.settings.duration.unwrap_or(end);
+        if !is_settled && end < planned_end.saturating_add(AGREEMENT_GRACE) {
+            self.end = Some(end + EXTENSION);
+            return;
+        }
+        if self.end_on_failure(elapsed) {
+            return;
+        }
+        self.measure_memory();
+        self.read_last(elapsed);
+        self.checker.finish(elapsed);
+        self.give_verdict(elapsed);
+    }
+
+    /// The failure of a protocol that the outcome does not have yet.
+    pub(super) fn new_failure(&self) -> Option<&ProtocolFailure> {
+        self.checker.facts().verdicts.failures().skip(self.failures).last()
+    }
+
+    /// Gives the verdict if a protocol has failed, and returns whether it has. The expectations that are open stay so.
+    ///
+    /// Events arrive in portions that depend on the speed. So this is called only at fixed times of the run, and one seed always ends at
+    /// the same time.
+    pub(super) fn end_on_failure(&mut self, elapsed: Duration) -> bool {
+        let Some(text) = self.new_failure().map(|failure| format!("the run has failed: {}", failure.text)) else { return false };
+        let verdicts = &self.checker.facts().verdicts;
+        self.failures = verdicts.failures().count();
+        let is_error = verdicts.error().is_some();
+        if is_error {
+            // Its nodes would only seem to run.
+            (self.settings.end_after_verdict, self.settings.keep_if_failed) = (true, false);
+        }
+        self.measure_memory();
+        self.read_last(elapsed);
+        self.give_verdict(elapsed);
+        if !self.is_over() && self.settings.pauses && self.backend.kind() == EngineKind::Simulation {
+            self.set_pace(self.pace.speed, true);
+        }
+        // An error has the line of its event.
+        if !is_error {
+            self.listener.control(self.now(), RunEvent::violation(text.clone()));
+        }
+        self.listener.control(self.now(), RunEvent::Notice { text });
+        true
+    }
+
+    fn give_verdict(&mut self, elapsed: Duration) {
+        let outcome = self.outcome.insert(self.create_outcome(!self.is_play)).clone();
+        if !self.is_over() {
+            self.faults.end_grace_period(elapsed);
+            if self.settings.end_after_verdict {
+                if self.pace.speed == Speed::FULL {
+                    // Otherwise days of virtual time would pass before the user reacts.
+                    self.pace.set(Speed::FULL, true, Instant::now(), elapsed);
+                }
+                self.listener.on_failed_run_kept(&outcome);
+            }
+        }
+        self.publish_all();
+    }
+
+    pub(super) fn create_outcome(&self, has_verdict: bool) -> Outcome {
+        Outcome {
+            elapsed: self.backend.elapsed(),
+            has_verdict,
+            lines: self.expectations(),
+            decided: self.checker.decided().chain(self.checker.protocol_lines().map(|(_, at)| at)).collect(),
+            tips: self.checker.facts().tips(),
+            min_height: self.min_height,
+            trace_hash: self.backend.trace_hash(),
+        }
+    }
+
+    pub(super) fn expectations(&self) -> Vec<ExpectationLine> {
+        let mut lines = self.checker.lines();
+        lines
+            .iter_mut()
+            .filter(|line| self.is_play && line.verdict == Verdict::Missed)
+            .for_each(|line| line.verdict = Verdict::Ungraded);
+        // The faults of a user are no excuse for these.
+        lines.extend(self.checker.protocol_lines().map(|(line, _)| line));
+        lines
+    }
+
+    /// Whether the run ends after its verdict.
+    pub(super) fn is_over(&self) -> bool {
+        let has_failed = self.outcome.as_ref().is_some_and(Outcome::has_failed);
+        self.settings.end_after_verdict && !(self.settings.keep_if_failed && has_failed)
+    }
+}
