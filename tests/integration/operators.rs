@@ -74,8 +74,9 @@ fn watch_finds_nodes_and_tells_silence_from_an_end() {
     // A node takes a shorter pause for the delay of a busy machine.
     terminal.wait(TIMEOUT, "a long silence", |screen| (7..60).any(|time| screen.contains(&format!(" down {time} s"))));
     signal(&alice, Signal::CONT);
-    terminal
-        .wait(TIMEOUT, "the cause", |screen| screen.contains("alice was frozen for") && !screen.contains("stopped answering"));
+    terminal.wait(TIMEOUT, "the cause", |screen| {
+        screen.contains("alice was frozen for") && !screen.contains("alice stopped answering")
+    });
 }
 
 #[test]
