@@ -17,22 +17,29 @@ Save that as hello.py beside this file, and start it on a cluster:
 
 One process serves all nodes of a run, with one instance for each. Keep all state in `self`: a global variable or a list in the
 body of the class is shared by all nodes. Use `self.now` and `self.random` in place of the modules `time` and `random`, and a
-simulation repeats exactly from its seed.
+simulation repeats exactly from its seed. What has to survive a restart belongs in `self.store`.
 
 This file needs Python 3.9 or later, and no packages.
 """
 
 from __future__ import annotations
 
+import _thread
 import json
 import os
 import sys
+import time
 import traceback
 from dataclasses import dataclass
 from random import Random
 from typing import Any, BinaryIO
 
 __all__ = ["Block", "Payment", "Protocol", "Reorg", "Transfer", "run"]
+
+_MAX_ACTIONS = 10_000  # For one event. The node has the same limit, but cannot tell which line exceeds it.
+_SLOW_SECONDS = 3  # The node ends the program after 5.
+# The node checks the fields of actions too, but its message has no traceback.
+_TYPES: dict[str, tuple[type, ...]] = {"to": (str,), "kind": (str,), "name": (str,), "id": (str,), "after": (float, int)}
 
 
 @dataclass(frozen=True)
@@ -87,14 +94,28 @@ class Protocol:
     A method must return promptly, because the node waits for it. To do something later, set a timer. `print` writes to the log of
     the node.
 
-    The `data` of messages and timers travels as JSON, and can have 64 KiB. A tuple comes back as a list, and the keys of a
-    dictionary as strings.
+    The `data` of messages and timers travels as JSON, and can have 64 KiB. Numbers and strings arrive exactly. A tuple comes back
+    as a list, and the keys of a dictionary as strings.
     """
 
     id: str
     """This node, as 64 hex digits. It is also the node's account."""
+    name: str
+    """What the dashboard calls this node, such as "n3"."""
+    members: tuple[str, ...]
+    """The ids of all nodes of the preset, or of `--members`, in the same order on all nodes. They never change."""
+    params: dict[str, Any]
+    """The `[params]` of the preset and those of this node's group, or `--param` of a single node."""
+    store: dict[str, Any]
+    """What survives a restart. Change it like any dictionary, also inside its values; do not assign another one.
+
+    It is saved after each event, before the messages of that event leave. Each value is JSON of at most 128 KiB. All values are
+    compared after each event, so a store of many kilobytes makes a run slow.
+    """
     now: float
     """The time of the current event in Unix seconds. It is virtual in a simulation."""
+    clock: float
+    """The same by this node's own clock, which the fault `clock_skew` shifts. `now` and timers are not affected."""
     peers: list[str]
     """The connected peers, sorted by id."""
     random: Random
@@ -102,7 +123,7 @@ class Protocol:
     _rumormill: _Pipe
 
     def on_start(self) -> None:
-        """The node has started. After a restart, this is a new instance that knows nothing of the old one."""
+        """The node has started. After a restart, this is a new instance that has only the `store` of the old one."""
 
     def on_peer_connected(self, peer: str, /) -> None:
         """A peer has connected. It is in `self.peers` already."""
@@ -111,7 +132,7 @@ class Protocol:
         """A peer is gone. It is no longer in `self.peers`."""
 
     def on_message(self, peer: str, kind: str, data: Any, /) -> None:
-        """A peer has called `send` for this node."""
+        """A peer, or this node itself, has called `send` or `send_datagram`. The sender is authenticated."""
 
     def on_published(self, origin: str, kind: str, data: Any, /) -> None:
         """Another node has called `publish`. The origin is not authenticated."""
@@ -128,17 +149,44 @@ class Protocol:
     def on_payment(self, payment: Payment, /) -> None:
         """A payment from or to this node has a new state."""
 
+    def on_mined(self, block_id: str, height: int, /) -> None:
+        """The block of `mine` is ready. It need not be on the main chain."""
+
+    def on_fetched(self, block_id: str, height: int, /) -> None:
+        """The block of `fetch` has arrived, and is valid."""
+
+    def on_final(self, block_id: str, height: int, /) -> None:
+        """The block of `finalize` is final. After a restart, this reports the last one again."""
+
+    def on_refused(self, block_id: str, reason: str, /) -> None:
+        """`mine`, `fetch` or `finalize` has failed. The reason is "invalid", "rival" (of a final block) or "displaced"."""
+
     def send(self, peer: str, kind: str, data: Any = None) -> None:
-        """Sends a message to a peer. It is dropped if the peer is not connected."""
+        """Sends a message to a peer or to this node. While the connection lasts, messages arrive once and in order."""
         self._rumormill.add({"do": "send", "to": peer, "kind": kind, "data": data})
+
+    def send_datagram(self, peer: str, kind: str, data: Any = None) -> None:
+        """The same, but a bad link loses, duplicates and reorders these messages, and a cut link drops them."""
+        self._rumormill.add({"do": "send-datagram", "to": peer, "kind": kind, "data": data})
 
     def publish(self, kind: str, data: Any = None) -> None:
         """Sends a message to all other nodes that can be reached, over any number of hops. This node does not receive it."""
         self._rumormill.add({"do": "publish", "kind": kind, "data": data})
 
     def set_timer(self, after: float, name: str, data: Any = None) -> None:
-        """Calls `on_timer` once, after this many seconds. A timer cannot be cancelled, and does not replace one of its name."""
+        """Calls `on_timer` once, after this many seconds. A timer does not replace another one of its name."""
         self._rumormill.add({"do": "timer", "after": after, "name": name, "data": data})
+
+    def cancel_timer(self, name: str) -> None:
+        """Cancels all timers with this name."""
+        self._rumormill.add({"do": "cancel-timer", "name": name})
+
+    def agree(self, key: str, value: Any) -> None:
+        """Claims that a key has this value on all nodes, and for ever. A cluster's run fails when the key gets another one.
+
+        The run remembers the last 100,000 keys.
+        """
+        self._rumormill.add({"do": "agree", "key": str(key), "value": value})
 
     def report(self, text: str) -> None:
         """Writes to the log and the dashboard. The ids of nodes appear as their names."""
@@ -154,6 +202,18 @@ class Protocol:
     def pay(self, to: str, amount: int, fee: int = 1) -> None:
         """Pays an account, in hundredths of a coin. If the node rejects the payment, it logs a warning."""
         self._rumormill.add({"do": "pay", "to": to, "amount": amount, "fee": fee})
+
+    def mine(self, parent: str | None = None) -> None:
+        """Has this node build one block with waiting payments, on `parent` or on its tip. It replaces an unfinished request."""
+        self._rumormill.add({"do": "mine", "parent": parent})
+
+    def fetch(self, block_id: str) -> None:
+        """Has this node download and validate a block. By itself, it does so only for the branch with the most work."""
+        self._rumormill.add({"do": "fetch", "id": block_id})
+
+    def finalize(self, block_id: str) -> None:
+        """Makes a block final on this node: its main chain always contains it, also after a restart."""
+        self._rumormill.add({"do": "finalize", "id": block_id})
 
     def block(self, which: int | str) -> Block | None:
         """Returns the block at a height of the main chain, or the one with an id. Returns None if the node does not know it."""
@@ -179,8 +239,13 @@ def run(protocol: type[Protocol]) -> None:
     # A method with a misspelled name would never be called, and nothing would tell why.
     handlers = [name for name in vars(Protocol) if name.startswith("on_")]
     for name in dir(protocol):
-        if name.startswith("on_") and name not in handlers:
+        if name.startswith("on") and (name[2:3] == "_" or name[2:3].isupper()) and name not in handlers:
             print(f"warning: no event calls {protocol.__name__}.{name}. Events call {', '.join(handlers)}.", file=sys.stderr)
+    # These came later. A program may have its own in a base class that follows Protocol, and would hide them.
+    for base in protocol.__mro__[protocol.__mro__.index(Protocol) + 1 :]:
+        for name in vars(base).keys() & {"agree", "cancel_timer", "fetch", "finalize", "mine", "send_datagram"}:
+            if getattr(protocol, name) is getattr(Protocol, name):
+                setattr(protocol, name, vars(base)[name])
     if sys.stdin.isatty():
         sys.exit(f'Rumormill starts this program:\n\n    rumormill cluster partition-heal --protocol "python3 {sys.argv[0]}"')
 
@@ -191,15 +256,26 @@ def run(protocol: type[Protocol]) -> None:
     sys.stdout.flush()
     sys.stdout = sys.stderr
 
+    if hasattr(sys, "set_int_max_str_digits"):
+        sys.set_int_max_str_digits(0)
+
     pipe = _Pipe(sys.stdin.buffer, actions)
-    nodes: dict[str, Protocol] = {}
+    nodes: dict[str, _Node] = {}
     try:
+        event = pipe.read()
+        members, is_debugged = tuple(event.get("members", ())), event.get("debug", False)
+        if "PYTHONBREAKPOINT" not in os.environ:
+            sys.breakpointhook = _debug if is_debugged else _refuse_to_debug
+        if not is_debugged:
+            _thread.start_new_thread(_watch, (pipe, _thread.get_ident()))
         while True:
-            event = pipe.read()
             if event["event"] == "start":
-                nodes[event["node"]] = _create(protocol, pipe, event)
-            _dispatch(nodes[event["node"]], event)
+                if event["node"] in nodes and nodes[event["node"]].has_own_store():
+                    pipe.warn("a restart has lost `store`, because the program assigned its own. To keep it, use `store.update`")
+                nodes[event["node"]] = _Node(protocol, pipe, event, members)
+            nodes[event["node"]].handle(event)
             pipe.finish()
+            event = pipe.read()
     except (_Closed, KeyboardInterrupt):
         pass
     except Exception as error:  # noqa: BLE001 (it is printed, and ends the program)
@@ -215,6 +291,16 @@ class _Closed(BaseException):
     """The run is over. This is no `Exception`, so that a protocol does not catch it by accident."""
 
 
+_ENCODER = json.JSONEncoder(separators=(",", ":"), allow_nan=False)
+
+
+def _encode(value: Any, receiver: str) -> str:
+    try:
+        return _ENCODER.encode(value)
+    except (TypeError, ValueError) as error:
+        raise TypeError(f"`{receiver}` takes only what JSON can hold: {error}") from None
+
+
 class _Pipe:
     """Reads events and writes actions. The actions of an event are collected, because a write costs more than most handlers."""
 
@@ -222,20 +308,35 @@ class _Pipe:
         self._events = events
         self._actions = actions
         self._lines: list[str] = []
-        self._encode = json.JSONEncoder(separators=(",", ":"), allow_nan=False).encode
+        self._warnings: set[str] = set()
+        self._count = 0
+        self.finished = 0
+        """The number of events that are done."""
+        self.waits = False
+        """Whether the program waits for the node."""
 
     def read(self) -> Any:
+        self.waits = True
         line = self._events.readline()
+        self.waits = False
         if not line.endswith(b"\n"):
             raise _Closed
         return json.loads(line.decode())
 
     def add(self, action: dict[str, Any]) -> None:
+        self._count += 1
+        if self._count > _MAX_ACTIONS:
+            raise RuntimeError(f"more than {_MAX_ACTIONS} actions for one event. Look for a loop that does not end")
+        for field, types in _TYPES.items():
+            if field in action and not isinstance(action[field], types):
+                raise TypeError(f"`{action['do']}` needs a {types[0].__name__} for `{field}`, but got {action[field]!r}")
         # Encoding now keeps later changes out of the data, and puts the caller into the traceback of an error.
-        try:
-            self._lines.append(self._encode(action))
-        except (TypeError, ValueError) as error:
-            raise TypeError(f"`{action['do']}` takes only what JSON can hold: {error}") from None
+        self._lines.append(_encode(action, action["do"]))
+
+    def warn(self, text: str) -> None:
+        if text not in self._warnings:
+            self._warnings.add(text)
+            print(f"warning: {text}", file=sys.stderr)
 
     def ask(self, question: dict[str, Any]) -> Any:
         self.add(question)
@@ -247,6 +348,7 @@ class _Pipe:
         sys.stderr.flush()
         self._lines.append('{"do":"done"}')
         self._flush()
+        self._count, self.finished = 0, self.finished + 1
 
     def _flush(self) -> None:
         text = "\n".join(self._lines) + "\n"
@@ -258,17 +360,61 @@ class _Pipe:
             raise _Closed from None
 
 
-def _create(protocol: type[Protocol], pipe: _Pipe, event: dict[str, Any]) -> Protocol:
-    # The attributes are set before `__init__`, which can therefore use them and need not call `super().__init__()`.
-    node = protocol.__new__(protocol)
-    node.id, node.now, node.peers, node.random, node._rumormill = event["node"], event["time"], [], Random(event["seed"]), pipe
-    protocol.__init__(node)
-    return node
+class _Node:
+    """An instance of the protocol, and what the node has of its store."""
+
+    def __init__(self, protocol: type[Protocol], pipe: _Pipe, event: dict[str, Any], members: tuple[str, ...]) -> None:
+        self._pipe = pipe
+        self._store: dict[str, Any] = event.get("store", {})
+        self._saved = {key: _encode(value, "store") for key, value in self._store.items()}
+        self._all_saved = _encode(self._store, "store")
+        # The sum is a new object, so a program that has set its own `clock` is recognized, even if that is `now`.
+        self._clock = event.get("clock", event["time"]) + 0.0
+        # The attributes are set before `__init__`, which can therefore use them and need not call `super().__init__()`.
+        node = self._node = protocol.__new__(protocol)
+        node.id, node.now, node.peers = event["node"], event["time"], []
+        node.random, node._rumormill = Random(event["seed"]), pipe
+        # These came later, so a program may have its own attributes or methods with their names.
+        given = {"name": event.get("name"), "members": members, "params": event.get("params", {})}
+        given.update(store=self._store, clock=self._clock)
+        vars(node).update({name: value for name, value in given.items() if not hasattr(protocol, name)})
+        protocol.__init__(node)
+
+    def has_own_store(self) -> bool:
+        store = vars(self._node).get("store")
+        return isinstance(store, dict) and store is not self._store
+
+    def handle(self, event: dict[str, Any]) -> None:
+        self._node.now = event["time"]
+        if vars(self._node).get("clock") is self._clock:
+            self._clock = self._node.clock = event.get("clock", event["time"]) + 0.0
+        _dispatch(self._node, event)
+        if self._store or self._saved:
+            self._save()
+
+    def _save(self) -> None:
+        """Compares the texts of the values, which also finds a change through another name of a stored list."""
+        try:
+            everything = _ENCODER.encode(self._store)
+        except (TypeError, ValueError):
+            everything = ""  # The error below names the key.
+        if everything == self._all_saved:
+            return
+        for key in sorted(self._saved.keys() - self._store.keys()):
+            self._pipe.add({"do": "remove", "key": key})
+        saved = {key: _encode(value, f"store[{key!r}]") for key, value in self._store.items()}
+        for key, text in saved.items():
+            if not isinstance(key, str):
+                raise TypeError(f"the keys of `store` are strings, but one is {key!r}")
+            if text != self._saved.get(key):
+                self._pipe.add({"do": "store", "key": key, "value": self._store[key]})
+                if json.loads(text) != self._store[key]:
+                    self._pipe.warn(f"a restart changes store[{key!r}]: tuples come back as lists, and keys as strings")
+        self._saved, self._all_saved = saved, everything
 
 
 def _dispatch(node: Protocol, event: dict[str, Any]) -> None:
     """Calls the method for an event. Events of later versions are ignored."""
-    node.now = event["time"]
     name = event["event"]
     if name == "message":
         node.on_message(event["from"], event["kind"], event.get("data"))
@@ -288,9 +434,43 @@ def _dispatch(node: Protocol, event: dict[str, Any]) -> None:
     elif name == "peer-disconnected":
         node.peers = [peer for peer in node.peers if peer != event["peer"]]
         node.on_peer_disconnected(event["peer"])
+    elif name in ("mined", "fetched", "final"):
+        getattr(node, f"on_{name}")(event["id"], event["height"])
+    elif name == "refused":
+        node.on_refused(event["id"], event["reason"])
     elif name == "start":
         node.on_start()
 
 
 def _transfer(fields: dict[str, Any]) -> tuple[str, str, str, int, int]:
     return fields["id"], fields["from"], fields["to"], fields["amount"], fields["fee"]
+
+
+def _watch(pipe: _Pipe, thread: int) -> None:
+    """Prints where an event is that takes long, before the node ends the program. Unlike a signal, this works on all systems."""
+    parent, seconds = os.getppid(), 0.0
+    while True:
+        finished = pipe.finished
+        time.sleep(0.5)
+        # A loop that asks the node questions ends by the number of its actions.
+        seconds = seconds + 0.5 if pipe.finished == finished and not pipe.waits else 0
+        if seconds > 0 and os.getppid() != parent:
+            os._exit(1)  # The node was killed, so nothing else would end this event.
+        if seconds == _SLOW_SECONDS:
+            frames = traceback.extract_stack(sys._current_frames()[thread])
+            first = next(index for index, frame in enumerate(frames) if frame.filename == __file__)
+            lines = traceback.format_list([frame for frame in frames[first:] if frame.filename != __file__])
+            print(f"After {_SLOW_SECONDS} s, the event is still at:\n{''.join(lines)}", end="", file=sys.stderr, flush=True)
+
+
+def _debug() -> None:
+    """`breakpoint()`: standard input and output belong to the node, so the debugger opens the terminal."""
+    import pdb  # noqa: T100 (this is the debugger)
+
+    terminal = "CON" if os.name == "nt" else "/dev/tty"
+    keys, screen = open(terminal), open(terminal, "w")  # noqa: SIM115 (the debugger uses them after this function)
+    pdb.Pdb(stdin=keys, stdout=screen).set_trace(sys._getframe(1))
+
+
+def _refuse_to_debug() -> None:
+    raise RuntimeError("breakpoint() needs the options --protocol-debug and --headless")

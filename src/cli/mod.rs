@@ -198,6 +198,8 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         Subcommand::Man(arguments) => generate::manual(&arguments),
         Subcommand::NodeChild => crate::session::cluster::run_child(shutdown),
     };
+    // A thread that still waits for a program has not dropped it.
+    crate::program::end_all();
     let exit_code = result.unwrap_or_else(|error| {
         write_stderr(format_args!("error: {error}"));
         error.exit_code()

@@ -6,6 +6,7 @@ use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::node::{self, OutputArguments};
+use crate::session::situation::SituationArguments;
 use crate::shutdown::Shutdown;
 use clap::ArgMatches;
 use rumormill_node::proto::ProtocolFactories;
@@ -20,6 +21,11 @@ pub(super) struct NodeArguments {
     config: ConfigArguments,
     #[command(flatten)]
     programs: ProgramArguments,
+    #[command(flatten)]
+    situation: SituationArguments,
+    /// Print the id of the node, for --members, and exit. This creates its key if it has none
+    #[arg(long, conflicts_with = "print_config")]
+    print_id: bool,
 
     #[command(flatten)]
     output: OutputArguments,
@@ -77,8 +83,15 @@ pub(super) fn run(
         write_stdout(&configuration.print());
         return Ok(ExitCode::SUCCESS);
     }
+    if arguments.print_id {
+        write_stdout(&format!("{}\n", node::stored_id(&configuration.settings)?));
+        return Ok(ExitCode::SUCCESS);
+    }
     let protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
-    let result = node::run(configuration, &arguments.output, &protocols.for_run(None), shutdown);
+    let result = node::run(configuration, &arguments.output, (&protocols.for_run(None), &arguments.situation), shutdown);
+    if !arguments.output.display.prints_warnings() {
+        protocols.print_warnings();
+    }
     protocols.check().and(result)
 }
 

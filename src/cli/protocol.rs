@@ -24,7 +24,7 @@ pub(super) const EXAMPLES: &str = "\
 Examples:
   rumormill protocol new chat                               chat.py, chat.toml and rumormill.py
   rumormill cluster chat.toml --protocol \"python3 chat.py\"  runs it on a cluster
-  rumormill protocol new dag --from ghostdag                a larger example
+  rumormill protocol new raft --from raft                   a larger example
 
 docs/guide/protocols.md goes from here to a protocol under a partition.";
 
@@ -34,15 +34,19 @@ pub(super) enum Example {
     Start,
     /// Flooding, with its cost and its latency; in JavaScript too
     Broadcast,
-    /// Votes that make blocks final
+    /// Votes on the blocks of miners, which the chain does not obey
     Finality,
     /// Blocks with several parents
     Ghostdag,
+    /// Leader election and a replicated log, with bugs that a parameter plants
+    Raft,
+    /// A chain without miners, on which four validators make blocks final although one lies
+    Validators,
 }
 
 macro_rules! files {
-    ($stem:literal: $($extension:literal),*) => {
-        &[$(($extension, include_str!(concat!("../../examples/protocols/", $stem, ".", $extension)))),*]
+    ($stem:literal: $($ending:literal),*) => {
+        &[$(($ending, include_str!(concat!("../../examples/protocols/", $stem, $ending)))),*]
     };
 }
 
@@ -53,13 +57,15 @@ const IMPORTED: &str = "rumormill annotationlib ast bisect collections contextli
     warnings weakref";
 
 impl Example {
-    /// The extensions and contents of its files.
+    /// How the names of its files end, and their contents.
     fn files(self) -> &'static [(&'static str, &'static str)] {
         match self {
-            Self::Start => files!("start": "py", "toml"),
-            Self::Broadcast => files!("broadcast": "py", "js", "toml"),
-            Self::Finality => files!("finality": "py", "toml"),
-            Self::Ghostdag => files!("ghostdag": "py", "toml"),
+            Self::Start => files!("start": ".py", ".toml"),
+            Self::Broadcast => files!("broadcast": ".py", ".js", ".toml"),
+            Self::Finality => files!("finality": ".py", ".toml"),
+            Self::Ghostdag => files!("ghostdag": ".py", ".toml"),
+            Self::Raft => files!("raft": ".py", ".toml"),
+            Self::Validators => files!("validators": ".py", ".toml", "-conflict.toml"),
         }
     }
 }
@@ -77,7 +83,7 @@ fn name(text: &str) -> Result<String, String> {
 }
 
 pub(super) fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Result<ExitCode, CliError> {
-    let own = from.files().iter().map(|(extension, text)| (format!("{name}.{extension}"), *text));
+    let own = from.files().iter().map(|(ending, text)| (format!("{name}{ending}"), *text));
     let mut files: Vec<_> = own.chain([(MODULE.0.to_owned(), MODULE.1)]).collect();
     files.retain(|(path, text)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));
     if let Some((path, _)) = files.iter().find(|(path, _)| fs::symlink_metadata(path).is_ok()) {

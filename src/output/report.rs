@@ -161,8 +161,18 @@ pub(crate) fn print(format: Option<Format>, report: &Report<'_>) {
     write_stdout(&match format {
         None if report.outcome.nodes_agree() => format!("{}\n", report.text()),
         Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
+        // That the nodes have one tip would read like the opposite of the verdict.
+        _ if report.facts.verdicts.failures().next().is_some() => format!("{}\n", report.text()),
         _ => format!("{}\n{}{}\n", report.text(), report.outcome.tips, disagreement_note(report.outcome)),
     });
+}
+
+/// Prints the details about the error of a protocol, if it has any.
+pub(crate) fn print_error(details: &str) {
+    if !details.is_empty() {
+        super::progress::replace_line("");
+        write_stderr(format_args!("error: {details}"));
+    }
 }
 
 /// Prints a line when the dashboard has closed, with the last state that it has shown.

@@ -47,8 +47,15 @@ pub(crate) struct Site {
 impl Site {
     /// The page in the given directory, or in one beside this program, where the archives have it.
     pub(crate) fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
-        let beside = || Some(std::env::current_exe().ok()?.parent()?.join("web"));
-        let directory = given.or_else(beside).unwrap_or_else(|| "web".into());
+        let of_program = || {
+            // On some systems, this is the path of a link to it, such as `pipx` makes.
+            let program = std::env::current_exe().ok()?;
+            let directory = program.canonicalize().unwrap_or(program).parent()?.to_owned();
+            // A wheel installs the program in `bin`, and the page in `share`.
+            let shared = directory.with_file_name("share").join("rumormill/web");
+            Some(if shared.is_dir() && !directory.join("web").is_dir() { shared } else { directory.join("web") })
+        };
+        let directory = given.or_else(of_program).unwrap_or_else(|| "web".into());
         match REQUIRED.iter().find(|name| !directory.join(name).is_file()) {
             None => Ok(Self { directory: directory.into(), node: None, origins: Arc::default() }),
             Some(name) => Err(CliError::Usage(format!(

@@ -1,80 +1,25 @@
 //! The protocol of one node: passes its events to a program, and performs the program's actions.
 
-use super::Program;
-use super::limits::{ACTIONS, MAX_NAME, MESSAGES_PER_SECOND, SHOWN_LINES, TIMER_RANGE, TIMERS};
-use super::lines::{self, Action, Answer, BlockFields, Event, EventLine, PaymentFields};
+use super::json;
+use super::limits::{ACTIONS, MAX_NAME, MESSAGES_PER_SECOND, TIMER_RANGE, TIMERS};
+use super::lines::{self, Action, Answer, BlockFields, Event, EventLine, PaymentFields, quote};
 use super::process::Process;
+use super::shared::{Shared, State};
 use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, Transfer, TxId};
-use rumormill_node::proto::{ChainReorg, Protocol, ProtocolContext, ProtocolValue, Time};
+use rumormill_node::proto::{ChainReorg, Protocol, ProtocolContext, ProtocolValue, Refusal, Time};
 use rumormill_node::util::{Rate, TokenBucket, lock};
 use rumormill_node::wire::limits::MAX_DATA;
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::run::node_keys;
-use serde_json::Value;
 use std::collections::BTreeMap;
-use std::fmt::Write;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 const MESSAGES: Rate = Rate { burst: MESSAGES_PER_SECOND, count: MESSAGES_PER_SECOND, per: Duration::from_secs(1) };
-/// Characters of a line that a message quotes.
-const QUOTED: usize = 400;
-
-/// What the nodes of a run share.
-pub(super) struct Shared {
-    program: Program,
-    /// The seed of a cluster.
-    seed: Option<u64>,
-    /// When the first node started.
-    began: OnceLock<Time>,
-    state: Mutex<State>,
-    on_failure: Box<dyn Fn(String) + Send + Sync>,
-}
-
-enum State {
-    NotStarted,
-    Running(Process),
-    Failed,
-}
-
-impl Shared {
-    pub(super) fn new(program: Program, seed: Option<u64>, on_failure: impl Fn(String) + Send + Sync + 'static) -> Self {
-        Self { program, seed, began: OnceLock::new(), state: Mutex::new(State::NotStarted), on_failure: Box::new(on_failure) }
-    }
-
-    /// The message about a failure: what went wrong, in the program's own words too, and how to repeat it.
-    fn describe(&self, problem: &str, stderr: &str, event: &EventLine<'_>, now: Time) -> String {
-        let mut text = format!("--protocol {:?}: {problem}\n", self.program.command);
-        let lines: Vec<_> = stderr.lines().collect();
-        // Writing to a string cannot fail.
-        for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
-            let _ = writeln!(text, "  | {}", quote(line));
-        }
-        let index = |seed| {
-            (0..rumormill_scenario::limits::MAX_SIMULATED_NODES).find(|index| node_keys(seed, *index).node_id() == event.node)
-        };
-        let node = self.seed.and_then(index).map_or_else(|| event.node.short(), |index| format!("n{index}"));
-        let after = now.since(self.began.get().copied().unwrap_or(now)).as_secs_f64();
-        let _ = write!(
-            text,
-            "  node:  {node}, {after:.3} s after the start\n  event: {}",
-            quote(&serde_json::json!(event).to_string())
-        );
-        if let Some(seed) = self.seed {
-            let _ = write!(text, "\n  seed:  {seed} (a simulation repeats with --seed {seed})");
-        }
-        text
-    }
-}
-
-fn quote(line: &str) -> String {
-    line.char_indices().nth(QUOTED).map_or_else(|| line.to_owned(), |(end, _)| format!("{}…", &line[..end]))
-}
 
 pub(super) struct Bridge {
     shared: Arc<Shared>,
     /// Names and data of the waiting timers, by their numbers.
-    timers: BTreeMap<u64, (String, Value)>,
+    timers: BTreeMap<u64, (String, String)>,
     last_timer: u64,
     messages: TokenBucket,
 }
@@ -88,19 +33,24 @@ impl Bridge {
     fn call(&mut self, cx: &mut ProtocolContext<'_>, event: &Event<'_>) {
         let shared = Arc::clone(&self.shared);
         let mut state = lock(&shared.state);
-        if let State::NotStarted = *state {
-            shared.began.get_or_init(|| cx.now());
-            *state = Process::start(&shared.program.words).map(State::Running).unwrap_or_else(|problem| {
-                (shared.on_failure)(format!("--protocol {:?}: {problem}", shared.program.command));
-                State::Failed
-            });
+        let is_first = matches!(*state, State::NotStarted);
+        if is_first {
+            *state = shared.start(cx.now());
         }
-        let State::Running(process) = &mut *state else { return };
-        let line = EventLine { event, node: cx.id(), time: cx.now().0 as f64 / 1e6 };
+        let State::Running(process, began) = &mut *state else { return };
+        let seconds = |time: Time| time.0 as f64 / 1e6;
+        let line = EventLine {
+            event,
+            node: cx.id(),
+            time: seconds(cx.now()),
+            clock: (cx.clock() != cx.now()).then(|| seconds(cx.clock())),
+            members: is_first.then(|| cx.members().to_vec()),
+            debug: (is_first && shared.protocols.is_debugged).then_some(true),
+        };
         match self.exchange(cx, process, &line).and_then(|()| process.finish_event()) {
-            Ok(stderr) => stderr.lines().for_each(|line| cx.report(line)),
+            Ok(stderr) => shared.log(cx, &stderr),
             Err(problem) => {
-                (shared.on_failure)(shared.describe(&problem, &process.abort(), &line, cx.now()));
+                shared.fail(cx, &problem, &process.abort(), &line, *began);
                 *state = State::Failed;
             }
         }
@@ -109,12 +59,15 @@ impl Bridge {
     fn exchange(&mut self, cx: &mut ProtocolContext<'_>, process: &mut Process, event: &EventLine<'_>) -> Result<(), String> {
         process.begin_event();
         process.write(event)?;
+        // A program that fails during an event has stored only a part of what its messages rely on, so both wait for `done`.
+        let (mut changes, mut messages) = (Vec::new(), Vec::new());
         for _ in 0..=ACTIONS {
             let line = process.read_line()?;
             let quoted = || quote(String::from_utf8_lossy(&line).trim_end());
-            let action = serde_json::from_slice(&line).map_err(|error| match line.trim_ascii_start().starts_with(b"{") {
+            let wrong = |problem: String| format!("it printed {}: {problem}", quoted());
+            let (action, data) = lines::read_action(&line).map_err(|error| match line.trim_ascii_start().starts_with(b"{") {
                 true if lines::has_wrong_id(&line) => {
-                    format!("it printed {}: {error}. Use an id from an event: names such as n3 are only for display", quoted())
+                    wrong(format!("{error}. Use an id from an event: names such as n3 are only for display"))
                 }
                 true => format!("it printed {}, which is no action: {error}", quoted()),
                 false => format!(
@@ -122,56 +75,85 @@ impl Bridge {
                     quoted()
                 ),
             })?;
+            let data = json::compact(data).map_err(wrong)?;
             match action {
-                Action::Done {} => return Ok(()),
+                Action::Done {} => {
+                    let mut waiting = changes.into_iter().chain(messages);
+                    return waiting.try_for_each(|(action, data)| self.perform(cx, action, data));
+                }
                 Action::Block { height, id } => {
                     if height.is_some() == id.is_some() {
-                        return Err(format!("it printed {}: ask for a block with either `height` or `id`", quoted()));
+                        return Err(wrong("ask for a block with either `height` or `id`".to_owned()));
                     }
                     let id = id.or_else(|| cx.ledger().at_height(height?));
                     process.write(&Answer { answer: id.and_then(|id| BlockFields::find(cx, id)) })?;
                 }
                 Action::Balance { account } => {
-                    process.write(&Answer { answer: cx.balance(&account.unwrap_or(cx.id().account())) })?
+                    process.write(&Answer { answer: cx.balance(&account.unwrap_or(cx.id().account())) })?;
                 }
-                action => self.perform(cx, action).map_err(|problem| format!("it printed {}: {problem}", quoted()))?,
+                Action::Send { ref kind, .. } | Action::SendDatagram { ref kind, .. } | Action::Publish { ref kind, .. } => {
+                    self.check_message(cx, kind, &data).map_err(wrong)?;
+                    messages.push((action, data));
+                }
+                Action::Store { .. } | Action::Remove { .. } => changes.push((action, data)),
+                action => self.perform(cx, action, data).map_err(wrong)?,
             }
         }
         Err(format!("it printed more than {ACTIONS} actions for one event. Look for a loop that does not end"))
     }
 
-    /// Performs an action that has no answer.
-    fn perform(&mut self, cx: &mut ProtocolContext<'_>, action: Action) -> Result<(), String> {
+    /// Performs an action that has no answer. `data` is its data or its value, as compact JSON.
+    fn perform(&mut self, cx: &mut ProtocolContext<'_>, action: Action, data: String) -> Result<(), String> {
         match action {
-            // A peer can disconnect at any time, so a message that is not sent is no mistake.
-            Action::Send { to, kind, data } => _ = cx.send(to, &kind, self.encode(cx, &kind, &data)?),
-            Action::Publish { kind, data } => _ = cx.publish(&kind, self.encode(cx, &kind, &data)?),
+            Action::Send { to, kind, .. } => self.send(cx, to, &kind, |cx| cx.send(to, &kind, data)),
+            Action::SendDatagram { to, kind, .. } => self.send(cx, to, &kind, |cx| cx.send_datagram(to, &kind, data)),
+            Action::Publish { kind, .. } => _ = cx.publish(&kind, data),
             Action::Timer { .. } if self.timers.len() >= TIMERS => {
                 return Err(format!("{TIMERS} timers of this node wait already. Look for a timer that sets more than one other"));
             }
-            Action::Timer { after, name, data } => {
+            Action::Timer { after, name, .. } => {
                 self.last_timer += 1;
                 self.timers.insert(self.last_timer, (name, data));
                 let seconds = after.clamp(TIMER_RANGE.0.as_secs_f64(), TIMER_RANGE.1.as_secs_f64());
                 cx.set_timer(Duration::from_secs_f64(seconds), self.last_timer);
             }
+            Action::CancelTimer { name } => {
+                self.timers.extract_if(.., |_, (own, _)| *own == name).for_each(|(timer, _)| cx.cancel_timer(timer));
+            }
             Action::Report { text } => cx.report(text),
-            Action::Set { name, value } => {
-                let value = match value {
-                    Value::Bool(truth) => ProtocolValue::Text(truth.to_string()),
-                    other => serde_json::from_value(other).map_err(|_| "a value is a number, a string or a boolean")?,
+            Action::Set { name, .. } => {
+                let value = match &*data {
+                    "true" | "false" => ProtocolValue::Text(data),
+                    other => serde_json::from_str(other).map_err(|_| "a value is a number, a string or a boolean")?,
                 };
                 cx.set_value(&name, value).map_err(|error| error.to_string())?;
             }
+            Action::Agree { key, .. } => cx.agree(&key, &json::canonical(&data)),
+            Action::Store { key, .. } => {
+                cx.store(&key, data).map_err(|error| format!("it cannot store {:?}: {error}", quote(&key)))?
+            }
+            Action::Remove { key } => cx.remove_stored(&key),
             Action::Pay { to, amount, fee } => cx.pay(to, amount, fee.unwrap_or(DEFAULT_FEE)),
+            Action::Mine { parent } => cx.request_block(parent),
+            Action::Fetch { id } => cx.fetch_block(id),
+            Action::Finalize { id } => cx.finalize(id),
             Action::Block { .. } | Action::Balance { .. } | Action::Done {} => {}
         }
         Ok(())
     }
 
-    /// The bytes of a message, if it is within the limits.
-    fn encode(&mut self, cx: &ProtocolContext<'_>, kind: &str, data: &Value) -> Result<String, String> {
-        let data = data.to_string();
+    /// Sends a message with a function that returns whether its receiver is a peer.
+    fn send(&self, cx: &mut ProtocolContext<'_>, to: NodeId, kind: &str, send: impl FnOnce(&mut ProtocolContext<'_>) -> bool) {
+        if !send(cx) {
+            self.shared.warn(cx, "no peer", |cx| {
+                let (from, to) = (cx.name(), self.shared.name_of(cx, to));
+                format!("the message {kind:?} was dropped, because {to} is not a peer of {from}. Further ones get no warning")
+            });
+        }
+    }
+
+    /// Checks that a message is within the limits.
+    fn check_message(&mut self, cx: &ProtocolContext<'_>, kind: &str, data: &str) -> Result<(), String> {
         if kind.len() > MAX_NAME || data.len() > MAX_DATA {
             return Err(format!("a message has a kind of at most {MAX_NAME} bytes, and data of at most {MAX_DATA} bytes"));
         }
@@ -180,7 +162,7 @@ impl Bridge {
                 "this node sends more than {MESSAGES_PER_SECOND} messages a second. Check that it does not pass on the same one again"
             ));
         }
-        Ok(data)
+        Ok(())
     }
 }
 
@@ -192,7 +174,9 @@ impl Protocol for Bridge {
     fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {
         // It fits the integers of every language.
         let seed = cx.random(i32::MAX as usize);
-        self.call(cx, &Event::Start { seed });
+        let params = cx.params().map(|(name, value)| (name.to_owned(), value.clone())).collect();
+        let store = cx.all_stored().map(|(key, value)| (key.to_owned(), json::for_program(value))).collect();
+        self.call(cx, &Event::Start { seed, name: cx.name(), params, store });
     }
 
     fn on_peer_connected(&mut self, cx: &mut ProtocolContext<'_>, peer: NodeId) {
@@ -204,16 +188,16 @@ impl Protocol for Bridge {
     }
 
     fn on_message(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, kind: &str, data: &[u8]) {
-        self.call(cx, &Event::Message { from, kind, data: lines::data(data) });
+        self.call(cx, &Event::Message { from, kind, data: json::for_program(data) });
     }
 
     fn on_published(&mut self, cx: &mut ProtocolContext<'_>, origin: NodeId, kind: &str, data: &[u8]) {
-        self.call(cx, &Event::Published { origin, kind, data: lines::data(data) });
+        self.call(cx, &Event::Published { origin, kind, data: json::for_program(data) });
     }
 
     fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, timer: u64) {
         if let Some((name, data)) = self.timers.remove(&timer) {
-            self.call(cx, &Event::Timer { name, data });
+            self.call(cx, &Event::Timer { name, data: json::for_program(data.as_bytes()) });
         }
     }
 
@@ -228,5 +212,21 @@ impl Protocol for Bridge {
     fn on_payment(&mut self, cx: &mut ProtocolContext<'_>, id: TxId, transfer: &Transfer, status: &PaymentStatus) {
         let height = if let PaymentStatus::Confirmed { height, .. } = status { Some(*height) } else { None };
         self.call(cx, &Event::Payment { payment: PaymentFields::new(id, transfer), state: status.into(), height });
+    }
+
+    fn on_block_built(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
+        self.call(cx, &Event::Mined { id, height });
+    }
+
+    fn on_block_fetched(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
+        self.call(cx, &Event::Fetched { id, height });
+    }
+
+    fn on_final(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
+        self.call(cx, &Event::Final { id, height });
+    }
+
+    fn on_refused(&mut self, cx: &mut ProtocolContext<'_>, refusal: Refusal) {
+        self.call(cx, &Event::Refused { id: refusal.id, reason: refusal.reason });
     }
 }

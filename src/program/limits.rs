@@ -34,3 +34,6 @@ pub(crate) const MESSAGES_PER_SECOND: u64 = 5_000;
 
 /// Bytes of the name of a protocol or of a kind of messages, as the wire allows.
 pub(crate) const MAX_NAME: usize = rumormill_node::wire::limits::MAX_TEXT;
+
+/// Different warnings about the programs of a command. One that prints a number in each would otherwise bury the result.
+pub(crate) const WARNINGS: usize = 20;

@@ -1,9 +1,16 @@
 //! The lines between a node and a program: events one way, and actions the other.
 
-use rumormill_node::chain::{AccountId, BlockId, NodeId, Transfer, TxId};
+use rumormill_node::chain::{AccountId, BlockId, NodeId, RefusalReason, Transfer, TxId};
 use rumormill_node::proto::{ChainReorg, ProtocolContext};
+use serde::de::IgnoredAny;
+use serde::de::value::MapDeserializer;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::value::RawValue;
+use serde_json::{Map, Value};
+use std::collections::BTreeMap;
+
+/// Characters of a line that a message quotes.
+const QUOTED: usize = 400;
 
 /// An event, with the node and the time.
 #[derive(Serialize)]
@@ -13,6 +20,15 @@ pub(super) struct EventLine<'a> {
     pub node: NodeId,
     /// Unix time in seconds.
     pub time: f64,
+    /// The same by the node's clock, if that is skewed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub clock: Option<f64>,
+    /// Only in the first event of a process: for each node, the list would make the start of a large cluster quadratic.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub members: Option<Vec<NodeId>>,
+    /// Only in the first event, if there is no time limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub debug: Option<bool>,
 }
 
 #[derive(Serialize)]
@@ -20,6 +36,9 @@ pub(super) struct EventLine<'a> {
 pub(super) enum Event<'a> {
     Start {
         seed: usize,
+        name: String,
+        params: Map<String, Value>,
+        store: BTreeMap<String, Box<RawValue>>,
     },
     PeerConnected {
         peer: NodeId,
@@ -30,16 +49,16 @@ pub(super) enum Event<'a> {
     Message {
         from: NodeId,
         kind: &'a str,
-        data: Value,
+        data: Box<RawValue>,
     },
     Published {
         origin: NodeId,
         kind: &'a str,
-        data: Value,
+        data: Box<RawValue>,
     },
     Timer {
         name: String,
-        data: Value,
+        data: Box<RawValue>,
     },
     Tip {
         id: BlockId,
@@ -52,34 +71,52 @@ pub(super) enum Event<'a> {
         state: &'static str,
         height: Option<u64>,
     },
+    Mined {
+        id: BlockId,
+        height: u64,
+    },
+    Fetched {
+        id: BlockId,
+        height: u64,
+    },
+    Final {
+        id: BlockId,
+        height: u64,
+    },
+    Refused {
+        id: BlockId,
+        reason: RefusalReason,
+    },
 }
 
+/// The data and the values in it are read separately; see [`read_action`].
 #[derive(Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
 pub(super) enum Action {
     Send {
         to: NodeId,
         kind: String,
-        #[serde(default)]
-        data: Value,
+        #[serde(default, rename = "data")]
+        _data: IgnoredAny,
     },
     Publish {
         kind: String,
-        #[serde(default)]
-        data: Value,
+        #[serde(default, rename = "data")]
+        _data: IgnoredAny,
     },
     Timer {
         after: f64,
         name: String,
-        #[serde(default)]
-        data: Value,
+        #[serde(default, rename = "data")]
+        _data: IgnoredAny,
     },
     Report {
         text: String,
     },
     Set {
         name: String,
-        value: Value,
+        #[serde(rename = "value")]
+        _value: IgnoredAny,
     },
     Pay {
         to: AccountId,
@@ -93,13 +130,57 @@ pub(super) enum Action {
     Balance {
         account: Option<AccountId>,
     },
+    SendDatagram {
+        to: NodeId,
+        kind: String,
+        #[serde(default, rename = "data")]
+        _data: IgnoredAny,
+    },
+    CancelTimer {
+        name: String,
+    },
+    Store {
+        key: String,
+        #[serde(rename = "value")]
+        _value: IgnoredAny,
+    },
+    Remove {
+        key: String,
+    },
+    Agree {
+        key: String,
+        #[serde(rename = "value")]
+        _value: IgnoredAny,
+    },
+    Mine {
+        parent: Option<BlockId>,
+    },
+    Fetch {
+        id: BlockId,
+    },
+    Finalize {
+        id: BlockId,
+    },
     Done {},
+}
+
+/// Returns an action, and its `data` or `value` as it is written. As a field of the enum, serde would convert the numbers in it.
+pub(super) fn read_action(line: &[u8]) -> serde_json::Result<(Action, &RawValue)> {
+    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(line)?;
+    let data = fields.iter_mut().find(|(name, _)| matches!(name.as_str(), "data" | "value"));
+    let data = data.map_or(RawValue::NULL, |(_, data)| std::mem::replace(data, RawValue::NULL));
+    Ok((Action::deserialize(MapDeserializer::new(fields.into_iter()))?, data))
+}
+
+/// The start of a line, for a message.
+pub(super) fn quote(line: &str) -> String {
+    line.char_indices().nth(QUOTED).map_or_else(|| line.to_owned(), |(end, _)| format!("{}…", &line[..end]))
 }
 
 /// Whether a line has something else where an [`Action`] has an id.
 pub(super) fn has_wrong_id(line: &[u8]) -> bool {
     let action: Value = serde_json::from_slice(line).unwrap_or_default();
-    ["to", "id", "account"].iter().filter_map(|key| action[key].as_str()).any(|id| id.parse::<NodeId>().is_err())
+    ["to", "id", "account", "parent"].iter().filter_map(|key| action[key].as_str()).any(|id| id.parse::<NodeId>().is_err())
 }
 
 /// The answer to a question about the chain.
@@ -152,9 +233,4 @@ impl BlockFields {
             payments,
         })
     }
-}
-
-/// The data of a message. A peer can send bytes that are no JSON, which the program gets as a text.
-pub(super) fn data(bytes: &[u8]) -> Value {
-    serde_json::from_slice(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into())
 }

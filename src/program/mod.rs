@@ -6,25 +6,35 @@
 //! | File | Topic |
 //! |---|---|
 //! | `lines` | events and actions as JSON |
+//! | `json` | their data, unchanged |
 //! | `bridge` | the protocol of one node, which calls the program |
+//! | `shared`, `warnings` | what the nodes of a run share; failures and warnings |
 //! | `process` | the child process, its standard error, and its deadlines |
 //! | `limits` | what a program may do |
 
 mod bridge;
+mod json;
 pub(crate) mod limits;
 mod lines;
 mod process;
+mod shared;
+mod warnings;
+
+pub(crate) use process::end_all;
 
 use crate::error::CliError;
+use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
-use bridge::{Bridge, Shared};
+use bridge::Bridge;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_node::util::FixedHasher;
 use rumormill_scenario::{NodeFactory, Preset, SimulationBackend};
+use shared::{Cluster, Shared, State};
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
+use warnings::Warnings;
 
 /// The command of a protocol. Only the command line makes one: it has no form in any file.
 #[derive(Clone, Debug)]
@@ -61,6 +71,9 @@ pub(crate) struct ProgramArguments {
     /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see `rumormill protocol --help`); can be repeated
     #[arg(long, value_name = "COMMAND")]
     pub protocol: Vec<Program>,
+    /// Give these programs unlimited time for each event, and the terminal, so that a debugger can stop them; use it with --headless
+    #[arg(long, requires = "protocol")]
+    pub protocol_debug: bool,
 }
 
 impl ProgramArguments {
@@ -86,45 +99,73 @@ impl ProgramArguments {
 pub(crate) struct Protocols {
     compiled: ProtocolFactories,
     programs: Vec<Program>,
-    /// The first failure of a program. It ends all runs.
+    is_debugged: bool,
+    /// Why the whole command has ended: a program cannot be started, or that of a single node has failed.
     failure: Arc<OnceLock<String>>,
+    /// Those of all runs.
+    warnings: Arc<Warnings>,
     shutdown: Shutdown,
 }
 
 impl Protocols {
     pub(crate) fn new(compiled: ProtocolFactories, arguments: &ProgramArguments, shutdown: &Shutdown) -> Self {
-        Self { compiled, programs: arguments.protocol.clone(), failure: Arc::default(), shutdown: shutdown.clone() }
+        let (programs, is_debugged) = (with_distinct_names(&arguments.protocol), arguments.protocol_debug);
+        Self { compiled, programs, is_debugged, failure: Arc::default(), warnings: Arc::default(), shutdown: shutdown.clone() }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
         self.compiled.is_empty() && self.programs.is_empty()
     }
 
-    /// The protocols of one run, which has its own processes. They start with its first node, and end when the result and the nodes are
-    /// dropped.
-    pub(crate) fn for_run(&self, seed: Option<u64>) -> ProtocolFactories {
+    /// The protocols of one run, which has its own processes: that of a preset, or of a single node. They start with its first node, and
+    /// end when the result and the nodes are dropped.
+    pub(crate) fn for_run(&self, preset: Option<&Preset>) -> ProtocolFactories {
         self.programs.iter().fold(self.compiled.clone(), |factories, program| {
-            let (failure, shutdown) = (Arc::clone(&self.failure), self.shutdown.clone());
-            let on_failure = move |message| {
-                failure.get_or_init(|| message);
-                shutdown.trigger(Reason::ProgramFailed);
-            };
-            let shared = Arc::new(Shared::new(program.clone(), seed, on_failure));
+            let cluster = preset.map(|preset| Cluster {
+                seed: preset.seed,
+                names: (0..preset.nodes.count).map(|node| preset.node_name(node)).collect(),
+            });
+            let (program, protocols, state) = (program.clone(), self.clone(), Mutex::new(State::NotStarted));
+            let shared = Arc::new(Shared { program, protocols, cluster, state, warnings: Warnings::default() });
             factories.with(move || Bridge::new(Arc::clone(&shared)))
         })
     }
 
+    /// Ends all runs with an error.
+    fn abort(&self, message: String) {
+        self.failure.get_or_init(|| message);
+        self.shutdown.trigger(Reason::ProgramFailed);
+    }
+
     /// # Errors
-    /// The failure of a program, if there was one. The results of the runs since then are worthless.
+    /// Why a program has ended all runs, if one has. Their results are worthless.
     pub(crate) fn check(&self) -> Result<(), CliError> {
         self.failure.get().map_or(Ok(()), |message| Err(CliError::Runtime(message.clone())))
+    }
+
+    /// Prints the warnings about programs that have not been printed, for a user who may not see the log.
+    pub(crate) fn print_warnings(&self) {
+        for warning in self.warnings.take() {
+            crate::output::progress::replace_line("");
+            write_stderr(format_args!("warning: {warning}"));
+        }
     }
 
     /// Creates the nodes of a preset in a simulation, with these protocols.
     pub(crate) fn simulation(&self, preset: &Preset) -> SimulationBackend {
         let mut factory = NodeFactory::new(preset, None);
-        factory.protocols = self.for_run(Some(preset.seed));
-        SimulationBackend::new(&factory)
+        factory.protocols = self.for_run(Some(preset));
+        let mut backend = SimulationBackend::new(&factory);
+        if !self.programs.is_empty() {
+            // A program handles one event at a time. With several threads, chance would also decide which node warns or fails first.
+            backend.set_threads(1);
+        }
+        backend
+    }
+
+    /// The arguments that name the programs, for a shell. Each follows a space.
+    pub(crate) fn arguments(&self) -> String {
+        self.programs.iter().map(|program| format!(" --protocol {}", shell_words::quote(&program.command))).collect()
     }
 
     /// Identifies the programs, with the contents of the files that their commands name; `None` without programs.
@@ -135,6 +176,25 @@ impl Protocols {
         }
         (!self.programs.is_empty()).then(|| format!("{:016x}", hasher.finish()))
     }
+}
+
+/// The programs, with a number behind each name that an earlier one has. They would get each other's messages and stored data.
+fn with_distinct_names(given: &[Program]) -> Vec<Program> {
+    let mut programs: Vec<Program> = Vec::new();
+    for mut program in given.iter().cloned() {
+        let is_taken = |name: &str| programs.iter().any(|earlier| earlier.name == name);
+        if is_taken(program.name) {
+            let stem = &program.name[..program.name.floor_char_boundary(limits::MAX_NAME - 8)];
+            let name = (2..).map(|number| format!("{stem}-{number}")).find(|name| !is_taken(name)).unwrap_or_default();
+            write_stderr(format_args!(
+                "warning: --protocol {:?}: an earlier program has the name {}, so this one is called {name}",
+                program.command, program.name
+            ));
+            program.name = name.leak();
+        }
+        programs.push(program);
+    }
+    programs
 }
 
 #[cfg(test)]
@@ -173,7 +233,7 @@ mod tests {
     fn broadcast_repeats_on_any_number_of_threads() {
         let run = |threads, rate| {
             let command = format!("python3 -B '{}/examples/protocols/broadcast.py' {rate}", env!("CARGO_MANIFEST_DIR"));
-            let arguments = ProgramArguments { protocol: vec![command.parse().unwrap()] };
+            let arguments = ProgramArguments { protocol: vec![command.parse().unwrap()], protocol_debug: false };
             let protocols = Protocols::new(ProtocolFactories::default(), &arguments, &Shutdown::new());
             let mut simulation = Simulation::new(Arc::new(ChainSpec::lab()), 1);
             simulation.set_threads(threads);

@@ -10,10 +10,18 @@ use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Interval of the watchdog. It counts ticks, so that the time during which this process is suspended does not count.
 const TICK: Duration = Duration::from_millis(100);
+
+/// The processes of all runs, for an exit that drops nothing.
+static ALL: Mutex<Vec<Weak<Watched>>> = Mutex::new(Vec::new());
+
+/// Ends all programs at once, and what they have started.
+pub(crate) fn end_all() {
+    lock(&ALL).iter().filter_map(Weak::upgrade).for_each(|watched| _ = watched.end());
+}
 
 pub(super) struct Process {
     /// `None` once it is closed.
@@ -22,8 +30,8 @@ pub(super) struct Process {
     stderr: File,
     /// Bytes of that file that were read.
     stderr_read: u64,
-    /// Time for the next event.
-    limit: Duration,
+    /// Time for the next event; `None` for no limit.
+    limit: Option<Duration>,
     watched: Arc<Watched>,
 }
 
@@ -47,6 +55,10 @@ impl Watched {
         self.ticks_left.store(time.div_duration_f64(TICK) as u32, Ordering::Relaxed);
     }
 
+    fn is_running(&self) -> bool {
+        lock(&self.child).as_mut().is_some_and(|child| !has_exited(child))
+    }
+
     /// Ends the program, and what it has started. Returns how it ended, unless it has ended before.
     fn end(&self) -> Option<std::process::ExitStatus> {
         let mut child = lock(&self.child).take()?;
@@ -56,6 +68,19 @@ impl Watched {
         let _ = child.kill();
         child.wait().ok()
     }
+}
+
+/// Leaves the status to a later `wait`, so that the id of the process, which is also that of its group, stays taken.
+#[cfg(unix)]
+fn has_exited(child: &mut Child) -> bool {
+    use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
+    let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+    !matches!(waitid(WaitId::Pid(Pid::from_child(child)), options), Ok(None))
+}
+
+#[cfg(not(unix))]
+fn has_exited(child: &mut Child) -> bool {
+    !matches!(child.try_wait(), Ok(None))
 }
 
 fn watch(watched: &Weak<Watched>, stderr: &File) {
@@ -77,7 +102,8 @@ fn floods() -> String {
 }
 
 impl Process {
-    pub(super) fn start(words: &[String]) -> Result<Self, String> {
+    /// A program that `is_debugged` has no time limit, and may use the terminal.
+    pub(super) fn start(words: &[String], is_debugged: bool) -> Result<Self, String> {
         let no_file = |error| format!("cannot create a file for its standard error: {error}. Set TMPDIR to another directory");
         // Its name is removed when this function returns.
         let file = tempfile::Builder::new().append(true).tempfile().map_err(no_file)?;
@@ -91,9 +117,15 @@ impl Process {
             .stderr(file.as_file().try_clone().map_err(no_file)?);
         // Otherwise, Python iterates over a set of strings in another order in each run.
         command.env("PYTHONHASHSEED", "0");
-        // Ctrl-C then reaches only this process, which ends the program in order.
+        // Otherwise, it prints in the encoding of the system, which on Windows lacks most characters.
+        command.env("PYTHONIOENCODING", "utf-8");
+        // Ctrl-C then reaches only this process, which ends the program in order. But only the group of this one can read the terminal.
         #[cfg(unix)]
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        if !is_debugged {
+            std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        }
+        // Locked first, so that `end_all` misses no process that has begun to start.
+        let mut all = lock(&ALL);
         let mut child = command.spawn().map_err(|error| {
             format!(
                 "cannot start {}: {error}. Name an installed program, and a script after it, as in \"python3 chat.py\"",
@@ -105,21 +137,24 @@ impl Process {
         let watched =
             Arc::new(Watched { child: Mutex::new(Some(child)), ticks_left: AtomicU32::new(0), verdict: OnceLock::new() });
         let weak = Arc::downgrade(&watched);
+        all.retain(|other| other.strong_count() > 0);
+        all.push(weak.clone());
         if let Err(error) = std::thread::Builder::new().name("watchdog".to_owned()).spawn(move || watch(&weak, &observed)) {
             watched.end();
             return Err(format!("cannot start a thread: {error}"));
         }
-        Ok(Self { input, output: BufReader::new(output), stderr, stderr_read: 0, limit: FIRST_ANSWER, watched })
+        let limit = (!is_debugged).then_some(FIRST_ANSWER);
+        Ok(Self { input, output: BufReader::new(output), stderr, stderr_read: 0, limit, watched })
     }
 
     pub(super) fn begin_event(&self) {
-        self.watched.allow(self.limit);
+        self.watched.allow(self.limit.unwrap_or_default());
     }
 
     /// Returns what the program has written to standard error during the event.
     pub(super) fn finish_event(&mut self) -> Result<String, String> {
         self.watched.allow(Duration::ZERO);
-        self.limit = ANSWER;
+        self.limit = self.limit.and(Some(ANSWER));
         let mut new = Vec::new();
         let unreadable = |error: io::Error| format!("cannot read its standard error: {error}");
         let count = (&self.stderr).take(MAX_STDERR + 1).read_to_end(&mut new).map_err(unreadable)? as u64;
@@ -154,17 +189,23 @@ impl Process {
     }
 
     fn explain_end(&self) -> String {
-        if self.watched.verdict.get().is_none() {
-            // An interpreter closes its output before it exits, and its own status says more than that of the signal.
-            std::thread::sleep(EXIT / 2);
+        // An interpreter closes its output before it exits, and its own status says more than that of the signal.
+        let closed = Instant::now();
+        while closed.elapsed() < EXIT / 2 && self.watched.is_running() {
+            std::thread::sleep(EXIT / 200);
         }
         let status = self.watched.end();
         match self.watched.verdict.get() {
             Some(Verdict::Floods) => floods(),
             Some(Verdict::Hangs) => format!(
-                "it did not answer within {} s. Either it hangs, or it did not print {{\"do\":\"done\"}} with a line feed and flush it",
-                self.limit.as_secs()
+                "it did not answer within {} s. It loops or waits, or without the Python module it did not print and flush \
+                 {{\"do\":\"done\"}} with a line feed. For a debugger, --protocol-debug lifts this limit",
+                self.limit.unwrap_or_default().as_secs()
             ),
+            None if status.is_some_and(|status| status.success()) => {
+                "it has ended (exit status: 0), but has to read events until its input closes. In Python, run() does that"
+                    .to_owned()
+            }
             None => format!("it has ended{}", status.map(|status| format!(" ({status})")).unwrap_or_default()),
         }
     }

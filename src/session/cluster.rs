@@ -124,15 +124,22 @@ impl Cluster<'_> {
 
         self.protocols.check()?;
         let report = Report { preset, plan: &plan, outcome: &outcome, facts: checker.facts() };
-        if self.duration.is_some() || format.is_some() || outcome.has_failed() {
+        let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
+        let has_protocol_failed = checker.facts().verdicts.failures().next().is_some();
+        if self.duration.is_some() || format.is_some() || outcome.has_failed() || has_protocol_failed {
             report::print(format, &report);
         }
         if let Some(last) = last {
             report::print_summary(&last, None, self.record);
         }
-        self.reports.write(&report)?;
+        // They may be the cause of a failure, far up in the log.
+        if has_failed || !self.display.prints_warnings() {
+            self.protocols.print_warnings();
+        }
+        let written = self.reports.write(&report);
+        checker.facts().verdicts.error().iter().for_each(|error| report::print_error(&error.details));
+        written?;
         let is_missing = self.duration.is_some() && !outcome.has_verdict;
-        let has_failed = outcome.has_failed() || outcome.count(Verdict::Missed) > 0;
         Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp)))
     }
 
@@ -148,7 +155,7 @@ impl Cluster<'_> {
             EngineKind::Sockets if self.processes => Box::new(start_processes(preset)?),
             EngineKind::Sockets => Box::new(SocketBackend::in_process(
                 preset,
-                self.protocols.for_run(Some(preset.seed)),
+                self.protocols.for_run(Some(preset)),
                 Workers::new(thread_count()),
                 self.runtime.clone(),
             )),

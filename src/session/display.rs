@@ -97,6 +97,11 @@ impl DisplayArguments {
         filter.map_or(LogLevel::Info, |filter| log::event_level(&filter))
     }
 
+    /// Whether warnings are printed as lines. The dashboard has them only in its log.
+    pub(crate) fn prints_warnings(&self) -> bool {
+        self.format().is_some_and(|format| format == Format::Json || self.line_level() >= LogLevel::Warn)
+    }
+
     /// The level of the dashboard's log: `--log-level` if it is a single level.
     pub(crate) fn log_level(&self) -> LogLevel {
         self.log_level.as_deref().and_then(|level| level.parse().ok()).unwrap_or(LogLevel::Debug)

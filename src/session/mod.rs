@@ -14,6 +14,7 @@ pub(crate) mod replay;
 pub(crate) mod rpc;
 mod runtime;
 pub(crate) mod signals;
+pub(crate) mod situation;
 mod traffic;
 
 pub use crate::live_run::{EventLine, LiveRun, RunClock, SNAPSHOT_INTERVAL, SnapshotSlot};

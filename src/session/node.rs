@@ -4,6 +4,7 @@ use super::display::DisplayArguments;
 use super::journal::Keeper;
 use super::log::{EventLog, LogGuard};
 use super::rpc::{free_address, start_for_node};
+use super::situation::SituationArguments;
 use super::traffic::{Traffic, parse_rate};
 use super::{RunClock, Session, invitation, open_files, signals, start_runtime, thread_count};
 use crate::config::values::ChainName;
@@ -56,13 +57,16 @@ pub(crate) struct OutputArguments {
     #[arg(long, value_name = "PID")]
     cluster: Option<u32>,
     #[command(flatten)]
-    display: DisplayArguments,
+    pub display: DisplayArguments,
 }
+
+/// The custom protocols of a node, and what they are told.
+type NodeProtocols<'a> = (&'a ProtocolFactories, &'a SituationArguments);
 
 pub(crate) fn run(
     configuration: Configuration,
     arguments: &OutputArguments,
-    protocols: &ProtocolFactories,
+    protocols: NodeProtocols<'_>,
     shutdown: Shutdown,
 ) -> Result<ExitCode, CliError> {
     let settings = &configuration.settings;
@@ -107,7 +111,7 @@ async fn run_node(
     configuration: Configuration,
     arguments: &OutputArguments,
     failures: Failures,
-    protocols: &ProtocolFactories,
+    protocols: NodeProtocols<'_>,
     shutdown: Shutdown,
 ) -> Result<ExitCode, CliError> {
     signals::listen(shutdown.clone())?;
@@ -200,7 +204,7 @@ async fn start(
     configuration: Configuration,
     arguments: &OutputArguments,
     mut failures: Failures,
-    protocols: &ProtocolFactories,
+    (protocols, situation): NodeProtocols<'_>,
 ) -> Result<RunningNode, CliError> {
     let settings = &configuration.settings;
     let cluster = arguments.cluster.map(invitation::accept).transpose()?;
@@ -281,6 +285,9 @@ async fn start(
         write_stderr(format_args!("{text}"));
         session.outputs.control(RunEvent::Log { level: LogLevel::Info, node: Some(0), target: "net".to_owned(), text });
     }
+    situation.warning(keys.node_id()).iter().for_each(|warning| write_stderr(format_args!("warning: {warning}")));
+    let in_cluster = cluster.as_ref().map(|cluster| cluster.names.iter().map(|(id, _)| *id).collect());
+    config.situation = Some(Arc::new(situation.of(name(default_name), in_cluster.unwrap_or_else(|| vec![keys.node_id()]))));
     config.bootstrap.extend(cluster.map(|cluster| cluster.address));
     let mut builder = Node::builder(spec)
         .config(config)
@@ -390,6 +397,14 @@ fn handle_command(node: &Node, name: &str, command: &UserCommand) -> Option<Stri
         }
         Err(error) => error,
     })
+}
+
+/// The id of the node with these settings. Creates its key if it has none.
+pub(crate) fn stored_id(settings: &Settings) -> Result<NodeId, CliError> {
+    if settings.ephemeral {
+        return Err(CliError::Usage("--print-id: an ephemeral node has another id at each start. Omit --ephemeral".to_owned()));
+    }
+    Ok(identity::load_or_create(&open_directory(settings)?.key_file())?.node_id())
 }
 
 fn open_directory(settings: &Settings) -> Result<DataDirectory, StoreError> {

@@ -45,6 +45,9 @@ const LEFT_OUT: &[&str] = &[
     "events_finalized",
     "events_block_built",
     "events_decision_refused",
+    "events_block_fetched",
+    "events_agreed",
+    "events_protocol_failed",
 ];
 
 /// The version in new rows.
@@ -178,10 +181,12 @@ impl Study {
     /// Takes the columns of a file in which another version has varied the same keys, because each version can add columns.
     pub(crate) fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
         let keys = keys_of(&header);
+        // This column was added without a new version.
+        let lacks_only_failure = self.columns.iter().filter(|column| *column != "failure").eq(&header);
         if keys == keys_of(&self.columns)
             && header.get(keys.len() + 1).is_some_and(|column| column == HASH)
             && first_row.len() == header.len()
-            && first_row[keys.len()] != THIS_VERSION
+            && (first_row[keys.len()] != THIS_VERSION || lacks_only_failure)
         {
             self.columns = header;
         }

@@ -5,9 +5,10 @@ use super::runs::{self, FinishedRun};
 use super::seed_list::Seeds;
 use crate::error::CliError;
 use crate::output::progress::replace_line;
-use crate::output::{write_stderr, write_stdout};
+use crate::output::{report, write_stderr, write_stdout};
 use crate::session::cluster::{Cluster, exit_code};
 use crate::shutdown::{Reason, Shutdown};
+use rumormill_scenario::report::RunReport;
 use rumormill_scenario::state::Format;
 use rumormill_scenario::{Outcome, Plan, Preset, Readers, RunListener};
 use std::collections::BTreeMap;
@@ -39,6 +40,11 @@ pub(crate) fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdow
     let mut show = |run: FinishedRun| {
         replace_line("");
         write_stdout(&if is_json { format!("{}\n", serde_json::json!(run.report)) } else { format!("{}\n", run.line) });
+        cluster.protocols.print_warnings();
+        // Later errors are usually the same one.
+        if reports.iter().all(|earlier: &RunReport| earlier.failure_details.is_empty()) {
+            report::print_error(&run.report.failure_details.join("\n"));
+        }
         has_failed |= run.has_failed;
         let written = cluster.reports.write_arrivals(&mut arrivals, |out| out.write_all(&run.arrivals));
         reports.push(run.report);

@@ -1,12 +1,13 @@
 //! Carries out a study: runs what its results do not have yet, and shows them.
 
 use super::design::{Shard, Study, THIS_VERSION};
+use super::page;
 use super::results::Results;
+use super::runs::{self, FinishedRun};
 use super::summary::{self, Group, Summary};
-use super::{page, runs};
 use crate::error::CliError;
 use crate::output::progress::{Progress, replace_line};
-use crate::output::report::write_error;
+use crate::output::report::{print_error, write_error};
 use crate::output::{self, write_stderr, write_stdout};
 use crate::program::Protocols;
 use rumormill_node::util::catch_panic;
@@ -19,6 +20,9 @@ use std::time::Duration;
 
 /// Interval between two lines of progress without a terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(30);
+
+/// Failures of protocols that a sweep prints. Its results have all of them.
+const SHOWN_FAILURES: usize = 5;
 
 /// A study, the part of it that runs here, and its files.
 pub(crate) struct Sweep<'a> {
@@ -74,7 +78,11 @@ impl Sweep<'_> {
         write_stderr(format_args!("the results are in {}{report}", self.out.display()));
         let sum = |count: fn(&Group) -> u64| groups.iter().map(count).sum::<u64>();
         let (all, missed, crashed) = (sum(|group| group.runs), sum(|group| group.missed), sum(|group| group.crashed));
-        for (count, what) in [(missed, "missed an expectation, or ended without agreement"), (crashed, "crashed")] {
+        let missed_what = match protocols.is_empty() {
+            true => "missed an expectation, or ended without agreement",
+            false => "missed an expectation, or failed in a protocol: see the column `failure`",
+        };
+        for (count, what) in [(missed, missed_what), (crashed, "crashed")] {
             if count > 0 {
                 write_stderr(format_args!("{count} of {all} runs {what}"));
             }
@@ -125,6 +133,7 @@ impl Sweep<'_> {
 
         let (mut done, mut error, mut progress) =
             (before, None, Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress));
+        let mut failures = 0;
         let work = |run: usize| (run, catch_panic(|| runs::simulate(&study.preset(run), protocols, cancelled)));
         runs::for_each(threads, self.missing(summary), cancelled, work, |result| {
             if let Some((run, finished)) = result
@@ -134,7 +143,18 @@ impl Sweep<'_> {
             {
                 if finished.is_none() {
                     replace_line("");
-                    write_stderr(format_args!("a run crashed. To see why: {}", self.command(run)));
+                    write_stderr(format_args!("a run crashed. To see why: {}", self.command(run, protocols)));
+                }
+                protocols.print_warnings();
+                if let Some(FinishedRun { report, .. }) = &finished
+                    && let Some(failure) = report.failure.as_ref().filter(|_| failures < SHOWN_FAILURES)
+                {
+                    replace_line("");
+                    write_stderr(format_args!("a run failed: {failure}\n  To repeat it: {}", self.command(run, protocols)));
+                    if failures == 0 {
+                        print_error(&report.failure_details.join("\n"));
+                    }
+                    failures += 1;
                 }
                 match results.append(&study.row(run, finished.as_ref().map(|finished| &finished.report))) {
                     Ok(()) => done += 1,
@@ -156,10 +176,10 @@ impl Sweep<'_> {
     }
 
     /// The command that repeats a run.
-    fn command(&self, run: usize) -> String {
+    fn command(&self, run: usize, protocols: &Protocols) -> String {
         let Preset { changes, seed, .. } = self.study.preset(run);
         let changes: String = changes.iter().map(|change| format!(" --set '{change}'")).collect();
-        format!("rumormill cluster {} --headless --seed {seed}{changes}", self.preset)
+        format!("rumormill cluster {} --headless --seed {seed}{changes}{}", self.preset, protocols.arguments())
     }
 }
 

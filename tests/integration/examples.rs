@@ -203,7 +203,7 @@ fn needs_others(words: &[&str]) -> bool {
 
 fn arguments_are_valid(place: &str, words: &[&str]) {
     let id = "ab".repeat(32);
-    let words = words.iter().map(|word| word.replace("ACCOUNT", &id).replace("ID@", &format!("{id}@")));
+    let words = words.iter().map(|word| word.replace("ACCOUNT", &id).replace("$members", &id).replace("ID@", &format!("{id}@")));
     if let Err(error) = Arguments::try_parse_from(std::iter::once("rumormill".to_owned()).chain(words)) {
         panic!("{place}: {error}");
     }

@@ -18,14 +18,14 @@ def event(event, node=A, **fields):
     return {"event": event, "node": node, "time": 100.5, **fields}
 
 
-def start(node=A, seed=1):
-    return event("start", node, seed=seed)
+def start(node=A, seed=1, **fields):
+    return event("start", node, seed=seed, **fields)
 
 
-def serve(body, *lines, before=""):
+def serve(body, *lines, before="", bases="Protocol"):
     """Runs a class with this body until its input ends."""
     body = textwrap.indent(textwrap.dedent(body), "    ")
-    source = f"from rumormill import Protocol, run\n{before}\nclass Test(Protocol):\n{body}\nrun(Test)"
+    source = f"from rumormill import Protocol, run\n{before}\nclass Test({bases}):\n{body}\nrun(Test)"
     result = subprocess.run(
         [sys.executable, "-B", "-c", source],
         input="".join(json.dumps(line) + "\n" for line in lines),
@@ -53,6 +53,12 @@ class ModuleTest(unittest.TestCase):
                 self.report("two\\nlines")
                 self.set("round", 7)
                 self.pay("b", 250)
+                self.send_datagram("b", "ping")
+                self.cancel_timer("tick")
+                self.agree("leader", "b")
+                self.mine()
+                self.fetch("x")
+                self.finalize("x")
         """
         result = serve(body, start())
         expected = [
@@ -62,6 +68,12 @@ class ModuleTest(unittest.TestCase):
             {"do": "report", "text": "two\nlines"},
             {"do": "set", "name": "round", "value": 7},
             {"do": "pay", "to": "b", "amount": 250, "fee": 1},
+            {"do": "send-datagram", "to": "b", "kind": "ping", "data": None},
+            {"do": "cancel-timer", "name": "tick"},
+            {"do": "agree", "key": "leader", "value": "b"},
+            {"do": "mine", "parent": None},
+            {"do": "fetch", "id": "x"},
+            {"do": "finalize", "id": "x"},
             DONE,
         ]
         self.assertEqual((result.returncode, result.stderr, result.actions), (0, "", expected))
@@ -71,7 +83,7 @@ class ModuleTest(unittest.TestCase):
             def record(self, *arguments):
                 self.report([list(vars(a).values()) if hasattr(a, "__dict__") else a for a in arguments])
             on_peer_connected = on_peer_disconnected = on_message = on_published = record
-            on_timer = on_tip = on_reorg = on_payment = record
+            on_timer = on_tip = on_reorg = on_payment = on_mined = on_fetched = on_final = on_refused = record
         """
         cases = [
             (event("peer-connected", peer=B), [B]),
@@ -82,6 +94,8 @@ class ModuleTest(unittest.TestCase):
             (event("tip", id="t", height=3), ["t", 3]),
             (event("reorg", depth=2, fork_height=1, old_tip="o", new_tip="n"), [[2, 1, "o", "n"]]),
             (event("payment", state="confirmed", height=4, **TRANSFER), [["p", A, B, 250, 1, "confirmed", 4]]),
+            *((event(name, id=name, height=3), [name, 3]) for name in ("mined", "fetched", "final")),
+            (event("refused", id="x", reason="rival"), ["x", "rival"]),
         ]
         result = serve(body, start(), *({**line, "later_field": 0} for line, _ in cases))
         self.assertEqual(result.reports, [str(arguments) for _, arguments in cases])
@@ -145,6 +159,50 @@ class ModuleTest(unittest.TestCase):
             self.assertRegex(result.stderr, "(?s)in on_start.*`publish` takes only what JSON can hold")
 
     def test_a_misspelled_method_is_a_warning(self):
-        result = serve("def on_mesage(self): pass", start())
+        result = serve("on_mesage = onStart = once = print", start())
         self.assertEqual(result.actions, [DONE])
-        self.assertIn("no event calls Test.on_mesage", result.stderr)
+        self.assertEqual([line.split()[4] for line in result.stderr.splitlines()], ["Test.onStart.", "Test.on_mesage."])
+
+    def test_an_argument_of_the_wrong_type_is_an_error_of_the_caller(self):
+        result = serve("def on_start(self): self.set_timer('tick', 1)", start())
+        self.assertRegex(result.stderr, "(?s)in on_start.*`timer` needs a str for `name`, but got 1")
+
+    def test_only_changes_of_the_store_are_saved(self):
+        body = """
+            def on_start(self):
+                self.log = self.store["log"]
+            def on_timer(self, name, data):
+                exec(name)
+        """
+        changes = ["self.log[0].append(2)", "self.store['term'] = 1", "del self.store['term']", "self.store.clear()"]
+        result = serve(body, start(store={"log": [[1]], "term": 1}), *(event("timer", name=change) for change in changes))
+        expected = [DONE, {"do": "store", "key": "log", "value": [[1, 2]]}, DONE, DONE]
+        expected += [{"do": "remove", "key": "term"}, DONE, {"do": "remove", "key": "log"}, DONE]
+        self.assertEqual((result.stderr, result.actions), ("", expected))
+
+    def test_what_a_restart_would_change_or_lose_is_reported(self):
+        for change, code, message in [
+            ("self.store['votes'] = {1: 'a'}", 0, "warning: a restart changes store['votes']"),
+            ("self.store['log'] = [(1, 'a')]", 0, "warning: a restart changes store['log']"),
+            ("self.store['votes'] = {'a'}", 1, "`store['votes']` takes only what JSON can hold"),
+            ("self.store = {'term': 1}", 0, "warning: a restart has lost `store`"),
+            ("self.store[7] = 1", 1, "the keys of `store` are strings"),
+        ]:
+            result = serve(f"def on_start(self): {change}", start(), start())
+            self.assertEqual(result.returncode, code)
+            self.assertIn(message, result.stderr)
+
+    def test_own_names_of_an_earlier_program_win(self):
+        body = """
+            name = "mine"
+            def __init__(self):
+                self.store, self.clock = {"a set"}, self.now
+            @property
+            def members(self):
+                return "own"
+            def on_timer(self, name, data):
+                self.report((self.name, self.store, self.clock, self.members, self.params(), self.mine()))
+        """
+        mixin = "class Mixin:\n def params(self): return 1\n def mine(self): return 2"
+        result = serve(body, start(name="n0"), event("timer", name="", time=200), before=mixin, bases="Protocol, Mixin")
+        self.assertEqual(result.reports, ["('mine', {'a set'}, 100.5, 'own', 1, 2)"], result.stderr)

@@ -1,6 +1,7 @@
 //! The protocols of `examples/protocols`, as `protocol new` writes them. `.ci/run` installs Python and Node.js, and runs these tests.
 
 use super::Folder;
+use crate::common::background::{program, wait_for};
 use crate::common::{TestNodes, run};
 use std::fs;
 use std::process::Command;
@@ -14,7 +15,7 @@ fn example(name: &str) -> Folder {
 #[test]
 #[ignore = "needs Python and Node.js"]
 fn examples_meet_their_expectations() {
-    let in_python = ["start", "broadcast", "finality", "ghostdag"].map(|name| (name, "python3 mine.py"));
+    let in_python = ["start", "broadcast", "finality", "ghostdag", "raft", "validators"].map(|name| (name, "python3 mine.py"));
     for (name, program) in in_python.into_iter().chain([("broadcast", "node mine.js")]) {
         let (code, output, errors) = example(name).run(&format!("cluster mine.toml --protocol '{program}' --headless"));
         assert_eq!(code, Some(0), "{name} with {program}: {output}{errors}");
@@ -64,4 +65,74 @@ run(Counter)";
     let values = &folder.report()["figures"]["values"];
     assert_eq!((values["starts"]["nodes"].as_u64(), values["starts"]["max"].as_f64()), (Some(3), Some(1.0)));
     assert_eq!(values["old"]["nodes"], 2, "the timer from before the kill is gone");
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn raft_fails_only_with_a_planted_bug() {
+    let folder = example("raft");
+    for (bug, seed, violation) in [(1, 7, "the leader of term"), (2, 35, "entry"), (3, 8, "entry")] {
+        let run =
+            |bug| folder.run(&format!("cluster mine.toml --protocol 'python3 mine.py' --seeds {seed} --set params.bug={bug}"));
+        let (code, output, errors) = run(bug);
+        assert!(code == Some(1) && output.starts_with(&format!("seed {seed}: missed; {violation} ")), "{bug}: {output}{errors}");
+        let (code, output, errors) = run(0);
+        assert_eq!((code, &*errors), (Some(0), ""), "{output}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn validators_tolerate_one_liar_but_not_two() {
+    let folder = example("validators");
+    let run = |preset| folder.run(&format!("cluster {preset} --protocol 'python3 mine.py' --seeds 1..2"));
+    let (code, output, errors) = run("mine.toml --set nodes.group.0.params.lies=true");
+    assert_eq!((code, &*errors), (Some(0), ""), "{output}");
+    let (code, output, errors) = run("mine-conflict.toml");
+    assert!(code == Some(1) && output.matches("missed; the final block").count() == 2, "{output}{errors}");
+}
+
+#[test]
+#[ignore = "needs Python"]
+#[cfg(feature = "wallet")]
+fn real_validators_confirm_a_payment_and_keep_their_final_blocks() {
+    let folder = example("validators");
+    let home = folder.0.path();
+    let output = |line: &str| {
+        let mut command = program(home);
+        command.current_dir(home).args(line.split(' '));
+        let (code, output, errors) = run(command);
+        assert_eq!(code, Some(0), "{line}: {errors}");
+        output
+    };
+    let members = ["a", "b", "c", "d"].map(|node| output(&format!("node 0 --data-dir {node} --print-id")).trim().to_owned());
+    let start = |count| {
+        let mut nodes = TestNodes::new();
+        for node in ["a", "b", "c", "d"].into_iter().take(count) {
+            let mut command = program(home);
+            command.current_dir(home);
+            let (peers, members) = (nodes.known.iter().map(|known| known.address.clone()).collect::<Vec<_>>(), members.join(","));
+            let options = ["--data-dir", node, "--no-mine", "--members", &members, "--protocol", "python3 mine.py"];
+            let arguments: Vec<_> = ["0"].into_iter().chain(peers.iter().map(String::as_str)).chain(options).collect();
+            nodes.start_by(command, &[&arguments[..], &["--param", "epoch_seconds=1.5"]].concat());
+        }
+        nodes
+    };
+    let final_height = |node| {
+        let status = wait_for(home, &["status", home.join(node).to_str().unwrap()], "\nfinal ");
+        status.lines().find_map(|line| line.strip_prefix("final ")?.rsplit(' ').next()?.parse::<u64>().ok()).unwrap()
+    };
+
+    let mut nodes = start(4);
+    output(&format!("faucet --to {} --node ./a --wait", members[1]));
+    let before = final_height("b");
+    // What a node has reported may not be durable yet, but is once it has voted for later blocks.
+    nodes.wait("more final blocks", |known| known[1].count("finalized") >= before + 2);
+    (0..4).for_each(|node| nodes.kill(node));
+
+    // Two nodes are no quorum, so they can only have it from their disks.
+    let nodes = start(2);
+    assert!(final_height("b") >= before);
+    drop(nodes);
+    start(4).wait("finality goes on", |known| known.iter().all(|node| node.count("finalized") > 1));
 }

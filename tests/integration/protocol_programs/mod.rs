@@ -1,8 +1,10 @@
-//! `--protocol`: programs as protocols. These tests use shell scripts; `examples` has those that need Python or Node.js.
+//! `--protocol`: programs as protocols. These tests use shell scripts; `examples` and `python` have those that need Python or Node.js.
 
 #![cfg(unix)]
 
 mod examples;
+mod failures;
+mod python;
 
 use crate::common::{TestNodes, rumormill, run};
 use serde_json::Value;

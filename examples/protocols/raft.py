@@ -1,0 +1,178 @@
+"""Raft: leader election and log replication, after Figure 2 of "In Search of an Understandable Consensus Algorithm" (Ongaro and
+Ousterhout, 2014). All messages are datagrams. In place of clients, a leader makes up commands.
+
+The parameter `bug` plants a mistake: 1, 2 or 3. Try to find it from a failing seed, before you read the lines with `self.bug`.
+"""
+
+from typing import Any
+
+from rumormill import Protocol, run
+
+HEARTBEAT = 0.2  # seconds
+ELECTION_TIMEOUT = (0.4, 0.7)
+
+
+class Raft(Protocol):
+    def on_start(self) -> None:
+        # Persistent state. An entry is [term, command], and the first one stands for the empty log.
+        self.store.setdefault("term", 0)
+        self.store.setdefault("voted_for", None)
+        self.log: list[list[Any]] = self.store.setdefault("log", [[0, None]])
+        # Volatile state.
+        self.commit_index = 0
+        self.votes: set[str] = set()
+        self.next_index: dict[str, int] = {}
+        self.match_index: dict[str, int] = {}
+
+        self.majority = len(self.members) // 2 + 1
+        self.batch = self.params.get("batch", 1)  # entries in a message
+        self.bug = self.params.get("bug", 0)
+        if self.bug == 1:
+            self.store["voted_for"] = None
+        self.become("follower")
+        self.set("commit", 0)
+        self.reset_election_timer()
+        self.wait_for_command()
+        self.set_timer(HEARTBEAT, "heartbeat")
+
+    @property
+    def term(self) -> int:
+        return int(self.store["term"])
+
+    def become(self, role: str) -> None:
+        self.role = role
+        self.set("role", role)
+        self.set("term", self.term)
+
+    def reset_election_timer(self) -> None:
+        self.cancel_timer("election")
+        # A node that was added to the cluster is no member, and stays silent.
+        if self.id in self.members:
+            self.set_timer(self.random.uniform(*ELECTION_TIMEOUT), "election")
+
+    def tell(self, peer: str, kind: str, **fields: Any) -> None:
+        if peer in self.peers:
+            self.send_datagram(peer, kind, {"term": self.term, **fields})
+
+    def wait_for_command(self) -> None:
+        if rate := self.params.get("commands_per_second", 0.5):
+            self.set_timer(self.random.uniform(0, 2 / rate), "command")
+
+    def on_timer(self, name: str, data: Any) -> None:
+        if name == "election":
+            self.reset_election_timer()
+            if self.role != "leader":
+                self.start_election()
+        elif name == "command":
+            self.wait_for_command()
+            if self.role == "leader":
+                self.log.append([self.term, f"{self.name}-{self.random.randrange(1000)}"])
+                self.append_entries()
+                self.count_replicas()  # A single member gets no answers.
+        else:
+            self.set_timer(HEARTBEAT, "heartbeat")
+            if self.role == "candidate":
+                self.request_votes()
+            elif self.role == "leader":
+                self.append_entries()
+
+    def on_message(self, peer: str, kind: str, message: Any) -> None:
+        if peer not in self.members:
+            return
+        term = message.pop("term")
+        if term > self.term:
+            self.store.update(term=term, voted_for=None)
+            self.become("follower")
+        if term == self.term:
+            getattr(self, f"handle_{kind}")(peer, **message)
+        elif kind in ("request_vote", "append_entries"):
+            self.tell(peer, "vote", granted=False)  # Any answer tells the sender of the newer term, and then it steps down.
+
+    # Leader election (section 5.2)
+
+    def start_election(self) -> None:
+        self.store.update(term=self.term + 1, voted_for=self.id)
+        self.become("candidate")
+        self.votes = set()
+        self.handle_vote(self.id, granted=True)
+        self.request_votes()
+
+    def request_votes(self) -> None:
+        for member in self.members:
+            if member not in self.votes:
+                self.tell(member, "request_vote", last_term=self.log[-1][0], last_index=len(self.log) - 1)
+
+    def handle_request_vote(self, candidate: str, last_term: int, last_index: int) -> None:
+        is_up_to_date = (last_term, last_index) >= (self.log[-1][0], len(self.log) - 1)
+        granted = is_up_to_date and self.store["voted_for"] in (None, candidate)
+        if granted:
+            self.store["voted_for"] = candidate
+            self.reset_election_timer()
+        self.tell(candidate, "vote", granted=granted)
+
+    def handle_vote(self, voter: str, granted: bool) -> None:
+        if granted:
+            self.votes.add(voter)
+        if self.role == "candidate" and len(self.votes) >= self.majority:
+            self.become("leader")
+            self.report(f"leads term {self.term}")
+            self.agree(f"the leader of term {self.term}", self.id)
+            self.next_index = dict.fromkeys(self.members, len(self.log))
+            self.match_index = dict.fromkeys(self.members, 0)
+            self.append_entries()
+
+    # Log replication (section 5.3)
+
+    def append_entries(self) -> None:
+        for member in self.members:
+            self.replicate(member)
+
+    def replicate(self, follower: str) -> None:
+        index = self.next_index[follower] - 1
+        previous, entries = [index, self.log[index][0]], self.log[index + 1 : index + 1 + self.batch]
+        self.tell(follower, "append_entries", previous=previous, entries=entries, leader_commit=self.commit_index)
+
+    def handle_append_entries(self, leader: str, previous: list[int], entries: list[list[Any]], leader_commit: int) -> None:
+        self.become("follower")
+        self.reset_election_timer()
+        index, term = previous
+        if index >= len(self.log) or self.log[index][0] != term:
+            return self.tell(leader, "appended", success=False, index=min(index, len(self.log)))
+        if self.bug == 2:
+            del self.log[index + 1 :]
+        for entry in entries:
+            index += 1
+            if index == len(self.log) or self.log[index][0] != entry[0]:
+                self.log[index:] = [entry]
+        self.commit(min(leader_commit, index))
+        self.tell(leader, "appended", success=True, index=index)
+
+    def handle_appended(self, follower: str, success: bool, index: int) -> None:
+        """`index` is the last entry that matches, or after a failure the first one that does not."""
+        if self.role != "leader":
+            return
+        before = self.next_index[follower]
+        if success:
+            self.match_index[follower] = max(self.match_index[follower], index)
+        # Answers can be late or repeated, so this never goes back behind what is known to match.
+        self.next_index[follower] = max(self.match_index[follower] + 1, min(before, index))
+        if self.next_index[follower] != before and self.next_index[follower] < len(self.log):
+            self.replicate(follower)
+        self.count_replicas()
+
+    def count_replicas(self) -> None:
+        """Section 5.4.2: that commits only an entry of the leader's own term."""
+        self.match_index[self.id] = len(self.log) - 1
+        replicated = sorted(self.match_index.values())[-self.majority]
+        if self.log[replicated][0] == self.term or self.bug == 3:
+            self.commit(replicated)
+
+    def commit(self, index: int) -> None:
+        while self.commit_index < index:
+            self.commit_index += 1
+            self.agree(f"entry {self.commit_index}", self.log[self.commit_index])
+            self.set("commit", self.commit_index)
+
+
+if __name__ == "__main__":
+    run(Raft)

@@ -1,0 +1,120 @@
+//! What the nodes of a run share: the process of a program, and what is said about its mistakes.
+
+use super::limits::SHOWN_LINES;
+use super::lines::{EventLine, quote};
+use super::process::Process;
+use super::warnings::Warnings;
+use super::{Program, Protocols};
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{ProtocolContext, Time};
+use std::fmt::Write;
+use std::sync::Mutex;
+
+pub(super) struct Shared {
+    pub program: Program,
+    /// Those of the whole command.
+    pub protocols: Protocols,
+    /// `None` for a single node.
+    pub cluster: Option<Cluster>,
+    pub state: Mutex<State>,
+    /// Each is given once in a run.
+    pub warnings: Warnings,
+}
+
+#[derive(Clone)]
+pub(super) struct Cluster {
+    pub seed: u64,
+    /// In the order of the members.
+    pub names: Vec<String>,
+}
+
+pub(super) enum State {
+    NotStarted,
+    /// Since this time of the run.
+    Running(Process, Time),
+    Failed,
+}
+
+impl Shared {
+    /// Starts the process. A program that cannot be started ends the command, whatever the seed.
+    pub(super) fn start(&self, now: Time) -> State {
+        Process::start(&self.program.words, self.protocols.is_debugged).map_or_else(
+            |problem| {
+                self.protocols.abort(format!("--protocol {:?}: {problem}", self.program.command));
+                State::Failed
+            },
+            |process| State::Running(process, now),
+        )
+    }
+
+    /// What the dashboard calls a node.
+    pub(super) fn name_of(&self, cx: &ProtocolContext<'_>, node: NodeId) -> String {
+        let position = cx.members().iter().position(|member| *member == node);
+        self.cluster.as_ref().and_then(|cluster| cluster.names.get(position?).cloned()).unwrap_or_else(|| node.short())
+    }
+
+    /// Warns, unless the run has had a warning with this cause. Returns whether it has warned.
+    pub(super) fn warn(
+        &self,
+        cx: &mut ProtocolContext<'_>,
+        cause: &str,
+        text: impl FnOnce(&ProtocolContext<'_>) -> String,
+    ) -> bool {
+        let Some(text) = self.warnings.add(cause, || text(cx)) else { return false };
+        cx.warn(&text);
+        let name = self.program.name;
+        self.protocols.warnings.add(&format!("{name}: {cause}"), || format!("{name}: {text}"));
+        true
+    }
+
+    /// Logs what the program has written to standard error.
+    pub(super) fn log(&self, cx: &mut ProtocolContext<'_>, stderr: &str) {
+        for line in stderr.lines() {
+            // The second form is that of Python: `raft.py:7: SyntaxWarning: …`.
+            let warning = line.strip_prefix("warning: ").or(line.contains("Warning: ").then_some(line));
+            if !warning.is_some_and(|text| self.warn(cx, text, |_| text.to_owned())) {
+                cx.report(line);
+            }
+        }
+    }
+
+    /// Ends the run, with what went wrong, in the program's own words too, and how to repeat it.
+    pub(super) fn fail(&self, cx: &mut ProtocolContext<'_>, problem: &str, stderr: &str, event: &EventLine<'_>, began: Time) {
+        let mut details = format!("--protocol {:?}: {problem}\n", self.program.command);
+        let lines: Vec<_> = stderr.lines().collect();
+        // Writing to a string cannot fail.
+        for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
+            let _ = writeln!(details, "  | {}", quote(line));
+        }
+        let (after, event) = (cx.now().since(began).as_secs_f64(), serde_json::to_string(event).unwrap_or_default());
+        let _ = write!(details, "  node:  {}, {after:.3} s after the start\n  event: {}", cx.name(), quote(&event));
+        match &self.cluster {
+            Some(Cluster { seed, .. }) => _ = write!(details, "\n  seed:  {seed} (a simulation repeats with --seed {seed})"),
+            None => self.protocols.abort(details.clone()),
+        }
+        cx.fail(quote(exception(&lines).unwrap_or(problem)), details);
+    }
+}
+
+/// The line with the type and the message of an exception, if the output has one.
+fn exception<'l>(lines: &[&'l str]) -> Option<&'l str> {
+    match lines.iter().rposition(|line| line.ends_with("Traceback (most recent call last):")) {
+        Some(traceback) => lines[traceback + 1..].iter().copied().find(|line| !line.starts_with(' ')),
+        // As for a mistake of syntax, or in JavaScript.
+        None => lines.iter().copied().rfind(|line| line.split(' ').next().is_some_and(|word| word.ends_with("Error:"))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn exception_is_found_among_other_output() {
+        let found = |text: &'static str| exception(&text.lines().collect::<Vec<_>>());
+        let traceback = "KeyError: printed\nTraceback (most recent call last):\n  File \"a.py\"\nTwoLeaders: n1\nand n2";
+        assert_eq!(found(traceback), Some("TwoLeaders: n1"));
+        assert_eq!(found("  File \"a.py\"\n    ^\nSyntaxError: invalid syntax\n\nbye"), Some("SyntaxError: invalid syntax"));
+        assert_eq!(found("no such peer"), None);
+    }
+}

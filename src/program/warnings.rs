@@ -1,0 +1,32 @@
+//! Warnings about programs, each once.
+
+use super::limits::WARNINGS;
+use rumormill_node::util::lock;
+use std::sync::Mutex;
+
+#[derive(Default)]
+pub(super) struct Warnings(Mutex<Given>);
+
+#[derive(Default)]
+struct Given {
+    causes: Vec<String>,
+    /// Those that nobody has taken.
+    texts: Vec<String>,
+}
+
+impl Warnings {
+    /// Adds a warning and returns it, unless there was one with this cause.
+    pub(super) fn add(&self, cause: &str, text: impl FnOnce() -> String) -> Option<String> {
+        let Given { causes, texts } = &mut *lock(&self.0);
+        if causes.len() >= WARNINGS || causes.iter().any(|known| known == cause) {
+            return None;
+        }
+        causes.push(cause.to_owned());
+        Some(texts.push_mut(text()).clone())
+    }
+
+    /// Removes and returns the warnings since the last call.
+    pub(super) fn take(&self) -> Vec<String> {
+        std::mem::take(&mut lock(&self.0).texts)
+    }
+}

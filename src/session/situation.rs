@@ -1,0 +1,42 @@
+//! What the protocols of a single node are told. In a cluster, the preset says it.
+
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::Situation;
+use rumormill_scenario::preset::read_param;
+use serde_json::{Map, Value};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct SituationArguments {
+    /// The members of the cluster, for protocols: ids that --print-id has printed, separated by commas [default: this node alone]
+    #[arg(long, value_name = "IDS", value_delimiter = ',', value_parser = member)]
+    members: Vec<NodeId>,
+    /// A parameter of the protocols, such as batch=2 or lies=true; can be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = read_param)]
+    param: Vec<Map<String, Value>>,
+}
+
+fn member(text: &str) -> Result<NodeId, &'static str> {
+    text.trim().parse().map_err(|_| "an id has 64 hex digits, as `rumormill node PORT --print-id` prints them")
+}
+
+impl SituationArguments {
+    /// A warning if members are named, and the node with this id is not among them.
+    pub(super) fn warning(&self, id: NodeId) -> Option<String> {
+        let is_outside = !self.members.is_empty() && !self.members.contains(&id);
+        is_outside.then(|| format!("--members: this node is not among them, so the others may ignore it. Its id is {id}"))
+    }
+
+    /// The situation of the node with this name. `default` are the members if the user has named none.
+    pub(super) fn of(&self, name: String, default: Vec<NodeId>) -> Situation {
+        // Sorted, so that all nodes have one order, however their users have written them.
+        let mut members = self.members.clone();
+        members.sort_unstable();
+        members.dedup();
+        let members = if members.is_empty() { default } else { members };
+        Situation::new(
+            name,
+            members.into(),
+            self.param.iter().flatten().map(|(name, value)| (name.clone(), value.clone())).collect(),
+        )
+    }
+}
