@@ -182,7 +182,7 @@ fn commands_work() {
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
             match words[0] {
                 _ if needs_others(&words) || page.name.ends_with("performance.md") => arguments_are_valid(&place, &words),
-                "node" if !words.contains(&"--print-config") => nodes.start(&words[1..]),
+                "node" if !words.iter().any(|word| word.starts_with("--print-")) => nodes.start(&words[1..]),
                 _ => command_succeeds(&place, directory.path(), &words),
             }
         }
