@@ -231,6 +231,19 @@ def record_double_spend(painter):
     terminal.quit()
 
 
+def record_sequence(painter):
+    """The first bug of the Raft example, found and shrunk with the commands of the guide."""
+    program, protocol = os.path.abspath(PROGRAM), ["--protocol", "python3 raft.py"]
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run([program, "protocol", "new", "raft", "--from", "raft"], cwd=folder, check=True)
+        subprocess.run([program, "cluster", "raft.toml", *protocol, "--seeds", "1..50", "--set", "params.bug=1", "--shrink"], cwd=folder)
+        terminal = Terminal(["env", "-C", folder, program, "cluster", "raft-shrunk.toml", *protocol], rows=42)
+        terminal.wait_for("The run has failed")
+        terminal.run(1)
+        painter.draw(terminal.screen).save("docs/guide/sequence.png", optimize=True)
+        terminal.quit()
+
+
 def record_demo(painter):
     """A payment is confirmed, a cluster splits, two branches grow, and one of them is dropped when it heals."""
     frames = []
@@ -271,7 +284,7 @@ def main():
         # Neither the user's configuration nor their nodes take part.
         os.environ.update(XDG_CONFIG_HOME=home, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_RUNTIME_DIR=home)
         os.environ.pop("NO_COLOR", None)
-        for record in (record_demo, record_double_spend, record_node, record_watch):
+        for record in (record_demo, record_double_spend, record_node, record_watch, record_sequence):
             record(Painter())
 
 

@@ -29,8 +29,8 @@ class Raft(Protocol):
         self.bug = self.params.get("bug", 0)
         if self.bug == 1:
             self.store["voted_for"] = None
-        self.become("follower")
-        self.set("commit", 0)
+        self.role = "follower"
+        self.show()
         self.reset_election_timer()
         self.wait_for_command()
         self.set_timer(HEARTBEAT, "heartbeat")
@@ -39,10 +39,14 @@ class Raft(Protocol):
     def term(self) -> int:
         return int(self.store["term"])
 
-    def become(self, role: str) -> None:
-        self.role = role
-        self.set("role", role)
+    def show(self) -> None:
+        """Gives the dashboard its columns, and the diagram its marks."""
+        self.set("role", self.role)
         self.set("term", self.term)
+        self.set("voted_for", self.store["voted_for"] or "nobody")
+        self.set("last_index", len(self.log) - 1)
+        self.set("last_term", self.log[-1][0])
+        self.set("commit", self.commit_index)
 
     def reset_election_timer(self) -> None:
         self.cancel_timer("election")
@@ -75,6 +79,7 @@ class Raft(Protocol):
                 self.request_votes()
             elif self.role == "leader":
                 self.append_entries()
+        self.show()
 
     def on_message(self, peer: str, kind: str, message: Any) -> None:
         if peer not in self.members:
@@ -82,17 +87,18 @@ class Raft(Protocol):
         term = message.pop("term")
         if term > self.term:
             self.store.update(term=term, voted_for=None)
-            self.become("follower")
-        if term == self.term:
+            self.role = "follower"
+        if term == self.term and kind != "outdated":
             getattr(self, f"handle_{kind}")(peer, **message)
         elif kind in ("request_vote", "append_entries"):
-            self.tell(peer, "vote", granted=False)  # Any answer tells the sender of the newer term, and then it steps down.
+            self.tell(peer, "outdated")  # The sender learns the newer term, and steps down.
+        self.show()
 
     # Leader election (section 5.2)
 
     def start_election(self) -> None:
         self.store.update(term=self.term + 1, voted_for=self.id)
-        self.become("candidate")
+        self.role = "candidate"
         self.votes = set()
         self.handle_vote(self.id, granted=True)
         self.request_votes()
@@ -114,7 +120,7 @@ class Raft(Protocol):
         if granted:
             self.votes.add(voter)
         if self.role == "candidate" and len(self.votes) >= self.majority:
-            self.become("leader")
+            self.role = "leader"
             self.report(f"leads term {self.term}")
             self.agree(f"the leader of term {self.term}", self.id)
             self.next_index = dict.fromkeys(self.members, len(self.log))
@@ -133,7 +139,7 @@ class Raft(Protocol):
         self.tell(follower, "append_entries", previous=previous, entries=entries, leader_commit=self.commit_index)
 
     def handle_append_entries(self, leader: str, previous: list[int], entries: list[list[Any]], leader_commit: int) -> None:
-        self.become("follower")
+        self.role = "follower"
         self.reset_election_timer()
         index, term = previous
         if index >= len(self.log) or self.log[index][0] != term:
@@ -171,7 +177,6 @@ class Raft(Protocol):
         while self.commit_index < index:
             self.commit_index += 1
             self.agree(f"entry {self.commit_index}", self.log[self.commit_index])
-            self.set("commit", self.commit_index)
 
 
 if __name__ == "__main__":

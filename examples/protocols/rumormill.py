@@ -197,7 +197,10 @@ class Protocol:
 
         A node can have 16 values. A name has 1 to 32 lowercase letters, digits and `_`, and a text up to 64 bytes.
         """
-        self._rumormill.add({"do": "set", "name": name, "value": value})
+        # Many programs set all their values after each event, which would be most of their actions.
+        if self._rumormill.values.get(name) != (type(value), value):
+            self._rumormill.add({"do": "set", "name": name, "value": value})
+            self._rumormill.values[name] = type(value), value
 
     def pay(self, to: str, amount: int, fee: int = 1) -> None:
         """Pays an account, in hundredths of a coin. If the node rejects the payment, it logs a warning."""
@@ -310,6 +313,8 @@ class _Pipe:
         self._lines: list[str] = []
         self._warnings: set[str] = set()
         self._count = 0
+        self.values: dict[str, tuple[type, object]] = {}
+        """What the node of the current event has set. The type tells True from 1."""
         self.finished = 0
         """The number of events that are done."""
         self.waits = False
@@ -365,6 +370,7 @@ class _Node:
 
     def __init__(self, protocol: type[Protocol], pipe: _Pipe, event: dict[str, Any], members: tuple[str, ...]) -> None:
         self._pipe = pipe
+        self._values = pipe.values = {}
         self._store: dict[str, Any] = event.get("store", {})
         self._saved = {key: _encode(value, "store") for key, value in self._store.items()}
         self._all_saved = _encode(self._store, "store")
@@ -385,7 +391,7 @@ class _Node:
         return isinstance(store, dict) and store is not self._store
 
     def handle(self, event: dict[str, Any]) -> None:
-        self._node.now = event["time"]
+        self._node.now, self._pipe.values = event["time"], self._values
         if vars(self._node).get("clock") is self._clock:
             self._clock = self._node.clock = event.get("clock", event["time"]) + 0.0
         _dispatch(self._node, event)

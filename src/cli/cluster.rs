@@ -47,6 +47,9 @@ pub(super) struct ClusterArguments {
     /// Run once for each seed, such as 1..5 or 1,5,9, on all cores and without the dashboard, and print the mean of the results
     #[arg(long, value_name = "SEEDS", conflicts_with_all = ["seed", "record", "junit", "keep"])]
     seeds: Option<Seeds>,
+    /// Take the first seed that fails, and save a preset with few faults that fails in the same way (simulation only)
+    #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "processes", "json"])]
+    shrink: bool,
     /// End after this time, such as 30s or 5m, and check the expectations: exit code 0 if they are met, 1 if not
     #[arg(long, value_name = "TIME", value_parser = values::duration, allow_hyphen_values = true)]
     duration: Option<Duration>,
@@ -80,6 +83,7 @@ Examples:
   rumormill cluster churn --engine simulation --headless  as fast as possible
   rumormill cluster mesh-16 --set relay.fan_out=0        with another value in the preset
   rumormill cluster mesh-16 --seeds 1..5 --report runs.json  for `rumormill compare`
+  rumormill cluster my-preset.toml --seeds 1..200 --shrink   finds a failure, and makes it small
   rumormill cluster churn --record run.jsonl             for `rumormill replay run.jsonl`
   rumormill cluster churn --processes                    one process per node: kill one and watch
   rumormill cluster ring-8 --transport quic              over QUIC instead of TCP
@@ -91,7 +95,8 @@ fn engine(text: &str) -> Result<EngineKind, String> {
 }
 
 pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
-    let protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
+    let mut protocols = Protocols::new(protocols, &arguments.programs, &shutdown);
+    protocols.is_watched = arguments.shows_messages();
     if arguments.processes && !protocols.is_empty() {
         return Err(CliError::Usage(
             "--processes: custom protocols run only with all nodes in one process. Omit --processes".to_owned(),
@@ -105,7 +110,7 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
     let runtime = start_runtime(thread_count())?;
     let _context = runtime.enter();
     // Before any node runs, a signal can end the process at once: the first blocks of a long chain take a while.
-    let listens_first = arguments.processes || arguments.seeds.is_some();
+    let listens_first = arguments.processes || arguments.seeds.is_some() || arguments.shrink;
     if listens_first {
         signals::listen(shutdown.clone())?;
     }
@@ -114,6 +119,11 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
     preset.engine = arguments.engine.unwrap_or(preset.engine);
     preset.transport = arguments.transport.unwrap_or(preset.transport);
     arguments.check(&preset)?;
+    if arguments.shrink {
+        preset.duration = arguments.duration.or(preset.duration);
+        let seeds = arguments.seeds.unwrap_or_else(|| preset.seed.into());
+        return study::shrink::run(&preset, seeds.all(), &protocols, &shutdown.flag);
+    }
     let cluster = Cluster {
         protocols: &protocols,
         runtime: runtime.handle(),
@@ -139,12 +149,20 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
 }
 
 impl ClusterArguments {
+    /// Whether anybody can see the messages of custom protocols.
+    fn shows_messages(&self) -> bool {
+        let is_followed = self.display.shows_messages() || self.record.is_some() || self.rpc.is_some();
+        is_followed && self.seeds.is_none() && !self.shrink || self.reports.is_page()
+    }
+
     /// Rejects arguments that the preset or the engine does not support.
     fn check(&self, preset: &Preset) -> Result<(), CliError> {
         let error = if let Some(error) = preset.rejected_by(preset.engine) {
             format!("--engine: {error}")
         } else if self.processes && preset.engine == EngineKind::Simulation {
             "--processes: a simulation runs in one process. Use --engine sockets, or omit --processes".to_owned()
+        } else if self.shrink && preset.engine == EngineKind::Sockets {
+            "--shrink: only a simulation repeats a failure. Use --engine simulation".to_owned()
         } else if self.transport.is_some() && preset.engine == EngineKind::Simulation {
             "--transport: a simulation has no sockets. Use --engine sockets, or omit --transport".to_owned()
         } else if self.speed.is_some() && preset.engine == EngineKind::Sockets {

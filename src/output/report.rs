@@ -65,8 +65,14 @@ impl ReportArguments {
         self.report.is_some()
     }
 
+    /// Whether the report is a page, which has the last messages of a failed protocol.
+    pub(crate) fn is_page(&self) -> bool {
+        matches!(self.report.as_deref().and_then(ReportFormat::named_by), Some(ReportFormat::Html))
+    }
+
     /// Has a run keep what its files need.
-    pub(crate) fn prepare(&self, plan: &mut Plan) {
+    pub(crate) fn prepare(&self, plan: &mut Plan, has_protocols: bool) {
+        plan.keeps_sequence = has_protocols && self.is_page();
         let format = self.report.as_deref().and_then(ReportFormat::named_by);
         plan.keeps_tree = matches!(format, Some(ReportFormat::Dot));
         plan.keeps_arrivals = self.arrivals.is_some();
@@ -162,7 +168,7 @@ pub(crate) fn print(format: Option<Format>, report: &Report<'_>) {
         None if report.outcome.nodes_agree() => format!("{}\n", report.text()),
         Some(Format::Json) => format!("{}\n", json!(VerdictEvent::new(report))),
         // That the nodes have one tip would read like the opposite of the verdict.
-        _ if report.facts.verdicts.failures().next().is_some() => format!("{}\n", report.text()),
+        _ if report.facts.verdicts.failures().next().is_some() || report.is_chainless() => format!("{}\n", report.text()),
         _ => format!("{}\n{}{}\n", report.text(), report.outcome.tips, disagreement_note(report.outcome)),
     });
 }
@@ -184,7 +190,7 @@ pub(crate) fn print_summary(last: &Snapshot, log: Option<&Path>, recording: Opti
 fn summary(last: &Snapshot, log: Option<&Path>, recording: Option<&Path>) -> String {
     let mut parts = Vec::new();
     // An adversary can have a higher chain that no other node accepts.
-    let honest = last.nodes.iter().filter(|node| node.adversary.is_none());
+    let honest = last.nodes.iter().filter(|node| node.adversary.is_none() && !last.is_chainless);
     if let Some(best) = honest.max_by_key(|node| (node.height, Reverse(node.tip_since))) {
         parts.push(format!("{} block{}", best.height, if best.height == 1 { "" } else { "s" }));
         parts.extend(Some(short_id(&best.tip)).filter(|tip| !tip.is_empty()).map(|tip| format!("tip {tip}")));

@@ -201,6 +201,10 @@ impl Protocol for Bridge {
         }
     }
 
+    fn timer_name(&self, timer: u64) -> Option<&str> {
+        self.timers.get(&timer).map(|(name, _)| name.as_str())
+    }
+
     fn on_tip(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {
         self.call(cx, &Event::Tip { id, height });
     }

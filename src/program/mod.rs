@@ -26,9 +26,9 @@ use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
 use bridge::Bridge;
-use rumormill_node::proto::ProtocolFactories;
+use rumormill_node::proto::{Event, ProtocolFactories};
 use rumormill_node::util::FixedHasher;
-use rumormill_scenario::{NodeFactory, Preset, SimulationBackend};
+use rumormill_scenario::{NodeFactory, Preset, SimulationBackend, What};
 use shared::{Cluster, Shared, State};
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
@@ -100,6 +100,8 @@ pub(crate) struct Protocols {
     compiled: ProtocolFactories,
     programs: Vec<Program>,
     is_debugged: bool,
+    /// Whether somebody sees their messages.
+    pub is_watched: bool,
     /// Why the whole command has ended: a program cannot be started, or that of a single node has failed.
     failure: Arc<OnceLock<String>>,
     /// Those of all runs.
@@ -110,7 +112,15 @@ pub(crate) struct Protocols {
 impl Protocols {
     pub(crate) fn new(compiled: ProtocolFactories, arguments: &ProgramArguments, shutdown: &Shutdown) -> Self {
         let (programs, is_debugged) = (with_distinct_names(&arguments.protocol), arguments.protocol_debug);
-        Self { compiled, programs, is_debugged, failure: Arc::default(), warnings: Arc::default(), shutdown: shutdown.clone() }
+        Self {
+            compiled,
+            programs,
+            is_debugged,
+            is_watched: false,
+            failure: Arc::default(),
+            warnings: Arc::default(),
+            shutdown: shutdown.clone(),
+        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -120,7 +130,7 @@ impl Protocols {
     /// The protocols of one run, which has its own processes: that of a preset, or of a single node. They start with its first node, and
     /// end when the result and the nodes are dropped.
     pub(crate) fn for_run(&self, preset: Option<&Preset>) -> ProtocolFactories {
-        self.programs.iter().fold(self.compiled.clone(), |factories, program| {
+        let factories = self.programs.iter().fold(self.compiled.clone(), |factories, program| {
             let cluster = preset.map(|preset| Cluster {
                 seed: preset.seed,
                 names: (0..preset.nodes.count).map(|node| preset.node_name(node)).collect(),
@@ -128,7 +138,11 @@ impl Protocols {
             let (program, protocols, state) = (program.clone(), self.clone(), Mutex::new(State::NotStarted));
             let shared = Arc::new(Shared { program, protocols, cluster, state, warnings: Warnings::default() });
             factories.with(move || Bridge::new(Arc::clone(&shared)))
-        })
+        });
+        let mut expectations = preset.into_iter().flat_map(|preset| &preset.expectations);
+        let are_counted =
+            expectations.any(|expectation| matches!(&expectation.what, What::Events { kind } if kind == Event::TRACE));
+        if self.is_watched || are_counted { factories.traced() } else { factories }
     }
 
     /// Ends all runs with an error.

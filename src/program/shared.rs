@@ -7,6 +7,7 @@ use super::warnings::Warnings;
 use super::{Program, Protocols};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ProtocolContext, Time};
+use rumormill_scenario::values::format::seconds;
 use std::fmt::Write;
 use std::sync::Mutex;
 
@@ -86,8 +87,8 @@ impl Shared {
         for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
             let _ = writeln!(details, "  | {}", quote(line));
         }
-        let (after, event) = (cx.now().since(began).as_secs_f64(), serde_json::to_string(event).unwrap_or_default());
-        let _ = write!(details, "  node:  {}, {after:.3} s after the start\n  event: {}", cx.name(), quote(&event));
+        let (after, event) = (seconds(cx.now().since(began)), serde_json::to_string(event).unwrap_or_default());
+        let _ = write!(details, "  node:  {}, {after} s after the start\n  event: {}", cx.name(), quote(&event));
         match &self.cluster {
             Some(Cluster { seed, .. }) => _ = write!(details, "\n  seed:  {seed} (a simulation repeats with --seed {seed})"),
             None => self.protocols.abort(details.clone()),

@@ -57,7 +57,7 @@ impl Cluster<'_> {
     /// Runs until the end or the shutdown, and reports the result.
     pub(crate) fn run(&self, preset: &Preset, mut backend: Box<dyn Backend>, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
         let mut plan = Plan::new(preset);
-        self.reports.prepare(&mut plan);
+        self.reports.prepare(&mut plan, !self.protocols.is_empty());
         let start = backend.start_time();
         let virtual_time = preset.engine == EngineKind::Simulation;
         let speed = self.speed(preset, self.display.format().is_some());

@@ -8,7 +8,7 @@ use crate::output::{abandon_terminal, write_stderr};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_node::util::lock;
 use rumormill_scenario::state::model::{LogLevel, UserCommand};
-use rumormill_scenario::state::{Format, Lines, Names, RunInfo};
+use rumormill_scenario::state::{Format, LineTime, Lines, Names, RunInfo};
 use rumormill_ui::{GlyphSet, Options, ThemeName};
 use std::io::{self, BufWriter, IsTerminal, Stdout, Write};
 use std::path::Path;
@@ -42,6 +42,9 @@ pub(crate) struct DisplayArguments {
     /// [default: RUST_LOG for the log, or info]
     #[arg(long, value_name = "LEVEL", value_parser = log_filter)]
     log_level: Option<String>,
+    /// The times of plain lines
+    #[arg(long, value_name = "FORM", default_value = "seconds")]
+    log_time: LineTime,
 }
 
 fn log_filter(text: &str) -> Result<String, String> {
@@ -86,9 +89,16 @@ impl DisplayArguments {
         Ok(options)
     }
 
+    /// Whether it has the messages of custom protocols.
+    pub(crate) fn shows_messages(&self) -> bool {
+        self.format().is_none_or(|format| format == Format::Plain && self.line_level() == LogLevel::Trace)
+    }
+
     /// Lines for standard output, with the events that a log with `--log-level` contains.
     pub(crate) fn lines(&self, format: Format, run: &RunInfo) -> Lines<BufWriter<Stdout>> {
-        Lines::new(BufWriter::new(io::stdout()), format, Names::of_run(run)).with_level(self.line_level())
+        Lines::new(BufWriter::new(io::stdout()), format, Names::of_run(run))
+            .with_level(self.line_level())
+            .with_time(self.log_time, run.start)
     }
 
     /// The highest level of the events in log lines.

@@ -300,7 +300,9 @@ async fn start(
     if let Some(plot) = plot {
         builder = builder.plot(Arc::new(plot));
     }
-    if let Some(behavior) = protocols.behavior(None) {
+    // Whoever has the state can be watched.
+    let is_watched = session.outputs.records_state() || arguments.display.shows_messages();
+    if let Some(behavior) = if is_watched { protocols.clone().traced() } else { protocols.clone() }.behavior(None) {
         builder = builder.behavior(behavior);
     }
     let (instruct, instructions) = mpsc::unbounded_channel();

@@ -185,7 +185,12 @@ pub(crate) const fn style(figure: Figure) -> (&'static str, Format) {
 
 /// What the runs are, and all their figures with the change relative to the first column.
 pub fn side_by_side(columns: &[Runs]) -> String {
-    format_rows(columns, [properties(columns), protocol_values(columns), figures(columns, Figure::VARIANTS)].concat())
+    let values = |figure| columns.iter().flat_map(|column| &column.reports).filter_map(move |run| run.figures.get(figure));
+    let is_zero = |figure: &Figure| values(*figure).all(|value| value == 0.0);
+    // Runs without blocks have nothing to say about them.
+    let is_chainless = [Figure::Blocks, Figure::LowestHeight].iter().all(is_zero);
+    let shown: Vec<_> = Figure::VARIANTS.iter().copied().filter(|figure| !is_chainless || !is_zero(figure)).collect();
+    format_rows(columns, [properties(columns), protocol_values(columns), figures(columns, &shown)].concat())
 }
 
 /// Only some figures of the runs.

@@ -1,4 +1,4 @@
-//! Studies: a preset with many settings and seeds, and the comparison of their results.
+//! Studies: a preset with many settings and seeds, the comparison of their results, and the shrinking of a failure.
 //!
 //! A sweep has a full factorial design. Its runs are simulated in parallel and appended to a CSV file, so that an interrupted sweep
 //! continues where it stopped. Means have Student's confidence interval, and a t-test says whether they differ by chance.
@@ -11,6 +11,7 @@ pub(crate) mod results;
 pub(crate) mod runs;
 pub(crate) mod seed_list;
 pub(crate) mod seeds;
+pub(crate) mod shrink;
 mod summary;
 pub(crate) mod sweep;
 pub(crate) mod vary;

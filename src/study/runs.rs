@@ -5,7 +5,7 @@ use crate::program::Protocols;
 use rumormill_node::util::lock;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::{Report, RunReport};
-use rumormill_scenario::state::model::UserCommand;
+use rumormill_scenario::state::model::{RunFailure, UserCommand};
 use rumormill_scenario::{Backend, Plan, Preset, RunListener, RunSettings, ScenarioRunner, What};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -26,6 +26,9 @@ pub(crate) struct FinishedRun {
     pub line: String,
     /// The lines of [`Report::write_arrivals`], if the plan keeps them.
     pub arrivals: Vec<u8>,
+    pub failures: Vec<RunFailure>,
+    /// All faults that have begun, with fixed times and nodes.
+    pub faults: Vec<TimelineEntry>,
 }
 
 /// Simulates a preset up to its verdict.
@@ -50,7 +53,7 @@ pub(crate) fn finish(
     let (_, commands) = mpsc::channel::<UserCommand>();
     let save = Box::new(|_: &[TimelineEntry]| "there are no manual faults".to_owned());
     let runner = ScenarioRunner::new(backend, plan, settings, Vec::new(), observer, save);
-    let (outcome, checker, _) = runner.run(&commands, cancelled);
+    let (outcome, checker, faults) = runner.run(&commands, cancelled);
     backend.stop();
     let report = Report { preset, plan, outcome: &outcome, facts: checker.facts() };
     let mut arrivals = Vec::new();
@@ -59,7 +62,8 @@ pub(crate) fn finish(
         let _ = report.write_arrivals(&mut arrivals);
     }
     let (is_complete, has_failed) = (outcome.has_verdict, outcome.has_failed());
-    FinishedRun { is_complete, has_failed, report: report.data(), line: report.line(), arrivals }
+    let (failures, faults) = (checker.facts().failures.clone(), faults.into_timeline());
+    FinishedRun { is_complete, has_failed, report: report.data(), line: report.line(), arrivals, failures, faults }
 }
 
 /// How many runs of a preset can take place at the same time without an effect on their results. Nodes on sockets run in real time,

@@ -27,7 +27,7 @@ pub(crate) fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdow
         let _context = cluster.runtime.enter();
         let preset = Preset { seed, ..preset.clone() };
         let mut plan = Plan::new(&preset);
-        cluster.reports.prepare(&mut plan);
+        cluster.reports.prepare(&mut plan, !cluster.protocols.is_empty());
         let settings = cluster.run_settings(&preset, &plan, true, readers);
         let mut backend = cluster.create_backend(&preset)?;
         let listener = Arc::new(SeedProgress { all: Arc::clone(&progress), own: AtomicU64::new(0) });

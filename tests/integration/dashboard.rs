@@ -330,7 +330,7 @@ fn play_is_not_graded_unless_a_verdict_is_requested() {
         (&["--junit", junit.to_str().unwrap()], 1, "missed: the height"),
     ] {
         let mut terminal = Terminal::run(&[&cluster, options].concat());
-        terminal.wait(TIMEOUT, "the missed expectation", |screen| screen.contains("1 expectation missed"));
+        terminal.wait(TIMEOUT, "the missed expectation", |screen| screen.contains("an expectation is missed"));
         terminal.expect(":kill n2\r7", if code == 0 { "no verdict after your changes" } else { "[7 Faults]" });
         terminal.expect("q", line);
         assert_eq!(terminal.end().exit_code(), code, "{options:?}");

@@ -42,6 +42,17 @@ def serve(body, *lines, before="", bases="Protocol"):
 
 
 class ModuleTest(unittest.TestCase):
+    def test_value_is_sent_only_if_it_is_new_for_its_node(self):
+        body = """
+            def on_start(self):
+                for value in (1, 1, True):
+                    self.set("a", value)
+            def on_timer(self, name, data):
+                self.set("a", True)
+        """
+        result = serve(body, start(), start(B), event("timer", name="t"), start())
+        self.assertEqual(json.dumps([action["value"] for action in result.actions if action != DONE]), json.dumps([1, True] * 3))
+
     def test_each_action_is_a_line_and_done_is_last(self):
         body = """
             def on_start(self):

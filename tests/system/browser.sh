@@ -12,6 +12,14 @@ for part in "Propagation of blocks" "The path of a block" "<path" "<circle"; do
     grep -q "$part" "$work/report.txt" || fail "the report has no $part"
 done
 
+# The diagram of a failed protocol.
+(cd "$work" && "$rumormill" protocol new raft --from raft >/dev/null)
+"$rumormill" cluster "$work/raft.toml" --protocol "python3 $work/raft.py" --set params.bug=1 --seed 7 --headless --report "$work/failed.html" >/dev/null || true
+"${browser[@]}" --dump-dom "file://$work/failed.html" >"$work/failed.txt" 2>/dev/null
+for part in 'class="arrow message"' 'class="chip evidence"' 'class="across failure-row"'; do
+    grep -q "$part" "$work/failed.txt" || fail "the report of a failed run has no $part"
+done
+
 # Headings, faults and texts that try to become a part of the page.
 "$rumormill" cluster partition-heal --headless --report "$work/run.json" >/dev/null || true
 need python3 python3

@@ -37,7 +37,9 @@ impl ViewId {
             Self::Cluster => "All nodes: the network, relayed messages, events, bandwidth, the chain",
             Self::Node => "The selected node: peers, relayed messages, events, bandwidth, the chain, mining",
             Self::Peers => "The selected node's connections, reputations with reasons, bans",
-            Self::Messages => "Relayed messages by kind and node, and the path of each",
+            Self::Messages => {
+                "Relayed messages by kind and node, and the path of each; the sequence diagram of a custom protocol"
+            }
             Self::Sync => "Chain synchronization: the progress of all nodes, or the downloads of one",
             Self::Chain => "The recent blocks of all branches, the nodes' tips, reorgs",
             Self::Faults => "Active faults, the preset's timeline and expectations, and links as configured and as measured",
@@ -55,8 +57,8 @@ impl ViewId {
     pub(crate) const fn panels(self) -> Panel {
         match self {
             Self::Cluster | Self::Node => 6,
-            Self::Messages | Self::Faults => 4,
-            Self::Peers | Self::Sync | Self::Chain | Self::Payments => 3,
+            Self::Faults => 4,
+            Self::Peers | Self::Messages | Self::Sync | Self::Chain | Self::Payments => 3,
             Self::Logs => 1,
         }
     }

@@ -112,9 +112,10 @@ impl ConnectionHandle {
         self.wake.notify_one();
     }
 
-    /// How long each copy of a datagram waits before it is queued. There is none if the link loses it.
-    pub(super) fn datagram_copies(&self) -> [Option<Duration>; 2] {
-        lock(&self.state).datagrams.as_mut().map_or([Some(Duration::ZERO), None], |shaper| shaper.datagram_copies())
+    /// How long each copy of a datagram waits before it is queued, and whether the link is cut. There is no copy if the link loses it.
+    pub(super) fn datagram_copies(&self) -> ([Option<Duration>; 2], bool) {
+        let unshaped = ([Some(Duration::ZERO), None], false);
+        lock(&self.state).datagrams.as_mut().map_or(unshaped, |shaper| (shaper.datagram_copies(), shaper.conditions.cut))
     }
 
     /// The conditions, if they have changed since the last call.

@@ -4,7 +4,7 @@
 //! those of the input that has made the change.
 
 use super::limits::HELD_MESSAGES;
-use super::{Event, Output};
+use super::{Event, MessageStep, Output};
 use crate::wire::Message;
 use std::collections::VecDeque;
 
@@ -15,6 +15,8 @@ pub(super) struct Barrier {
     durable: u64,
     /// In the order in which they were sent, each with the change that it waits for.
     held: VecDeque<(u64, Output)>,
+    /// How many of them are not traces. Those do not count for the limit, or watching a node would change what it does.
+    messages: usize,
 }
 
 impl Barrier {
@@ -38,14 +40,18 @@ impl Barrier {
             return;
         }
         for output in out.extract_if(first.., |output| comes_from_protocol(output)) {
-            if self.held.len() < HELD_MESSAGES {
+            if self.messages < HELD_MESSAGES {
+                self.messages += usize::from(!is_trace(&output));
                 self.held.push_back((self.changed, output));
             }
         }
         let ready = self.held.partition_point(|(change, _)| *change <= self.durable);
-        out.extend(self.held.drain(..ready).map(|(_, output)| output));
+        for (_, output) in self.held.drain(..ready) {
+            self.messages -= usize::from(!is_trace(&output));
+            out.push(output);
+        }
         if store_fails {
-            self.held.clear();
+            (self.held, self.messages) = Default::default();
         }
     }
 }
@@ -57,8 +63,13 @@ fn comes_from_protocol(output: &Output) -> bool {
             Message::Custom { .. } | Message::Receipt { .. } | Message::Publish { .. } | Message::AnnouncePublished { .. }
         ),
         Output::SendDatagram { .. } | Output::Event(Event::Agreed { .. }) => true,
-        _ => false,
+        _ => is_trace(output),
     }
+}
+
+/// Whether it tells of a message that leaves, and so has to wait with it.
+fn is_trace(output: &Output) -> bool {
+    matches!(output, Output::Event(Event::ProtocolMessage(step)) if !matches!(**step, MessageStep::Received { .. }))
 }
 
 #[cfg(test)]

@@ -588,6 +588,8 @@ pub enum Event {
         /// Further lines, such as a traceback.
         details: String,
     },
+    /// A message of a custom protocol was sent, received or lost. Emitted only for those that are [traced](super::ProtocolFactories::traced).
+    ProtocolMessage(Box<super::MessageStep>),
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {
@@ -600,7 +602,10 @@ impl Event {
 
     /// The names of those that [`Event::is_reading`].
     pub const READINGS: &'static [&'static str] =
-        &["traffic-stats", "loss", "outbox", "statistics", "health", "connectivity", "address-book"];
+        &["traffic-stats", "loss", "outbox", "statistics", "health", "connectivity", "address-book", Self::TRACE];
+
+    /// The name of [`Event::ProtocolMessage`].
+    pub const TRACE: &'static str = "protocol-message";
 
     /// [`Event::BlockMined`] for a block of this chain.
     pub fn block_mined(spec: &crate::chain::ChainSpec, block: &crate::chain::Block) -> Self {
@@ -623,7 +628,7 @@ impl Event {
         self.into()
     }
 
-    /// Whether it only reports counters: how many of these events there are depends on who reads them.
+    /// Whether it only reports counters or traffic: how many of these events there are depends on who reads them.
     pub fn is_reading(&self) -> bool {
         Self::READINGS.contains(&self.name())
     }

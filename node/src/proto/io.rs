@@ -363,6 +363,8 @@ pub enum Output {
         to: ConnectionId,
         /// The message.
         message: Arc<Message>,
+        /// The number under which the driver reports that it is lost or duplicated, if it is traced.
+        traced: Option<u64>,
     },
     /// Answered by `Confirmed` with this number once all batches before it are durable, and not at all if that fails.
     Confirm(u64),

@@ -475,3 +475,6 @@ pub(crate) const OWN_MESSAGE_DELAY: Duration = Duration::from_micros(50);
 
 /// Bytes of a key or a value in [`Event::Agreed`](super::Event::Agreed): room for a few ids, and little enough to keep many.
 pub(crate) const MAX_AGREED_TEXT: usize = 256;
+
+/// Bytes of a message's data in [`Event::ProtocolMessage`](super::Event::ProtocolMessage): as much as a panel of the dashboard shows.
+pub(crate) const MAX_TRACED_DATA: usize = 1_024;

@@ -58,7 +58,10 @@ pub use event::{DoubleSpendStage, Event, PeerDownloads, StoredBlock, SyncPhase};
 pub use io::{Admission, CloseReason, Command, DoubleSpend, EventFilter, EventSink, Input, NodeEvent, Output};
 pub use outbox::{Chunk, Outbox, OutboxFull, OutboxStats, Pacer, shortened};
 pub use peers::reputation::decayed;
-pub use protocols::{ChainReorg, Protocol, ProtocolContext, ProtocolFactories, Situation, StorageError};
+pub use protocols::{
+    ChainReorg, MessageCause, MessageContent, MessageLoss, MessageStep, Protocol, ProtocolContext, ProtocolFactories, Situation,
+    StorageError,
+};
 pub use readings::{BookEntry, Condition, Counters, DialState, Failure, KindCount, NamedCount, PeerTraffic, Reachability};
 pub use reason::{
     BanReason, ChainTag, Contribution, Decision, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, Refusal,

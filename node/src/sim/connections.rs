@@ -70,13 +70,17 @@ impl Host {
         Ok(())
     }
 
-    /// Sends a message beside the stream of an open connection.
-    pub(super) fn send_datagram(&mut self, id: ConnectionId, payload: &Payload, cx: &mut Context<'_>) {
-        let Some(connection) = self.connections.get_mut(&id).filter(|connection| connection.phase == Phase::Open) else { return };
-        let peer = connection.peer;
-        for arrives in connection.link.send_datagram(payload.bytes(), cx.now, self.uplink.as_deref_mut()).into_iter().flatten() {
+    /// Sends a message beside the stream of an open connection. Returns how many copies arrive, and whether the link is cut.
+    pub(super) fn send_datagram(&mut self, id: ConnectionId, payload: &Payload, cx: &mut Context<'_>) -> (usize, bool) {
+        let Some(connection) = self.connections.get_mut(&id).filter(|connection| connection.phase == Phase::Open) else {
+            return (0, false);
+        };
+        let (peer, is_cut) = (connection.peer, connection.link.is_cut());
+        let copies = connection.link.send_datagram(payload.bytes(), cx.now, self.uplink.as_deref_mut()).into_iter().flatten();
+        for arrives in copies.clone() {
             self.send_event(peer, arrives + LOOPBACK, SimEvent::Deliver { connection: other(id), payload: payload.clone() }, cx);
         }
+        (copies.count(), is_cut)
     }
 
     /// Sends what the link can take, and schedules the rest.

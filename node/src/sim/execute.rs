@@ -3,7 +3,9 @@
 use super::host::{Context, Host};
 use super::link::Payload;
 use super::queue::SimEvent;
-use crate::proto::{CloseReason, ConnectionId, DisconnectReason, Event, Input, NodeEvent, OutboxFull, Output, shortened};
+use crate::proto::{
+    CloseReason, ConnectionId, DisconnectReason, Event, Input, MessageStep, NodeEvent, OutboxFull, Output, shortened,
+};
 use crate::store::{Batch, StoreError};
 use crate::wire::{append, compress, encoded_len};
 use std::hash::Hasher;
@@ -63,12 +65,13 @@ impl Host {
                 }
                 return;
             }
-            Output::SendDatagram { to, message } => {
+            Output::SendDatagram { to, message, traced } => {
                 cx.worker.encoded.clear();
                 let bytes = append(&message, &mut cx.worker.encoded);
                 self.trace(cx.now, "datagram", to.0);
                 self.trace.write(&cx.worker.encoded);
-                return self.send_datagram(to, &Payload::message(&message, bytes), cx);
+                let (copies, is_cut) = self.send_datagram(to, &Payload::message(&message, bytes), cx);
+                return MessageStep::of_datagram(traced, copies, is_cut).into_iter().for_each(|event| self.report(event, cx));
             }
             Output::Close { connection, reason: CloseReason::Graceful(reason) } => {
                 return self.disconnect(connection, reason, true, cx);

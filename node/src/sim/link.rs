@@ -127,6 +127,10 @@ impl SimLink {
             .then(|| self.shaper.transmit(now, payload.bytes()).arrives)
     }
 
+    pub(super) fn is_cut(&self) -> bool {
+        self.shaper.conditions.cut
+    }
+
     /// Sends a datagram. Returns when its copies arrive. `total` is the bandwidth that the sender uses for all peers.
     pub(super) fn send_datagram(&mut self, bytes: usize, now: Time, total: Option<&mut Pacer>) -> [Option<Time>; 2] {
         let pacers = [Some(&self.pacer), total.as_deref()].into_iter().flatten();

@@ -30,7 +30,7 @@ pub use outcome::Outcome;
 pub use payments::{DoubleSpends, FeeBand, FeeWaits};
 pub use propagation::Propagation;
 pub use protocol_values::{ProtocolValues, ValueTotals};
-pub use protocol_verdicts::{ProtocolFailure, ProtocolVerdicts};
+pub use protocol_verdicts::ProtocolVerdicts;
 pub use resources::{LoadMeter, SpeedMeter, resident_memory};
 pub use run_facts::{PastFault, PlannedTransfers, RunFacts, Traffic};
 pub use series::{Charts, Diagram, Spread};

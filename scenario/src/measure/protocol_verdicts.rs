@@ -1,7 +1,7 @@
 //! What custom protocols add to the verdict of a run: whether the nodes agree on each key, and whether a protocol has failed.
 
 use crate::limits::AGREED_KEYS;
-use crate::state::model::{ExpectationLine, Verdict};
+use crate::state::model::{ExpectationLine, FailureKind, FailureMark, RunFailure, Verdict};
 use crate::state::replace_ids;
 use crate::values::format::plural;
 use crate::values::{NameTable, format_duration};
@@ -11,18 +11,6 @@ use rumormill_node::util::sanitize;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
-
-/// Why a protocol has made a run fail.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct ProtocolFailure {
-    /// Time of the run.
-    pub at: Duration,
-    /// What is wrong, in one line, with its nodes and times.
-    pub text: String,
-    /// Further lines, such as a traceback.
-    pub details: String,
-}
 
 /// The first value of a key.
 struct Claim {
@@ -41,9 +29,9 @@ pub struct ProtocolVerdicts {
     /// The keys of `claims`, the oldest first.
     order: VecDeque<Key>,
     forgotten: u64,
-    violation: Option<ProtocolFailure>,
+    violation: Option<RunFailure>,
     /// With the name of the protocol.
-    error: Option<(String, ProtocolFailure)>,
+    error: Option<(String, RunFailure)>,
 }
 
 impl ProtocolVerdicts {
@@ -59,21 +47,31 @@ impl ProtocolVerdicts {
                 match self.claims.get(&key) {
                     None => self.remember(key, claim),
                     Some(first) if first.value == claim.value => {}
-                    Some(first) => {
-                        let [first, second] = [first, &claim].map(|Claim { value, node, at }| {
-                            format!("{value} on {} at {}", self.names.of(*node), format_duration(*at))
-                        });
-                        let text = self.with_names(&format!("{} is {first}, but {second}", key.1), indices);
-                        self.violation = Some(ProtocolFailure { at, text, details: String::new() });
-                    }
+                    Some(first) => self.violation = Some(self.violation_of(&key.1, [first, &claim], indices)),
                 }
             }
             Event::ProtocolFailed { protocol, text, details } if self.error.is_none() => {
-                let text = self.with_names(&format!("{} at {}: {text}", self.names.of(node), format_duration(at)), indices);
-                self.error = Some((sanitize(protocol), ProtocolFailure { at, text, details: details.clone() }));
+                let (name, protocol) = (self.names.of(node), sanitize(protocol));
+                let kind = FailureKind::Error(words_of(text.split(':').next().unwrap_or_default()));
+                let mark = FailureMark { at, node, text: self.with_names(text, indices) };
+                let text = format!("{name} at {}: {}", format_duration(at), mark.text);
+                let failure = RunFailure::new(at, kind, format!("the protocol has failed on {name}"), text);
+                self.error = Some((protocol, RunFailure { details: details.clone(), marks: vec![mark], ..failure }));
             }
             _ => {}
         }
+    }
+
+    fn violation_of(&self, key: &str, claims: [&Claim; 2], indices: &HashMap<NodeId, u32>) -> RunFailure {
+        let (kind, key) = (FailureKind::Violation(words_of(key)), self.with_names(key, indices));
+        let values = claims.map(|claim| (claim, self.with_names(&claim.value, indices)));
+        let [first, second] = values
+            .each_ref()
+            .map(|(claim, value)| format!("{value} on {} at {}", self.names.of(claim.node), format_duration(claim.at)));
+        let marks =
+            values.map(|(claim, value)| FailureMark { at: claim.at, node: claim.node, text: format!("{key} is {value}") });
+        let (title, text) = (format!("two values for {key}"), format!("{key} is {first}, but {second}"));
+        RunFailure { marks: marks.into(), ..RunFailure::new(claims[1].at, kind, title, text) }
     }
 
     fn remember(&mut self, key: Key, claim: Claim) {
@@ -91,12 +89,12 @@ impl ProtocolVerdicts {
     }
 
     /// The first failure of a protocol itself, after which the run cannot go on.
-    pub fn error(&self) -> Option<&ProtocolFailure> {
+    pub fn error(&self) -> Option<&RunFailure> {
         self.error.as_ref().map(|(_, failure)| failure)
     }
 
     /// The first violated agreement, and then that failure.
-    pub fn failures(&self) -> impl Iterator<Item = &ProtocolFailure> {
+    pub fn failures(&self) -> impl Iterator<Item = &RunFailure> {
         self.violation.iter().chain(self.error())
     }
 
@@ -120,6 +118,12 @@ impl ProtocolVerdicts {
         });
         agreement.into_iter().chain(error)
     }
+}
+
+/// The words of a text without its numbers and ids.
+fn words_of(text: &str) -> String {
+    let words = text.split(|character: char| !character.is_alphanumeric());
+    words.filter(|word| !word.is_empty() && !word.contains(char::is_numeric)).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
@@ -150,6 +154,16 @@ mod tests {
             lines(&verdicts),
             [(Verdict::Missed, "leader is [\"alice\"] on alice at 1s, but \u{fffd} on n4 at 4s".to_owned())]
         );
+    }
+
+    #[test]
+    fn violations_are_of_one_kind_if_their_keys_differ_only_in_numbers() {
+        let kind = |key: &str| {
+            let mut verdicts = ProtocolVerdicts::default();
+            ["a", "b"].into_iter().for_each(|value| agree(&mut verdicts, 0, "raft", key, value));
+            verdicts.violation.unwrap().kind
+        };
+        assert!(kind("leader of term 2") == kind("leader of term 31") && kind("leader of term 2") != kind("entry 2"));
     }
 
     #[test]

@@ -11,6 +11,7 @@ use super::series::{ChartPoint, Charts, Series, Spread};
 use super::tallies::{RoundTrips, Tallies};
 use super::traversal::Traversal;
 use crate::preset::{Moment, Plan};
+use crate::state::model::{RunFailure, Sequence};
 use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
 use rumormill_node::chain::{BlockId, NodeId, PoolError};
 use rumormill_node::proto::{
@@ -137,6 +138,10 @@ pub struct RunFacts {
     pub story: Vec<Moment>,
     /// Known at the end of the run.
     pub faults: Vec<PastFault>,
+    /// Why the run has failed, in the order in which that was noticed. Known at its end.
+    pub failures: Vec<RunFailure>,
+    /// Known at the end of a run whose plan keeps it.
+    pub sequence: Option<Sequence>,
 }
 
 impl RunFacts {

@@ -39,6 +39,7 @@ impl TipStatus {
     /// A short description for any number of nodes.
     pub fn summary(&self) -> String {
         match (self.agreed(), self.groups.iter().map(|(_, height, _)| height).max()) {
+            (Some((_, 0, _)), _) => "no block".to_owned(),
             (Some((_, height, _)), _) => format!("one tip, block {height}"),
             (None, Some(highest)) => format!("{} tips, up to block {highest}", self.groups.len()),
             (None, None) => "no tip".to_owned(),
@@ -55,6 +56,7 @@ impl TipStatus {
         let list = |nodes: &[u32]| nodes.iter().map(|node| names.of(*node)).collect::<Vec<_>>().join(" ");
         if let Some((tip, height, nodes)) = self.agreed() {
             return match nodes.len() {
+                _ if *height == 0 => "no node has a block".to_owned(),
                 1 => format!("{} is the only honest node that runs, on block {height} ({})", list(nodes), tip.short()),
                 count => format!("all {count} nodes agree on block {height} ({})", tip.short()),
             };

@@ -57,6 +57,8 @@ pub struct Plan {
     pub keeps_arrivals: bool,
     /// Whether any node is behind a router.
     pub has_routers: bool,
+    /// Keep the sequence diagram of custom protocols, for the report of a failed run.
+    pub keeps_sequence: bool,
 }
 
 /// Shortest default duration of a run.
@@ -112,6 +114,7 @@ impl Plan {
             regions: preset.topology.regions().iter().map(|region| region.name.clone()).collect(),
             keeps_tree: false,
             keeps_arrivals: false,
+            keeps_sequence: false,
             has_routers: preset.nodes.have_routers(),
         }
     }

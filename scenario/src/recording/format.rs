@@ -179,14 +179,15 @@ mod tests {
     use super::*;
     use crate::preset::NodeRole;
     use crate::state::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, TimelineLine};
-    use crate::state::model::{FaultKind, Verdict};
+    use crate::state::model::{FailureKind, FaultKind, RunFailure, Verdict};
     use crate::state::{LinkLine, RunEvent};
     use rumormill_node::chain::{
         BlockError, BlockId, ChainId, ExecutionError, Hash256, NodeId, PaymentStatus, PoolError, Rival, Transfer, TxId,
     };
     use rumormill_node::proto::{
         BanReason, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, Event, Failure, KindCount,
-        Misbehavior, NamedCount, OutboxStats, PeerDownloads, PeerTraffic, ReputationReason, Requested, SubmitError, SyncPhase,
+        MessageCause, MessageContent, MessageStep, Misbehavior, NamedCount, OutboxStats, PeerDownloads, PeerTraffic,
+        ReputationReason, Requested, SubmitError, SyncPhase,
     };
 
     const START: Time = Time(1_700_000_000_000_000);
@@ -197,7 +198,10 @@ mod tests {
         let text = "line\nbreak \"quoted\" \u{1f980}".to_owned();
         let time = Duration::new(3, 141_592_653);
         let (parent, from, transactions) = (BlockId([8; 32]), Some(connection), 2);
+        let (content, cause) = (MessageContent::new("raft", "vote", text.as_bytes()), Some(MessageCause::Timer(text.clone())));
         vec![
+            MessageStep::Sent { number: u64::MAX, to: Some(id), content: content.clone(), cause }.into(),
+            MessageStep::Received { from: id, publication: Some(u64::MAX), content }.into(),
             Event::Started { id, height: 1, tip: block, balance: u64::MAX, max_peers: 40, mining: None },
             Event::Listening { address },
             Event::Mapped { address },
@@ -388,6 +392,7 @@ mod tests {
         vec![
             RunEvent::Faults { faults: vec![fault.clone(), FaultLine { nodes: Vec::new(), until: None, ..fault }] },
             RunEvent::Cuts { pairs: vec![(0, 1), (3, 2)] },
+            RunEvent::Failure { failure: RunFailure::new(at, FailureKind::Error(text.clone()), text.clone(), text.clone()) },
             RunEvent::Timeline { lines: vec![TimelineLine { at, text: text.clone(), done: true, more: 0 }] },
             RunEvent::Expectations {
                 lines: vec![ExpectationLine { text: text.clone(), verdict: Verdict::Missed, measured: text.clone() }],
@@ -452,6 +457,7 @@ mod tests {
     #[test]
     fn header_is_read_as_written() {
         let run = RunInfo {
+            is_chainless: true,
             layout: crate::topology::Layout { places: vec![(0, 1_000)], is_grouped: false },
             title: "ring \"8\"".to_owned(),
             about: "Eight nodes.".to_owned(),

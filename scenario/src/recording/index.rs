@@ -93,7 +93,7 @@ impl Marks {
     fn needs(&self, name: &[u8]) -> bool {
         match name {
             b"started" | b"reorg" | b"banned" | b"stopped" | b"faults" | b"down" | b"paused" | b"lost" | b"scene" => true,
-            b"silent" | b"named" => true,
+            b"silent" | b"named" | b"failure" => true,
             b"block-mined" | b"block-received" => !self.has_block,
             b"new-peer" => self.is_single,
             b"disconnected" => !self.omits_disconnects,
@@ -152,6 +152,7 @@ impl Marks {
                 RunEvent::Silent { node, .. } => (Kind::Down, format!("{} stopped answering", names.node(*node))),
                 RunEvent::Paused { node, paused: true } => (Kind::Paused, format!("{} paused", names.node(*node))),
                 RunEvent::Lost { count } => (Kind::Lost, format!("{count} events are missing")),
+                RunEvent::Failure { failure } => return self.push(at, Kind::Note, format!("failure: {}", failure.title)),
                 RunEvent::Scene(Scene { note: Some(note), .. }) => return self.push(at, Kind::Note, note.clone()),
                 _ => return,
             },

@@ -1,5 +1,6 @@
 //! Collects the [`RunReport`] from the facts of a run.
 
+use super::sequence::last_moments;
 use super::{
     ArrivalTimes, COMMIT, DoubleSpendTotals, ExpectationResult, FaultPeriod, FeeTimes, Figures, Heading, LinkTimes,
     MessageTotals, MinerTotals, PropagationTimes, Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
@@ -63,6 +64,7 @@ impl RunReport {
             tree: Some(facts.block_history.tree(&facts.tips())),
             failure: facts.verdicts.failures().next().map(|failure| failure.text.clone()),
             failure_details: facts.verdicts.failures().flat_map(|failure| failure.details.lines()).map(str::to_owned).collect(),
+            sequence: facts.sequence.as_ref().map(last_moments).filter(|rows| !rows.is_empty()),
             ..Self::default()
         }
     }
@@ -72,7 +74,7 @@ fn figures(facts: &RunFacts) -> Figures {
     let (submitted, mined) = facts.measured_transfers();
     let DoubleSpends { attempts, successes, .. } = facts.double_spends;
     // Readings are not counted, because their number depends on who reads them. Programs that read reports still expect their keys.
-    let events = Event::READINGS.iter().map(|kind| (*kind, 0)).chain(facts.event_counts());
+    let events = Event::READINGS.iter().filter(|kind| **kind != Event::TRACE).map(|kind| (*kind, 0)).chain(facts.event_counts());
     Figures {
         blocks: propagation(&facts.blocks),
         transactions: propagation(&facts.transactions),

@@ -72,6 +72,9 @@ pub struct RunReport {
     /// Further lines about an error, such as its traceback.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failure_details: Vec<String>,
+    /// The last moments of the protocols of a failed run, if its plan [keeps them](crate::preset::Plan::keeps_sequence).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sequence: Option<Vec<super::DiagramRow>>,
 }
 
 /// Reports write verdicts in lowercase, unlike recordings.

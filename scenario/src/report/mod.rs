@@ -14,6 +14,7 @@ mod json;
 mod junit;
 mod load;
 mod runs_csv;
+mod sequence;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -33,6 +34,7 @@ pub use html::to_html;
 pub use json::{ReadError, from_json, from_json_with, to_json};
 pub use load::load_limits;
 pub use runs_csv::{ABSENT_EVENTS, csv_cells, csv_line, text_cell, to_csv};
+pub use sequence::DiagramRow;
 pub use text::{format_build, format_expectation};
 pub use version::COMMIT;
 
@@ -45,4 +47,11 @@ pub struct Report<'a> {
     pub plan: &'a Plan,
     pub outcome: &'a Outcome,
     pub facts: &'a RunFacts,
+}
+
+impl Report<'_> {
+    /// Whether the run has neither miners nor blocks, so that there is nothing to say about its chain.
+    pub fn is_chainless(&self) -> bool {
+        !self.plan.mines && self.facts.heights().all(|height| height == 0)
+    }
 }

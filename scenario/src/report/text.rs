@@ -45,8 +45,8 @@ impl Report<'_> {
             count => format!("{count} nodes"),
         };
         let end = match self.outcome.has_verdict {
+            _ if self.facts.verdicts.failures().next().is_some() => ", until its protocol failed",
             false => ", until it was stopped",
-            true if self.facts.verdicts.failures().next().is_some() => ", until its protocol failed",
             true => "",
         };
         let _ = writeln!(text, "{} with {nodes} ran for {}{end}", self.preset.title, format_duration(self.outcome.elapsed));
@@ -54,14 +54,18 @@ impl Report<'_> {
             let reached = if from < self.outcome.elapsed { "" } else { ", which this run did not reach" };
             let _ = writeln!(text, "measured from {} on{reached}", format_duration(from));
         }
-        let _ = writeln!(text, "blocks: {}", format_propagation(&self.facts.blocks));
+        if !self.is_chainless() {
+            let _ = writeln!(text, "blocks: {}", format_propagation(&self.facts.blocks));
+        }
         if let Some(rate) = self.facts.miners.stale_rate() {
             let _ = writeln!(text, "stale blocks, which are not on the main chain: {:.1}%", rate * 100.0);
         }
         for (name, arrivals) in arrival_times(self.plan, self.facts).filter(|(_, arrivals)| arrivals.count > 0) {
             let _ = writeln!(text, "{}", format_arrivals(name, arrivals));
         }
-        let _ = writeln!(text, "transactions: {}", format_propagation(&self.facts.transactions));
+        if !self.is_chainless() || self.facts.transactions.created > 0 {
+            let _ = writeln!(text, "transactions: {}", format_propagation(&self.facts.transactions));
+        }
         for FeeBand { fees, waits, waiting } in &self.facts.fee_waits.bands {
             let (lowest, highest) = (format::coins(fees.0), format::coins(fees.1));
             let median = waits.median().map(|time| format!(" after a median of {}", format::millis(time))).unwrap_or_default();
@@ -127,7 +131,12 @@ impl Report<'_> {
             count => format!(", {count} not decided"),
         };
         let verdict = self.outcome.verdict().into_str();
-        format!("seed {}: {verdict}, {met} of {all} expectations met{pending}; {}", self.preset.seed, self.outcome.tips)
+        let standing = match self.facts.failures.first() {
+            _ if !self.is_chainless() => format!("; {}", self.outcome.tips),
+            Some(failure) => format!("; {}", failure.text),
+            None => String::new(),
+        };
+        format!("seed {}: {verdict}, {met} of {all} expectations met{pending}{standing}", self.preset.seed)
     }
 }
 

@@ -86,6 +86,12 @@ impl ScenarioRunner<'_> {
     }
 
     pub(super) fn log_fault(&self, message: &str) {
-        self.listener.control(self.now(), RunEvent::fault(message.to_owned()));
+        self.tell(self.now(), RunEvent::fault(message.to_owned()));
+    }
+
+    /// Publishes what a sequence diagram shows.
+    pub(super) fn tell(&self, at: Time, control: RunEvent) {
+        self.failures.apply(at, &control);
+        self.listener.control(at, control);
     }
 }

@@ -7,6 +7,7 @@
 mod adversary;
 mod backend;
 mod commands;
+mod failures;
 mod faults;
 mod journal;
 mod listener;
@@ -17,6 +18,7 @@ mod reorg;
 mod runner;
 mod save;
 mod settings;
+mod shrink;
 mod story;
 mod verdict;
 
@@ -30,8 +32,9 @@ pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;
 pub use runner::{SavePreset, ScenarioRunner};
-pub use save::{preset_with_faults, save_preset};
+pub use save::{preset_with_faults, save_as_new, save_preset};
 pub use settings::{Readers, RunSettings};
+pub use shrink::shrink;
 
 #[cfg(test)]
 pub(crate) mod tests;

@@ -5,6 +5,7 @@
 
 use super::backend::{Action, Backend, NodeAction};
 use super::commands::CommandRequest;
+use super::failures::Failures;
 use super::faults::FaultScheduler;
 use super::journal::Journal;
 use super::listener::RunListener;
@@ -89,7 +90,8 @@ pub struct ScenarioRunner<'a> {
     /// Whether the user has changed the run, which therefore gets no verdict.
     pub(super) is_play: bool,
     /// The number of failures of protocols that `outcome` has.
-    pub(super) failures: usize,
+    pub(super) judged_failures: usize,
+    pub(super) failures: Failures,
     next_report: Duration,
     /// When [`Counters::Traffic`] and [`Counters::Statistics`] are read.
     traffic: Option<Repeated>,
@@ -120,6 +122,8 @@ impl<'a> ScenarioRunner<'a> {
         if !reads_all && let Some(tallies) = checker.tallies() {
             backend.set_event_filter(Arc::new(move |event| !tallies.count(event)));
         }
+        let failures = Failures::new(plan, backend.start_time());
+        sinks.extend(failures.sink());
         let (sender, events) = channel();
         // The runner may be gone before the last node.
         sinks.push(Arc::new(move |event| drop(sender.send(event))));
@@ -154,7 +158,8 @@ impl<'a> ScenarioRunner<'a> {
             snapshots: Vec::new(),
             outcome: None,
             is_play: false,
-            failures: 0,
+            judged_failures: 0,
+            failures,
             next_report: REPORT_INTERVAL,
             traffic: traffic.map(Repeated::new),
             statistics: statistics.map(Repeated::new),
@@ -203,7 +208,7 @@ impl<'a> ScenarioRunner<'a> {
     /// [`ScenarioRunner::run`] afterwards.
     pub fn start(&mut self) {
         self.faults.start();
-        self.apply_actions();
+        self.apply_scheduled();
         if let Some(node) = self.first_miner {
             // Only a start can fail.
             let _ = self.backend.control(node, NodeAction::Command(Command::MineBlock));
@@ -218,6 +223,9 @@ impl<'a> ScenarioRunner<'a> {
     pub fn turn(&mut self) -> Option<Duration> {
         self.backend.serve_clients();
         let wait = if self.pace.is_paused { IDLE_WAIT } else { self.advance() };
+        if self.stops_at_failures() {
+            self.announce_failures();
+        }
         self.update_observers();
         (self.outcome.is_none() || !self.is_over()).then_some(wait)
     }
@@ -235,10 +243,12 @@ impl<'a> ScenarioRunner<'a> {
     /// The result of the run, with what the expectations and faults know. The nodes still run afterwards.
     pub fn finish(mut self) -> (Outcome, ExpectationChecker, FaultScheduler) {
         self.process_events();
-        let outcome = self.outcome.take().filter(|_| !self.is_play && self.new_failure().is_none()).unwrap_or_else(|| {
+        self.announce_failures();
+        let outcome = self.outcome.take().filter(|_| !self.is_play && !self.has_unjudged_failure()).unwrap_or_else(|| {
             self.read_last(self.backend.elapsed());
             self.create_outcome(false)
         });
+        self.checker.set_failures(self.failures.announced, self.failures.sequence);
         self.checker.set_story(self.story.scenes);
         self.checker.set_faults(self.faults.history().to_vec());
         (outcome, self.checker, self.faults)
@@ -254,10 +264,11 @@ impl<'a> ScenarioRunner<'a> {
         if is_simulation {
             until = self.pace.target(now, start).map_or(next, |target| target.clamp(start, next));
         }
+        let known_failures = self.stops_at_failures().then(|| self.checker.failure_count());
         let Self { backend, events, checker, faults, story, journal, has_new_links, .. } = self;
         let is_reached = backend.run_until(until, &mut || {
             *has_new_links |= process_events(events, checker, faults, story, journal);
-            now.elapsed() < SIMULATION_SLICE
+            now.elapsed() < SIMULATION_SLICE && known_failures.is_none_or(|known| known == checker.failure_count())
         });
         self.process_events();
         if is_simulation {
@@ -300,6 +311,7 @@ impl<'a> ScenarioRunner<'a> {
         {
             self.listener.control(self.now(), RunEvent::Headline { text });
         }
+        self.announce_failures();
         self.end_on_failure(now);
         self.publish_expectations();
     }
@@ -338,12 +350,12 @@ impl<'a> ScenarioRunner<'a> {
 
     /// Performs and reports what the fault scheduler has begun or ended by itself.
     fn apply_scheduled(&mut self) {
-        self.apply_actions();
-        // A fault without effect on the network is listed as well.
+        // A fault comes before its effects, and is listed also if it has none.
         let messages = std::mem::take(&mut self.faults.messages);
         for message in &messages {
             self.log_fault(message);
         }
+        self.apply_actions();
         if let Some(latest) = messages.last() {
             self.listener.control(self.now(), RunEvent::Notice { text: latest.clone() });
             self.publish_faults();
@@ -387,6 +399,7 @@ impl<'a> ScenarioRunner<'a> {
             }
         }
         self.process_events();
+        self.announce_failures();
         // When the run is resumed, it continues from here.
         self.pace.set(self.pace.speed, true, Instant::now(), self.backend.elapsed());
     }
@@ -410,13 +423,13 @@ impl<'a> ScenarioRunner<'a> {
                 Action::Control(node, NodeAction::Start) => {
                     self.checker.expect_node(node);
                     if let Err(reason) = result {
-                        self.listener.control(now, RunEvent::Down { node, reason });
+                        self.tell(now, RunEvent::Down { node, reason });
                     }
                 }
                 Action::Control(node, NodeAction::Kill) => {
                     self.process_events();
                     self.checker.on_node_down(self.backend.elapsed(), node);
-                    self.listener.control(now, RunEvent::Down { node, reason: self.faults.kill_reason(node) });
+                    self.tell(now, RunEvent::Down { node, reason: self.faults.kill_reason(node) });
                 }
                 Action::AddNode => {
                     self.count += 1;
@@ -445,9 +458,9 @@ impl<'a> ScenarioRunner<'a> {
         change: impl FnOnce(&mut FaultScheduler) -> Result<String, String>,
     ) -> Result<String, String> {
         let result = change(&mut self.faults);
+        result.iter().for_each(|message| self.log_fault(message));
         self.apply_actions();
         let message = result?;
-        self.log_fault(&message);
         self.publish_faults();
         Ok(message)
     }
@@ -463,8 +476,7 @@ impl<'a> ScenarioRunner<'a> {
             self.checker.on_node_down(self.backend.elapsed(), node);
             // The other nodes' agreement does not make up for the missing one.
             self.checker.expect_node(node);
-            self.log_fault(&format!("n{node} is down: {reason}"));
-            self.listener.control(self.now(), RunEvent::Down { node, reason });
+            self.tell(self.now(), RunEvent::Down { node, reason });
         }
         self.listener.set_time(self.now(), self.pace.lag);
         let now = Instant::now();

@@ -5,7 +5,7 @@ use crate::preset::{Fault, Objection, Preset, TimedFault, TimelineEntry};
 use rumormill_node::chain::limits::COIN;
 use std::fs::File;
 use std::io::{ErrorKind, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// File names tried for a saved preset.
@@ -90,18 +90,26 @@ fn as_in_preset(manual: &TimelineEntry) -> (TimelineEntry, Option<TimelineEntry>
 /// user.
 pub fn save_preset(preset: &Preset, manual: &[TimelineEntry], directory: &Path) -> String {
     let (text, omitted) = preset_with_faults(preset, manual);
+    let saved = save_as_new(directory, &format!("{}-manual", preset.name), &text);
+    saved.map_or_else(|error| error, |path| format!("saved as {}{omitted}", path.display()))
+}
+
+/// Saves the text of a preset as `NAME.toml`, or as `NAME-2.toml` and so on if that exists. Returns the path.
+///
+/// # Errors
+/// A message for the user.
+pub fn save_as_new(directory: &Path, name: &str, text: &str) -> Result<PathBuf, String> {
     for number in 1..=MAX_SAVED_PRESETS {
         let suffix = if number == 1 { String::new() } else { format!("-{number}") };
-        let path = directory.join(format!("{}-manual{suffix}.toml", preset.name));
-        // Never overwrites a file.
+        let path = directory.join(format!("{name}{suffix}.toml"));
         let write = |mut file: File| file.write_all(text.as_bytes()).inspect_err(|_| drop(std::fs::remove_file(&path)));
         match File::create_new(&path).and_then(write) {
-            Ok(()) => return format!("saved as {}{omitted}", path.display()),
+            Ok(()) => return Ok(path),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-            Err(error) => return format!("cannot save {}: {error}", path.display()),
+            Err(error) => return Err(format!("cannot save {}: {error}", path.display())),
         }
     }
-    format!("cannot save: there are {MAX_SAVED_PRESETS} presets with this name already; remove some")
+    Err(format!("cannot save: there are {MAX_SAVED_PRESETS} presets with this name already; remove some"))
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ pub struct RunSettings {
     pub readonly: bool,
     /// Who reads the counters of the nodes.
     pub readers: Readers,
-    /// Pause a simulation where its story asks for it: somebody can continue it.
+    /// Pause a simulation where its story asks for it, and at a failure: somebody can continue it.
     pub pauses: bool,
     /// Give no verdict once the user has changed the run on the dashboard.
     pub allows_play: bool,

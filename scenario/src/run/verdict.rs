@@ -2,9 +2,7 @@
 
 use super::runner::ScenarioRunner;
 use crate::limits::AGREEMENT_GRACE;
-use crate::measure::{Outcome, ProtocolFailure};
-use crate::preset::EngineKind;
-use crate::state::RunEvent;
+use crate::measure::Outcome;
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::Speed;
 use std::time::Duration;
@@ -33,9 +31,9 @@ impl ScenarioRunner<'_> {
         self.give_verdict(elapsed);
     }
 
-    /// The failure of a protocol that the outcome does not have yet.
-    pub(super) fn new_failure(&self) -> Option<&ProtocolFailure> {
-        self.checker.facts().verdicts.failures().skip(self.failures).last()
+    /// Whether a protocol has a failure that the outcome does not have yet.
+    pub(super) fn has_unjudged_failure(&self) -> bool {
+        self.checker.facts().verdicts.failures().count() > self.judged_failures
     }
 
     /// Gives the verdict if a protocol has failed, and returns whether it has. The expectations that are open stay so.
@@ -43,30 +41,24 @@ impl ScenarioRunner<'_> {
     /// Events arrive in portions that depend on the speed. So this is called only at fixed times of the run, and one seed always ends at
     /// the same time.
     pub(super) fn end_on_failure(&mut self, elapsed: Duration) -> bool {
-        let Some(text) = self.new_failure().map(|failure| format!("the run has failed: {}", failure.text)) else { return false };
+        if !self.has_unjudged_failure() {
+            return false;
+        }
         let verdicts = &self.checker.facts().verdicts;
-        self.failures = verdicts.failures().count();
-        let is_error = verdicts.error().is_some();
-        if is_error {
-            // Its nodes would only seem to run.
+        self.judged_failures = verdicts.failures().count();
+        // Its nodes would only seem to run. A dashboard says why they do not.
+        if verdicts.error().is_some() && !self.settings.pauses {
             (self.settings.end_after_verdict, self.settings.keep_if_failed) = (true, false);
         }
         self.measure_memory();
         self.read_last(elapsed);
         self.give_verdict(elapsed);
-        if !self.is_over() && self.settings.pauses && self.backend.kind() == EngineKind::Simulation {
-            self.set_pace(self.pace.speed, true);
-        }
-        // An error has the line of its event.
-        if !is_error {
-            self.listener.control(self.now(), RunEvent::violation(text.clone()));
-        }
-        self.listener.control(self.now(), RunEvent::Notice { text });
         true
     }
 
     fn give_verdict(&mut self, elapsed: Duration) {
         let outcome = self.outcome.insert(self.create_outcome(!self.is_play)).clone();
+        self.announce_failures();
         if !self.is_over() {
             self.faults.end_grace_period(elapsed);
             if self.settings.end_after_verdict {

@@ -63,6 +63,7 @@ impl RunState {
                         ProtocolValue::Text(text) => ProtocolValue::Text(sanitize(&self.names.replace_ids(text))),
                         number => number.clone(),
                     };
+                    self.sequence.set_value(at, &view.node.name, name, shown.clone());
                     values.insert(name.clone(), shown);
                 }
             }

@@ -6,7 +6,9 @@ use super::names::{Names, split_agent};
 use super::payments::describe_payment;
 use crate::values::format::{coins, plural};
 use rumormill_node::chain::PaymentStatus;
-use rumormill_node::proto::{ConnectionId, Direction, DoubleSpendStage, Event, Reachability, SyncPhase, host_name};
+use rumormill_node::proto::{
+    ConnectionId, Direction, DoubleSpendStage, Event, MessageContent, MessageStep, Reachability, SyncPhase, host_name,
+};
 use rumormill_node::util::sanitize;
 use serde_json::Value;
 use std::time::Duration;
@@ -59,6 +61,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         Event::DecisionRefused { .. } => (Warn, "protocol"),
         Event::ProtocolFailed { .. } => (LogLevel::Error, "protocol"),
         Event::Value { .. } | Event::BlockBuilt { .. } | Event::BlockFetched { .. } | Event::Agreed { .. } => (Debug, "protocol"),
+        Event::ProtocolMessage(_) => (Trace, "protocol"),
         Event::RequestSent { .. } | Event::Sync { .. } => (Debug, "sync"),
         Event::StoredBlocks { .. }
         | Event::Transfers { .. }
@@ -196,6 +199,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         Event::Agreed { protocol, key, value } => {
             names.replace_known_ids(&format!("{protocol}: all nodes must agree that {key} is {value}"))
         }
+        Event::ProtocolMessage(step) => describe_step(step, names).unwrap_or_else(|| values(event)),
         Event::ProtocolFailed { protocol, text, .. } => format!("{protocol} has failed: {text}"),
         Event::BlockFetched { id, height } => format!("fetched block {height} {} on request", id.short()),
         Event::Finalized { id, height } => format!("block {height} {} is final", id.short()),
@@ -245,6 +249,21 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
     };
     // User agents and reasons can come from untrusted peers.
     sanitize(&text)
+}
+
+fn describe_step(step: &MessageStep, names: &Names) -> Option<String> {
+    let line = |MessageContent { protocol, kind, data, .. }: &MessageContent, way: String| {
+        format!("{protocol}: {kind} {way}: {}", names.replace_known_ids(data))
+    };
+    Some(match step {
+        MessageStep::Sent { to, content, .. } => {
+            line(content, format!("to {}", to.map_or_else(|| "all".to_owned(), |to| names.peer(&to))))
+        }
+        MessageStep::Received { from, content, .. } => line(content, format!("from {}", names.peer(from))),
+        MessageStep::Lost { reason, .. } => format!("its last message is lost, because {reason}"),
+        MessageStep::Duplicated { .. } => "the link duplicates its last message".to_owned(),
+        _ => return None,
+    })
 }
 
 /// The name of an event with its values: `mining: height 13, difficulty 9`.

@@ -121,3 +121,15 @@ pub(super) const ABSENT_PEERS: usize = 6;
 pub(super) const FAR_BEHIND: u64 = 6;
 /// How many times the usual fee a user can offer without a warning.
 pub(super) const EXCESSIVE_FEE_FACTOR: u64 = 10;
+
+/// Rows of the sequence diagram, and bytes of their data: most of a minute of a small cluster. Each kept snapshot can have other ones.
+pub(super) const SEQUENCE_ROWS: usize = 2_048;
+pub(super) const SEQUENCE_BYTES: usize = 256 << 10;
+/// Reports of protocols that are kept beside those rows.
+pub(super) const SEQUENCE_REPORTS: usize = 200;
+/// Names of protocols, and of their values. Recordings can contain anything.
+pub(super) const SEQUENCE_NAMES: usize = 64;
+/// The time from which on the arrival of a message gets a row of its own, because it is no longer close to that of its start.
+pub(super) const LATE_MESSAGE: Duration = Duration::from_secs(1);
+/// Failures of a run. It has a few of protocols, and one for each expectation.
+pub(super) const FAILURES: usize = 64;

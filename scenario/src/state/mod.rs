@@ -32,11 +32,12 @@ mod recent_events;
 mod records;
 mod relays;
 mod run_state;
+mod sequence;
 mod sync_progress;
 
 pub(crate) use connections::push_bounded;
 pub use current_events::CurrentEvents;
-pub use event_lines::{Format, Lines, affects_lines};
+pub use event_lines::{Format, LineTime, Lines, affects_lines};
 pub use event_queue::{EventQueue, Queue, tee};
 pub use fold::EventFold;
 pub use incidents::{Happening, Incident, NamedPeer};

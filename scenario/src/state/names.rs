@@ -166,6 +166,11 @@ impl Names {
         self.nodes.get(index as usize).map_or_else(|| format!("n{index}").into(), |name| name.as_str().into())
     }
 
+    /// The number of observed nodes.
+    pub(super) fn count(&self) -> usize {
+        self.nodes.len()
+    }
+
     pub fn index_of(&self, id: &NodeId) -> Option<u32> {
         self.ids.get(id).copied()
     }

@@ -141,7 +141,7 @@ impl RunState {
 
     /// Lists a fault, or a lasting change of a cluster.
     pub(super) fn note_fault(&mut self, time: Time, text: &str) {
-        // A node that fails is logged among the faults too.
+        // Recordings of earlier versions have a node that fails among the faults too.
         self.events.lists[OTHERS].pop_if(|last| (last.event.time, last.event.text.as_str()) == (time, text));
         let (at, severity) = (self.run_time(time), Some(Severity::Notice));
         self.events.add(OTHERS, RecentEvent { at, time, severity, text: text.to_owned(), ..RecentEvent::default() });

@@ -1,7 +1,9 @@
 //! What the state of a run is built from: a description of the run, and then a stream of records.
 
 use super::incidents::Incident;
-use super::model::{ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunKind, Standing, TimelineLine};
+use super::model::{
+    ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, RunKind, Standing, TimelineLine,
+};
 use crate::preset::{NodeRole, Preset, Scene};
 use crate::topology::Layout;
 use crate::values::Speed;
@@ -12,9 +14,6 @@ use std::time::Duration;
 
 /// The target of [`RunEvent::fault`].
 pub(super) const FAULTS: &str = "faults";
-
-/// The target of [`RunEvent::violation`].
-pub(super) const AGREEMENT: &str = "agreement";
 
 /// What is known of a run before its first event. The first line of a recording contains it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +57,9 @@ pub struct RunInfo {
     /// The name of its network, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network: Option<String>,
+    /// The preset has neither miners nor blocks.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_chainless: bool,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -83,6 +85,7 @@ impl RunInfo {
             roles: preset.roles(),
             layout: preset.layout(),
             has_streams: !preset.chain.streams.is_empty(),
+            is_chainless: preset.chain.blocks == 0 && (0..nodes).all(|node| preset.hash_rate(node).is_none()),
             ..Self::default()
         }
     }
@@ -153,17 +156,14 @@ pub enum RunEvent {
     /// What the dashboard of a node knows at this moment; null if the node does not tell. It has no fixed format, and a program that
     /// cannot read it takes it as null.
     History { node: u32, history: serde_json::Value },
+    /// The run has failed, at this moment or a little earlier.
+    Failure { failure: RunFailure },
 }
 
 impl RunEvent {
     /// The log line about a fault that begins or ends, or about a lasting change of a cluster.
     pub(crate) fn fault(text: String) -> Self {
         Self::Log { level: LogLevel::Warn, node: None, target: FAULTS.to_owned(), text }
-    }
-
-    /// The log line about a key on which the nodes do not agree.
-    pub(crate) fn violation(text: String) -> Self {
-        Self::Log { level: LogLevel::Error, node: None, target: AGREEMENT.to_owned(), text }
     }
 
     /// Whether it describes a state rather than an event.
@@ -173,7 +173,7 @@ impl RunEvent {
             Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::Headline { .. } => true,
             Self::Down { .. } | Self::Named { .. } | Self::Paused { .. } | Self::Log { .. } | Self::Scene(_) => false,
             Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::Removed { .. } | Self::End => false,
-            Self::Silent { .. } | Self::Incidents { .. } | Self::Attached { .. } => false,
+            Self::Silent { .. } | Self::Incidents { .. } | Self::Attached { .. } | Self::Failure { .. } => false,
             Self::History { .. } => true,
         }
     }
@@ -190,7 +190,7 @@ impl RunEvent {
             Self::Log { node, .. } => *node,
             Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => None,
             Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::PeerNames { .. } | Self::Scene(_) => None,
-            Self::Notice { .. } | Self::Lost { .. } | Self::Headline { .. } | Self::End => None,
+            Self::Notice { .. } | Self::Lost { .. } | Self::Headline { .. } | Self::Failure { .. } | Self::End => None,
         }
     }
 }

@@ -1,12 +1,14 @@
 //! A run for tests, with helpers for common events.
 
-use crate::state::model::{RunKind, Snapshot};
+use crate::state::model::{FailureKind, FailureMark, RunFailure, RunKind, Snapshot};
 use crate::state::{RunEvent, RunInfo, RunState};
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
-    Condition, ConnectionId, Direction, DisconnectReason, Event, NodeEvent, PeerTraffic, SyncPhase, Time,
+    Condition, ConnectionId, Direction, DisconnectReason, Event, MessageContent, MessageStep, NodeEvent, PeerTraffic,
+    ProtocolValue, SyncPhase, Time,
 };
 use std::sync::Arc;
+use std::time::Duration;
 
 /// All times are milliseconds since its start.
 pub struct Run {
@@ -52,6 +54,14 @@ impl Run {
         run
     }
 
+    /// The same without miners and blocks.
+    pub fn without_miners(count: u32) -> Self {
+        let mut run = Self::new(0);
+        run.run_state.base.is_chainless = true;
+        (0..count).for_each(|node| run.started_without_mining(0, node));
+        run
+    }
+
     /// A run of real nodes that begins at a time in seconds. No node has started.
     pub fn of_kind(kind: RunKind, names: &[&str], second: u64) -> Self {
         let (start, nodes) = (second * 1_000_000, names.iter().map(|name| (*name).to_owned()).collect());
@@ -81,6 +91,44 @@ impl Run {
         let mining = Some(2_000);
         let started = Event::Started { id: id(node), height, tip, balance, max_peers: 40, mining };
         self.event(millis, node, started);
+    }
+
+    pub fn started_without_mining(&mut self, millis: u64, node: u32) {
+        self.event(
+            millis,
+            node,
+            Event::Started { id: id(node), height: 0, tip: block(0), balance: 0, max_peers: 40, mining: None },
+        );
+    }
+
+    /// The protocol `raft` reports something.
+    pub fn report(&mut self, millis: u64, node: u32, text: &str) {
+        self.event(millis, node, Event::Custom { protocol: "raft".to_owned(), text: text.to_owned() });
+    }
+
+    /// It sends a message.
+    pub fn sent(&mut self, millis: u64, (from, to): (u32, u32), number: u64, kind: &str, data: &str) {
+        let content = MessageContent::new("raft", kind, data.as_bytes());
+        self.event(millis, from, MessageStep::Sent { number, to: Some(id(to)), content, cause: None }.into());
+    }
+
+    pub fn arrived(&mut self, millis: u64, (from, to): (u32, u32), kind: &str, data: &str) {
+        let content = MessageContent::new("raft", kind, data.as_bytes());
+        self.event(millis, to, MessageStep::Received { from: id(from), publication: None, content }.into());
+    }
+
+    pub fn value(&mut self, millis: u64, node: u32, name: &str, value: impl Into<ProtocolValue>) {
+        self.event(millis, node, Event::Value { name: name.to_owned(), value: value.into() });
+    }
+
+    /// The runner reports that two nodes, each at its time, have claimed to be the leader.
+    pub fn violation(&mut self, millis: u64, claims: [(u64, u32); 2]) {
+        let marks =
+            claims.map(|(at, node)| FailureMark { at: Duration::from_millis(at), node, text: format!("leader = n{node}") });
+        let (kind, text) =
+            (FailureKind::Violation("leader".to_owned()), format!("leader is n{}, but n{}", claims[0].1, claims[1].1));
+        let failure = RunFailure::new(marks[1].at, kind, "two values for leader".to_owned(), text);
+        self.apply(millis, RunEvent::Failure { failure: RunFailure { marks: marks.into(), ..failure } });
     }
 
     /// `node` dials `peer`. Both ends report it with the same connection number.

@@ -113,6 +113,11 @@ pub fn millis(value: Duration) -> String {
     }
 }
 
+/// Seconds with milliseconds: `4.318`
+pub fn seconds(value: Duration) -> String {
+    format!("{}.{:03}", value.as_secs(), value.subsec_millis())
+}
+
 /// `00:03:41`
 pub fn clock(value: Duration) -> String {
     let seconds = value.as_secs();

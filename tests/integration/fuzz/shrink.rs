@@ -2,31 +2,23 @@
 
 use super::scenario::Scenario;
 use rumormill_node::link::LinkConditions;
+use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
 /// Seeds tried for each smaller scenario.
-const SEEDS: u64 = 3;
+const SEEDS: [Range<u64>; 2] = [0..1, 1..3];
 
 const MIN_DURATION: Duration = Duration::from_secs(5);
 
 /// Returns the smallest scenario found that still fails. Each step removes one thing, until nothing more can go. If `scenario`
 /// itself does not fail, it is returned unchanged.
 pub(super) fn shrink(scenario: &Scenario, mut fails: impl FnMut(&Scenario) -> bool) -> Scenario {
-    let mut smallest = scenario.clone();
-    loop {
-        let mut candidates = smaller(&smallest).filter(Scenario::is_valid).flat_map(with_other_seeds);
-        let failing = candidates.find(|candidate| fails(candidate));
-        drop(candidates);
-        match failing {
-            Some(candidate) => smallest = candidate,
-            None => return smallest,
-        }
-    }
-}
-
-/// Removing anything changes all later random decisions, so a failure may need another seed to occur again.
-fn with_other_seeds(scenario: Scenario) -> impl Iterator<Item = Scenario> {
-    (0..SEEDS).map(move |offset| Scenario { seed: scenario.seed.wrapping_add(offset), ..scenario.clone() })
+    let valid = |scenario: &Scenario| smaller(scenario).filter(Scenario::is_valid).collect();
+    let failing = |scenario: &Scenario, distances: Range<u64>| {
+        let mut variants = distances.map(|distance| Scenario { seed: scenario.seed.wrapping_add(distance), ..scenario.clone() });
+        ControlFlow::Continue(variants.find(&mut fails))
+    };
+    rumormill_scenario::run::shrink(scenario.clone(), &SEEDS, valid, failing).0
 }
 
 /// All scenarios that are one step smaller, the largest steps first.

@@ -2,6 +2,7 @@
 
 #![cfg(unix)]
 
+mod causes;
 mod examples;
 mod failures;
 mod python;

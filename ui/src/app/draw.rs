@@ -59,7 +59,7 @@ impl App {
         match &mut self.help {
             Some(help) => help.draw(ctx, page, self.current),
             None => {
-                self.views[self.current as usize].draw(ctx, page);
+                self.views[self.ui.page(self.current)].draw(ctx, page);
                 // A story introduces its run itself, and its notes do not cover a panel.
                 let is_asked = self.about > ABOUT_SNAPSHOTS;
                 if (is_asked || self.about > 0 && snapshot.story.is_empty()) && size != Size::Tiny {
@@ -72,7 +72,8 @@ impl App {
             problems.draw(ctx, page);
         }
         let notice = snapshot.notice.as_ref().filter(|_| self.notice > 0).map(|(_, text)| text.as_str());
-        let explained = self.views[self.current as usize].explained(ctx).filter(|_| self.help.is_none() && self.selected > 0);
+        let explained =
+            self.views[self.ui.page(self.current)].explained(ctx).filter(|_| self.help.is_none() && self.selected > 0);
         let explanation = explained.and_then(|(name, word)| glossary::explain(&name, word));
         let view = self.problems.is_none().then_some(self.current);
         footer::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), view);

@@ -3,6 +3,7 @@
 mod announcement;
 mod controls;
 mod draw;
+mod failures;
 mod mouse;
 pub(crate) mod options;
 pub(crate) mod playback;
@@ -19,8 +20,8 @@ use crate::state::{Hit, UiState};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
 use crate::view_id::{Panel, ViewId};
-use crate::views::View;
 use crate::views::help::Help;
+use crate::views::{self, View};
 use crate::widgets::list::row_step;
 use announcement::Announced;
 pub use announcement::plain_text;
@@ -54,6 +55,8 @@ pub struct App {
     draws_notes: bool,
     /// The number of scenes of the story that were followed.
     scenes: usize,
+    /// The number of failures that were shown.
+    failures: usize,
     /// The user chose what is shown, so the story does not change it.
     has_own_view: bool,
     /// Previous views, the latest last.
@@ -90,7 +93,7 @@ pub struct App {
 
 impl App {
     pub fn new(options: Options) -> Self {
-        let mut views: Vec<_> = ViewId::ALL.iter().map(|view| view.create()).collect();
+        let mut views = views::create_all();
         let ui = UiState::new(options.time_zone);
         for table in views.iter_mut().filter_map(|view| view.table(&ui)) {
             if let Some(shown) = options.columns.get(table.name) {
@@ -148,6 +151,7 @@ impl App {
             self.history.clear();
         }
         self.follow_story();
+        self.follow_failures();
     }
 
     /// Does what the new scenes of the story ask for.
@@ -230,6 +234,10 @@ impl App {
         }
     }
 
+    fn shows_diagram(&self) -> bool {
+        self.current == ViewId::Messages && self.ui.shows_diagram()
+    }
+
     /// Whether any character can be typed.
     fn takes_text(&self) -> bool {
         self.popup.as_ref().map_or(self.input.is_some(), PopUp::takes_text)
@@ -239,7 +247,7 @@ impl App {
     fn applied_filter(&mut self) -> Option<&mut String> {
         match &mut self.help {
             Some(help) => Some(&mut help.search),
-            None => self.views[self.current as usize].filter(&self.ui),
+            None => self.views[self.ui.page(self.current)].filter(&self.ui),
         }
     }
 
@@ -316,10 +324,10 @@ impl App {
                         self.popup = outcome.is_err().then_some(popup);
                         return self.apply(outcome.unwrap_or_else(Outcome::Rejected));
                     }
-                    if let (Some(hidden), Some(table)) =
-                        (popup.hidden_columns(), self.views[self.current as usize].table(&self.ui))
-                    {
-                        table.hidden = hidden;
+                    if popup.command().is_none() {
+                        self.message = self.views[self.ui.page(self.current)].choose(&popup, &self.ui).err();
+                        self.popup = self.message.is_some().then_some(popup);
+                        return None;
                     }
                     return popup.command();
                 }
@@ -354,7 +362,7 @@ impl App {
                 let outcome = command_line::run(self.command_line.accept(), &mut self.ui);
                 return self.apply(outcome.unwrap_or_else(Outcome::Rejected));
             }
-            Action::Accept => self.views[self.current as usize].focused(&mut self.ui),
+            Action::Accept => self.views[self.ui.page(self.current)].focused(&mut self.ui),
             Action::CancelInput => {
                 self.edit(|line| *line = InputLine::default());
                 self.input = None;
@@ -365,7 +373,7 @@ impl App {
             Action::NextPanel | Action::PreviousPanel if self.help.is_none() => {
                 let count = self.current.panels();
                 self.ui.focus = (self.ui.focus + if action == Action::NextPanel { 1 } else { count - 1 }) % count;
-                self.views[self.current as usize].focused(&mut self.ui);
+                self.views[self.ui.page(self.current)].focused(&mut self.ui);
             }
             Action::Enlarge => self.ui.enlarged = !self.ui.enlarged,
             // In the Messages view, it closes the open path first.
@@ -378,16 +386,22 @@ impl App {
                 self.ui.reset_counters();
                 self.message = Some("the counters of messages, duplicates, drops and reorgs start from zero".to_owned());
             }
-            Action::Copy => self.copy(self.views[self.current as usize].selection_text(&self.ui)),
-            Action::Columns | Action::Sort | Action::Reverse => match self.views[self.current as usize].table(&self.ui) {
-                Some(table) if action == Action::Sort => {
-                    table.sort_by_next();
-                    self.message = table.explanation();
+            Action::Copy => self.copy(self.views[self.ui.page(self.current)].selection_text(&self.ui)),
+            Action::Columns | Action::Sort | Action::Reverse if !self.shows_diagram() => {
+                match self.views[self.ui.page(self.current)].table(&self.ui) {
+                    Some(table) if action == Action::Sort => {
+                        table.sort_by_next();
+                        self.message = table.explanation();
+                    }
+                    Some(table) if action == Action::Reverse => table.reversed = !table.reversed,
+                    Some(table) => self.popup = Some(PopUp::columns(table)),
+                    None => self.message = Some("this view has no table with columns to choose".to_owned()),
                 }
-                Some(table) if action == Action::Reverse => table.reversed = !table.reversed,
-                Some(table) => self.popup = Some(PopUp::columns(table)),
-                None => self.message = Some("this view has no table with columns to choose".to_owned()),
-            },
+            }
+            Action::Diagram if self.ui.snapshot.sequence.is_none() => {
+                self.message = Some("the diagram shows the messages of custom protocols, and this run has none".to_owned());
+            }
+            Action::Diagram => (self.ui.lists_relays, self.ui.traced, self.ui.focus) = (self.ui.shows_diagram(), None, 0),
             // Stops what is on the screen, not the run, which goes on unseen.
             Action::Pause if self.moments.age().is_some() => return self.perform(Action::Freeze),
             Action::Pause => return Some(UserCommand::TogglePause),
@@ -428,10 +442,10 @@ impl App {
             },
             _ if let Some(by) = row_step(action, self.page_rows) => {
                 self.selected = NOTICE_SNAPSHOTS;
-                self.views[self.current as usize].step(&mut self.ui, by);
+                self.views[self.ui.page(self.current)].step(&mut self.ui, by);
             }
             _ => {
-                let outcome = self.views[self.current as usize].perform(action, &mut self.ui);
+                let outcome = self.views[self.ui.page(self.current)].perform(action, &mut self.ui);
                 return self.apply(outcome);
             }
         }
@@ -451,7 +465,7 @@ impl App {
         match outcome {
             Outcome::Nothing => {}
             Outcome::Open(view) => self.open(view, true),
-            Outcome::Back => match self.views[self.current as usize].filter(&self.ui).filter(|filter| !filter.is_empty()) {
+            Outcome::Back => match self.views[self.ui.page(self.current)].filter(&self.ui).filter(|filter| !filter.is_empty()) {
                 Some(filter) => filter.clear(),
                 None if self.ui.focus > 0 => self.ui.focus = 0,
                 None => return self.apply(Outcome::Leave),
@@ -491,7 +505,7 @@ impl App {
         self.ui.enlarged = false;
         // The other views show all nodes until the user asks for one.
         self.ui.one_node = matches!(view, ViewId::Node | ViewId::Peers);
-        self.views[view as usize].opened(&mut self.ui);
+        self.views[self.ui.page(view)].opened(&mut self.ui);
     }
 }
 

@@ -22,12 +22,12 @@ impl App {
             Hit::Node(index) => self.ui.select_node(index),
             Hit::Peer(connection) => self.ui.connection = Some(connection),
             Hit::Column(column) => {
-                if let Some(table) = self.views[self.current as usize].table(&self.ui) {
+                if let Some(table) = self.views[self.ui.page(self.current)].table(&self.ui) {
                     table.sort_by(column);
                     self.message = table.explanation();
                 }
             }
-            Hit::Row(row) => self.views[self.current as usize].select(&mut self.ui, row),
+            Hit::Row(row) => self.views[self.ui.page(self.current)].select(&mut self.ui, row),
             Hit::Problem(position) => self.problems.iter_mut().for_each(|problems| problems.select(position, &self.ui)),
             Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) => {}
         }
@@ -45,7 +45,7 @@ impl App {
             (Some(Hit::Field(field)), Some(popup)) if field < popup.fields.len() => popup.selected = field,
             (Some(Hit::Panel(panel)), None) if self.help.is_none() && self.problems.is_none() => {
                 self.ui.focus = panel;
-                self.views[self.current as usize].focused(&mut self.ui);
+                self.views[self.ui.page(self.current)].focused(&mut self.ui);
             }
             _ => {}
         }

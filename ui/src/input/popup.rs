@@ -7,7 +7,7 @@ use rumormill_scenario::limits::{MAX_LATENCY, MAX_RACE_BLOCKS};
 use rumormill_scenario::preset::{Fault, TimedFault};
 use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::values::{LinkChange, format};
-use std::collections::BTreeSet;
+use std::borrow::Cow;
 use std::time::Duration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +21,7 @@ enum Unit {
     Seconds(&'static str),
     /// Not a number but a text.
     Text,
-    /// 1 for a column that is shown, 0 for a hidden one.
+    /// 1 for something that is shown, 0 if it is hidden.
     Column,
 }
 
@@ -44,7 +44,7 @@ impl Unit {
 /// An input field.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Field {
-    pub name: &'static str,
+    pub name: Cow<'static, str>,
     unit: Unit,
     /// `None`: unlimited, which only a duration can be.
     value: Option<u64>,
@@ -57,8 +57,8 @@ pub(crate) struct Field {
 const PARTS_PER_PERCENT: u32 = 10_000;
 
 impl Field {
-    fn new(name: &'static str, unit: Unit, value: Option<u64>) -> Self {
-        Self { name, unit, value, typed: false, line: InputLine::default() }
+    fn new(name: impl Into<Cow<'static, str>>, unit: Unit, value: Option<u64>) -> Self {
+        Self { name: name.into(), unit, value, typed: false, line: InputLine::default() }
     }
 
     pub(crate) fn is_text(&self) -> bool {
@@ -161,7 +161,7 @@ pub(crate) struct PopUp {
     pub help: &'static str,
     /// Why the action may be a mistake, in one sentence each.
     pub warnings: Vec<String>,
-    /// `None` if it chooses columns. Of a form, the command that its texts change, if it has one yet.
+    /// `None` if it chooses what is shown. Of a form, the command that its texts change, if it has one yet.
     command: Option<UserCommand>,
     /// Whether its texts are checked before anything is sent.
     pub is_form: bool,
@@ -199,10 +199,20 @@ impl PopUp {
 
     /// Asks which columns to show.
     pub(crate) fn columns(table: &Table) -> Self {
-        let field = |title: &&'static str| Field::new(title, Unit::Column, Some(u64::from(!table.hidden.contains(title))));
-        let fields = table.titles.iter().map(field).collect();
-        let help = "As many of the shown ones as fit are drawn";
-        Self { title: "Columns".to_owned(), help, fields, ..Self::default() }
+        let columns = table.titles.iter().map(|title| ((*title).to_owned(), !table.hidden.contains(title)));
+        Self::choices("Columns", "As many of the shown ones as fit are drawn", columns)
+    }
+
+    /// Asks what to show. Each choice has a name, and whether it is shown so far.
+    pub(crate) fn choices(title: &str, help: &'static str, choices: impl Iterator<Item = (String, bool)>) -> Self {
+        let fields = choices.map(|(name, is_shown)| Field::new(name, Unit::Column, Some(is_shown.into()))).collect();
+        Self { title: title.to_owned(), help, fields, ..Self::default() }
+    }
+
+    /// Also asks for a text.
+    pub(crate) fn with_text(mut self, name: &'static str, text: impl Into<String>) -> Self {
+        self.fields.push(Field { line: InputLine::new(text), ..Field::new(name, Unit::Text, None) });
+        self
     }
 
     /// Asks for texts, given by their names and defaults.
@@ -212,22 +222,18 @@ impl PopUp {
         command: Option<UserCommand>,
         texts: impl IntoIterator<Item = (&'static str, String)>,
     ) -> Self {
-        let fields = texts
-            .into_iter()
-            .map(|(name, text)| Field { line: InputLine::new(text), ..Field::new(name, Unit::Text, None) })
-            .collect();
-        Self { title, help, command, is_form: true, fields, ..Self::default() }
+        let form = Self { title, help, command, is_form: true, ..Self::default() };
+        texts.into_iter().fold(form, |form, (name, text)| form.with_text(name, text))
     }
 
     /// The text in a field of a form.
     pub(crate) fn text(&self, name: &str) -> &str {
-        self.fields.iter().find(|field| field.name == name).map_or("", |field| field.line.text())
+        self.fields.iter().find(|field| field.is_text() && field.name == name).map_or("", |field| field.line.text())
     }
 
-    /// The titles of the hidden columns, if it chooses columns.
-    pub(crate) fn hidden_columns(&self) -> Option<BTreeSet<&'static str>> {
-        let hidden = self.fields.iter().filter(|field| field.value == Some(0));
-        self.command.is_none().then(|| hidden.map(|field| field.name).collect())
+    /// The names of its [choices](Self::choices) that are hidden.
+    pub(crate) fn hidden(&self) -> impl Iterator<Item = &str> {
+        self.fields.iter().filter(|field| field.value == Some(0)).map(|field| &*field.name)
     }
 
     /// Handles an action other than confirming or cancelling.

@@ -127,15 +127,33 @@ static VIEW_KEYS: [Key; ViewId::ALL.len()] = {
     keys
 };
 
-/// What the footer of a first view offers, as far as there is room. These views have too many keys to list them in the order of
+/// What the footer of a first view or of the diagram offers, as far as there is room. These views have too many keys to list them in the order of
 /// the table.
-pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot) -> Option<&'static [Action]> {
+pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: bool) -> Option<&'static [Action]> {
     use Action::*;
     let is_replay = snapshot.recording.is_some();
     Some(match mode {
         InputMode::View(ViewId::Cluster | ViewId::Node) if is_replay => {
             &[Pause, SeekBack, SeekForward, PreviousMark, NextMark, Slower, Faster, Up, Down, Enter, Step, Topology, Help, Quit]
         }
+        InputMode::View(ViewId::Messages) if shows_diagram => &[
+            Up,
+            Down,
+            Enter,
+            NextKind,
+            Columns,
+            Filter,
+            Pause,
+            Step,
+            SeekBack,
+            SeekForward,
+            Diagram,
+            Slower,
+            Faster,
+            Freeze,
+            Help,
+            Quit,
+        ],
         InputMode::View(ViewId::Cluster) => &[
             Up,
             Down,
@@ -274,9 +292,14 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Reverse, "reverse", &[ch('S')]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Sync]).help("Reverses the sort order"),
     bind(Action::Columns, "columns", &[ch('|')]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Sync]).help("Chooses the columns of the table"),
     hint(Action::Follow, "follow", &[ch('f')]).views(&[ViewId::Logs]).help("Follows new lines, or stops following"),
-    hint(Action::NextKind, "kind", &[ch('f')])
+    hint(Action::NextKind, "kinds", &[ch('f')])
         .views(&[ViewId::Messages])
-        .help("Shows only messages of the next kind; after the last kind, all messages"),
+        .help("Shows only messages of the next kind; after the last kind, all messages. In the diagram, chooses the kinds to hide"),
+    bind(Action::Columns, "nodes", &[ch('|')]).views(&[ViewId::Messages]).gives_way().help("Chooses the nodes of the diagram"),
+    hint(Action::Diagram, "switch", &[ch('d')])
+        .views(&[ViewId::Messages])
+        .gives_way()
+        .help("Switches between the sequence diagram of a custom protocol and the relayed blocks and payments"),
     hint(Action::NextLevel, "level", &[ch('v')])
         .views(&[ViewId::Logs])
         .help("Shows the next level: errors only, then also warnings, and so on"),

@@ -64,6 +64,8 @@ pub(crate) enum Action {
     Follow,
     NextLevel,
     NextKind,
+    /// Switches between the sequence diagram and the relayed messages.
+    Diagram,
     AllNodes,
     /// The first row of a list, or the start of a replay.
     Home,
@@ -360,6 +362,12 @@ impl KeyMap {
     pub(crate) fn lookup(&self, key: Key, mode: InputMode, snapshot: &Snapshot) -> Option<Action> {
         let is_bound = |binding: &&KeyBinding| binding.keys.contains(&key);
         self.0.iter().filter(is_bound).find(|binding| binding.is_enabled(mode, snapshot)).map(|binding| binding.action)
+    }
+
+    /// The first key of an action that the run supports.
+    pub(crate) fn label(&self, action: Action, snapshot: &Snapshot, set: GlyphSet) -> Option<String> {
+        let mut bindings = self.0.iter().filter(|binding| binding.requires.is_met(snapshot));
+        Some(bindings.find(|binding| binding.action == action)?.keys.first()?.label(set))
     }
 
     /// The actions that work in a mode.

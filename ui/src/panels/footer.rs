@@ -24,9 +24,11 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
         Action::Undo => !ctx.snapshot.faults.is_empty(),
+        Action::Diagram => ctx.snapshot.sequence.is_some() && !(ctx.snapshot.is_chainless && ctx.ui.shows_diagram()),
+        Action::Pay | Action::DoubleSpend | Action::HashPower => !ctx.snapshot.is_chainless,
         _ => true,
     };
-    let bindings: Vec<&KeyBinding> = match main_actions(mode, ctx.snapshot) {
+    let bindings: Vec<&KeyBinding> = match main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram()) {
         Some(actions) => {
             actions.iter().filter_map(|action| enabled().rfind(|binding| binding.action == *action)).filter(has_use).collect()
         }

@@ -30,6 +30,8 @@ pub(crate) mod progress;
 pub(crate) mod ranking;
 pub(crate) mod relays;
 pub(crate) mod reorgs;
+pub(crate) mod reports;
+pub(crate) mod sequence;
 pub(crate) mod story;
 pub(crate) mod timeline;
 pub(crate) mod topology;

@@ -10,7 +10,7 @@ use crate::widgets::frame::filter_note;
 use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Node, NodeState, RunKind};
+use rumormill_scenario::state::model::{Node, NodeState, RunKind, Snapshot};
 use rumormill_scenario::values::format::{self, short_id};
 use std::collections::BTreeSet;
 
@@ -100,6 +100,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
         let running = |text: String| if node.is_running() { text } else { "?".repeat(node.is_silent.into()) };
         let is_watch = ctx.snapshot.kind == RunKind::Watch;
         let [watched, unwatched] = [is_watch, !is_watch].map(usize::from);
+        let chain = usize::from(!ctx.snapshot.is_chainless);
         let uptime = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(node.started_at));
         let restarts = node.record.as_ref().map_or(0, |record| record.restarts);
         let unless_zero = |count: u64, text: String| if count > 0 { text } else { String::new() };
@@ -115,8 +116,8 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
             Column::number(0, "up", 8 * watched).cell(running(uptime), numbers),
             Column::number(0, "restarts", 10 * watched)
                 .cell(started(restarts.to_string()), if restarts > 0 { theme.warn } else { theme.label }),
-            Column::number(0, "height", heights + watched).cell(started(format::exact(node.height)), numbers),
-            Column::number(11, "behind", 8).cell(started(unless_zero(node.lag, format::count(node.lag))), numbers),
+            Column::number(0, "height", (heights + watched) * chain).cell(started(format::exact(node.height)), numbers),
+            Column::number(11, "behind", 8 * chain).cell(started(unless_zero(node.lag, format::count(node.lag))), numbers),
             Column::number(2, "peers", 7).cell(running(node.peers.len().to_string()), numbers),
             Column::number(2, "hostile", if has_adversaries { 8 } else { 0 })
                 .cell(unless_zero(hostile, hostile.to_string()), theme.bad),
@@ -128,11 +129,11 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
                 peak,
                 if color == theme.text { theme.link } else { color },
             ),
-            Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6 * unwatched)
+            Column::number(if speeds.len() > 1 { 0 } else { 8 }, "power", 6 * unwatched * chain)
                 .cell(unless_zero(tries(node), power), numbers),
-            Column::number(9, "balance", 10).cell(started(format::coins(node.balance)), numbers),
+            Column::number(9, "balance", 10 * chain).cell(started(format::coins(node.balance)), numbers),
             Column::text(6, "  group", groups).cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
-            Column::text(10, "  block", 8 * unwatched)
+            Column::text(10, "  block", 8 * unwatched * chain)
                 .cell(format!("  {}", short_id(&node.tip).get(..4).unwrap_or_default()), tip_style),
         ]
     }
@@ -162,8 +163,8 @@ fn selected_row(rows: &[Row<'_>], ui: &UiState) -> usize {
 }
 
 /// Whether a column or the address of a node contains a text.
-pub(crate) fn matches(node: &Node, filter: &str) -> bool {
-    let state = if node.is_paused { "paused" } else { state_word(node.state) };
+pub(crate) fn matches(node: &Node, snapshot: &Snapshot, filter: &str) -> bool {
+    let state = if node.is_paused { "paused" } else { state_word(node.state, snapshot) };
     let texts = [&*node.name, state, &node.address, &node.tip];
     let optional = [node.group.as_deref(), node.adversary.as_deref()];
     texts.into_iter().chain(optional.into_iter().flatten()).any(|text| contains(text, filter))
@@ -172,7 +173,7 @@ pub(crate) fn matches(node: &Node, filter: &str) -> bool {
 impl Nodes {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<Row<'a>> {
         let rows = ui.snapshot.nodes.iter().zip(ui.summary.reputation.iter().copied());
-        let mut rows: Vec<Row<'a>> = rows.filter(|(node, _)| matches(node, &self.0.filter)).collect();
+        let mut rows: Vec<Row<'a>> = rows.filter(|(node, _)| matches(node, &ui.snapshot, &self.0.filter)).collect();
         self.0.sort(&SORT_KEYS, &mut rows, |value, row| value(row));
         rows
     }
@@ -213,7 +214,7 @@ impl Nodes {
         let room = usize::from(area.width).saturating_sub(SIGN + 1);
         // Whoever runs a protocol watches its values, so they come before all columns that can be left out.
         let (required, _) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, 0);
-        let values = values::Columns::new(nodes, room.saturating_sub(required.iter().map(|column| column.width).sum()));
+        let values = values::Columns::new(ctx.snapshot, room.saturating_sub(required.iter().map(|column| column.width).sum()));
         let (mut columns, free) = table::fit(&cells(ctx, (first, None)), &self.0.hidden, room - values.width());
         if columns[REPUTATION].width > 0 {
             columns[REPUTATION].width += free.min(MAX_BAR);

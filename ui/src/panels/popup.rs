@@ -34,7 +34,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
         ctx.line(layout::row(inside, 1 + position)).skip(2).put(warning, theme.warn);
     }
     ctx.line(layout::row(inside, 1 + warnings)).skip(2).put(popup.help, theme.label);
-    let names = popup.fields.iter().map(|field| width(field.name)).max().unwrap_or(0).max(7) + 1;
+    let names = popup.fields.iter().map(|field| width(&field.name)).max().unwrap_or(0).max(7) + 1;
     let [decrease, increase] = ctx.glyphs.set.choose(["◂", "▸"], ["<", ">"]);
     for (position, field) in popup.fields.iter().enumerate() {
         let row = layout::row(inside, 3 + warnings + position);
@@ -42,7 +42,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, popup: &PopUp) {
         let text = field.text();
         ctx.hit(row, Hit::Field(position));
         let mut writer = ctx.line(row);
-        writer.put(if selected { " > " } else { "   " }, theme.title).left(names, field.name, theme.label);
+        writer.put(if selected { " > " } else { "   " }, theme.title).left(names, &field.name, theme.label);
         if field.is_text() {
             if selected {
                 field.line.draw(&mut writer, usize::MAX, theme);

@@ -84,7 +84,8 @@ impl Default for Progress {
 impl Progress {
     fn rows<'a>(&self, ui: &'a UiState) -> Vec<&'a Node> {
         let filter = &self.0.filter;
-        let matches = |node: &&Node| nodes::matches(node, filter) || contains(format::phase(node.sync.phase), filter);
+        let matches =
+            |node: &&Node| nodes::matches(node, &ui.snapshot, filter) || contains(format::phase(node.sync.phase), filter);
         let mut rows: Vec<&Node> = ui.snapshot.nodes.iter().filter(matches).collect();
         rows.sort_by_key(|node| (!is_syncing(node), !is_behind(node)));
         self.0.sort(&SORT_KEYS, &mut rows, |value, node| value(node));

@@ -5,7 +5,7 @@ use crate::state::RenderContext;
 use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Node, ProtocolValue};
+use rumormill_scenario::state::model::{Node, ProtocolValue, Snapshot};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Most columns of a value in a table.
@@ -13,24 +13,27 @@ const MAX_WIDTH: usize = 14;
 /// The theme has this many colors that are easy to tell apart.
 const COLORS: usize = 5;
 
-/// The names of all values, in order.
-pub(crate) fn names(nodes: &[Node]) -> Vec<&str> {
-    let names: BTreeSet<&str> = nodes.iter().flat_map(|node| node.values.keys().map(String::as_str)).collect();
-    names.into_iter().collect()
+/// The names of all values, in the order in which they were first set. Those that a watched node had before come last.
+pub(crate) fn names(snapshot: &Snapshot) -> Vec<&str> {
+    let mut names: Vec<_> = snapshot.sequence.iter().flat_map(|sequence| &sequence.value_names).map(String::as_str).collect();
+    let present = snapshot.nodes.iter().flat_map(|node| node.values.keys().map(String::as_str));
+    let others: BTreeSet<_> = present.filter(|name| !names.contains(name)).collect();
+    names.extend(others);
+    names
 }
 
 /// The columns of the values that fit into a width: their names and widths.
 pub(crate) struct Columns<'a>(Vec<(&'a str, usize)>);
 
 impl<'a> Columns<'a> {
-    pub(crate) fn new(nodes: &'a [Node], mut room: usize) -> Self {
+    pub(crate) fn new(snapshot: &'a Snapshot, mut room: usize) -> Self {
         let column = |name: &'a str| {
-            let values = nodes.iter().filter_map(|node| node.values.get(name)).map(|value| width(&value.to_string()));
+            let values = snapshot.nodes.iter().filter_map(|node| node.values.get(name)).map(|value| width(&value.to_string()));
             let columns = values.fold(name.len(), usize::max).min(MAX_WIDTH) + 2;
             room = room.checked_sub(columns)?;
             Some((name, columns))
         };
-        Self(names(nodes).into_iter().filter_map(column).collect())
+        Self(names(snapshot).into_iter().filter_map(column).collect())
     }
 
     pub(crate) fn width(&self) -> usize {
@@ -78,11 +81,19 @@ impl<'a> Colors<'a> {
     /// `leader  ● n3 (5)  ● n7 (3)`
     pub(crate) fn draw_legend(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (theme, symbol) = (ctx.theme, ctx.glyphs.ok);
+        let text = |(lowest, highest, _): &(_, _, usize)| {
+            if lowest == highest { format!(" {lowest}") } else { format!(" {lowest}..{highest}") }
+        };
+        // The frame has the name too, and the picture the numbers.
+        let needed = self.classes.iter().map(|class| width(&text(class)) + class.2.to_string().len() + 6).sum::<usize>();
+        let has_room = self.name.len() + needed < area.width.into();
         let mut writer = ctx.line(area);
-        writer.skip(1).put(self.name, theme.label);
-        for (class, (lowest, highest, nodes)) in (0..).zip(&self.classes) {
-            let text = if lowest == highest { format!(" {lowest}") } else { format!(" {lowest}..{highest}") };
-            writer.skip(2).put(symbol, theme.branch(class).1).put(&text, theme.text).put(&format!(" ({nodes})"), theme.label);
+        if has_room {
+            writer.skip(1).put(self.name, theme.label).skip(1);
+        }
+        for (number, class) in (0..).zip(&self.classes) {
+            let nodes = if has_room { format!(" ({}) ", class.2) } else { String::new() };
+            writer.skip(1).put(symbol, theme.branch(number).1).put(&text(class), theme.text).put(&nodes, theme.label);
         }
     }
 }
@@ -108,7 +119,7 @@ mod tests {
 
     #[test]
     fn columns_stay_within_their_room() {
-        let nodes = nodes([1_234_567]);
-        assert_eq!([8, 9].map(|room| Columns::new(&nodes, room).width()), [0, 9]);
+        let snapshot = Snapshot { nodes: nodes([1_234_567]), ..Snapshot::default() };
+        assert_eq!([8, 9].map(|room| Columns::new(&snapshot, room).width()), [0, 9]);
     }
 }

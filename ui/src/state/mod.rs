@@ -16,8 +16,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{
-    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, RunKind, Severity,
-    Snapshot, Totals,
+    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, RunKind, SequenceRow,
+    Severity, Snapshot, Totals,
 };
 use rumormill_scenario::values::format;
 use spread::Spread;
@@ -50,6 +50,10 @@ pub(crate) struct UiState {
     pub traced: Option<Relay>,
     /// That message was opened in another view than Messages.
     pub traced_elsewhere: bool,
+    /// The Messages view has the relayed messages, although there is a diagram.
+    pub lists_relays: bool,
+    /// The row that the diagram opens.
+    pub opened_row: Option<SequenceRow>,
     /// The panel that the keys apply to.
     pub focus: Panel,
     /// Only this panel is shown.
@@ -155,6 +159,22 @@ impl UiState {
         if self.snapshot.node(self.node).is_none() {
             self.node = self.snapshot.nodes.first().map_or(0, |node| node.index);
         }
+    }
+
+    /// Whether the Messages view is the sequence diagram.
+    pub(crate) fn shows_diagram(&self) -> bool {
+        self.snapshot.sequence.is_some() && !self.lists_relays && self.traced.is_none()
+    }
+
+    /// The index of the page that a view shows. The diagram comes after those of all views.
+    pub(crate) fn page(&self, view: ViewId) -> usize {
+        if view == ViewId::Messages && self.shows_diagram() { ViewId::ALL.len() } else { view as usize }
+    }
+
+    /// Opens a row in the diagram.
+    pub(crate) fn open_row(&mut self, row: Option<SequenceRow>) -> ViewId {
+        (self.opened_row, self.lists_relays, self.traced) = (row, false, None);
+        ViewId::Messages
     }
 
     pub(crate) fn selected_node(&self) -> Option<&Node> {
@@ -278,8 +298,9 @@ pub(crate) struct RenderContext<'a> {
     pub buf: &'a mut Buffer,
 }
 
-pub(crate) const fn state_word(state: NodeState) -> &'static str {
+pub(crate) const fn state_word(state: NodeState, snapshot: &Snapshot) -> &'static str {
     match state {
+        NodeState::Ok if snapshot.is_chainless => "running",
         NodeState::Ok => "in sync",
         NodeState::Lagging => "behind",
         NodeState::Starting => "to start",
@@ -328,8 +349,7 @@ impl RenderContext<'_> {
 
     /// The first key of an action that the run supports.
     pub(crate) fn key_label(&self, action: Action) -> Option<String> {
-        let mut bindings = self.keys.bindings().iter().filter(|binding| binding.requires.is_met(self.snapshot));
-        Some(bindings.find(|binding| binding.action == action)?.keys.first()?.label(self.glyphs.set))
+        self.keys.label(action, self.snapshot, self.glyphs.set)
     }
 
     /// The number of nodes that tables leave room for: some more than the run began with.
@@ -386,7 +406,7 @@ impl RenderContext<'_> {
             NodeState::Lagging => (self.glyphs.lagging, self.theme.warn),
             NodeState::Down => (self.glyphs.down, self.theme.bad),
         };
-        (symbol, state_word(state), style)
+        (symbol, state_word(state, self.snapshot), style)
     }
 
     /// What matters most about a node.

@@ -1,9 +1,16 @@
 //! The state of a run in one short sentence, for the header.
 
 use rumormill_scenario::state::diagnosis::has_no_peers;
-use rumormill_scenario::state::model::{BlockPlace, Node, NodeState, Severity, Snapshot, SyncPhase, Verdict};
+use rumormill_scenario::state::model::{BlockPlace, Node, NodeState, RunFailure, Severity, Snapshot, SyncPhase, Verdict};
 use rumormill_scenario::values::format::{duration, exact, plural};
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a missed expectation is the status. The run notices it within that time.
+const RECENT: Duration = Duration::from_secs(1);
+/// Characters of a status that contains a text of a protocol, so that the clock has room on a small screen.
+const MAX_STATUS: usize = 44;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Status {
@@ -14,7 +21,13 @@ pub(crate) struct Status {
 
 impl Status {
     pub(crate) fn new(snapshot: &Snapshot) -> Self {
+        // After a missed expectation the run goes on as usual, and has other news.
+        let is_current =
+            |failure: &&Arc<RunFailure>| failure.is_of_protocol() || snapshot.clock.elapsed <= failure.at.saturating_add(RECENT);
         let (severity, text) = match &snapshot.nodes[..] {
+            _ if let Some(failure) = snapshot.failures.iter().rfind(is_current) => {
+                (Some(Severity::Critical), shortened(&failure.title))
+            }
             [] => (Some(Severity::Notice), "starting".to_owned()),
             [node] => of_node(snapshot, node),
             _ => of_cluster(snapshot),
@@ -34,23 +47,28 @@ impl Status {
     }
 }
 
+fn shortened(text: &str) -> String {
+    text.char_indices().nth(MAX_STATUS).map_or_else(|| text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
+}
+
 fn of_node(snapshot: &Snapshot, node: &Node) -> (Option<Severity>, String) {
     use Severity::{Critical, Notice, Warning};
     let (height, sync) = (exact(node.height), &node.sync);
+    let at_block = if snapshot.is_chainless { String::new() } else { format!(" at block {height}") };
     let target = exact(sync.target.max(node.height.saturating_add(node.lag)));
     let (severity, text) = match (node.state, sync.phase) {
         (NodeState::Starting, _) => (Notice, "not started yet".to_owned()),
         _ if node.is_silent => (Warning, format!("no answer for {}", silence(snapshot, node))),
         // A watched node that was never reached has no known height.
         (NodeState::Down, _) if node.id.is_empty() => (Critical, "not running".to_owned()),
-        (NodeState::Down, _) => (Critical, format!("stopped at block {height}")),
-        _ if node.is_paused => (Warning, format!("paused at block {height}")),
+        (NodeState::Down, _) => (Critical, format!("stopped{at_block}")),
+        _ if node.is_paused => (Warning, format!("paused{at_block}")),
         (_, SyncPhase::Paused) => (Warning, format!("sync paused at block {height}")),
         _ if node.sync_failure().is_some() => (Warning, format!("stalled at block {height} of {target}")),
         // The first node of a network waits for others, and a new one has not dialed yet.
         _ if node.peers.iter().all(|peer| !peer.is_ready) => {
             let is_expected = node.is_first || !has_no_peers(snapshot, node);
-            (if is_expected { Notice } else { Warning }, format!("alone at block {height}"))
+            (if is_expected { Notice } else { Warning }, format!("alone{at_block}"))
         }
         (NodeState::Syncing, SyncPhase::State) => (Notice, format!("downloading the state: {}%", sync.state.unwrap_or(0))),
         (NodeState::Syncing, SyncPhase::Headers) => (Notice, format!("downloading headers: {}", exact(sync.headers))),
@@ -59,6 +77,7 @@ fn of_node(snapshot: &Snapshot, node: &Node) -> (Option<Severity>, String) {
         (_, SyncPhase::Discovering | SyncPhase::Headers) if !sync.was_complete => {
             (Notice, "looking for a longer chain".to_owned())
         }
+        _ if snapshot.is_chainless => return (None, "running".to_owned()),
         _ => return (None, format!("in sync at block {height}")),
     };
     (Some(severity), text)

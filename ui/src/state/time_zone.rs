@@ -41,6 +41,13 @@ impl UiState {
         self.time_of_day(at).unwrap_or_else(|| format::moment(at))
     }
 
+    /// A moment with milliseconds.
+    pub(crate) fn exact_time(&self, at: Duration) -> String {
+        let millis = |origin: Time| (origin + at).as_millis() % 1_000;
+        let of_day = self.time_of_day(at).zip(self.snapshot.clock.origin);
+        of_day.map_or_else(|| format::seconds(at), |(time, origin)| format!("{time}.{:03}", millis(origin)))
+    }
+
     /// Events can be days old.
     pub(crate) fn event_time(&self, event: &RecentEvent) -> String {
         let clock = self.snapshot.clock;

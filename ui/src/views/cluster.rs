@@ -10,6 +10,8 @@ use crate::panels::events::Events;
 use crate::panels::nodes::Nodes;
 use crate::panels::ranking::Ranking;
 use crate::panels::relays::Relays;
+use crate::panels::reports::Reports;
+use crate::panels::sequence::Diagram;
 use crate::panels::topology::Topology;
 use crate::panels::{bandwidth, cards};
 use crate::state::{RenderContext, UiState};
@@ -20,10 +22,12 @@ use rumormill_scenario::state::model::RunKind;
 
 const NODES: Panel = 0;
 const EVENTS: Panel = 1;
+/// On the page of a protocol, its diagram.
 const RELAYS: Panel = 2;
 const TOPOLOGY: Panel = 3;
 /// In a class, the ranking.
 const BANDWIDTH: Panel = 4;
+/// On the page of a protocol, its reports.
 const CHAIN: Panel = 5;
 /// Rows of a list with one item, with its frame.
 const MIN_LIST: u16 = 3;
@@ -40,12 +44,14 @@ pub(crate) struct Cluster {
     relays: Relays,
     topology: Topology,
     ranking: Ranking,
+    diagram: Diagram,
+    reports: Reports,
 }
 
 impl Default for Cluster {
     fn default() -> Self {
-        let (nodes, events, topology, ranking) = Default::default();
-        Self { nodes, events, relays: Relays::short(), topology, ranking }
+        let (nodes, events, topology, ranking, diagram, reports) = Default::default();
+        Self { nodes, events, relays: Relays::short(), topology, ranking, diagram, reports }
     }
 }
 
@@ -72,6 +78,28 @@ fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         _ => layout::top(top, if top.height >= 14 { top.height * 3 / 5 } else { 0 }),
     };
     vec![(TOPOLOGY, topology), (NODES, nodes), (RELAYS, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (CHAIN, chain)]
+}
+
+/// Whether the cluster has a protocol and no blocks, so that the page is about the protocol.
+fn is_of_protocol(ui: &UiState) -> bool {
+    ui.snapshot.is_chainless && ui.snapshot.sequence.is_some()
+}
+
+/// The values and the reports of a protocol above its messages. The network is beside them, if there is room for it.
+fn protocol_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+    let size = Size::of(ctx.buf.area);
+    let table = Nodes::height(ctx.expected_nodes(), size).min(layout::share(area.height, 36));
+    let lists = (area.height / 5).clamp(MIN_LIST, 10);
+    let (upper, diagram) = layout::top(area, table + lists);
+    if size != Size::Full {
+        let (nodes, lists) = layout::top(upper, table);
+        let (reports, events) = beside(lists, lists.width / 2);
+        return vec![(NODES, nodes), (CHAIN, reports), (EVENTS, events), (RELAYS, diagram)];
+    }
+    let (topology, right) = layout::left(upper, layout::share(area.width, 28));
+    let (nodes, lists) = layout::top(right, table);
+    let (reports, events) = layout::left(lists, layout::share(lists.width, 42));
+    vec![(TOPOLOGY, topology), (NODES, nodes), (CHAIN, reports), (EVENTS, events), (RELAYS, diagram)]
 }
 
 /// Watched nodes are above all else, and their events have the most room: an operator asks what has happened.
@@ -102,6 +130,8 @@ impl View for Cluster {
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus {
             EVENTS => self.events.step(by, ui),
+            RELAYS if is_of_protocol(ui) => self.diagram.step(by, ui),
+            CHAIN if is_of_protocol(ui) => self.reports.step(by, ui),
             RELAYS => self.relays.step(by, ui),
             BANDWIDTH if ui.snapshot.ranking.is_some() => self.ranking.step(ui, by),
             _ => self.nodes.step(ui, by),
@@ -110,6 +140,10 @@ impl View for Cluster {
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
+            Action::Enter if is_of_protocol(ui) && matches!(ui.focus, RELAYS | CHAIN) => {
+                let message = self.diagram.selected(ui).map(|(sequence, position)| &*sequence.rows[position]);
+                return Outcome::Open(ui.open_row(if ui.focus == RELAYS { message } else { self.reports.selected(ui) }.cloned()));
+            }
             Action::Enter if ui.focus == RELAYS => {
                 return ui.trace(self.relays.selected(ui).cloned()).map_or(Outcome::Nothing, Outcome::Open);
             }
@@ -134,11 +168,20 @@ impl View for Cluster {
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        if ui.focus == EVENTS { self.events.select(row, ui) } else { self.relays.select(row, ui) }
+        match ui.focus {
+            EVENTS => self.events.select(row, ui),
+            CHAIN => self.reports.select(row, ui),
+            _ if is_of_protocol(ui) => self.diagram.select(row, ui),
+            _ => self.relays.select(row, ui),
+        }
     }
 
     fn filter(&mut self, ui: &UiState) -> Option<&mut String> {
-        Some(if ui.focus == RELAYS { &mut self.relays.filter } else { &mut self.nodes.0.filter })
+        Some(match ui.focus {
+            RELAYS if is_of_protocol(ui) => &mut self.diagram.filter,
+            RELAYS => &mut self.relays.filter,
+            _ => &mut self.nodes.0.filter,
+        })
     }
 
     fn table(&mut self, _ui: &UiState) -> Option<&mut Table> {
@@ -148,6 +191,8 @@ impl View for Cluster {
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         match ui.focus {
             EVENTS => self.events.selected(ui).map(|event| event.text.clone()),
+            RELAYS if is_of_protocol(ui) => self.diagram.selection_text(ui),
+            CHAIN if is_of_protocol(ui) => self.reports.selected(ui).map(|report| report.entry.label().0),
             RELAYS => self.relays.selection_text(ui),
             _ => ui.selected_node().map(|node| node.address_or_name().to_owned()),
         }
@@ -156,6 +201,7 @@ impl View for Cluster {
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
         match ctx.ui.focus {
             EVENTS => None,
+            RELAYS | CHAIN if is_of_protocol(ctx.ui) => None,
             RELAYS => self.relays.explained(ctx.ui),
             _ => ctx.ui.selected_node().map(|node| ctx.explained_state(node)),
         }
@@ -164,6 +210,7 @@ impl View for Cluster {
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         match Size::of(ctx.buf.area) {
             Size::Full | Size::Compact if ctx.snapshot.kind == RunKind::Watch => watch_areas(ctx, area),
+            _ if is_of_protocol(ctx.ui) => protocol_areas(ctx, area),
             Size::Full => full_areas(ctx, area),
             _ => compact_areas(ctx, area),
         }
@@ -184,6 +231,8 @@ impl View for Cluster {
             NODES if Size::of(ctx.buf.area) == Size::Tiny => self.nodes.draw_rows(ctx, area),
             NODES => self.nodes.draw(ctx, area),
             EVENTS => self.events.draw(ctx, area),
+            RELAYS if is_of_protocol(ctx.ui) => self.diagram.draw(ctx, area),
+            CHAIN if is_of_protocol(ctx.ui) => self.reports.draw(ctx, area),
             RELAYS => self.relays.draw(ctx, area),
             TOPOLOGY => self.topology.draw(ctx, area),
             CHAIN => cards::draw(ctx, area),

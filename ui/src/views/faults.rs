@@ -35,6 +35,10 @@ impl Faults {
 }
 
 impl View for Faults {
+    fn show_failure(&mut self, ui: &mut UiState) {
+        ui.focus = EXPECTATIONS;
+    }
+
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus {
             FAULTS => self.faults.step(by, &ui.snapshot.faults, |fault| fault.number),

@@ -3,6 +3,7 @@
 
 pub(crate) mod chain;
 pub(crate) mod cluster;
+mod diagram;
 pub(crate) mod faults;
 pub(crate) mod help;
 pub(crate) mod logs;
@@ -16,6 +17,7 @@ pub(crate) mod sync;
 
 use crate::canvas::layout::Size;
 use crate::input::fault_keys::Outcome;
+use crate::input::popup::PopUp;
 use crate::keys::Action;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
@@ -27,6 +29,8 @@ use rumormill_scenario::state::model::Snapshot;
 pub(crate) trait View {
     /// Called before the view is shown.
     fn opened(&mut self, _ui: &mut UiState) {}
+    /// Called when the run has failed, and the view is shown for that reason.
+    fn show_failure(&mut self, _ui: &mut UiState) {}
     /// Called after the focus moved to another panel, or a filter was accepted.
     fn focused(&mut self, _ui: &mut UiState) {}
     /// Moves the selection by some rows in the panel with the focus.
@@ -37,6 +41,13 @@ pub(crate) trait View {
     /// The table whose order and columns can be chosen, if there is one.
     fn table(&mut self, _ui: &UiState) -> Option<&mut Table> {
         None
+    }
+    /// Applies a pop-up that chooses what is shown. An error is a message for the user.
+    fn choose(&mut self, popup: &PopUp, ui: &UiState) -> Result<(), String> {
+        if let Some(table) = self.table(ui) {
+            table.hidden = table.titles.iter().copied().filter(|title| popup.hidden().any(|hidden| hidden == *title)).collect();
+        }
+        Ok(())
     }
     /// The filter of the panel with the focus, if it has one.
     fn filter(&mut self, ui: &UiState) -> Option<&mut String> {
@@ -76,6 +87,11 @@ pub(crate) trait View {
             self.draw_panel(ctx, area, panel);
         }
     }
+}
+
+/// The pages, in the order of [`UiState::page`].
+pub(crate) fn create_all() -> Vec<Box<dyn View>> {
+    ViewId::ALL.iter().map(|view| view.create()).chain([Box::<diagram::DiagramPage>::default() as Box<dyn View>]).collect()
 }
 
 impl ViewId {

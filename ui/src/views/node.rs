@@ -9,7 +9,7 @@ use crate::keys::Action;
 use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
 use crate::panels::relays::Relays;
-use crate::panels::{bandwidth, cards, downloads, header, mining};
+use crate::panels::{bandwidth, cards, downloads, header, mining, values};
 use crate::state::status::Status;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
@@ -121,8 +121,9 @@ impl View for NodePage {
         let position = [(ctx.node_position(node), theme.label)];
         header::title_line(ctx, line, &node.name, &details, &Status::of_node(ctx.snapshot, node), &position);
         let (line, rest) = layout::top(rest, u16::from(!node.values.is_empty()));
+        let names = values::names(ctx.snapshot);
         let mut writer = ctx.line(line);
-        for (name, value) in &node.values {
+        for (name, value) in names.into_iter().filter_map(|name| Some((name, node.values.get(name)?))) {
             writer.skip(1).put(name, theme.label).skip(1).put(&value.to_string(), theme.title).skip(2);
         }
         rest
@@ -143,7 +144,10 @@ impl View for NodePage {
         let (rest, chain) = layout::bottom(area, cards::height(ctx, area));
         let (peers, middle) = layout::top(rest, 3 + ctx.buf.area.height / 7);
         let (relays, side) = layout::left(middle, middle.width - layout::share(middle.width, 40).min(80));
-        let (side, mining) = layout::bottom(side, if side.height >= ROOM_FOR_MINING + mining::ROWS { mining::ROWS } else { 0 });
+        let (side, mining) = layout::bottom(
+            side,
+            if side.height >= ROOM_FOR_MINING + mining::ROWS && !ctx.snapshot.is_chainless { mining::ROWS } else { 0 },
+        );
         // With an even number of rows, both directions have the same room.
         let (bandwidth, events) = layout::top(side, (side.height + 2) / 4 * 2);
         vec![(PEERS, peers), (large, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (low, chain), (MINING, mining)]

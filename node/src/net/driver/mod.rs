@@ -384,7 +384,7 @@ impl Driver {
                         self.send(&to, &message, priority);
                     }
                 }
-                Output::SendDatagram { to, message } => self.send_datagram(to, &message),
+                Output::SendDatagram { to, message, traced } => self.send_datagram(to, &message, traced),
                 Output::Close { connection, reason } => {
                     if let Some(connection) = self.connections.get_mut(&connection) {
                         connection.closing = true;

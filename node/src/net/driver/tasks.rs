@@ -11,7 +11,7 @@ use crate::net::pending_inbound::PendingSlot;
 use crate::net::port_mapping::MappingRequest;
 use crate::net::secure::{SecureError, Secured, Transport, secure_until};
 use crate::net::stream::Stream;
-use crate::proto::{ConnectionId, DialError, Direction, Event, Input};
+use crate::proto::{ConnectionId, DialError, Direction, Event, Input, MessageStep};
 use crate::wire::{Message, encode};
 use std::io;
 use std::net::SocketAddr;
@@ -85,10 +85,14 @@ impl Driver {
     }
 
     /// Queues the copies of a datagram that its link does not lose. From there on they are messages of the connection.
-    pub(super) fn send_datagram(&mut self, to: ConnectionId, message: &Arc<Message>) {
+    pub(super) fn send_datagram(&mut self, to: ConnectionId, message: &Arc<Message>, traced: Option<u64>) {
         let Some(handle) = self.connections.get(&to).map(|connection| Arc::clone(&connection.handle)) else { return };
         let priority = message.kind().priority();
-        for delay in handle.datagram_copies().into_iter().flatten() {
+        let (copies, is_cut) = handle.datagram_copies();
+        MessageStep::of_datagram(traced, copies.iter().flatten().count(), is_cut)
+            .into_iter()
+            .for_each(|event| self.publish(event));
+        for delay in copies.into_iter().flatten() {
             if delay.is_zero() {
                 self.send(&[to], message, priority);
                 continue;

@@ -2,7 +2,8 @@
 //!
 //! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those with Plumtree (epidemic broadcast
 //! trees), and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
-//! their cluster and parameters, `stable` keeps their data through restarts, and `observation` has what they tell observers.
+//! their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell observers, and `trace`
+//! shows those their messages.
 
 mod chain;
 mod observation;
@@ -10,10 +11,12 @@ mod publish;
 mod receipts;
 mod situation;
 mod stable;
+mod trace;
 
 pub use chain::ChainReorg;
 pub use situation::Situation;
 pub use stable::StorageError;
+pub use trace::{MessageCause, MessageContent, MessageLoss, MessageStep};
 
 use super::context::Context;
 use super::limits::{HELD_MESSAGES, OWN_MESSAGE_DELAY};
@@ -31,6 +34,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use trace::Tracer;
 
 /// A protocol of a user, as a state machine.
 ///
@@ -86,23 +90,39 @@ pub trait Protocol: Send {
 
     /// The node has validated the block of [`ProtocolContext::fetch_block`]. It need not be on the main chain.
     fn on_block_fetched(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
+
+    /// What the dashboard calls a timer that is about to fire, in place of its number.
+    fn timer_name(&self, timer: u64) -> Option<&str> {
+        None
+    }
 }
 
 /// Creates the protocols of a node each time it starts.
 #[derive(Clone, Default)]
-pub struct ProtocolFactories(Vec<Arc<dyn Fn() -> Box<dyn Protocol> + Send + Sync>>);
+pub struct ProtocolFactories {
+    list: Vec<Arc<dyn Fn() -> Box<dyn Protocol> + Send + Sync>>,
+    /// How many of the first ones are traced.
+    traced: usize,
+}
 
 impl ProtocolFactories {
     /// Adds a protocol.
     #[must_use]
     pub fn with<P: Protocol + 'static>(mut self, create: impl Fn() -> P + Send + Sync + 'static) -> Self {
-        self.0.push(Arc::new(move || Box::new(create())));
+        self.list.push(Arc::new(move || Box::new(create())));
         self
+    }
+
+    /// Has the nodes report each message of the protocols that were added so far, as [`Event::ProtocolMessage`](super::Event::ProtocolMessage).
+    /// That takes time, but does not change what they do.
+    #[must_use]
+    pub fn traced(self) -> Self {
+        Self { traced: self.list.len(), ..self }
     }
 
     /// Whether there are no protocols.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.list.is_empty()
     }
 
     /// Returns a wrapper that adds the protocols to a new node, and then applies `behavior`, if there is one.
@@ -112,7 +132,9 @@ impl ProtocolFactories {
         }
         let factories = self.clone();
         Some(Arc::new(move |mut state: State| {
-            factories.0.iter().for_each(|create| state.add_protocol(create()));
+            for (index, create) in factories.list.iter().enumerate() {
+                state.add_traced_protocol(create(), index < factories.traced);
+            }
             match &behavior {
                 Some(wrap) => wrap(state),
                 None => Box::new(state),
@@ -135,6 +157,8 @@ pub struct ProtocolContext<'a> {
     values: &'a mut BTreeMap<String, ProtocolValue>,
     stable: &'a mut StableStorage,
     own_messages: &'a mut Vec<OwnMessage>,
+    /// `None` if the protocol is not traced.
+    tracer: Option<Tracer<'a>>,
 }
 
 /// The position of a protocol, and the kind and the data of a message that it has sent to its own node.
@@ -181,31 +205,16 @@ impl ProtocolContext<'_> {
     ///
     /// While the connection lasts, these messages arrive once and in order. A bad link delays them.
     pub fn send(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
-        self.send_with(to, kind, data.into(), Peers::send)
+        self.send_with(to, kind, data.into(), false)
     }
 
     /// The same, but the [conditions](crate::LinkConditions) of the link lose, duplicate and reorder these messages, and a cut link
     /// drops them.
     pub fn send_datagram(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> bool {
-        self.send_with(to, kind, data.into(), |peers, cx, to, message| {
-            // It is counted like any other message.
-            let first = cx.out.len();
-            peers.send(cx, to, message);
-            for output in &mut cx.out[first..] {
-                if let Output::Send { message, .. } = output {
-                    *output = Output::SendDatagram { to, message: Arc::clone(message) };
-                }
-            }
-        })
+        self.send_with(to, kind, data.into(), true)
     }
 
-    fn send_with(
-        &mut self,
-        to: NodeId,
-        kind: &str,
-        data: Bytes,
-        send: fn(&mut Peers, &mut Context, ConnectionId, Message),
-    ) -> bool {
+    fn send_with(&mut self, to: NodeId, kind: &str, data: Bytes, is_datagram: bool) -> bool {
         if !publish::fits(kind, &data) {
             return false;
         }
@@ -216,9 +225,19 @@ impl ProtocolContext<'_> {
             self.own_messages.push((self.index, kind.to_owned(), data));
             return true;
         }
-        let Some(connection) = self.relay.connection(&to) else { return false };
-        let (protocol, kind) = (self.protocol.to_owned(), kind.to_owned());
-        send(self.peers, self.cx, connection, Message::Custom { receipt: 0, protocol, kind, data });
+        let traced = self.trace_sent(to, kind, &data);
+        let Some(connection) = self.relay.connection(&to) else {
+            traced.into_iter().for_each(|number| self.cx.event(MessageStep::Lost { number, reason: MessageLoss::NoPeer }.into()));
+            return false;
+        };
+        let (protocol, kind, first) = (self.protocol.to_owned(), kind.to_owned(), self.cx.out.len());
+        // A datagram is counted like any other message.
+        self.peers.send(self.cx, connection, Message::Custom { receipt: 0, protocol, kind, data });
+        for output in self.cx.out[first..].iter_mut().filter(|_| is_datagram) {
+            if let Output::Send { message, .. } = output {
+                *output = Output::SendDatagram { to: connection, message: Arc::clone(message), traced };
+            }
+        }
         true
     }
 
@@ -227,6 +246,7 @@ impl ProtocolContext<'_> {
     /// the data is too long or 1,024 messages wait for their receipts.
     pub fn deliver(&mut self, to: NodeId, kind: &str, data: impl Into<Bytes>) -> Option<u64> {
         let data = Some(data.into()).filter(|data| publish::fits(kind, data) && self.receipts.have_room())?;
+        self.trace_sent(to, kind, &data);
         let (protocol, kind) = (self.protocol.to_owned(), kind.to_owned());
         let create = |receipt| Message::Custom { receipt, protocol, kind, data };
         Some(self.receipts.send(self.cx, self.peers, self.relay, (self.index, to), create))
@@ -235,7 +255,11 @@ impl ProtocolContext<'_> {
     /// Sends a message to all other nodes that run this protocol. Nodes that do not run it pass it on. Returns false if the data
     /// is longer than [`MAX_DATA`](crate::wire::limits::MAX_DATA).
     pub fn publish(&mut self, kind: &str, data: impl Into<Bytes>) -> bool {
-        self.relay.publish(self.cx, self.peers, self.protocol.to_owned(), kind.to_owned(), data.into())
+        let data = data.into();
+        let Some(nonce) = publish::nonce(self.cx, self.protocol, kind, &data) else { return false };
+        self.trace_numbered(nonce, None, kind, &data);
+        self.relay.publish(self.cx, self.peers, nonce, (self.protocol.to_owned(), kind.to_owned()), data);
+        true
     }
 
     /// Calls [`Protocol::on_timer`] with the number `timer` after some time.
@@ -260,10 +284,14 @@ pub(super) struct Protocols {
     values: BTreeMap<String, ProtocolValue>,
     stable: StableStorage,
     own_messages: Vec<OwnMessage>,
+    /// The positions of those that are traced, and the number of their last message.
+    traced: Vec<usize>,
+    last_traced: u64,
 }
 
 impl Protocols {
-    pub(super) fn add(&mut self, protocol: Box<dyn Protocol>) {
+    pub(super) fn add(&mut self, protocol: Box<dyn Protocol>, is_traced: bool) {
+        self.traced.extend(is_traced.then_some(self.list.len()));
         self.list.push(protocol);
     }
 
@@ -276,7 +304,7 @@ impl Protocols {
         matches: impl Fn(usize, &dyn Protocol) -> bool,
         method: impl Fn(&mut dyn Protocol, &mut ProtocolContext<'_>),
     ) {
-        let Self { list, relay, receipts, requests, values, stable, own_messages } = self;
+        let Self { list, relay, receipts, requests, values, stable, own_messages, traced, last_traced } = self;
         for (index, protocol) in list.iter_mut().enumerate() {
             if matches(index, protocol.as_ref()) {
                 let name = protocol.name();
@@ -292,6 +320,7 @@ impl Protocols {
                     values,
                     stable,
                     own_messages,
+                    tracer: traced.contains(&index).then_some(Tracer { last_number: last_traced, cause: None }),
                 };
                 method(protocol.as_mut(), &mut cx);
             }
@@ -323,18 +352,24 @@ impl Protocols {
     }
 
     pub(super) fn on_timer(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger, index: usize, timer: u64) {
-        self.call(cx, peers, ledger, |other, _| other == index, |protocol, cx| protocol.on_timer(cx, timer));
+        self.call(
+            cx,
+            peers,
+            ledger,
+            |other, _| other == index,
+            |protocol, cx| {
+                cx.trace_timer(protocol, timer);
+                protocol.on_timer(cx, timer);
+            },
+        );
     }
 
     pub(super) fn deliver_own_messages(&mut self, cx: &mut Context, peers: &mut Peers, ledger: &Ledger) {
         for (index, kind, data) in std::mem::take(&mut self.own_messages) {
-            self.call(
-                cx,
-                peers,
-                ledger,
-                |other, _| other == index,
-                |protocol, cx| protocol.on_message(cx, cx.id(), &kind, &data),
-            );
+            let (id, is_receiver) = (cx.id, |other, _: &dyn Protocol| other == index);
+            self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
+                protocol.on_message(cx.trace_received(id, None, &kind, &data), id, &kind, &data);
+            });
         }
     }
 
@@ -365,8 +400,9 @@ impl Protocols {
 
     /// Publishes a message at the request of a user.
     pub(super) fn publish(&mut self, cx: &mut Context, peers: &mut Peers, topic: String, kind: String, data: Bytes) {
-        if !self.relay.publish(cx, peers, topic, kind, data) {
-            cx.warn("a message is too long to be published".to_owned());
+        match publish::nonce(cx, &topic, &kind, &data) {
+            Some(nonce) => self.relay.publish(cx, peers, nonce, (topic, kind), data),
+            None => cx.warn("a message is too long to be published".to_owned()),
         }
     }
 
@@ -385,7 +421,9 @@ impl Protocols {
             Message::Custom { receipt, protocol, kind, data } if self.list.iter().any(|other| other.name() == protocol) => {
                 if *receipt == 0 || self.receipts.is_new(from, *receipt) {
                     let is_receiver = |_, other: &dyn Protocol| other.name() == protocol;
-                    self.call(cx, peers, ledger, is_receiver, |protocol, cx| protocol.on_message(cx, from, kind, data));
+                    self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
+                        protocol.on_message(cx.trace_received(from, None, kind, data), from, kind, data);
+                    });
                 }
                 if *receipt != 0 {
                     peers.send(cx, connection, Message::Receipt { number: *receipt });
@@ -403,9 +441,11 @@ impl Protocols {
                     );
                 }
             }
-            Message::Publish { origin, topic, kind, data, .. } if self.relay.on_published(cx, peers, connection, message) => {
+            Message::Publish { origin, nonce, topic, kind, data } if self.relay.on_published(cx, peers, connection, message) => {
                 let is_receiver = |_, other: &dyn Protocol| other.name() == topic;
-                self.call(cx, peers, ledger, is_receiver, |protocol, cx| protocol.on_published(cx, *origin, kind, data));
+                self.call(cx, peers, ledger, is_receiver, |protocol, cx| {
+                    protocol.on_published(cx.trace_received(*origin, Some(*nonce), kind, data), *origin, kind, data);
+                });
             }
             Message::AnnouncePublished { ids } => self.relay.on_announced(cx, peers, connection, ids),
             Message::GetPublished { ids } => self.relay.on_request(cx, peers, connection, ids),

@@ -79,6 +79,12 @@ pub(super) fn fits(kind: &str, data: &Bytes) -> bool {
     kind.len() <= MAX_TEXT && data.len() <= MAX_DATA
 }
 
+/// The nonce for a message that is to be published; `None` if its data or a name is too long. It is random, so that equal messages have
+/// different ids, even after a restart.
+pub(super) fn nonce(cx: &mut Context, topic: &str, kind: &str, data: &Bytes) -> Option<u64> {
+    (fits(kind, data) && topic.len() <= MAX_TEXT).then(|| cx.rng.next_u64())
+}
+
 /// The id of a published message: a hash of its content.
 fn publication_id(origin: &NodeId, nonce: u64, texts: [&str; 2], data: &[u8]) -> Hash256 {
     let mut hasher = Sha256::new().chain_update(origin.0).chain_update(nonce.to_le_bytes());
@@ -145,16 +151,18 @@ impl PublishRelay {
         None
     }
 
-    /// Sends a new message to all other nodes. Returns false if its data or a name is too long.
-    pub(super) fn publish(&mut self, cx: &mut Context, peers: &mut Peers, topic: String, kind: String, data: Bytes) -> bool {
-        if !fits(&kind, &data) || topic.len() > MAX_TEXT {
-            return false;
-        }
-        // Random, so that equal messages have different ids, even after a restart.
-        let (origin, nonce) = (cx.id, cx.rng.next_u64());
+    /// Sends a new message with its [`nonce`] to all other nodes.
+    pub(super) fn publish(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        nonce: u64,
+        (topic, kind): (String, String),
+        data: Bytes,
+    ) {
+        let origin = cx.id;
         let id = publication_id(&origin, nonce, [&topic, &kind], &data);
         self.relay(cx, peers, id, Message::Publish { origin, nonce, topic, kind, data }, None);
-        true
     }
 
     /// Handles a published message. Returns whether it is new.

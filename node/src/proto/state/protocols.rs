@@ -7,7 +7,11 @@ use crate::proto::Protocol;
 impl State {
     /// Adds a custom protocol. Call it before [`State::start`](super::NodeBehavior::start).
     pub fn add_protocol(&mut self, protocol: Box<dyn Protocol>) {
-        self.protocols.add(protocol);
+        self.add_traced_protocol(protocol, false);
+    }
+
+    pub(crate) fn add_traced_protocol(&mut self, protocol: Box<dyn Protocol>, is_traced: bool) {
+        self.protocols.add(protocol, is_traced);
     }
 
     /// Restores what custom protocols have stored in an earlier run. Call it before [`State::start`](super::NodeBehavior::start).

@@ -4,7 +4,7 @@ use super::*;
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::limits::{MAX_STORED_VALUE, STORE_RETRY, STORED_BYTES};
-use rumormill_node::proto::{Protocol, ProtocolContext, ProtocolFactories, Situation, StorageError};
+use rumormill_node::proto::{MessageCause, MessageStep, Protocol, ProtocolContext, ProtocolFactories, Situation, StorageError};
 
 /// Acts once a second with its first peer, and reports the data of each message.
 #[derive(Clone, Copy)]
@@ -47,10 +47,14 @@ impl Protocol for Script {
 impl Net {
     /// The first node runs the script, and the second one listens.
     fn scripted(script: Script, first: Config) -> Self {
+        Self::scripted_with(script, first, |factories| factories)
+    }
+
+    fn scripted_with(script: Script, first: Config, change: fn(ProtocolFactories) -> ProtocolFactories) -> Self {
         let mut net = Self::new(spec(0), 1);
         for (index, (script, config)) in [(script, first), (LISTENS, config(&[0], false))].into_iter().enumerate() {
             net.sim.add_stopped(config, keys(index), Box::new(MemoryStore::new()));
-            net.sim.set_behavior(index, ProtocolFactories::default().with(move || script).behavior(None));
+            net.sim.set_behavior(index, change(ProtocolFactories::default().with(move || script)).behavior(None));
             net.sim.restart(index).unwrap();
         }
         net
@@ -129,6 +133,33 @@ fn conditions_of_a_link_apply_to_single_datagrams() {
     }
     let numbers = received(LinkConditions { reorder: fifth, ..clear });
     assert!(numbers.len() == 1_000 && numbers[..750].is_sorted() && !numbers[..850].is_sorted());
+}
+
+#[test]
+fn traces_account_for_each_message_and_change_nothing() {
+    let run = |change| {
+        let sends = |cx: &mut ProtocolContext<'_>, peer| {
+            (0..200).for_each(|number| assert!(cx.send_datagram(peer, "", number.to_string())));
+            assert!(cx.publish("", "all") && !cx.send(NodeId([9; 32]), "", "nobody"));
+            cx.store("waits", cx.now().0.to_le_bytes()).unwrap();
+        };
+        let mut net = Net::scripted_with(Script { each_second: sends, ..LISTENS }, config(&[], false), change);
+        net.sim.run_for(SECOND / 2);
+        net.sim.set_link(0, 1, LinkConditions { loss: MILLION / 5, duplicate: MILLION / 10, ..LinkConditions::default() });
+        net.sim.run_for(SECOND * 7 / 5);
+        let events = std::mem::take(&mut *net.events.lock().unwrap()).into_iter();
+        let steps: Vec<_> =
+            events.filter_map(|it| if let Event::ProtocolMessage(step) = it.event { Some(*step) } else { None }).collect();
+        (net.sim.trace_hash(), steps)
+    };
+    let ((plain, none), (traced, steps)) = (run(|factories| factories), run(ProtocolFactories::traced));
+    assert!(plain == traced && none.is_empty());
+    let count = |is_wanted: fn(&MessageStep) -> bool| steps.iter().filter(|step| is_wanted(step)).count();
+    let sent = count(|step| matches!(step, MessageStep::Sent { cause: Some(MessageCause::Timer(name)), .. } if name == "0"));
+    let (lost, copies) =
+        (count(|step| matches!(step, MessageStep::Lost { .. })), count(|step| matches!(step, MessageStep::Duplicated { .. })));
+    assert!(sent == 202 && lost > 10 && copies > 5, "{sent} {lost} {copies}");
+    assert_eq!(count(|step| matches!(step, MessageStep::Received { .. })), sent - lost + copies);
 }
 
 #[test]

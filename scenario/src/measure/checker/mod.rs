@@ -7,7 +7,7 @@ use super::measurement::Measurement;
 use super::{PastFault, RunFacts, Tallies};
 use crate::preset::expectation::{Expectation, What};
 use crate::preset::{Moment, Plan};
-use crate::state::model::{ExpectationLine, Verdict};
+use crate::state::model::{ExpectationLine, FailureKind, RunFailure, Sequence, Verdict};
 use crate::values::format_duration;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use std::sync::Arc;
@@ -111,6 +111,11 @@ impl ExpectationChecker {
     /// Records the scenes of the run, for its report, when it has ended.
     pub fn set_story(&mut self, story: Vec<Moment>) {
         self.facts.story = story;
+    }
+
+    /// Records why the run has failed, and what its protocols did last, when it has ended.
+    pub(crate) fn set_failures(&mut self, failures: Vec<RunFailure>, sequence: Option<Sequence>) {
+        (self.facts.failures, self.facts.sequence) = (failures, sequence);
     }
 
     /// A transfer of the preset's traffic is due.
@@ -242,6 +247,29 @@ impl ExpectationChecker {
     /// When each expectation got its verdict, in the order of [`Self::lines`].
     pub fn decided(&self) -> impl Iterator<Item = Option<Duration>> {
         self.expectations.iter().map(|tracked| tracked.decided)
+    }
+
+    /// The failures of protocols, and then the missed expectations.
+    pub(crate) fn failures(&self) -> impl Iterator<Item = RunFailure> {
+        let missed = self.missed().map(|TrackedExpectation { measurement, measured, decided, .. }| {
+            let expectation = measurement.expectation.to_string();
+            let text = format!("missed: {expectation} ({})", measured.as_deref().unwrap_or_default());
+            RunFailure::new(
+                decided.unwrap_or(self.now),
+                FailureKind::Expectation(expectation),
+                "an expectation is missed".to_owned(),
+                text,
+            )
+        });
+        self.facts.verdicts.failures().cloned().chain(missed)
+    }
+
+    pub(crate) fn failure_count(&self) -> usize {
+        self.facts.verdicts.failures().count() + self.missed().count()
+    }
+
+    fn missed(&self) -> impl Iterator<Item = &TrackedExpectation> {
+        self.expectations.iter().filter(|tracked| tracked.verdict == Verdict::Missed)
     }
 
     /// The lines that custom protocols add to those of the expectations, each with the time at which it was missed.

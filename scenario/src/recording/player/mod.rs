@@ -220,12 +220,13 @@ impl Player {
                 }
                 return Ok(true);
             }
-            let scene = match &self.playhead.next {
+            let pauses = match &self.playhead.next {
                 Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) => scene.pause,
+                Some((.., Record::Control { control: RunEvent::Failure { .. }, .. })) => true,
                 _ => false,
             };
             self.playhead.play(&mut self.checkpoints, self.interval);
-            if scene && self.seeking_to.is_none() {
+            if pauses && self.seeking_to.is_none() {
                 self.paused = true;
                 return Ok(true);
             }

@@ -79,6 +79,8 @@ pub struct FaultScheduler {
     /// The faults of entries with `when` that have begun.
     triggered: Vec<TimelineEntry>,
     history: Vec<PastFault>,
+    /// The same as entries of a timeline.
+    begun: Vec<TimelineEntry>,
     /// What its sentences call the nodes.
     pub(crate) names: NameTable,
     /// What the backend has to do, until the caller takes it.
@@ -115,6 +117,7 @@ impl FaultScheduler {
             has_undone_unscheduled: false,
             triggered: Vec::new(),
             history: Vec::new(),
+            begun: Vec::new(),
             names: (0..).zip(plan.names.iter().cloned()).collect(),
             actions: Vec::new(),
             messages: Vec::new(),
@@ -321,6 +324,11 @@ impl FaultScheduler {
         &self.history
     }
 
+    /// The same as a timeline, with the times, nodes and groups that random faults and those of a story have had.
+    pub fn into_timeline(self) -> Vec<TimelineEntry> {
+        self.begun
+    }
+
     pub fn is_running(&self, node: u32) -> bool {
         self.applied.is_running(node)
     }
@@ -369,6 +377,7 @@ impl FaultScheduler {
 
     fn begin_fault(&mut self, mut entry: TimelineEntry, manual_index: Option<usize>) -> String {
         self.random.draw_groups(&mut entry, self.count);
+        self.begun.push(entry.clone());
         let mut description = entry.fault.kind.named(&self.names);
         let (at, text, changes_links) = (entry.at, description.clone(), entry.fault.kind.changes_links());
         let stays_active = match &entry.fault.kind {

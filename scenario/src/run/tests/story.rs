@@ -113,3 +113,32 @@ fn story_is_written_as_it_was_read() {
     let preset = Preset::parse("small", &format!("timeline = [{SPLIT}]\n{}", quiet())).unwrap();
     assert_eq!(Preset::parse("small", &preset.to_toml()).unwrap().triggers, preset.triggers);
 }
+
+#[test]
+fn failure_pauses_the_run_once_and_at_its_moment() {
+    let expects = "[[timeline]]\nat = '3100ms'\nfault = { restart = 'n1' }\n\
+                   [[expect]]\nwhat = 'events'\nkind = 'started'\nat_most = 4\nfrom = '1s'\n";
+    let preset = Preset::parse("small", &(quiet() + expects)).unwrap_or_else(|error| panic!("{error}"));
+    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+    let settings = RunSettings { pauses: true, end_after_verdict: false, ..RunSettings::default() };
+    let listener = Arc::new(RecordingListener::default());
+    let mut runner = ScenarioRunner::new(
+        &mut backend,
+        &Plan::new(&preset),
+        settings,
+        Vec::new(),
+        listener.clone(),
+        Box::new(|_| String::new()),
+    );
+    runner.start();
+    let run_until = |runner: &mut ScenarioRunner<'_>, seconds| {
+        while !runner.pace.is_paused && runner.backend.elapsed().as_secs() < seconds {
+            runner.turn();
+        }
+        runner.backend.elapsed().as_millis()
+    };
+    assert_eq!(run_until(&mut runner, 10), 3_100);
+    runner.set_pace(Speed::FULL, false);
+    assert!(run_until(&mut runner, 10) >= 10_000);
+    assert_eq!(listener.controls.lock().unwrap().iter().filter(|control| matches!(control, RunEvent::Failure { .. })).count(), 1);
+}

@@ -66,7 +66,9 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     bans(snapshot, &mut problems);
     reputation(snapshot, &mut problems);
     full_outboxes(snapshot, &mut problems);
-    no_miner(snapshot, &mut problems);
+    if !snapshot.is_chainless {
+        no_miner(snapshot, &mut problems);
+    }
     if partitions.len() < 2 {
         chain_stalled(snapshot, &mut problems);
     }

@@ -1,6 +1,6 @@
 //! Prints events as text for people or as JSON for programs.
 //!
-//! A text line has the time in UTC, the node and a description:
+//! A text line has the time, by default in UTC, the node and a description:
 //! `2026-11-20T18:10:08Z n0 received block 12 (a4f1c2d3) from n3: 3 transactions`.
 //!
 //! A JSON line is an object with `at` (RFC 3339, UTC, milliseconds), `node` (its name), `event` (its name in kebab case, such as
@@ -22,16 +22,17 @@
 //! | transaction-accepted | if submitted to this node | yes |
 //! | sync | when the phase changes, and every 2 s; as a bar on a terminal | every 2 s |
 //! | tip-changed, addresses-received, published, dropped | no | yes |
-//! | round-trip, peer-height, request-sent, mining, transfers, downloads, traffic-stats, outbox, loss | no | no |
+//! | round-trip, peer-height, request-sent, mining, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
 //!
-//! Blocks received during synchronization are not printed, only its progress.
+//! Blocks received during synchronization are not printed, only its progress. Faults are text lines. A missed expectation or a violated
+//! agreement has a line in both formats (JSON: `"event":"failure"` with `text`).
 //!
 //! The output of a preset begins with its title and description (JSON: `"event":"preset"` with `title` and `about`).
 
 use super::labels::{describe, is_history, level};
 use super::limits::{HISTORY_BLOCKS, PROGRESS_INTERVAL};
-use super::model::LogLevel;
-use super::records::AGREEMENT;
+use super::model::{FailureKind, LogLevel};
+use super::records::FAULTS;
 use super::sync_progress::{Progress, SyncStatus};
 use super::{EventQueue, Names, Record, RunEvent, RunInfo};
 use crate::preset::Scene;
@@ -51,7 +52,21 @@ pub enum Format {
     Json,
 }
 
-/// The text line of an event without a line feed; `None` if the event is not printed up to this level.
+/// How text lines begin.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
+#[non_exhaustive]
+pub enum LineTime {
+    /// UTC, in whole seconds
+    #[default]
+    Seconds,
+    /// UTC, with milliseconds
+    Millis,
+    /// Seconds since the start of the run, with milliseconds, as presets and verdicts count
+    Elapsed,
+}
+
+/// The text line of an event without its time and without a line feed; `None` if the event is not printed up to this level.
 fn plain_line(event: &NodeEvent, names: &Names, peer_name: &dyn Fn(ConnectionId) -> String, highest: LogLevel) -> Option<String> {
     let (mut level, _) = level(&event.event, 0)?;
     if matches!(event.event, Event::Sync { .. } | Event::Connecting { .. }) {
@@ -62,14 +77,15 @@ fn plain_line(event: &NodeEvent, names: &Names, peer_name: &dyn Fn(ConnectionId)
     }
     let text = describe(&event.event, names, peer_name);
     let prefix = if matches!(event.event, Event::Warning { .. }) { "warning: " } else { "" };
-    Some([&plain_time(event.at), " ", &names.node(event.node), " ", prefix, &text].concat())
+    Some([&names.node(event.node), " ", prefix, &text].concat())
 }
 
 /// The JSON line of an event without a line feed; `None` if the event is not printed.
 fn json_line(event: &NodeEvent, names: &Names) -> Option<String> {
     // Events that are only drawn have no level.
     level(&event.event, 0)?;
-    if let Event::RoundTrip { .. } | Event::PeerHeight { .. } | Event::RequestSent { .. } | Event::Mining { .. } = event.event {
+    use Event::{Mining, PeerHeight, ProtocolMessage, RequestSent, RoundTrip};
+    if let RoundTrip { .. } | PeerHeight { .. } | RequestSent { .. } | Mining { .. } | ProtocolMessage(_) = event.event {
         return None;
     }
     let Ok(Value::Object(mut fields)) = serde_json::to_value(&event.event) else { return None };
@@ -119,10 +135,6 @@ pub fn affects_lines(event: &Event, highest: LogLevel) -> bool {
     ) || level(event, 0).is_some_and(|(level, _)| level <= highest)
 }
 
-fn plain_time(at: Time) -> String {
-    humantime::format_rfc3339_seconds(system_time(at)).to_string()
-}
-
 fn json_time(at: Time) -> String {
     humantime::format_rfc3339_millis(system_time(at)).to_string()
 }
@@ -142,6 +154,8 @@ pub struct Lines<W> {
     format: Format,
     /// The highest level of the events that are printed as text.
     level: LogLevel,
+    /// The form of times in text, and the start of the run.
+    time: (LineTime, Time),
     names: Names,
     /// The peers of open connections.
     peers: BTreeMap<(u32, ConnectionId), NodeId>,
@@ -167,6 +181,7 @@ impl<W: Write> Lines<W> {
             is_closed: false,
             format,
             level: LogLevel::Info,
+            time: Default::default(),
             names,
             peers: BTreeMap::new(),
             syncs: BTreeMap::new(),
@@ -183,6 +198,19 @@ impl<W: Write> Lines<W> {
     /// Prints text lines for events up to this level. JSON lines contain all events.
     pub fn with_level(self, level: LogLevel) -> Self {
         Self { level, ..self }
+    }
+
+    /// Begins text lines with this form of their time, in a run that has started at `start`.
+    pub fn with_time(self, time: LineTime, start: Time) -> Self {
+        Self { time: (time, start), ..self }
+    }
+
+    fn plain_time(&self, at: Time) -> String {
+        match self.time {
+            (LineTime::Seconds, _) => humantime::format_rfc3339_seconds(system_time(at)).to_string(),
+            (LineTime::Millis, _) => json_time(at),
+            (LineTime::Elapsed, start) => format!("{:>7}", crate::values::format::seconds(at.since(start))),
+        }
     }
 
     fn prints(&self, level: LogLevel) -> bool {
@@ -220,9 +248,10 @@ impl<W: Write> Lines<W> {
                     None => format!("connection {}", connection.0),
                 };
                 plain_line(event, &self.names, &peer_name, self.level).map(|line| {
+                    let at = self.plain_time(event.at);
                     match self.sync_status(event).map(|status| status.details(elapsed(event.at))) {
-                        Some(details) => format!("{line} ({details})"),
-                        None => line,
+                        Some(details) => format!("{at} {line} ({details})"),
+                        None => [at, line].join(" "),
                     }
                 })
             }
@@ -233,9 +262,9 @@ impl<W: Write> Lines<W> {
         line.map_or(Ok(()), |line| self.print(&line))
     }
 
-    /// Takes new names of nodes, and prints notes, a violated agreement, and that a node is down.
+    /// Takes new names of nodes, and prints notes, faults, failures, and that a node is down.
     fn control(&mut self, at: Time, control: &RunEvent) -> std::io::Result<()> {
-        let at = if self.format == Format::Json { json_time(at) } else { plain_time(at) };
+        let at = if self.format == Format::Json { json_time(at) } else { self.plain_time(at) };
         match control {
             RunEvent::Named { node, name } => self.names.set_name(*node, name),
             RunEvent::PeerNames { names } => self.names.set_peers(names),
@@ -256,10 +285,16 @@ impl<W: Write> Lines<W> {
                     Format::Plain => format!("{at} {node} is down or does not answer: {reason}"),
                 });
             }
-            RunEvent::Log { target, text, .. } if target == AGREEMENT && self.prints(LogLevel::Error) => {
+            RunEvent::Log { target, text, .. }
+                if target == FAULTS && self.format == Format::Plain && self.prints(LogLevel::Warn) =>
+            {
+                return self.print(&format!("{at} {}", sanitize(text)));
+            }
+            // An error has the line of its event.
+            RunEvent::Failure { failure } if !matches!(failure.kind, FailureKind::Error(_)) => {
                 return self.print(&match self.format {
-                    Format::Json => json!({ "at": at, "event": "violation", "text": text }).to_string(),
-                    Format::Plain => format!("{at} {}", sanitize(text)),
+                    Format::Json => json!({ "at": at, "event": "failure", "text": failure.text }).to_string(),
+                    Format::Plain => format!("{at} the run has failed: {}", sanitize(&failure.text)),
                 });
             }
             RunEvent::Scene(Scene { note: Some(note), .. }) if self.prints(LogLevel::Info) => {

@@ -197,7 +197,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
 #[test]
 fn plain_lines_describe_events() {
     for (event, line, _) in events_with_lines() {
-        let want = line.map(|line| format!("2026-11-20T18:10:08Z n0 {line}"));
+        let want = line.map(|line| format!("n0 {line}"));
         assert_eq!(plain_line(&node_event(event), &names(), &connection_name, LogLevel::Info), want);
     }
 }
@@ -232,10 +232,20 @@ fn json_fields_have_stable_names() {
 }
 
 #[test]
-fn time_is_limited_to_the_year_9999() {
-    let line =
-        plain_line(&NodeEvent { at: Time::MAX, node: 0, event: Event::Stopped }, &names(), &connection_name, LogLevel::Info);
-    assert_eq!(line.unwrap(), "9999-12-31T23:59:59Z n0 stopped");
+fn times_have_the_chosen_form_and_end_with_the_year_9999() {
+    for (form, at, time) in [
+        (LineTime::Seconds, AT, "2026-11-20T18:10:08Z"),
+        (LineTime::Seconds, Time::MAX, "9999-12-31T23:59:59Z"),
+        (LineTime::Millis, AT, "2026-11-20T18:10:08.123Z"),
+        (LineTime::Elapsed, AT + Duration::from_millis(4_018), "  4.018"),
+    ] {
+        let mut out = Vec::new();
+        let mut lines = Lines::new(&mut out, Format::Plain, names()).with_time(form, AT);
+        lines.write(&NodeEvent { at, node: 0, event: Event::Stopped }).unwrap();
+        lines.control(at, &RunEvent::fault("restart n0".to_owned())).unwrap();
+        lines.flush().unwrap();
+        assert_eq!(String::from_utf8(out).unwrap(), format!("{time} n0 stopped\n{time} restart n0\n"));
+    }
 }
 
 fn connection_name(connection: ConnectionId) -> String {

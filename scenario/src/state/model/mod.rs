@@ -16,11 +16,13 @@ mod blocks;
 mod class;
 mod command;
 mod discovery;
+mod failure;
 mod link;
 mod lookup;
 mod payment;
 mod problem;
 mod recent_event;
+mod sequence;
 
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer};
@@ -28,6 +30,7 @@ pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, Reorg, branch_letter
 pub use class::{ClassTopology, Standing};
 pub use command::{Abilities, UserCommand};
 pub use discovery::{AddressBook, Dials, KnownAddress};
+pub use failure::{FailureKind, FailureMark, RunFailure};
 pub use link::{Link, LinkEnd};
 pub use lookup::{Fork, total_work};
 pub use payment::{Payment, PaymentStep};
@@ -36,6 +39,7 @@ pub use recent_event::{RecentEvent, TrackRecord, Trouble};
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{DialState, Direction, ProtocolValue, Reachability, SyncPhase, Time};
+pub use sequence::{Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
 
 /// The state of a run at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -94,6 +98,12 @@ pub struct Snapshot {
     /// Newest first.
     pub events: Vec<Arc<RecentEvent>>,
     pub kind: RunKind,
+    /// What custom protocols have done lately; `None` if the run has none.
+    pub sequence: Option<Sequence>,
+    /// Why the run has failed, oldest first.
+    pub failures: Vec<Arc<RunFailure>>,
+    /// It is a cluster in which no node has a block or mines.
+    pub is_chainless: bool,
 }
 
 /// What a run observes.

@@ -6,7 +6,7 @@ use super::connections::{push_bounded, sum_traffic};
 use super::diagnosis::diagnose;
 use super::history::Attaching;
 use super::incidents::{Happening, Incident};
-use super::limits::{MAX_TICKS, MOMENTS, NODES, TICK, TRAFFIC_SAMPLES};
+use super::limits::{FAILURES, MAX_TICKS, MOMENTS, NODES, TICK, TRAFFIC_SAMPLES};
 use super::log_buffer::{LogBuffer, is_users_payment};
 use super::model::{BlockPlace, Clock, LogLevel, LogLine, MessageCount, NodeState, Relay, RunKind, Snapshot, TrafficSample};
 use super::names::shown_name;
@@ -15,6 +15,7 @@ use super::payments::Payments;
 use super::recent_events::RecentEvents;
 use super::records::FAULTS;
 use super::relays::Relays;
+use super::sequence::SequenceFold;
 use super::{LinkLine, Names, Record, RunEvent, RunInfo, labels};
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
 use crate::preset::{Moment, NodeRole};
@@ -46,6 +47,7 @@ pub struct RunState {
     /// See [`BlockTree::branch_ends`]; empty for a single node.
     branch_ends: BTreeMap<u32, (u64, bool)>,
     pub(super) log: LogBuffer,
+    pub(super) sequence: SequenceFold,
     pub(super) attaching: BTreeMap<u32, Attaching>,
     /// Number and bytes of the received messages by kind.
     pub(super) messages: BTreeMap<Cow<'static, str>, KindCount>,
@@ -81,6 +83,7 @@ impl RunState {
                 seed: run.seed,
                 clock,
                 kind: run.kind,
+                is_chainless: run.is_chainless,
                 ..Snapshot::default()
             },
             log_level: LogLevel::Debug,
@@ -152,6 +155,7 @@ impl RunState {
             if let Some(what) = self.happening(at, &self.nodes[index], event) {
                 self.note(*index, Incident { at: *time, what });
             }
+            self.sequence.observe(at, *index, event, &self.names);
             if attaching.is_some() { self.apply_past_event(at, *index, event) } else { self.apply_event(at, *index, event) }
         }
     }
@@ -257,6 +261,7 @@ impl RunState {
             RunEvent::Log { level, node, target, text } => {
                 if target == FAULTS {
                     self.note_fault(now, text);
+                    self.sequence.add_fault(at, text);
                 }
                 self.log(now, *level, *node, target, text);
             }
@@ -275,11 +280,20 @@ impl RunState {
                 self.log(now, LogLevel::Warn, None, "telemetry", &text);
                 self.nodes.values_mut().for_each(|view| view.add_warning(at, &text));
             }
+            RunEvent::Failure { failure } => {
+                self.log(now, LogLevel::Error, None, "verdict", &failure.text);
+                if self.base.failures.len() < FAILURES {
+                    self.base.failures.push(Arc::new(failure.clone()));
+                }
+            }
             RunEvent::End => {}
         }
     }
 
     pub(super) fn stop(&mut self, at: Duration, index: u32, reason: String) {
+        if let Some(view) = self.nodes.get(&index).filter(|view| view.node.is_running()) {
+            self.sequence.stop(at, &self.names.node(index), view.node.values.clone(), &reason);
+        }
         if let Some(node) = self.node_mut(index) {
             node.stop(at, reason);
         }
@@ -361,6 +375,7 @@ impl RunState {
         self.base.clock.elapsed = at;
         self.tick(at);
         let best = self.best_height();
+        self.base.is_chainless &= self.nodes.values().all(|view| view.node.height == 0 && view.node.mining.is_none());
         let mut snapshot = self.base.clone();
         let ends = if self.nodes.len() > 1 { self.tree.branch_ends() } else { BTreeMap::new() };
         let goal = |index: &u32| ends.get(index).filter(|(_, is_shared)| *is_shared).map_or(best, |(end, _)| *end);
@@ -387,6 +402,8 @@ impl RunState {
         snapshot.payments = self.payments.list();
         snapshot.messages = self.message_counts();
         snapshot.logs = self.log.lines();
+        // The protocol of a class is not what its teacher watches.
+        snapshot.sequence = self.sequence.snapshot(&self.base.failures, &self.names).filter(|_| self.base.ranking.is_none());
         snapshot.problems = diagnose(&snapshot);
         Arc::new(snapshot)
     }

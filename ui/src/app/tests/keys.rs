@@ -266,6 +266,7 @@ fn check_key(action: Action) {
             act(&mut app, action);
             assert!(!page(&mut app).contains("through n0"));
         }
+        Action::Diagram => diagram::check_switch(action),
         Action::NextKind => {
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, action);
@@ -527,7 +528,7 @@ fn field_of_a_form_is_edited_like_a_command_and_scrolls_with_its_cursor() {
 /// Hides a column and shows it again.
 fn check_columns(app: &mut App) {
     let fields = app.popup.as_ref().expect("a pop-up").fields.iter();
-    let position = fields.map(|field| field.name).position(|name| name == "in/s").expect("the column");
+    let position = fields.map(|field| &field.name).position(|name| name == "in/s").expect("the column");
     for (key, is_shown) in [(Action::Decrease, false), (Action::Increase, true)] {
         (0..position).for_each(|_| drop(act(app, Action::NextField)));
         act(app, key);

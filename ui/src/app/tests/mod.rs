@@ -81,6 +81,7 @@ fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
 
 mod colors;
 mod details;
+mod diagram;
 mod keys;
 mod layout;
 mod payments;

@@ -79,7 +79,7 @@ fn is_branch_tip(block: &ChainBlock) -> bool {
 pub(crate) fn height(ctx: &RenderContext<'_>, page: Rect) -> u16 {
     let (size, is_single) = (Size::of(ctx.buf.area), ctx.snapshot.is_single());
     let rows = match ctx.buf.area.height {
-        _ if page.height < 11 => return 0,
+        _ if page.height < 11 || ctx.snapshot.is_chainless => return 0,
         ..30 => 2,
         30..36 => 4,
         // A single node sees only the stale blocks of forks.

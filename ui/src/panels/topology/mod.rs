@@ -64,7 +64,7 @@ impl Topology {
         let all = snapshot.nodes.len() + snapshot.external_peers.len();
         let points = if all > ctx.ui.planned + ADDED_NODES || snapshot.ranking.is_some() { all } else { ctx.ui.planned };
         let rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows());
-        let names = values::names(&ctx.snapshot.nodes);
+        let names = values::names(ctx.snapshot);
         let position = self.metric % (names.len() + Metric::VARIANTS.len());
         let colors = names.get(position).map(|name| Colors::new(&ctx.snapshot.nodes, name));
         let (colors, metric) = (colors.as_ref(), position.saturating_sub(names.len()));

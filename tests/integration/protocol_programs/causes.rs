@@ -1,0 +1,93 @@
+//! From a failing seed to its cause: shrinking, the messages in recordings and reports, and the faults in the log.
+
+use super::Folder;
+use serde_json::Value;
+
+/// Each node greets its peers. n1 claims that it has started once, which a restart refutes.
+const COUNTS_STARTS: &str = r#"*'"start"'*'"n1"'*'"seen"'*) echo '{"do":"agree","key":"starts of n1","value":"more"}' ;;
+*'"start"'*'"n1"'*) echo '{"do":"store","key":"seen","value":1}'; echo '{"do":"agree","key":"starts of n1","value":"one"}' ;;
+*'"peer-connected"'*) peer=${line#*'"peer":"'}; echo '{"do":"send","to":"'${peer%%\"*}'","kind":"hello","data":{"a":"<b>"}}' ;;"#;
+
+const RANDOM_FAULTS: &str = "
+[[timeline]]
+every = '300ms'
+fault = { random_partition = 2, for = '1s' }
+[[timeline]]
+at = '4s'
+every = '1s'
+fault = { restart = 'all' }
+";
+
+/// The lines of faults that `--shrink` prints.
+fn faults(output: &str) -> Vec<&str> {
+    output.lines().filter_map(|line| line.strip_prefix("  at ")).collect()
+}
+
+#[test]
+fn violation_is_shrunk_to_its_cause_and_the_printed_command_repeats_it() {
+    let folder = Folder::new(RANDOM_FAULTS, COUNTS_STARTS);
+    let (code, output, errors) = folder.cluster("--seeds 1..20 --shrink");
+    assert!(code == Some(1) && output.contains("It is minimal"), "{output}{errors}");
+    assert_eq!(faults(&output), ["2s: restart n1"], "{output}");
+    let command = output.lines().last().unwrap().trim().strip_prefix("rumormill ").unwrap();
+    let (code, played, _) = folder.run(&format!("{command} --log-time elapsed"));
+    let lines = ["  2.000 restart n1", r#"the run has failed: starts of n1 is "one" on n1 at 0s, but "more" on n1 at 2s"#];
+    assert!(code == Some(1) && lines.iter().all(|line| played.contains(line)), "{played}");
+
+    let (_, again, _) = folder.run(&format!("{command} --shrink"));
+    assert!(
+        again.contains("test-shrunk-2.toml") && folder.read("test-shrunk-2.toml").contains("Test (shrunk to 1 fault)\""),
+        "{again}"
+    );
+}
+
+#[test]
+fn exception_keeps_its_type_while_it_is_shrunk() {
+    // Without the kill of n0, the restart of n2 would fail with another type.
+    let fails = r#"*'"start"'*'"n0"'*) n=$((n + 1)) ;;
+*'"start"'*'"n2"'*) m=$((m + 1)); [ $m = 2 ] && { [ $n = 2 ] && echo 'KeyError: 1' >&2 || echo 'TypeError: 2' >&2; exit 1; } ;;"#;
+    let timeline = "timeline = [{ at = '1s', fault = { restart = 'n0' } }, { at = '1500ms', fault = { restart = 'n1' } }, \
+                    { at = '2s', fault = { restart = 'n2' } }, { at = '3s', fault = { restart = 'n1' } }]";
+    let (code, output, errors) = Folder::new(timeline, fails).cluster("--shrink");
+    assert!(code == Some(1) && output.contains("  n2 at 2s: KeyError: 1"), "{output}{errors}");
+    assert_eq!(faults(&output), ["1s: restart n0", "2s: restart n2"]);
+}
+
+#[test]
+fn missed_expectation_is_shrunk_without_a_protocol() {
+    let expects = "[[expect]]\nwhat = 'events'\nkind = 'started'\nnodes = 'n2'\nat_most = 1\nfrom = '1s'\n";
+    let folder = Folder::new(&format!("{RANDOM_FAULTS}{expects}"), "");
+    let (code, output, errors) = folder.run("cluster test.toml --seeds 1..20 --shrink");
+    assert!(code == Some(1) && matches!(faults(&output)[..], [fault] if fault.ends_with("restart n2")), "{output}{errors}");
+    let (code, played, _) = folder.run("cluster test-shrunk.toml --headless");
+    assert!(code == Some(1) && played.contains("MISSED: started events on n2"), "{played}");
+
+    let (code, output, _) = folder.run("cluster test.toml --seeds 1..2 --set timeline=[] --shrink");
+    assert_eq!((code, &*output), (Some(0), "2 runs without a failure, so there is nothing to shrink\n"));
+    let (code, _, errors) = folder.run("cluster test.toml --engine sockets --shrink");
+    assert!(code == Some(2) && errors.contains("Use --engine simulation"), "{errors}");
+}
+
+#[test]
+fn messages_are_in_recordings_and_in_the_page_of_a_failed_run() {
+    let folder = Folder::new("timeline = [{ at = '2s', fault = { restart = 'n1' } }]", COUNTS_STARTS);
+    let trace = |flags| folder.cluster(flags).1.lines().find_map(|line| Some(line.split_once(", trace ")?.1.to_owned())).unwrap();
+    assert_eq!(trace("--record run.jsonl --report run.html"), trace("--report report.json"), "watching changes nothing");
+    let events: Vec<Value> = folder.read("run.jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let count =
+        |step: &str| events.iter().filter(|line| line["e"]["step"] == step && line["e"]["data"] == r#"{"a":"<b>"}"#).count();
+    assert!(count("sent") >= 6 && count("received") >= 6);
+    let page = folder.read("run.html");
+    assert!(
+        [r#""text":"hello a=\u003cb>""#, r#""kind":"evidence""#, r#""kind":"failure""#].iter().all(|part| page.contains(part))
+    );
+    assert!(folder.report()["sequence"].is_null());
+}
+
+#[test]
+fn run_without_blocks_says_nothing_about_them() {
+    let folder = Folder::new("", COUNTS_STARTS);
+    let (_, seeds, _) = folder.cluster("--seeds 1..2");
+    let (_, single, _) = folder.cluster("--log-level warn");
+    assert!(seeds.contains("seed 2: met") && single.contains("ran for 10s") && !(seeds + &single).contains("block"));
+}

@@ -1,0 +1,90 @@
+//! Which nodes and kinds of messages the diagram shows.
+
+use crate::input::popup::PopUp;
+use rumormill_scenario::state::model::{Sequence, Snapshot};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+const NODES: &str = "nodes";
+const ALL: &str = "all";
+const REPEATS: &str = "(repeats)";
+/// Kinds that the pop-up lists, so that it fits on a screen of 24 rows.
+const MAX_KINDS: usize = 11;
+
+#[derive(Default)]
+pub(crate) struct Choice {
+    pub(super) shows_repeats: bool,
+    hidden_kinds: BTreeSet<String>,
+    /// As typed, and their names; `None` for all.
+    nodes: Option<(String, Vec<String>)>,
+    /// The first column, if not all nodes fit.
+    offset: usize,
+}
+
+impl Choice {
+    pub(super) fn hides(&self, kind: &str) -> bool {
+        self.hidden_kinds.contains(kind)
+    }
+
+    /// Shows the nodes to the left or to the right.
+    pub(crate) fn shift(&mut self, by: isize) {
+        self.offset = self.offset.saturating_add_signed(by);
+    }
+
+    pub(crate) fn show_all_nodes(&mut self) {
+        (self.nodes, self.offset) = (None, 0);
+    }
+
+    /// The chosen nodes that get a column. Those of a failure come first if not all fit.
+    pub(super) fn columns(&mut self, all: &[&String], capacity: usize, snapshot: &Snapshot) -> Vec<String> {
+        let chosen: Vec<_> =
+            all.iter().copied().filter(|name| self.nodes.as_ref().is_none_or(|(_, names)| names.contains(name))).collect();
+        let marks = snapshot.failures.iter().flat_map(|failure| &failure.marks);
+        let failed: Vec<_> = marks.map(|mark| snapshot.node_name(mark.node)).collect();
+        let (mut kept, others): (Vec<_>, Vec<_>) =
+            (0..chosen.len()).partition(|index| failed.iter().any(|name| name == chosen[*index]));
+        self.offset = self.offset.min(chosen.len().saturating_sub(capacity));
+        kept.extend(others.into_iter().skip(self.offset));
+        kept.truncate(capacity);
+        kept.sort_unstable();
+        kept.into_iter().map(|index| chosen[index].clone()).collect()
+    }
+
+    /// A pop-up with the nodes, the hidden kinds and the most frequent ones.
+    pub(super) fn ask(&self, sequence: Option<&Sequence>, about_nodes: bool) -> PopUp {
+        let mut counts: BTreeMap<&String, usize> = self.hidden_kinds.iter().map(|kind| (kind, 0)).collect();
+        let messages = sequence.into_iter().flat_map(|sequence| &sequence.rows).filter_map(|row| row.entry.message());
+        messages.for_each(|message| *counts.entry(&message.kind).or_default() += 1);
+        let mut kinds: Vec<_> = counts.keys().copied().collect();
+        kinds.sort_by_key(|kind| (!self.hides(kind), Reverse(counts[kind])));
+        kinds.truncate(MAX_KINDS);
+        kinds.sort_unstable();
+        let kinds = kinds.into_iter().map(|kind| (kind.clone(), !self.hides(kind)));
+        let help = "Nodes such as n0,n4..n7. A repeat is a message that says nothing new";
+        let nodes = self.nodes.as_ref().map_or(ALL, |(text, _)| text);
+        let mut popup =
+            PopUp::choices("Show", help, kinds.chain([(REPEATS.to_owned(), self.shows_repeats)])).with_text(NODES, nodes);
+        popup.selected = if about_nodes { popup.fields.len() - 1 } else { 0 };
+        popup
+    }
+
+    /// # Errors
+    /// A message for the user, if a node is not among `all`.
+    pub(super) fn apply(&mut self, popup: &PopUp, all: &[&String]) -> Result<(), String> {
+        let find = |name: &str| {
+            all.iter()
+                .position(|known| *known == name)
+                .ok_or_else(|| format!("there is no node {name}: write names with commas, or {ALL}"))
+        };
+        let (text, mut names) = (popup.text(NODES), Vec::new());
+        for part in text.split(',').filter(|part| !part.is_empty() && text != ALL) {
+            let (first, last) = part.split_once("..").unwrap_or((part, part));
+            let (first, last) = (find(first)?, find(last)?);
+            names.extend(all[first.min(last)..=first.max(last)].iter().copied().cloned());
+        }
+        (self.nodes, self.offset) = ((!names.is_empty()).then(|| (text.to_owned(), names)), 0);
+        self.hidden_kinds = popup.hidden().map(str::to_owned).collect();
+        self.shows_repeats = !self.hidden_kinds.remove(REPEATS);
+        Ok(())
+    }
+}

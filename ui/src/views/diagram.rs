@@ -1,0 +1,105 @@
+//! The Messages view of a run with custom protocols: their sequence diagram, the selected row in full, and the values at its moment.
+
+use super::View;
+use super::stack::beside;
+use crate::canvas::layout::{self, Size};
+use crate::input::fault_keys::Outcome;
+use crate::input::popup::PopUp;
+use crate::keys::Action;
+use crate::panels::sequence::{Diagram, details};
+use crate::state::{RenderContext, UiState};
+use crate::view_id::Panel;
+use crate::widgets::list::{self, Scroll};
+use ratatui::layout::Rect;
+
+const DIAGRAM: Panel = 0;
+const DETAILS: Panel = 1;
+const VALUES: Panel = 2;
+/// Rows for the data of a short message and its times.
+const MIN_DETAILS: u16 = 4;
+
+#[derive(Default)]
+pub(crate) struct DiagramPage {
+    diagram: Diagram,
+    details: Scroll,
+    values: Scroll,
+}
+
+impl View for DiagramPage {
+    fn opened(&mut self, ui: &mut UiState) {
+        ui.focus = DIAGRAM;
+        ui.opened_row.take().iter().for_each(|row| self.diagram.open(row));
+    }
+
+    fn show_failure(&mut self, ui: &mut UiState) {
+        (ui.focus, self.details) = (DIAGRAM, Scroll::default());
+        self.diagram.select_failure(ui);
+    }
+
+    fn step(&mut self, ui: &mut UiState, by: isize) {
+        match ui.focus {
+            DETAILS => self.details.step(by),
+            VALUES => self.values.step(by),
+            _ => {
+                self.details = Scroll::default();
+                self.diagram.step(by, ui);
+            }
+        }
+    }
+
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+        match action {
+            Action::Left | Action::Right => self.diagram.choice.shift(if action == Action::Left { -1 } else { 1 }),
+            Action::AllNodes => self.diagram.choice.show_all_nodes(),
+            Action::NextKind | Action::Columns => return Outcome::Prompt(self.diagram.ask(ui, action == Action::Columns)),
+            Action::Enter if ui.focus == DIAGRAM => {
+                // It stays open while newer rows arrive.
+                self.diagram.step(0, ui);
+                ui.focus = DETAILS;
+            }
+            Action::Back if ui.focus != DIAGRAM => ui.focus = DIAGRAM,
+            Action::Back => return Outcome::Back,
+            _ => {}
+        }
+        Outcome::Nothing
+    }
+
+    fn select(&mut self, ui: &mut UiState, row: usize) {
+        self.diagram.select(row, ui);
+    }
+
+    fn choose(&mut self, popup: &PopUp, ui: &UiState) -> Result<(), String> {
+        self.diagram.choose(popup, ui)
+    }
+
+    fn filter(&mut self, _ui: &UiState) -> Option<&mut String> {
+        Some(&mut self.diagram.filter)
+    }
+
+    fn selection_text(&self, ui: &UiState) -> Option<String> {
+        self.diagram.selection_text(ui)
+    }
+
+    /// An open message has the whole width, and most of the rows.
+    fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+        let size = Size::of(ctx.buf.area);
+        let table = list::rows(ctx.ui.planned, 1).max(MIN_DETAILS).saturating_add(size.border_rows()).min(area.height / 3);
+        let (upper, lower) = layout::bottom(area, table);
+        if ctx.ui.focus == DETAILS {
+            let (diagram, details) = layout::top(upper, upper.height / 3);
+            return vec![(DIAGRAM, diagram), (DETAILS, details), (VALUES, lower)];
+        }
+        let needed = ctx.snapshot.sequence.as_ref().map_or(0, details::values_width);
+        let rest = lower.width - needed.clamp(lower.width / 2, layout::share(lower.width, 66).max(lower.width / 2));
+        let (details, values) = if size == Size::Full { layout::left(lower, rest) } else { beside(lower, rest) };
+        vec![(DIAGRAM, upper), (DETAILS, details), (VALUES, values)]
+    }
+
+    fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
+        match panel {
+            DETAILS => details::draw(ctx, area, self.diagram.selected(ctx.ui), &mut self.details),
+            VALUES => details::draw_values(ctx, area, self.diagram.selected(ctx.ui), self.diagram.columns(), &mut self.values),
+            _ => self.diagram.draw(ctx, area),
+        }
+    }
+}
