@@ -149,8 +149,17 @@ async fn notify_subscribers() {
     let mut times = Vec::new();
     for height in 0..EVENTS as u64 {
         let id = BlockId([height as u8; 32]);
-        let event =
-            Event::BlockMined { id, parent: id, height, transactions: 0, size: 300, difficulty: 100, reward: 5_000, stream: 0 };
+        let event = Event::BlockMined {
+            id,
+            parent: id,
+            height,
+            transactions: 0,
+            size: 300,
+            difficulty: 100,
+            reward: 5_000,
+            stream: 0,
+            header: None,
+        };
         let sent = Instant::now();
         run.sink()(NodeEvent { at: system_time(), node: 0, event });
         for _ in 0..SUBSCRIBERS {

@@ -175,7 +175,7 @@ impl LiveRun {
             if let Some(slot) = slot.filter(|_| last || interval + VIRTUAL_BATCH >= SNAPSHOT_INTERVAL) {
                 let now = self.clock.now();
                 let state = &mut state.fold.state;
-                state.base.clock.measured_percent = speed.add(interval, now.since(drawn_time));
+                state.base.clock.measured_percent = speed.add_at(state.base.clock.live_speed(), interval, now.since(drawn_time));
                 state.base.load = load.read(std::mem::take(&mut lag));
                 *lock(slot) = state.snapshot(now);
                 (drawn, drawn_time) = (Instant::now(), now);

@@ -4,6 +4,7 @@ use crate::error::CliError;
 use crate::output::write_stdout;
 use crate::study::compare::{Runs, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
+use rumormill_scenario::{Preset, preset_change};
 use rumormill_ui::ThemeName;
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -21,6 +22,13 @@ pub(super) struct LessonArguments {
     /// Colors of the dashboard: default (asks the terminal), dark, light, high-contrast, color-blind or mono
     #[arg(long, value_name = "NAME")]
     theme: Option<ThemeName>,
+    /// Try another setting in the second run, such as links.latency=200ms; can be repeated
+    #[arg(long, value_name = "KEY=VALUE", requires = "lesson", value_parser = checked_change)]
+    set: Vec<String>,
+}
+
+fn checked_change(text: &str) -> Result<String, String> {
+    preset_change(text).map(|_| text.to_owned())
 }
 
 /// Longer lines are hard to read.
@@ -28,22 +36,27 @@ const COLUMNS: usize = 100;
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill lesson      lists the lessons
-  rumormill lesson 6    asks for a prediction, shows the run, and gives the answer
+  rumormill lesson                                lists the lessons
+  rumormill lesson 6                              asks for a prediction, shows the run, and gives the answer
+  rumormill lesson 2 --set links.latency=200ms    the same experiment with a setting of your own
 
-A lesson takes a few minutes and needs no knowledge of blockchains.";
+A lesson takes a few minutes. Lesson 0 explains what a block is.";
 
 pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
     let Some(number) = arguments.lesson else {
-        let lessons = (1..).zip(lessons::ALL.iter().filter_map(Lesson::parse));
-        let lines = lessons.map(|(number, lesson)| format!("{number}  {}\n{}\n", lesson.title, text(lesson.question, "   ")));
-        write_stdout(&format!("{}\nrumormill lesson 1 plays the first one.\n", lines.collect::<Vec<_>>().join("\n")));
+        let lessons = lessons::numbered().filter_map(|(number, page)| Some((number, Lesson::parse(page)?)));
+        let lines = lessons.map(|(number, lesson)| format!("{number:>2}  {}\n{}\n", lesson.title, text(lesson.question, "    ")));
+        write_stdout(&format!("{}\nrumormill lesson 0 plays the first one.\n", lines.collect::<Vec<_>>().join("\n")));
         return Ok(ExitCode::SUCCESS);
     };
-    let page = number.checked_sub(1).and_then(|index| lessons::ALL.get(index));
-    let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 1 to {}", lessons::ALL.len()));
-    let lesson = page.and_then(Lesson::parse).ok_or_else(unknown)?;
+    let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()));
+    let lesson = lessons::numbered().nth(number).and_then(|(_, page)| Lesson::parse(page)).ok_or_else(unknown)?;
+    let tried: Vec<&str> = arguments.set.iter().flat_map(|change| ["--set", change]).collect();
+    let watched: Vec<String> = lesson.watched().into_iter().chain(tried.iter().map(|word| (*word).to_owned())).collect();
+    // A mistake in a setting is reported before anybody makes a prediction.
+    watched_preset(&watched)?;
     let (title, introduction, question) = (lesson.title, text(lesson.introduction, ""), text(lesson.question, ""));
+    let question = if tried.is_empty() { question } else { format!("What changes with {}?", arguments.set.join(" and ")) };
     write_stdout(&format!("Lesson {number}: {title}\n\n{introduction}\n\n{question}\n\n"));
 
     let failed = |error: io::Error| CliError::Runtime(format!("cannot play the lesson: {error}"));
@@ -52,24 +65,37 @@ pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
         write_stdout(&prompt(lesson.hint, columns()));
         io::stdin().read_line(&mut prediction).map_err(failed)?;
         let theme = arguments.theme.iter().flat_map(|theme| ["--theme".to_owned(), theme.to_string()]);
-        this_program().and_then(|mut program| program.args(lesson.watched()).args(theme).status()).map_err(failed)?;
+        this_program().and_then(|mut program| program.args(&watched).args(theme).status()).map_err(failed)?;
     }
     let directory = tempfile::tempdir().map_err(failed)?;
-    for command in &lesson.commands {
-        write_stdout(&format!("$ rumormill {command}\n"));
-        match command.strip_prefix("compare ") {
-            Some(reports) => {
-                let reports = reports.split(' ').map(|report| Runs::read(&directory.path().join(report)));
+    let changed = lesson.commands.iter().rposition(|command| command.starts_with("cluster "));
+    for (position, command) in lesson.commands.iter().enumerate() {
+        let words: Vec<&str> = command.split(' ').chain(tried.iter().copied().filter(|_| Some(position) == changed)).collect();
+        write_stdout(&format!("$ rumormill {}\n", words.join(" ")));
+        match &words[..] {
+            ["compare", reports @ ..] => {
+                let reports = reports.iter().map(|report| Runs::read(&directory.path().join(report)));
                 let table = figures_side_by_side(&reports.collect::<Result<Vec<_>, _>>()?, lesson.figures);
                 write_stdout(&format!("\n{table}"));
             }
-            None => execute(command, directory.path())?,
+            _ => execute(&words, directory.path())?,
         }
     }
     let prediction = prediction.trim();
     let prediction = if prediction.is_empty() { String::new() } else { format!("You predicted: {prediction}\n\n") };
-    write_stdout(&format!("\n{prediction}{}\n\n{}\n", text(lesson.answer, ""), text(lesson.next, "")));
+    write_stdout(&format!("\n{prediction}"));
+    // The answer is about the setting of the lesson.
+    if tried.is_empty() {
+        let command = lesson.setting_to_try().map(|setting| format!("\n    rumormill lesson {number} --set {setting}\n"));
+        write_stdout(&format!("{}\n\n{}\n{}", text(lesson.answer, ""), text(lesson.next, ""), command.unwrap_or_default()));
+    }
     Ok(ExitCode::SUCCESS)
+}
+
+/// The preset that these arguments of `rumormill` run.
+fn watched_preset(arguments: &[String]) -> Result<Preset, CliError> {
+    let changes = arguments.windows(2).filter(|pair| pair[0] == "--set").map(|pair| preset_change(&pair[1]));
+    Ok(Preset::find_with(&arguments[1], &changes.collect::<Result<Vec<_>, _>>().map_err(CliError::Usage)?)?)
 }
 
 fn this_program() -> io::Result<Command> {
@@ -77,10 +103,10 @@ fn this_program() -> io::Result<Command> {
 }
 
 /// Runs a command of a lesson.
-fn execute(command: &str, directory: &Path) -> Result<(), CliError> {
-    let status = this_program().and_then(|mut program| {
-        program.args(command.split(' ')).current_dir(directory).stdin(Stdio::null()).stdout(Stdio::null()).status()
-    });
+fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
+    let command = words.join(" ");
+    let status = this_program()
+        .and_then(|mut program| program.args(words).current_dir(directory).stdin(Stdio::null()).stdout(Stdio::null()).status());
     let status = status.map_err(|error| CliError::Runtime(format!("cannot run `rumormill {command}`: {error}")))?;
     // With a changed setting, a run may miss an expectation of its preset, and ends with 1.
     if !matches!(status.code(), Some(0 | 1)) {
@@ -126,11 +152,10 @@ fn wrapped(markdown: &str, indent: &str, columns: usize) -> String {
 mod tests {
     use super::*;
     use crate::cli::preset::check_story;
-    use rumormill_scenario::{Preset, preset_change};
 
     #[test]
     fn every_page_has_all_parts() {
-        for page in lessons::ALL {
+        for (_, page) in lessons::numbered() {
             let lesson = Lesson::parse(page).expect("the page has all parts");
             assert!(lesson.commands.len() >= 2 && lesson.watched()[0] == "cluster", "{lesson:?}");
             assert!(!lesson.watched().iter().any(|word| word == "--seeds"), "{lesson:?}");
@@ -140,9 +165,12 @@ mod tests {
                 table[1..].iter().all(|row| row.len() == 1 || row[1..3].iter().all(|cell| cell.starts_with(char::is_numeric)))
             );
             let watched = lesson.watched();
-            let changes = watched.windows(2).filter(|pair| pair[0] == "--set").map(|pair| preset_change(&pair[1]).unwrap());
-            let preset = Preset::find_with(&watched[1], &changes.collect::<Vec<_>>()).unwrap_or_else(|error| panic!("{error}"));
+            let preset = watched_preset(&watched).unwrap_or_else(|error| panic!("{error}"));
             check_story(&preset).unwrap();
+            assert!(!preset.stage.is_empty(), "{lesson:?}");
+            let setting = lesson.setting_to_try().expect("there is something to try").to_owned();
+            let tried = watched_preset(&[watched.clone(), vec!["--set".to_owned(), setting]].concat()).unwrap();
+            assert!(tried.warnings.is_empty() && tried.to_toml() != preset.to_toml(), "{lesson:?}");
             let original = Preset::find_with(&watched[1], &[]).unwrap();
             assert!(original.story.is_empty() || preset.story != original.story, "these notes are about the preset: {lesson:?}");
             for part in [lesson.introduction, lesson.question, lesson.hint, lesson.answer] {

@@ -4,7 +4,7 @@ use crate::error::CliError;
 #[cfg(feature = "export")]
 use crate::export::{self, ExportError, Target};
 use crate::output::{align, write_document, write_stderr, write_stdout};
-use rumormill_scenario::preset::SUMMARIES;
+use rumormill_scenario::preset::{DEMOS, SUMMARIES};
 use rumormill_scenario::{BUILT_IN, DEFAULT, Preset, PresetError, format_duration};
 #[cfg(feature = "export")]
 use std::path::{Path, PathBuf};
@@ -107,6 +107,7 @@ fn list() -> Result<String, PresetError> {
     for ((name, _), summary) in BUILT_IN.iter().zip(SUMMARIES) {
         let preset = Preset::find(name)?;
         let summary = if *name == DEFAULT { format!("{summary} (the default)") } else { (*summary).to_owned() };
+        let summary = if DEMOS.iter().any(|(demo, _)| demo == name) { format!("Demo: {summary}") } else { summary };
         rows.push(vec![(*name).to_owned(), preset.nodes.count.to_string(), preset.engine.into_str().to_owned(), summary]);
     }
     Ok(align(&rows, |column| column == 1))
@@ -172,10 +173,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn list_has_every_preset_and_marks_the_default() {
+    fn list_has_every_preset_and_marks_the_demos_and_the_default() {
         let list = list().unwrap();
         assert_eq!(list.lines().count(), 1 + BUILT_IN.len());
         assert!(list.contains("ring-8") && list.contains("in a ring. (the default)"), "{list}");
+        assert_eq!(list.lines().filter(|line| line.contains("Demo: ")).count(), 12);
         let columns: Vec<_> = list.lines().map(|line| line.find("simulation").or(line.find("sockets"))).collect();
         assert!(columns[1..].iter().all(|column| *column == columns[1]), "{list}");
     }

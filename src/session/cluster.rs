@@ -177,6 +177,7 @@ impl Cluster<'_> {
             readonly: self.readonly,
             readers,
             pauses: !headless,
+            story_sets_speed: !headless && self.speed.is_none(),
             allows_play: !headless && self.duration.is_none() && !self.reports.has_junit(),
         }
     }

@@ -136,7 +136,7 @@ impl<'a> Replay<'a> {
     pub(crate) fn show(&self, display: &DisplayArguments, shutdown: &Shutdown) -> Result<Reason, CliError> {
         let failed = |error: RecordingError| recording_error(self.file, &error);
         let mut player = Player::open(self.path(), display.log_level()).map_err(failed)?;
-        player.speed = self.speed.unwrap_or(Speed::REAL);
+        (player.speed, player.story_sets_speed) = (self.speed.unwrap_or(Speed::REAL), self.speed.is_none());
         // The first frame already shows the events of the start.
         player.seek(self.at).map_err(failed)?;
         let slot: SnapshotSlot = Arc::new(Mutex::new(player.snapshot()));

@@ -81,8 +81,9 @@ fn folders_use_only_those_below_them() {
 }
 
 /// The modules of the state machine. Each uses the internals of those before it only.
-const PROTO: [&str; 28] = [
+const PROTO: [&str; 29] = [
     "limits",
+    "block_details",
     "time",
     "outbox",
     "reason",

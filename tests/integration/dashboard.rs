@@ -291,6 +291,7 @@ fn recording_is_shown_like_a_live_run() {
         difficulty: 100,
         reward: 5_000,
         stream: 0,
+        header: None,
     };
     sink(NodeEvent { at: Time(1_000_000), node: 0, event });
     recorder.finish(Time(2_000_000)).unwrap();

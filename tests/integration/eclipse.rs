@@ -97,7 +97,10 @@ fn bootstrap_links(honest: &[u32], adversaries: &[u32], seed: u64) -> Topology {
 
 /// Returns the lowest number of outbound connections to honest peers that any honest node has after the start-up.
 fn lowest_honest_outbound(name: &str, seed: u64, duration: Duration) -> usize {
-    let mut preset = Preset::find(name).unwrap_or_else(|error| panic!("{error}"));
+    // The victim of the demo takes the place of another node, and gets the same links as all.
+    let changes = ["nodes.group.1.count = 20", "topology.link = []"].map(str::to_owned);
+    let changes = if name == "eclipse" { &changes[..] } else { &[] };
+    let mut preset = Preset::find_with(name, changes).unwrap_or_else(|error| panic!("{error}"));
     let (adversaries, honest): (Vec<u32>, Vec<u32>) = (0..preset.nodes.count).partition(|node| preset.attack(*node).is_some());
     assert_eq!(adversaries.len() * 10, preset.nodes.count as usize * 3, "30 % are adversaries");
     preset.topology = bootstrap_links(&honest, &adversaries, seed);

@@ -33,11 +33,21 @@ fn lessons_are_listed() {
         run(command)
     };
     let (code, list, _) = lesson(&[]);
-    assert!(code == Some(0) && list.contains("6  Partition") && list.contains("10  Eclipse"), "{list}");
-    for number in ["0", "13"] {
-        let (code, _, errors) = lesson(&[number]);
-        assert!(code == Some(2) && errors.contains("choose 1 to 12"), "{errors}");
+    assert!(code == Some(0) && list.contains(" 0  What is a block?") && list.contains("10  Eclipse"), "{list}");
+    for (arguments, message) in [(&["13"][..], "choose 0 to 12"), (&["2", "--set", "links.latenc=1s"], "latency")] {
+        let (code, _, errors) = lesson(arguments);
+        assert!(code == Some(2) && errors.contains(message), "{errors}");
     }
+}
+
+#[test]
+fn setting_to_try_changes_the_second_run_and_has_no_fixed_answer() {
+    let mut command = rumormill();
+    command.args(["lesson", "8", "--headless", "--set", "nodes.mining.block_time=30s"]);
+    let (code, text, errors) = run(command);
+    assert!(code == Some(0) && !text.contains("One run finds"), "{text}{errors}");
+    let blocks: Vec<_> = text.lines().find(|line| line.starts_with("blocks ")).unwrap().split_whitespace().collect();
+    assert!(blocks[1] == "24" && blocks[2].parse::<u32>().unwrap() < 10, "{text}");
 }
 
 macro_rules! lessons {
@@ -54,6 +64,8 @@ macro_rules! lessons {
 }
 
 lessons! {
+    #[ignore = "takes long: `.ci/run` plays it"]
+    block: "0-block.md",
     #[ignore = "takes long: `.ci/run` plays it"]
     shortcuts: "1-shortcuts.md",
     #[ignore = "takes long: `.ci/run` plays it"]

@@ -95,6 +95,7 @@ presets! {
     majority_attack: "majority-attack", [];
     behind_routers: "behind-routers", [];
     fee_market: "fee-market", [];
+    proof_of_work: "proof-of-work", [];
 }
 
 #[test]

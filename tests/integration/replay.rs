@@ -31,6 +31,7 @@ fn events() -> Vec<NodeEvent> {
                 difficulty: 100,
                 reward: 5_000,
                 stream: 0,
+                header: None,
             },
         ),
         (0, Event::RequestSent { connection, request: Requested::Headers }),

@@ -1,19 +1,30 @@
 // A lesson: its question, the prediction, the answer, and what to try next
 import { element, inputField, setText } from "./elements.js";
 
-/** @typedef {Record<"title" | "introduction" | "question" | "hint" | "answer" | "next", string> & {numbers: string[][]}} Lesson */
+/** @typedef {Record<"title" | "introduction" | "question" | "hint" | "answer" | "next", string> & LessonData} Lesson */
+/** @typedef {{number: number, numbers: string[][], setting: string | null}} LessonData */
 
 export class LessonPanel {
-  /** The lesson that is shown; 0 for none. */
-  number = 0;
+  /**
+   * The lesson that is shown.
+   * @type {Lesson | undefined}
+   */
+  lesson;
 
-  /** @param {(changes: string[]) => void} tryChanges */
-  constructor(tryChanges) {
+  /**
+   * @param {() => void} begin Starts the run, which has waited for the prediction.
+   * @param {(changes: string[]) => void} tryChanges
+   */
+  constructor(begin, tryChanges) {
     element("predict").onsubmit = (event) => {
       event.preventDefault();
       const prediction = inputField("prediction").value.trim();
       setText("predicted", prediction && `You predicted: ${prediction}`);
-      this.reveal(true);
+      this.enter("reveal");
+      begin();
+    };
+    element("reveal").onclick = () => {
+      this.enter("solution");
       element("solution").scrollIntoView({ block: "nearest" });
     };
     element("try").onsubmit = (event) => {
@@ -25,34 +36,37 @@ export class LessonPanel {
 
   /**
    * Another run of the same lesson keeps the prediction and the answer.
-   * @param {Lesson[]} lessons
-   * @param {number} number
+   * @param {Lesson | undefined} lesson
+   * @param {boolean} isLast
    * @param {string[]} changes What the user tries.
    */
-  show(lessons, number, changes) {
-    element("lesson").hidden = !number;
-    const isNew = number !== this.number;
-    this.number = number;
-    if (!number || !isNew) return;
-    const lesson = lessons[number - 1];
-    setText("lesson-title", `Lesson ${number}: ${lesson.title}`);
+  show(lesson, isLast = false, changes = []) {
+    element("lesson").hidden = !lesson;
+    const isNew = lesson !== this.lesson;
+    this.lesson = lesson;
+    if (!lesson || !isNew) return;
+    setText("lesson-title", `Lesson ${lesson.number}: ${lesson.title}`);
     for (const part of /** @type {const} */ (["introduction", "question", "hint", "answer", "next"])) {
       element(`lesson-${part}`).replaceChildren(...prose(lesson[part]));
     }
     element("lesson-numbers").replaceChildren(...table(lesson.numbers));
     inputField("prediction").value = "";
-    inputField("setting").value = changes.join(" ") || (/`(?:--set )?([\w.]+=[^`]+)`/.exec(lesson.next)?.[1] ?? "");
+    inputField("setting").value = changes.join(" ") || (lesson.setting ?? "");
     setText("predicted", "");
-    element("following").hidden = number === lessons.length;
-    element("following").setAttribute("href", `#lesson-${number + 1}`);
-    this.reveal(changes.length > 0);
+    element("following").hidden = isLast;
+    element("following").setAttribute("href", `#lesson-${lesson.number + 1}`);
+    this.enter(changes.length > 0 ? "solution" : "predict");
     element("side").scrollTop = 0;
   }
 
-  /** @param {boolean} isAnswered */
-  reveal(isAnswered) {
-    element("predict").hidden = isAnswered;
-    element("solution").hidden = !isAnswered;
+  /** Whether the run has to wait, because it would show the answer. */
+  get awaitsPrediction() {
+    return this.lesson !== undefined && !element("predict").hidden;
+  }
+
+  /** @param {"predict" | "reveal" | "solution"} phase The id of what is shown in it. */
+  enter(phase) {
+    for (const id of ["predict", "reveal", "solution"]) element(id).hidden = id !== phase;
   }
 }
 

@@ -4,13 +4,13 @@ import { copyText } from "./clipboard.js";
 import { element, setText } from "./elements.js";
 import { LessonPanel } from "./lesson.js";
 import { formatLink, parseLink } from "./links.js";
-import { Player, formatMoment } from "./player.js";
+import { Player, formatExactMoment } from "./player.js";
 import { readRecording, recordingHeader } from "./recording_file.js";
 import { Screen } from "./screen.js";
 
 const fields = { seed: element("seed"), speed: element("speed"), at: element("at") };
 const screen = new Screen(element("screen"));
-const lessonPanel = new LessonPanel((changes) => rerun({ ...run, changes, at: "" }));
+const lessonPanel = new LessonPanel(() => rerun(run), (changes) => rerun({ ...run, changes, at: "" }));
 const player = new Player((message) => send(message));
 const accountPanel = new AccountPanel((pay) => send({ pay }));
 const FIRST = "partition-heal";
@@ -20,6 +20,10 @@ let program;
 let worker;
 // Prepares the next run.
 let preparing;
+// Runs ahead, to find the steps of a story.
+let scout;
+// The settings for which the player has these steps.
+let scouted;
 let presets = [];
 let lessons = [];
 // The run that was asked for last, and the one on the dashboard, as in a link. They differ if the former has a mistake.
@@ -64,7 +68,7 @@ function replaceWorker(next, message, asked) {
   element("link").hidden = message.run === "replay" && !asked.origin;
   if (!simulates) {
     element("presets").value = "";
-    lessonPanel.show(lessons, 0, []);
+    lessonPanel.show(undefined);
     openPanel(false);
   }
   show("result", "");
@@ -72,16 +76,36 @@ function replaceWorker(next, message, asked) {
   resize();
   // The whole dashboard has no room for the network there.
   if (simulates && phone.matches) send({ action: "topology" });
+  findSteps(simulates ? { ...settings(asked), speed: "", at: "" } : undefined);
+}
+
+// A step waits for an event, so only a run tells when it comes.
+function findSteps(wanted) {
+  const key = JSON.stringify(wanted);
+  if (key === scouted) return;
+  scout?.terminate();
+  [scout, scouted, player.story] = [undefined, key, []];
+  if (!wanted) return;
+  const helper = new Worker("worker.js", { type: "module" });
+  scout = helper;
+  helper.onmessage = ({ data }) => {
+    helper.terminate();
+    if (helper !== scout) return;
+    player.story = data.steps ?? [];
+    describe().then((status) => player.show(status));
+  };
+  helper.postMessage({ module: program, findSteps: { ...wanted, theme: "" } });
 }
 
 // Ends the run, for a page without a dashboard.
 function leave(page) {
   for (const each of [worker, preparing]) each?.terminate();
+  findSteps(undefined);
   [worker, preparing, run, running] = [undefined, undefined, {}, {}];
   Object.assign(document.body.dataset, { run: "", state: "" });
   element("presets").value = "";
   for (const id of ["problem", "result", "text"]) show(id, "");
-  lessonPanel.show(lessons, 0, []);
+  lessonPanel.show(undefined);
   player.reset(false);
   openPanel(false);
   showPage(page);
@@ -92,33 +116,29 @@ function showPage(page) {
   element("class").hidden = page !== "class";
 }
 
-// The number of the lesson with this name, or 0.
-function lessonNumber(name) {
-  const number = Number(/^lesson-(\d+)$/.exec(name)?.[1]);
-  return lessons[number - 1] ? number : 0;
-}
+const findLesson = (name) => lessons.find(({ number }) => name === `lesson-${number}`);
 
 // What the engine needs for a run.
 function settings({ name, text, changes, seed, speed, at }) {
-  const lesson = lessons[lessonNumber(name) - 1];
+  const lesson = findLesson(name);
   const preset = lesson?.preset ?? name;
   return {
     name: preset,
     text: text ?? presets.find((known) => known.name === preset)?.text ?? "",
     changes: lesson && text === undefined ? [...lesson.changes, ...changes] : changes,
     seed: seed || (text === undefined && lesson?.seed) || "",
-    speed: speed || lesson?.speed || "",
+    speed: speed ?? "",
     at: at ?? "",
   };
 }
 
 function simulate(next) {
   run = { changes: [], ...next };
-  const number = lessonNumber(run.name);
-  element("presets").value = number ? `lesson-${number}` : run.name;
-  lessonPanel.show(lessons, number, run.changes);
+  const lesson = findLesson(run.name);
+  element("presets").value = run.name;
+  lessonPanel.show(lesson, lesson === lessons.at(-1), run.changes);
   fillEditor();
-  start({ run: "simulate", ...settings(run) });
+  start({ run: "simulate", ...settings({ ...run, at: run.at || (lessonPanel.awaitsPrediction ? "0:01" : "") }) });
 }
 
 function rerun(next) {
@@ -134,13 +154,12 @@ function describe() {
 }
 
 // The run on the dashboard up to a moment.
-const runUntil = (seconds, text) => ({ ...running, ...(text && { text, changes: [] }), at: formatMoment(seconds) });
+const runUntil = (seconds, text) => ({ ...running, ...(text && { text, changes: [] }), at: formatExactMoment(seconds) });
 
 // A run always has the same history, so it starts again and hurries to the moment.
 async function rewind(seconds) {
-  const { text, speed } = await describe();
-  // On its way to a moment, a run has the highest speed.
-  rerun({ ...runUntil(seconds, text), ...(speed !== null && { speed: `${speed}x` }) });
+  const { text, speed, storySetsSpeed } = await describe();
+  rerun({ ...runUntil(seconds, text), ...(!storySetsSpeed && { speed: speed === null ? "max" : `${speed}x` }) });
 }
 
 const handlers = {
@@ -155,6 +174,7 @@ const handlers = {
   news: (news) => news && show("news", news),
   status: (status) => {
     player.show(status);
+    element("play").disabled = lessonPanel.awaitsPrediction;
     showActions(status.actions);
     if (status.account) accountPanel.show(status.account);
   },
@@ -194,9 +214,9 @@ function open() {
     const port = Number(/^join=(\d+)$/.exec(name)?.[1]);
     if (port >= 1 && port <= 65535) askName(port);
     else refuse(`"${name}" in the link names no port: write it as join=8080`);
-  } else if (!name || linked.text || lessonNumber(name) || presets.some((preset) => preset.name === name)) {
+  } else if (!name || linked.text || findLesson(name) || presets.some((preset) => preset.name === name)) {
     simulate({ ...linked, name: name || FIRST });
-  } else if (name.startsWith("lesson")) refuse(`there is no ${name}: the lessons are lesson-1 to lesson-${lessons.length}`);
+  } else if (name.startsWith("lesson")) refuse(`there is no ${name}: the lessons are lesson-0 to lesson-${lessons.at(-1).number}`);
   else refuse(`there is no preset named ${name}: choose one from the list`);
   if (mistakes.length > 0) show("problem", mistakes.join("\n"));
 }
@@ -205,9 +225,9 @@ function open() {
 async function link() {
   if (running.port) return `#join=${running.port}`;
   const { seconds, text } = await describe();
-  if (running.origin) return formatLink({ ...running.origin, at: formatMoment(seconds) });
-  // The moment must not be before the latest manual fault.
-  return formatLink(runUntil(text ? Math.ceil(seconds) : seconds, text));
+  if (running.origin) return formatLink({ ...running.origin, at: formatExactMoment(seconds) });
+  // The moment must not be before the latest manual fault, whose time a preset rounds to a tenth of a second.
+  return formatLink(runUntil(text ? Math.ceil(seconds * 10) / 10 : seconds, text));
 }
 
 // For a browser that does not allow to copy.
@@ -251,13 +271,15 @@ function fillList() {
     list.append(...options.map(([value, text]) => new Option(text, value)));
     return list;
   };
+  const option = ({ name, title }) => [name, `${name}: ${title}`];
   // Shown while no preset runs.
   const member = new Option("Choose a preset or a lesson", "");
   member.hidden = true;
   element("presets").append(
     member,
-    group("Presets", presets.map(({ name, title }) => [name, `${name}: ${title}`])),
-    group("Lessons", lessons.map(({ title }, index) => [`lesson-${index + 1}`, `Lesson ${index + 1}: ${title}`])),
+    group("Demos", presets.filter(({ isDemo }) => isDemo).map(option)),
+    group("Lessons", lessons.map(({ number, title }) => [`lesson-${number}`, `Lesson ${number}: ${title}`])),
+    group("Other presets", presets.filter(({ isDemo }) => !isDemo).map(option)),
   );
 }
 

@@ -11,6 +11,7 @@ import { element, inputField, setText } from "./elements.js";
  * @property {number | null} speed
  * @property {string} note
  * @property {boolean} waitsForReader
+ * @property {number[]} steps
  */
 
 /**
@@ -21,7 +22,31 @@ export function formatMoment(seconds) {
   return `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
 }
 
+/**
+ * The same with the fraction of its second, so that a link leads to exactly this moment: 1:10.25.
+ * @param {number} seconds
+ */
+export function formatExactMoment(seconds) {
+  const [whole, fraction] = seconds.toFixed(6).split(".");
+  return `${formatMoment(Number(whole))}.${fraction}`.replace(/\.?0*$/, "");
+}
+
+/** How near to a step the slider has to be released to go exactly there, as a share of its length. */
+const SNAP = 0.012;
+
 export class Player {
+  /**
+   * The times of all steps of the story, once they are known.
+   * @type {number[]}
+   */
+  story = [];
+  /**
+   * Those that the slider marks.
+   * @type {number[]}
+   */
+  marked = [];
+  /** Identifies the marks on the slider. */
+  drawn = "";
   /** The user holds the slider. */
   isHeld = false;
 
@@ -35,7 +60,10 @@ export class Player {
     };
     slider.onchange = () => {
       this.isHeld = false;
-      send({ seek: slider.valueAsNumber });
+      const distance = (/** @type {number} */ at) => Math.abs(at - slider.valueAsNumber);
+      const [nearest] = this.marked.filter((at) => distance(at) <= SNAP * Number(slider.max)).sort((a, b) => distance(a) - distance(b));
+      // The arrow keys move by one second, and must be able to leave a step.
+      send({ seek: slider.matches(":focus-visible") ? slider.valueAsNumber : (nearest ?? slider.valueAsNumber) });
     };
     // There is no change if it is released where it was.
     slider.onpointerup = slider.onblur = () => { this.isHeld = false; };
@@ -53,7 +81,7 @@ export class Player {
   }
 
   /** @param {Status} status */
-  show({ seconds, length, isPaused, isSkipping, speed, note, waitsForReader }) {
+  show({ seconds, length, isPaused, isSkipping, speed, note, waitsForReader, steps }) {
     element("play").dataset.state = isPaused ? "paused" : "playing";
     setText("play", isPaused ? "Play" : "Pause");
     element("step").hidden = !isPaused;
@@ -63,9 +91,28 @@ export class Player {
     element("continue").hidden = !waitsForReader || isSkipping;
     if (this.isHeld) return;
     const slider = inputField("time");
-    slider.max = String(Math.ceil(Math.max(length ?? 0, seconds)));
+    // A story is often much shorter than its preset, and its steps would be crowded.
+    const end = 1.1 * (this.story.at(-1) ?? 0);
+    slider.max = String(Math.ceil(seconds < end ? end : Math.max(length ?? 0, seconds)));
+    this.mark(this.story.length > 0 ? this.story : steps, Number(slider.max));
     slider.value = String(Math.floor(seconds));
     slider.setAttribute("aria-valuetext", formatMoment(seconds));
     setText("moment", formatMoment(seconds));
+  }
+
+  /**
+   * @param {number[]} steps
+   * @param {number} length
+   */
+  mark(steps, length) {
+    const drawn = `${length}: ${steps}`;
+    if (drawn === this.drawn) return;
+    [this.marked, this.drawn] = [steps, drawn];
+    const marks = steps.map((at) => {
+      const mark = document.createElement("span");
+      mark.style.left = `${(100 * at) / length}%`;
+      return mark;
+    });
+    element("steps").replaceChildren(...marks);
   }
 }

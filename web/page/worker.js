@@ -134,11 +134,25 @@ const handlers = {
   replay: ({ recording, theme }) => Playground.replay(new Uint8Array(recording), theme),
 };
 
+// The times of the notes of a stage, from a run that nobody watches.
+function findSteps(settings) {
+  const run = handlers.simulate(settings);
+  let status = JSON.parse(run.status());
+  if (!status.hasStage) return [];
+  run.seek(status.length);
+  do {
+    run.turn();
+    status = JSON.parse(run.status());
+  } while (status.isSkipping && !status.isOver);
+  return status.steps;
+}
+
 onmessage = async ({ data }) => {
   if (data.module) {
     await start({ module_or_path: data.module });
     if (data.catalog) postMessage({ presets: JSON.parse(presets()), lessons: JSON.parse(lessons()) });
     if (data.expand) attempt(() => postMessage({ whole: handlers.simulate(data.expand).whole_preset() }));
+    if (data.findSteps) attempt(() => postMessage({ steps: findSteps(data.findSteps) }));
     if (!data.run) return;
     playground = attempt(() => handlers[data.run](data));
     if (!playground) return;

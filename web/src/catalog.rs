@@ -1,28 +1,31 @@
 //! What the page offers: presets and lessons.
 
-use rumormill_scenario::preset::lessons;
+use rumormill_scenario::preset::{DEMOS, lessons};
 use rumormill_scenario::{BUILT_IN, Preset};
 use serde_json::json;
 use wasm_bindgen::prelude::wasm_bindgen;
 
-/// The built-in presets as JSON: name, title, description and text of each.
+/// The built-in presets as JSON: name, title, description and text of each, and whether it is a demo.
 #[wasm_bindgen]
 pub fn presets() -> String {
-    let preset = |(name, text): &(&str, &str)| {
+    let preset = |&(name, text): &(&'static str, &'static str)| {
         let preset = Preset::parse(name, text).ok()?;
-        Some(json!({ "name": name, "title": preset.title, "about": preset.about, "text": text }))
+        Some(
+            json!({ "name": name, "title": preset.title, "about": preset.about, "text": text, "isDemo": DEMOS.contains(&(name, text)) }),
+        )
     };
     BUILT_IN.iter().filter_map(preset).collect::<serde_json::Value>().to_string()
 }
 
-/// The lessons as JSON: their texts, and preset, changes, seed and speed of the run to watch.
+/// The lessons as JSON: their texts, and preset, changes and seed of the run to watch.
 #[wasm_bindgen]
 pub fn lessons() -> String {
-    let lesson = |page| {
+    let lesson = |(number, page)| {
         let lesson = lessons::Lesson::parse(page)?;
         let watched = lesson.watched();
         let values = |option: &'static str| watched.windows(2).filter(move |pair| pair[0] == option).map(|pair| pair[1].clone());
         Some(json!({
+            "number": number,
             "title": lesson.title,
             "introduction": lessons::plain(lesson.introduction),
             "question": lessons::plain(lesson.question),
@@ -33,8 +36,8 @@ pub fn lessons() -> String {
             "preset": watched.get(1),
             "changes": values("--set").collect::<Vec<_>>(),
             "seed": values("--seed").next(),
-            "speed": lesson.speed,
+            "setting": lesson.setting_to_try(),
         }))
     };
-    lessons::ALL.iter().filter_map(lesson).collect::<serde_json::Value>().to_string()
+    lessons::numbered().filter_map(lesson).collect::<serde_json::Value>().to_string()
 }

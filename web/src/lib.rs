@@ -83,7 +83,9 @@ impl Playground {
         // Editors on Windows save UTF-16.
         TextReader::new(recording).and_then(|mut input| input.read_to_end(&mut text)).map_err(|error| error.to_string())?;
         let text: Arc<[u8]> = text.into();
-        let player = Player::new(|| Reader::from_bytes(Arc::clone(&text)), LogLevel::Info).map_err(|error| error.to_string())?;
+        let mut player =
+            Player::new(|| Reader::from_bytes(Arc::clone(&text)), LogLevel::Info).map_err(|error| error.to_string())?;
+        player.story_sets_speed = true;
         Ok(Self::new(Source::Replay(Box::new(player)), theme))
     }
 
@@ -153,8 +155,13 @@ impl Playground {
     pub fn turn(&mut self) -> Result<f64, String> {
         let now = Instant::now();
         let passed = now - std::mem::replace(&mut self.turned, now);
+        let mut has_arrived = false;
         let wait = match &mut self.source {
-            Source::Run(run) => run.turn(),
+            Source::Run(run) => {
+                let (was_skipping, wait) = (run.is_skipping(), run.turn());
+                has_arrived = was_skipping && !run.is_skipping();
+                wait
+            }
             Source::Replay(player) => {
                 player.advance(passed).map_err(|error| error.to_string())?;
                 // Checkpoints, for seeks to earlier moments.
@@ -163,7 +170,7 @@ impl Playground {
             }
             Source::Member(member) => member.turn()?,
         };
-        if self.shown.elapsed() >= SNAPSHOT_INTERVAL {
+        if has_arrived || self.shown.elapsed() >= SNAPSHOT_INTERVAL {
             self.show();
         }
         self.needs_drawing |= self.app.animate(passed);
@@ -279,7 +286,8 @@ impl Playground {
     /// Goes to a moment of a replay, or to a later one of a simulation, which pauses there. Returns whether it can: for an earlier moment,
     /// a simulation must be started again.
     pub fn seek(&mut self, seconds: f64) -> bool {
-        let Ok(moment) = Duration::try_from_secs_f64(seconds) else { return false };
+        // The clock of a run has whole microseconds.
+        let moment = Duration::from_micros((seconds * 1e6).round() as u64);
         match &mut self.source {
             Source::Run(run) if moment >= self.snapshot.clock.elapsed => run.skip_to(moment),
             Source::Replay(_) => _ = self.execute(UserCommand::Seek(moment)),

@@ -4,7 +4,7 @@ use rumormill_node::proto::Time;
 use rumormill_node::util::lock;
 use rumormill_scenario::measure::SpeedMeter;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
-use rumormill_scenario::state::model::{ClockMode, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use rumormill_scenario::state::{EventFold, EventQueue, RunEvent, RunInfo};
 use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{
@@ -23,7 +23,8 @@ const MAX_RECORDING: usize = 256 << 20;
 /// What runs, and how.
 pub(crate) struct Settings {
     preset: Preset,
-    speed: Speed,
+    /// `None`: that of the preset and its story.
+    speed: Option<Speed>,
     /// When the run pauses.
     at: Option<Duration>,
 }
@@ -39,7 +40,7 @@ impl Settings {
         if !seed.is_empty() {
             preset.seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed: write an integer"))?;
         }
-        let speed = if speed.is_empty() { preset.dashboard_speed() } else { speed.parse()? };
+        let speed = if speed.is_empty() { None } else { Some(speed.parse()?) };
         let moment = || parse_moment(at).ok_or_else(|| format!("{at:?} is not a moment: write 1:10 or 70s"));
         let at = if at.is_empty() { None } else { Some(moment()?) };
         Ok(Self { preset, speed, at })
@@ -73,10 +74,6 @@ pub(crate) struct Run {
     /// The lines of the recording, if there is one.
     recording: Option<Vec<u8>>,
     saved: Arc<Mutex<Option<String>>>,
-    /// The speed after `until`.
-    speed_percent: u32,
-    /// The run goes on as fast as it can until then, and pauses.
-    until: Option<Duration>,
     meter: SpeedMeter,
     /// The time of the last snapshot.
     shown: Time,
@@ -85,6 +82,7 @@ pub(crate) struct Run {
 impl Run {
     pub(crate) fn start(Settings { preset, speed, at }: Settings) -> Result<Self, String> {
         let plan = Plan::new(&preset);
+        let (story_sets_speed, speed) = (speed.is_none(), speed.unwrap_or(preset.dashboard_speed()));
         // Each run has a page's worker for itself, which ends with it.
         let backend = Box::leak(Box::new(SimulationBackend::new(&NodeFactory::new(&preset, None))));
         let start = backend.start_time();
@@ -94,7 +92,8 @@ impl Run {
         let settings = RunSettings {
             duration: Some(plan.default_duration()),
             end_after_verdict: false,
-            speed: if at.is_some() { Speed::FULL } else { speed },
+            speed,
+            story_sets_speed,
             readers: Readers { observers: true, ..Readers::default() },
             pauses: true,
             allows_play: true,
@@ -112,6 +111,7 @@ impl Run {
         let sinks = vec![collector.lines.sink()];
         let mut runner = ScenarioRunner::new(backend, &plan, settings, sinks, Arc::clone(&collector) as _, save);
         runner.start();
+        at.into_iter().for_each(|moment| runner.skip_to(moment));
         Ok(Self {
             runner,
             preset,
@@ -121,8 +121,6 @@ impl Run {
             fold,
             recording: None,
             saved,
-            speed_percent: speed.percent(),
-            until: at,
             meter: SpeedMeter::default(),
             shown: start,
         })
@@ -132,19 +130,7 @@ impl Run {
     pub(crate) fn turn(&mut self) -> Duration {
         let wait = self.runner.turn().unwrap_or(Duration::MAX);
         self.collect();
-        let Some(until) = self.until else { return wait };
-        let is_paused = self.fold.state.base.clock.mode == ClockMode::Paused;
-        if lock(&self.collector.now).since(self.info.start) >= until {
-            self.until = None;
-            self.command(UserCommand::Speed(self.speed_percent));
-            if !is_paused {
-                self.command(UserCommand::TogglePause);
-            }
-        } else if is_paused {
-            // A note of the story, before the moment that the user wants to see.
-            self.command(UserCommand::TogglePause);
-        }
-        Duration::ZERO
+        wait
     }
 
     /// Folds what has happened into the state.
@@ -162,7 +148,8 @@ impl Run {
         self.collect();
         let now = *lock(&self.collector.now);
         let passed = now.since(std::mem::replace(&mut self.shown, now));
-        self.fold.state.base.clock.measured_percent = self.meter.add(interval, passed);
+        let clock = &mut self.fold.state.base.clock;
+        clock.measured_percent = self.meter.add_at(clock.live_speed(), interval, passed);
         self.fold.state.snapshot(now)
     }
 
@@ -185,14 +172,11 @@ impl Run {
 
     /// Goes to a later moment as fast as possible, and pauses there.
     pub(crate) fn skip_to(&mut self, moment: Duration) {
-        if self.until.replace(moment).is_none() {
-            self.speed_percent = self.fold.state.base.clock.speed_percent;
-        }
-        self.command(UserCommand::Speed(Speed::FULL.percent()));
+        self.runner.skip_to(moment);
     }
 
     pub(crate) fn is_skipping(&self) -> bool {
-        self.until.is_some()
+        self.runner.is_skipping()
     }
 
     pub(crate) fn saved_preset(&mut self) -> Option<String> {

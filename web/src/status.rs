@@ -8,6 +8,7 @@ use rumormill_scenario::values::{format, parse_coins};
 use rumormill_ui::App;
 use serde_json::{Value, json};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The latest payments that a member sees.
 const PAYMENTS: usize = 8;
@@ -15,6 +16,10 @@ const PAYMENTS: usize = 8;
 pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_member: bool) -> String {
     let Clock { mode, speed_percent, .. } = snapshot.clock;
     let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.duration));
+    let told = || snapshot.story.iter().filter(|moment| moment.scene.note.is_some()).map(|moment| moment.at).collect();
+    let mut steps: Vec<Duration> = snapshot.recording.as_ref().map_or_else(told, |recording| recording.notes.clone());
+    let end = snapshot.stage.as_ref().and_then(|stage| stage.end);
+    steps.retain(|at| end.is_none_or(|end| *at <= end));
     json!({
         "seconds": snapshot.clock.position().as_secs_f64(),
         // Of a recording, or of a preset; a simulation goes on after it.
@@ -25,6 +30,11 @@ pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_memb
         "speed": (speed_percent != Clock::FULL_SPEED).then(|| f64::from(speed_percent) / 100.0),
         "note": snapshot.note().map_or("", |(_, note)| note),
         "waitsForReader": snapshot.waits_for_reader(),
+        // The times of the notes: so far, or of a recording all.
+        "steps": steps.iter().map(Duration::as_secs_f64).collect::<Value>(),
+        "hasStage": snapshot.stage.is_some(),
+        "isOver": end.is_some(),
+        "storySetsSpeed": snapshot.story.iter().any(|moment| moment.scene.speed.is_some()),
         // The page shows only their buttons.
         "actions": app.actions().collect::<Value>(),
         "hasManualFaults": run.is_some_and(Run::has_manual_faults),

@@ -48,6 +48,13 @@ impl Header {
         shared::header_id(self, || BlockId(encode::header_hash(encode::header_midstate(self), self.seal.number())))
     }
 
+    /// The highest id that has the work of a difficulty.
+    pub fn target(difficulty: u64) -> BlockId {
+        let mut id = [u8::MAX; 32];
+        id[..16].copy_from_slice(&seal::target(difficulty).to_be_bytes());
+        BlockId(id)
+    }
+
     /// Whether a header with this id has the work of its own difficulty. Whether that difficulty is right, and whether a seal that
     /// needs no work is valid, depends on the ancestors.
     pub fn has_work(&self, id: &BlockId) -> bool {

@@ -1,8 +1,9 @@
 //! Events: the one stream from which the dashboard, log lines, recordings, metrics and subscriptions are made.
 
 use super::{
-    BanReason, BookEntry, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason, KindCount, NamedCount,
-    OutboxStats, PeerTraffic, ProtocolValue, PunchError, Reachability, ReputationReason, Requested, SubmitError,
+    BanReason, BookEntry, ChangedBody, Condition, ConnectionId, DialError, Direction, DisconnectReason, DropReason,
+    HeaderDetails, KindCount, NamedCount, OutboxStats, PeerTraffic, ProtocolValue, PunchError, Reachability, ReputationReason,
+    Requested, SubmitError,
 };
 use crate::chain::{AccountId, BlockError, BlockId, Hash256, NodeId, PaymentStatus, Transfer, TxId};
 use std::fmt;
@@ -205,6 +206,9 @@ pub enum Event {
         stream: u8,
         /// Reward and fees, in the smallest unit.
         reward: u64,
+        /// Its Merkle root and nonce; `None` in old recordings.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        header: Option<Box<HeaderDetails>>,
     },
     /// The body of a new block arrived.
     BlockReceived {
@@ -234,6 +238,9 @@ pub enum Event {
         connection: ConnectionId,
         /// The peer that sent it.
         peer: NodeId,
+        /// Its Merkle root and nonce, only with [`Config::reports_transfers`](super::Config).
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        header: Option<Box<HeaderDetails>>,
     },
     /// The transfers in a block that joined the main chain, in their order; of very large blocks, the first ones. Emitted by the
     /// miner of the block after [`Event::BlockMined`], and by other nodes with [`Config::reports_transfers`](super::Config).
@@ -294,6 +301,9 @@ pub enum Event {
         id: BlockId,
         /// The broken rule.
         reason: BlockError,
+        /// What a peer has sent, if the transactions are not those of the header.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        changed: Option<Box<ChangedBody>>,
     },
     /// A transaction entered the mempool.
     TransactionAccepted {
@@ -620,6 +630,7 @@ impl Event {
             difficulty: header.difficulty,
             stream: header.stream,
             reward: block.transactions.iter().fold(reward, |sum, transaction| sum.saturating_add(transaction.transfer.fee)),
+            header: Some(Box::new(header.into())),
         }
     }
 
@@ -694,6 +705,9 @@ pub struct StoredBlock {
     /// Its size in bytes; zero if only its header is in memory.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub size: usize,
+    /// Its Merkle root and nonce; `None` in old recordings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub header: Option<HeaderDetails>,
 }
 
 /// Blocks requested from a peer.

@@ -20,6 +20,7 @@
 //! `peers` is below the other components: `peer_data` has what they remember about each peer. No two modules use each other.
 
 mod barrier;
+mod block_details;
 mod config;
 mod connection;
 mod context;
@@ -48,6 +49,7 @@ mod timers;
 mod traversal;
 mod value;
 
+pub use block_details::{ChangedBody, HeaderDetails};
 pub use config::Mining;
 pub use config::{AddressScope, Bandwidth, Config, Discovery, NatTraversal, Relay, Reputation, Sync, SyncMode, Timing};
 pub use connection::ReceiveLimits;

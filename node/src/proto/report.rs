@@ -65,6 +65,7 @@ impl Report {
                 age: cx.age(header),
                 transactions,
                 size,
+                header: Some(header.into()),
             })
         };
         let blocks: Vec<_> = (tip.height.saturating_sub(REPORTED_BLOCKS) + 1..=tip.height).filter_map(stored).collect();

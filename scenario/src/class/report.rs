@@ -111,7 +111,17 @@ mod tests {
         event(
             at(height * 10),
             miner,
-            Event::BlockMined { id, parent, height, transactions: 0, size: 170, difficulty: 1, reward: 5_000, stream: 0 },
+            Event::BlockMined {
+                id,
+                parent,
+                height,
+                transactions: 0,
+                size: 170,
+                difficulty: 1,
+                reward: 5_000,
+                stream: 0,
+                header: None,
+            },
         );
         for (node, time) in [(miner, height * 10), (3 - miner, height * 10 + 1), (0, height * 10 + 1)] {
             event(at(time), node, Event::TipChanged { id, height, balance: 0, transactions: 0 });
@@ -132,6 +142,7 @@ mod tests {
             difficulty: 1,
             reward: 5_000,
             stream: 0,
+            header: None,
         };
         report.add(&Record::Event(NodeEvent { at: at(50), node: 2, event: invented }));
         report.sample(at(55));

@@ -50,6 +50,17 @@ impl Histogram {
         self.percentile(50)
     }
 
+    /// The median of its values together with some others.
+    pub(super) fn median_with(&self, mut others: Vec<Duration>) -> Option<Duration> {
+        others.sort_unstable();
+        let total = self.count + others.len() as u64;
+        let mean = |lower: u64, bucket: &Bucket| Duration::from_micros(lower.saturating_add(bucket.offsets / bucket.count));
+        let mut own = self.buckets.iter().map(|(lower, bucket)| (mean(*lower, bucket), bucket.count)).peekable();
+        let mut others = others.into_iter().map(|value| (value, 1)).peekable();
+        let merged = || own.next_if(|own| others.peek().is_none_or(|other| own <= other)).or_else(|| others.next());
+        lower_median(total, std::iter::from_fn(merged))
+    }
+
     /// The lowest value that is not below `percent` of all values, or the mean of the values in its bucket.
     pub fn percentile(&self, percent: u64) -> Option<Duration> {
         let buckets = self.buckets.iter().map(|(lower, bucket)| ((lower, bucket), bucket.count));

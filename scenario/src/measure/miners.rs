@@ -88,6 +88,12 @@ impl Miners {
         Some(first.0)
     }
 
+    /// Whether a block was mined on top of the one with this height and id.
+    pub(crate) fn has_child(&self, height: u64, id: BlockId) -> bool {
+        let above = self.blocks.range((height.saturating_add(1), BlockId::default())..);
+        above.take_while(|((own, _), _)| own - 1 == height).any(|(_, block)| block.parent == id)
+    }
+
     /// The number of blocks of the main chain.
     pub fn chain_length(&self) -> u64 {
         self.counts.values().map(|count| count.on_main_chain).sum()

@@ -48,7 +48,7 @@ pub struct FeeBand {
     pub fees: (u64, u64),
     /// The times from the submission to the first confirmation, as the payer sees it.
     pub waits: Histogram,
-    /// Payments that are not confirmed yet, and so have no time.
+    /// Payments that are not confirmed yet, and so are not in `waits`.
     pub waiting: u64,
 }
 
@@ -59,6 +59,7 @@ pub struct FeeWaits {
     pub bands: Vec<FeeBand>,
     /// When each waiting payment was submitted, to which node, and its band.
     waiting: BTreeMap<TxId, (Time, u32, usize)>,
+    pub(super) now: Time,
 }
 
 impl FeeWaits {
@@ -66,7 +67,7 @@ impl FeeWaits {
         let start = |band: u64| lowest + (highest.saturating_sub(lowest) + 1) * band / BANDS;
         let bands = (0..BANDS).filter(|band| start(*band) < start(band + 1));
         let bands = bands.map(|band| FeeBand { fees: (start(band), start(band + 1) - 1), ..FeeBand::default() });
-        Self { bands: bands.collect(), waiting: BTreeMap::new() }
+        Self { bands: bands.collect(), ..Self::default() }
     }
 
     /// Forgets the payments so far.
@@ -94,13 +95,42 @@ impl FeeWaits {
         }
     }
 
-    /// The median time of the payments with the highest fees.
+    /// The median time that the payments of a band have waited. Those that still wait count with their time so far: without them,
+    /// the lowest fees would seem fast while none of them gets into a block.
+    pub(crate) fn median(&self, band: usize) -> Option<Duration> {
+        let waiting = self.waiting.values().filter(|(.., own)| *own == band);
+        self.bands.get(band)?.waits.median_with(waiting.map(|(since, ..)| self.now.since(*since)).collect())
+    }
+
+    /// The median time that the payments with the highest fees have waited, also those that still do.
     pub fn of_high_fees(&self) -> Option<Duration> {
-        self.bands.last()?.waits.median()
+        self.median(self.bands.len().checked_sub(1)?)
     }
 
     /// The same for the lowest fees.
     pub fn of_low_fees(&self) -> Option<Duration> {
-        self.bands.first()?.waits.median()
+        self.median(0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_node::chain::{AccountId, BlockId, ChainId, Transfer};
+
+    #[test]
+    fn payments_that_still_wait_count_with_their_time_so_far() {
+        let mut waits = FeeWaits::new((1, 100));
+        let confirmed = PaymentStatus::Confirmed { block: BlockId::default(), height: 1 };
+        let pending = (0..3).map(|number| (0, number, PaymentStatus::Pending));
+        for (second, number, status) in pending.chain([(1, 0, confirmed)]) {
+            let (from, to) = (AccountId([1; 32]), AccountId([2; 32]));
+            let transfer = Transfer { chain: ChainId(1), from, to, amount: 5, fee: 1, nonce: 0 };
+            let (id, age) = (TxId([number; 32]), Duration::ZERO);
+            let event = Event::Payment { id, transfer, status, is_kept: false, is_received: false, age };
+            waits.on_event(Time(second * 1_000_000), 0, &event);
+        }
+        waits.now = Time(30_000_000);
+        assert_eq!((waits.of_low_fees(), waits.of_high_fees()), (Some(Duration::from_secs(30)), None));
     }
 }

@@ -188,7 +188,7 @@ impl Propagation {
     }
 
     /// The median time to 50 or 95 percent of the nodes.
-    pub(super) fn median(&self, percentile: u8) -> Option<Duration> {
+    pub(crate) fn median(&self, percentile: u8) -> Option<Duration> {
         self.times[usize::from(percentile > 50)].median()
     }
 

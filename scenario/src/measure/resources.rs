@@ -45,9 +45,21 @@ impl LoadMeter {
 pub struct SpeedMeter {
     /// Real time, and the time of the run that passed in it.
     intervals: VecDeque<(Duration, Duration)>,
+    /// The speed that was asked for in them; `None` in a pause.
+    target: Option<u32>,
 }
 
 impl SpeedMeter {
+    /// Like [`add`](Self::add), for a run whose target speed can change, or is `None` while it is paused. The time before a change
+    /// does not count, because it says nothing about whether the run keeps up now.
+    pub fn add_at(&mut self, target: Option<u32>, real: Duration, run: Duration) -> Option<u32> {
+        if std::mem::replace(&mut self.target, target) != target || target.is_none() {
+            self.intervals.clear();
+            return None;
+        }
+        self.add(real, run)
+    }
+
     /// Adds an interval. Returns the speed of the last seconds in percent of real time; `None` if too little is measured.
     pub fn add(&mut self, real: Duration, run: Duration) -> Option<u32> {
         self.intervals.push_back((real, run));
@@ -137,5 +149,13 @@ mod tests {
         }
         let cpu = meter.read(Duration::ZERO).cpu_percent;
         assert!(cpu.is_some_and(|percent| percent > 5.0), "{cpu:?}");
+    }
+
+    #[test]
+    fn pause_and_earlier_speed_are_not_slowness() {
+        let (mut meter, second) = (SpeedMeter::default(), Duration::from_secs(1));
+        let mut run = |target, run_seconds: u32| (0..3).map(|_| meter.add_at(target, second, second * run_seconds)).last();
+        assert_eq!([run(Some(100), 1), run(None, 0), run(Some(100), 1)], [Some(Some(100)), Some(None), Some(Some(100))]);
+        assert_eq!(run(Some(2_000), 20), Some(Some(2_000)));
     }
 }

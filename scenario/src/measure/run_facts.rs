@@ -286,6 +286,11 @@ impl RunFacts {
         running.map(|(index, node)| (index, node.height, node.tip, node.phase == SyncPhase::Synced))
     }
 
+    /// The nodes that do not run, and whether they should: they are still starting, or have failed.
+    pub(crate) fn absent_nodes(&self) -> impl Iterator<Item = (u32, bool)> {
+        (0..).zip(&self.nodes).filter(|(_, node)| !node.is_running).map(|(index, node)| (index, node.is_expected))
+    }
+
     /// Whether two nodes can reach each other.
     pub(crate) fn are_connected(&self, first: u32, second: u32) -> bool {
         self.groups.get(first as usize) == self.groups.get(second as usize)

@@ -32,6 +32,7 @@ impl Traversal {
 
     pub(super) fn on_node_down(&mut self, node: u32) {
         self.links.retain(|(of, _)| *of != node);
+        self.reachability.entry(node).and_modify(|known| *known = Reachability::Unknown);
     }
 
     /// Forgets what `measure_from` leaves out.
@@ -39,7 +40,7 @@ impl Traversal {
         (self.attempts, self.successes) = (0, 0);
     }
 
-    /// The share of the nodes that a peer has dialed.
+    /// The share of the nodes that run, and that a peer has dialed.
     pub fn reachable_share(&self) -> Option<f64> {
         let reachable = self.reachability.values().filter(|known| matches!(known, Reachability::Reachable { .. }));
         (!self.reachability.is_empty()).then(|| reachable.count() as f64 / self.reachability.len() as f64)
@@ -53,5 +54,19 @@ impl Traversal {
     /// The number of open connections that hole punching made.
     pub fn links(&self) -> u64 {
         self.links.len() as u64
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn node_that_is_down_is_not_reachable() {
+        let mut traversal = Traversal::default();
+        let reachability = Reachability::Reachable { address: ([1, 2, 3, 4], 8080).into() };
+        (0..2).for_each(|node| traversal.on_event(node, &Event::Reachability { reachability }));
+        traversal.on_node_down(0);
+        assert_eq!(traversal.reachable_share(), Some(0.5));
     }
 }

@@ -3,7 +3,7 @@
 use super::DoubleSpend;
 use crate::limits::{MAX_LATENCY, MAX_SPAM};
 use crate::values::Selection;
-use crate::values::units::{duration, share};
+use crate::values::units::{duration, node, share};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -70,10 +70,19 @@ pub enum AttackKind {
     SlowLoris,
     /// Tries to have honest peers banned: relays invalid data of others and claims work that it cannot prove.
     BanBaiting,
-    /// Answers requests for addresses with other eclipse nodes only, and also announces them. Otherwise serves its peers well.
+    /// Answers requests for addresses with other eclipse nodes only, and also announces them. Otherwise serves its peers well, except the one in
+    /// `starve`.
     Eclipse {
         /// Who runs the nodes. Nodes collude if this and all other keys are the same. Default: one operator runs all of them.
         operator: Option<String>,
+        /// A node that gets neither blocks nor transactions from them.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schemars(schema_with = "node")]
+        starve: Option<u32>,
+        /// How long they serve that node well at first.
+        #[serde(default)]
+        #[schemars(schema_with = "duration", extend("default" = "0s"))]
+        starve_after: Duration,
     },
     /// One of many identities of one operator: takes every slot it can get, announces the others and relays nothing.
     Sybil {

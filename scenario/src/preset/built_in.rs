@@ -21,7 +21,7 @@ built_in! {
     "thousand": "Each block propagates through a thousand nodes like a wave.",
     "late-joiner": "A new node downloads 20,000 blocks from all of its peers.",
     "spam": "A node floods its peers, loses its reputation, and is banned.",
-    "eclipse": "Nine colluding nodes try to surround the honest ones.",
+    "eclipse": "An attacker surrounds a node, and hides the chain from it.",
     "behind-routers": "The public nodes fail, and hole punching holds the network together.",
     "tristream": "Slow, medium and fast blocks share one chain.",
     "hello": "One node mines, and its blocks pass along a line of three.",
@@ -40,4 +40,8 @@ built_in! {
     "broadcast-25-tree": "The messages and the time of a broadcast in a tree.",
     "broadcast-25-mesh": "The messages and the time of a broadcast in a mesh.",
     "sybil": "Many identities of one operator take slots and relay nothing.",
+    "proof-of-work": "Miners search for a hash with three leading zeros.",
 }
+
+/// The first ones of [`BUILT_IN`], which tell a story on a stage.
+pub const DEMOS: &[(&str, &str)] = BUILT_IN.split_at(12).0;

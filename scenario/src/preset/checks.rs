@@ -18,10 +18,10 @@ use rumormill_node::util::derived_seed;
 use std::cmp::Ordering;
 use std::time::Duration;
 
-/// Tries per second with which a share of the hash power is right to 5 %.
+/// Tries per second with which a share of the hash power is right to 5%.
 const TRIES_OF_WEAKEST: f64 = 10.0;
 
-/// Whether shares in parts per million add up to 100 %, apart from the rounding of each to a whole percentage.
+/// Whether shares in parts per million add up to 100%, apart from the rounding of each to a whole percentage.
 fn is_whole(sum: u64, count: usize) -> bool {
     sum.abs_diff(MILLION.into()) <= count as u64 * u64::from(MILLION) / 200
 }

@@ -285,6 +285,9 @@ pub(super) fn wanted(schema: &Value) -> String {
         (None, Some("array")) => match &schema["items"] {
             items if items["type"] == "array" => "pairs of nodes such as [[\"n0\", \"n1\"], [\"n1\", \"n2\"]]".to_owned(),
             items if Unit::of(items) == Some(Unit::Node) => "a pair of nodes such as [\"n0\", \"n1\"]".to_owned(),
+            items if let (Some(names), Some(most)) = (names(items), schema["maxItems"].as_u64()) => {
+                format!("an array with up to {most} of {}", names.join(", "))
+            }
             items if items["type"] == "string" && Unit::of(items).is_none() => "an array of strings".to_owned(),
             items if Unit::of(items).is_some() => "an array of groups such as [[\"n0..n5\"], [\"n6\", \"n8\"]]".to_owned(),
             _ => schema["maxItems"]

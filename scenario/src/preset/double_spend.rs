@@ -40,7 +40,7 @@ fn confirmations() -> u32 {
     1
 }
 
-/// With 40 % of the hash power, one attacker in 5,000 would still catch up from there.
+/// With 40% of the hash power, one attacker in 5,000 would still catch up from there.
 fn give_up() -> u32 {
     20
 }

@@ -30,16 +30,16 @@ pub enum What {
     BansOf,
     /// Reputation of these nodes with their peers.
     Reputation,
-    /// Time for a block to reach 50 % of the running nodes.
+    /// Time for a block to reach 50% of the running nodes.
     #[serde(rename = "block-propagation-p50")]
     BlockPropagationP50,
-    /// Time for a block to reach 95 % of the running nodes.
+    /// Time for a block to reach 95% of the running nodes.
     #[serde(rename = "block-propagation-p95")]
     BlockPropagationP95,
-    /// Time for a transaction to reach 50 % of the running nodes.
+    /// Time for a transaction to reach 50% of the running nodes.
     #[serde(rename = "transaction-propagation-p50")]
     TransactionPropagationP50,
-    /// Time for a transaction to reach 95 % of the running nodes.
+    /// Time for a transaction to reach 95% of the running nodes.
     #[serde(rename = "transaction-propagation-p95")]
     TransactionPropagationP95,
     /// Depth of the deepest reorg on any of the nodes.
@@ -50,7 +50,8 @@ pub enum What {
     StaleRate,
     /// Payments of double spends that their victims saw confirmed and then lost.
     DoubleSpends,
-    /// Median time to the first confirmation of payments in the highest quarter of the fees that `[traffic]` sets.
+    /// Median time to the first confirmation of payments in the highest quarter of the fees that `[traffic]` sets. Those that still
+    /// wait count with their time so far.
     HighFeeWait,
     /// The same for the lowest quarter.
     LowFeeWait,

@@ -13,9 +13,9 @@ pub enum Figure {
     StaleBlocks,
     /// Their share of all blocks.
     StaleRate,
-    /// The median time in which a block reached 50 % of the nodes.
+    /// The median time in which a block reached 50% of the nodes.
     BlockTimeToHalf,
-    /// The same for 95 % of the nodes.
+    /// The same for 95% of the nodes.
     BlockTimeToMost,
     /// The same for all nodes.
     BlockTimeToAll,
@@ -27,9 +27,9 @@ pub enum Figure {
     LowestHeight,
     /// Transactions that were submitted.
     Transactions,
-    /// The median time in which a transaction reached 50 % of the nodes.
+    /// The median time in which a transaction reached 50% of the nodes.
     TransactionTimeToHalf,
-    /// The same for 95 % of the nodes.
+    /// The same for 95% of the nodes.
     TransactionTimeToMost,
     /// The same for all nodes.
     TransactionTimeToAll,

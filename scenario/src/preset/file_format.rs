@@ -119,6 +119,10 @@ pub struct Preset {
     /// Parameters of custom protocols, with any names.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     pub params: Map<String, Value>,
+    /// The large panels that the dashboard opens with. Default: its usual first view.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 3))]
+    pub stage: Vec<super::StagePanel>,
 }
 
 /// The nodes `n0` and following. Those of groups come last.
@@ -493,7 +497,7 @@ impl Preset {
 
     /// The speed of a simulation on the dashboard.
     pub fn dashboard_speed(&self) -> Speed {
-        self.speed.map_or(Speed::REAL, |times| Speed::new((times * 100.0).round() as u32))
+        self.speed.map_or(Speed::REAL, Speed::from)
     }
 
     /// The scenes of all entries of the timeline.

@@ -23,7 +23,17 @@ macro_rules! pages {
     };
 }
 
-/// All lessons in their order.
+/// Lesson 0, which explains what the others take for granted.
+const INTRODUCTION: &[Page] = &pages! {
+    "0-block" "16x" [Blocks],
+};
+
+/// All lessons with their numbers, from 0.
+pub fn numbered() -> impl Iterator<Item = (usize, &'static Page)> {
+    INTRODUCTION.iter().chain(ALL).enumerate()
+}
+
+/// The lessons from number 1 on.
 pub const ALL: &[Page] = &pages! {
     "1-shortcuts" "4x" [BlockTimeToHalf, BlockTimeToMost],
     "2-latency" "4x" [Blocks, ChainGrowth, StaleBlocks, BlockTimeToMost],
@@ -102,6 +112,11 @@ impl Lesson {
         self.numbers.trim_matches(['\r', '\n']).lines().enumerate().map(row).collect()
     }
 
+    /// The first `KEY=VALUE` that [`Self::next`] suggests.
+    pub fn setting_to_try(&self) -> Option<&'static str> {
+        self.next.split('`').skip(1).step_by(2).find(|code| code.contains('=') && !code.contains(' '))
+    }
+
     /// The first run with the changed setting, for the dashboard, which shows the question at the start.
     pub fn watched(&self) -> Vec<String> {
         let changed = self.commands.iter().rfind(|command| command.starts_with("cluster "));
@@ -121,7 +136,9 @@ impl Lesson {
             }
         }
         let about = format!("about={} {}", self.question, self.hint).replace('\n', " ");
-        arguments.extend(["--engine", "simulation", "--speed", self.speed, "--set", &about]);
+        // Unlike `--speed`, this lets the story change it.
+        let speed = format!("speed={}", self.speed.trim_end_matches('x'));
+        arguments.extend(["--engine", "simulation", "--set", &speed, "--set", &about]);
         arguments.into_iter().map(|argument| argument.replace('\r', "")).collect()
     }
 }
@@ -140,7 +157,7 @@ mod tests {
 
     #[test]
     fn lessons_are_the_same_with_any_line_endings() {
-        for &page in ALL {
+        for (_, &page) in numbered() {
             let [unix, windows] = ["\n", "\r\n"].map(|ending| {
                 let text = page.text.lines().flat_map(|line| [line, ending]).collect::<String>().leak();
                 let lesson = Lesson::parse(&Page { text, ..page }).expect("the page has all parts");

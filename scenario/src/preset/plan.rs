@@ -59,6 +59,8 @@ pub struct Plan {
     pub has_routers: bool,
     /// Keep the sequence diagram of custom protocols, for the report of a failed run.
     pub keeps_sequence: bool,
+    /// The stage at the start, if the preset has one at any time.
+    pub stage: Option<super::Stage>,
 }
 
 /// Shortest default duration of a run.
@@ -115,6 +117,7 @@ impl Plan {
             keeps_tree: false,
             keeps_arrivals: false,
             keeps_sequence: false,
+            stage: super::Stage::new(preset),
             has_routers: preset.nodes.have_routers(),
         }
     }

@@ -1,5 +1,6 @@
 //! Parses a preset file: the tables are checked against the schema and read one by one, so that one run reports all mistakes.
 
+use super::StagePanel;
 use super::changes;
 use super::document::{Checker, KeyValue, SpannedValue};
 use super::file_format::{Nodes, Preset};
@@ -191,6 +192,8 @@ impl<'d, 'i> Reader<'d, 'i> {
         let TimelineParts { faults: entries, random, mut story, triggers } = self.split_timeline(items);
         let (headline, speed) = (self.read("headline"), self.read("speed"));
         self.check_story(&triggers, headline.as_ref());
+        let stage: Vec<StagePanel> = self.read("stage").unwrap_or_default();
+        self.node("stage").into_iter().for_each(|written| self.check_stage(&stage, written));
         let mut timeline = Vec::new();
         if let Some(nodes) = &mut nodes {
             nodes.count = self.network.as_ref().map_or(nodes.count, NetworkFile::count);
@@ -241,6 +244,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             adversaries: adversaries.into_iter().map(|(some, _)| some).collect(),
             expectations: expectations.into_iter().map(|(expectation, _)| expectation).collect(),
             params,
+            stage,
         };
         self.check_hash_rates(&preset);
         Some(preset)
@@ -262,6 +266,10 @@ impl<'d, 'i> Reader<'d, 'i> {
     fn split_timeline(&self, items: Vec<(TimelineItem, &'d SpannedValue<'i>)>) -> TimelineParts<'d, 'i> {
         let mut parts = TimelineParts::default();
         for (item, table) in items {
+            let (TimelineItem::When(Trigger { scene, .. })
+            | TimelineItem::Random { scene, .. }
+            | TimelineItem::Once { scene, .. }) = &item;
+            table.get_ref().get("stage").into_iter().for_each(|written| self.check_stage(&scene.stage, written));
             let (at, fault, name, scene) = match item {
                 TimelineItem::Random { fault, name, scene } => {
                     let at = fault.at;

@@ -141,7 +141,7 @@ mod tests {
         }
     }
 
-    /// Sapirshtein, Sompolinsky and Zohar give a revenue of 0.37077 for 35 % of the hash power without followers.
+    /// Sapirshtein, Sompolinsky and Zohar give a revenue of 0.37077 for 35% of the hash power without followers.
     #[test]
     fn strategy_of_the_preset_earns_the_published_optimum() {
         let (share, _) = revenue(&optimal_table(), 0.35, 0.0);

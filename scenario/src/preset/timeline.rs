@@ -1,7 +1,8 @@
 //! The timeline of a preset: faults at fixed and at random times, and the scenes of its story.
 
-use super::{Fault, Trigger};
+use super::{Fault, StagePanel, Trigger};
 use crate::limits::{MIN_FAULT_DURATION, MIN_FAULT_INTERVAL, MIN_SESSION};
+use crate::values::Speed;
 use crate::values::format::{format_duration, truncate};
 use crate::values::units::{duration, node};
 use schemars::{JsonSchema, Schema};
@@ -114,6 +115,14 @@ pub struct Scene {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "node")]
     pub select: Option<u32>,
+    /// The panels of the stage from now on.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 3))]
+    pub stage: Vec<StagePanel>,
+    /// How many times faster than real time the dashboard plays from now on, unless `--speed` is given.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<f64>", range(min = 0.01, max = 10_000.0))]
+    pub speed: Option<Speed>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]

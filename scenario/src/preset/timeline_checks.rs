@@ -4,7 +4,7 @@ use super::document::{SpannedValue, keys};
 use super::read::{Reader, items, key_span, value_span};
 use super::schema::{Variant, fault_schema};
 use super::trigger::{Variable, fill};
-use super::{FaultRate, Nodes, Objection, RandomFault, Scene, TimedFault, TimelineEntry, Trigger, When};
+use super::{FaultRate, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFault, TimelineEntry, Trigger, When};
 use crate::limits::MAX_MESHED;
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span};
@@ -39,14 +39,16 @@ impl Reader<'_, '_> {
         let entries = self.node("timeline").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter());
         let written: BTreeSet<_> = entries.filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect();
         let names = || triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref());
-        let read: BTreeSet<_> = names().collect();
+        let follows = |name: &&str| triggers.iter().find(|(other, _)| other.name.as_deref() == Some(*name))?.0.after.as_deref();
         let mut earlier = BTreeSet::new();
         for (trigger, table) in triggers {
-            if let Some(after) = trigger.after.as_deref().filter(|after| !earlier.contains(after))
-                && (read.contains(after) || !written.contains(after))
-            {
-                let what = format!("no entry before this one is named {after:?}");
-                self.report.add(Diagnostic::unknown(value_span(table, "after"), what, after, earlier.iter().copied()).follows());
+            if let Some(after) = trigger.after.as_deref().filter(|after| !written.contains(after)) {
+                let what = format!("no entry is named {after:?}");
+                self.report.add(Diagnostic::unknown(value_span(table, "after"), what, after, names()).follows());
+            }
+            let mut awaited = std::iter::successors(trigger.after.as_deref(), follows).take(triggers.len());
+            if awaited.any(|name| trigger.name.as_deref() == Some(name)) {
+                self.mistake(value_span(table, "after"), "this entry never occurs", "`after` leads back to it");
             }
             if let Some(before) = trigger.before.as_deref().filter(|before| !written.contains(before)) {
                 let what = format!("no entry is named {before:?}");
@@ -70,6 +72,17 @@ impl Reader<'_, '_> {
         }
         if let Some((text, written)) = headline.zip(self.node("headline")) {
             self.check_variables(text, When::Time, &written.span());
+        }
+    }
+
+    pub(super) fn check_stage(&self, panels: &[StagePanel], written: &SpannedValue<'_>) {
+        for (panel, table) in panels.iter().zip(written.get_ref().as_array().into_iter().flat_map(|list| list.iter())) {
+            let &StagePanel::Curve { figure, beside } = panel else { continue };
+            if !figure.is_number() {
+                self.mistake(value_span(table, "figure"), "this figure is not one number", "show it in a panel \"figures\"");
+            } else if beside.is_some_and(|beside| !beside.is_number() || beside.unit() != figure.unit()) {
+                self.mistake(value_span(table, "beside"), "these figures have different units", "a curve has one axis");
+            }
         }
     }
 

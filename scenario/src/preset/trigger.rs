@@ -19,10 +19,10 @@ pub struct Trigger {
     /// For `when` about a payment: the nodes that pay.
     #[serde(default)]
     pub payers: Selection,
-    /// The height, or the number of blocks, confirmations, points or links, that `when` needs.
+    /// The height, or the number of blocks, confirmations, points, links or payments, that `when` needs.
     #[serde(default = "one")]
     pub at_least: u64,
-    /// The `name` of an earlier entry. Only what happens after that one counts. Default: all since the start of the run.
+    /// The `name` of another entry. Only what happens after that one counts. Default: all since the start of the run.
     pub after: Option<String>,
     /// The `name` of another entry. This one can occur only before that one. Default: until the end of the run.
     pub before: Option<String>,
@@ -60,7 +60,7 @@ pub enum When {
     /// The `delay` has passed.
     #[default]
     Time,
-    /// Each of the nodes that run has this height.
+    /// Each of the nodes has this height.
     Height,
     /// The nodes run, and have caught up with the others.
     Synced,
@@ -88,6 +88,12 @@ pub enum When {
     GaveUp,
     /// Hole punching has made this many links that are still open.
     Punched,
+    /// This many payments wait for a block.
+    Waiting,
+    /// One of the nodes drops its branch for one that is this many blocks shorter, and has more work.
+    Outweighed,
+    /// One of the nodes refuses a block whose transactions a peer has changed.
+    Refused,
 }
 
 impl When {
@@ -95,7 +101,9 @@ impl When {
     pub(crate) fn variables(self) -> &'static [Variable] {
         use Variable::*;
         match self {
-            Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed | Self::Punched => &[],
+            Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed | Self::Punched | Self::Waiting => &[],
+            Self::Outweighed => &[Node, Fork, Depth, Branches],
+            Self::Refused => &[Node, Peer],
             Self::Fork => &[Fork, Branches],
             Self::Lead => &[Node, Lead],
             Self::Reorg => &[Node, Fork, Depth],
@@ -126,6 +134,17 @@ pub(crate) enum Variable {
     LowFeeWait,
     Reachable,
     Punched,
+    Mined,
+    StaleRate,
+    ReorgDepth,
+    LowestHeight,
+    BlockP95,
+    PaymentP95,
+    Hops,
+    Messages,
+    Bytes,
+    Waiting,
+    SuccessRate,
     // These depend on what the entry has waited for.
     Node,
     Peer,

@@ -120,8 +120,9 @@ mod tests {
         Adversaries, AttackKind, BUILT_IN, EngineKind, Expectation, Fault, FaultRate, Moment, Profile, RandomFault, Scene,
         Settings, TimedFault, TimelineEntry, TrafficRate, What, tuning,
     };
+    use crate::preset::{StageFigure, StagePanel};
     use crate::topology::{AdditionalLinks, DegreeShare, Region, RegionLatency, Topology};
-    use crate::values::{LinkChange, Selection};
+    use crate::values::{LinkChange, Selection, Speed};
     use crate::{Chain, Group, LinkRule, Links, Mining, NetworkProfile, Nodes, Relay, Seal, SyncMode, TransactionRelay};
     use proptest::option;
     use proptest::prelude::*;
@@ -141,6 +142,11 @@ mod tests {
     fn params() -> Map<String, Value> {
         let params = json!({ "a b": [], "list": [{ "kind": -1 }, [0.1, 1.0]], "seed": "two\nlines", "timing": { "shortest_request": true } });
         params.as_object().unwrap().clone()
+    }
+
+    fn stage() -> Vec<StagePanel> {
+        let figures = StagePanel::Figures { title: None, show: vec![StageFigure::BlockP95, StageFigure::Waits] };
+        vec![StagePanel::Network, figures, StagePanel::Curve { figure: StageFigure::Mined, beside: Some(StageFigure::Stale) }]
     }
 
     fn text() -> impl Strategy<Value = String> {
@@ -407,7 +413,7 @@ mod tests {
                         reward: blocks,
                     }).collect(),
                 };
-            let mut preset = Preset { headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
+            let mut preset = Preset { stage: stage(), headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
                 name: "mine".to_owned(),
@@ -438,7 +444,7 @@ mod tests {
                 traffic,
                 timeline,
                 random_faults,
-                story: delay.map(|delay| Moment { at: 2 * delay, scene: Scene { note: Some("\"Now\"\nthen".to_owned()), pause: push, view: None, select: Some(1) } }).into_iter().collect(),
+                story: delay.map(|delay| Moment { at: 2 * delay, scene: Scene { stage: stage(), speed: Some(Speed::new(25)), note: Some("\"Now\"\nthen".to_owned()), pause: push, view: None, select: Some(1) } }).into_iter().collect(),
                 adversaries: adversary.into_iter().map(|(nodes, attack)| Adversaries { nodes, attack }).collect(),
                 expectations,
             };

@@ -245,6 +245,7 @@ mod tests {
                 difficulty: 100,
                 reward: 5_000,
                 stream: 0,
+                header: None,
             },
             Event::BlockReceived {
                 id: block,
@@ -258,6 +259,7 @@ mod tests {
                 peer: id,
                 stream: 0,
                 age: Duration::ZERO,
+                header: None,
             },
             Event::Transfers {
                 id: block,
@@ -285,6 +287,7 @@ mod tests {
             Event::BlockInvalid {
                 id: block,
                 reason: BlockError::Execution { index: 1, error: ExecutionError::InsufficientBalance(2) },
+                changed: None,
             },
             Event::TransactionAccepted { id: TxId([1; 32]), from },
             Event::Payment {
@@ -402,6 +405,7 @@ mod tests {
             RunEvent::Down { node: 3, reason: text.clone() },
             RunEvent::Removed { node: 3 },
             RunEvent::Headline { text: text.clone() },
+            RunEvent::Stage { stage: crate::preset::Stage::default() },
             RunEvent::Paused { node: 3, paused: true },
             RunEvent::Log { level: LogLevel::Warn, node: None, target: "net".to_owned(), text: text.clone() },
             RunEvent::Notice { text },
@@ -457,6 +461,7 @@ mod tests {
     #[test]
     fn header_is_read_as_written() {
         let run = RunInfo {
+            stage: None,
             is_chainless: true,
             layout: crate::topology::Layout { places: vec![(0, 1_000)], is_grouped: false },
             title: "ring \"8\"".to_owned(),

@@ -20,6 +20,8 @@ pub(super) struct Index {
     /// The end of the last complete line.
     pub end: Position,
     pub marks: Vec<(Duration, String)>,
+    /// The times of the marks that are notes.
+    pub notes: Vec<Duration>,
     /// The file ends in the middle of a line.
     pub truncated: bool,
 }
@@ -48,7 +50,8 @@ impl Index {
             }
             end = reader.position;
         }
-        Ok(Self { length, end, marks: marks.into_list(), truncated: has_invalid_line || reader.is_truncated })
+        let notes = marks.list.iter().filter(|mark| mark.kind == Kind::Note).map(|mark| mark.at).collect();
+        Ok(Self { length, end, notes, marks: marks.into_list(), truncated: has_invalid_line || reader.is_truncated })
     }
 }
 

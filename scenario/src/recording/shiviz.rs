@@ -121,6 +121,7 @@ mod tests {
             difficulty: 100,
             reward: 0,
             stream: 0,
+            header: None,
         };
         let received = |from| Event::BlockReceived {
             id: block,
@@ -134,6 +135,7 @@ mod tests {
             peer: id(from),
             stream: 0,
             age: std::time::Duration::ZERO,
+            header: None,
         };
         let started = |node| Event::Started { id: id(node), height: 0, tip, balance: 0, max_peers: 1, mining: None };
         let run = RunInfo { nodes: vec!["a".to_owned(), "b\u{1b} c".to_owned(), "d".to_owned()], ..RunInfo::default() };

@@ -107,14 +107,14 @@ fn figures(facts: &RunFacts) -> Figures {
 }
 
 fn waiting_times(waits: &FeeWaits) -> WaitingTimes {
-    let times = |FeeBand { fees, waits, waiting }: &FeeBand| FeeTimes {
+    let times = |(band, FeeBand { fees, waits: times, waiting }): (usize, &FeeBand)| FeeTimes {
         min_fee: fees.0,
         max_fee: fees.1,
-        confirmed: waits.count,
+        confirmed: times.count,
         waiting: *waiting,
-        median_us: waits.median().map(micros),
+        median_us: waits.median(band).map(micros),
     };
-    let by_fee = waits.bands.iter().map(times).collect();
+    let by_fee = waits.bands.iter().enumerate().map(times).collect();
     WaitingTimes { high_fee_us: waits.of_high_fees().map(micros), low_fee_us: waits.of_low_fees().map(micros), by_fee }
 }
 

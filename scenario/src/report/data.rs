@@ -240,7 +240,7 @@ pub struct FeeTimes {
     pub min_fee: u64,
     pub max_fee: u64,
     pub confirmed: u64,
-    /// Those that still waited at the end. They have no time.
+    /// Those that still waited at the end. They count with their time until then.
     pub waiting: u64,
     pub median_us: Option<u64>,
 }

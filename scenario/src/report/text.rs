@@ -66,10 +66,11 @@ impl Report<'_> {
         if !self.is_chainless() || self.facts.transactions.created > 0 {
             let _ = writeln!(text, "transactions: {}", format_propagation(&self.facts.transactions));
         }
-        for FeeBand { fees, waits, waiting } in &self.facts.fee_waits.bands {
+        for (band, FeeBand { fees, waits, waiting }) in self.facts.fee_waits.bands.iter().enumerate() {
             let (lowest, highest) = (format::coins(fees.0), format::coins(fees.1));
-            let median = waits.median().map(|time| format!(" after a median of {}", format::millis(time))).unwrap_or_default();
-            let _ = writeln!(text, "fees of {lowest} to {highest}: {} confirmed{median}, {waiting} still wait", waits.count);
+            let median = self.facts.fee_waits.median(band).map(|time| format!(", median wait {}", format::millis(time)));
+            let counts = format!("{} confirmed, {waiting} still wait", waits.count);
+            let _ = writeln!(text, "fees of {lowest} to {highest}: {counts}{}", median.unwrap_or_default());
         }
         if let DoubleSpends { attempts: attempts @ 1.., successes, .. } = self.facts.double_spends {
             let _ = writeln!(text, "double spends: {successes} of {} succeeded", format::plural(attempts, "attempt", "attempts"));

@@ -271,7 +271,7 @@ impl NodeFactory {
                 let series = Series { attempt: attempt.for_node(self.id(attempt.victim)), count: *attempts, pause: *pause };
                 double_spend::wrapper(keys.clone(), Some(series))
             }
-            Some(attack) => adversary::wrapper(attack.clone(), seed, self.colluders(attack)),
+            Some(attack) => adversary::wrapper(attack.clone(), seed, self.colluders(attack), Arc::clone(&self.ids)),
         };
         NodePlan {
             config: self.config(node, bootstrap),

@@ -78,6 +78,8 @@ pub struct ScenarioRunner<'a> {
     first_miner: Option<u32>,
     pub(super) settings: RunSettings,
     pub(super) pace: Pace,
+    /// See [`Self::skip_to`].
+    goal: Option<Duration>,
     events: Receiver<NodeEvent>,
     pub(super) listener: Arc<dyn RunListener>,
     pub(super) save: SavePreset,
@@ -148,6 +150,7 @@ impl<'a> ScenarioRunner<'a> {
             min_height: u64::from(plan.mines),
             first_miner: plan.first_miner.filter(|_| backend.kind() == EngineKind::Sockets),
             pace: Pace::new(settings.speed, now),
+            goal: None,
             end: settings.duration,
             backend,
             settings,
@@ -222,12 +225,22 @@ impl<'a> ScenarioRunner<'a> {
     /// Lets time pass for a moment. Returns how long to wait for the next one; `None` if the run is over.
     pub fn turn(&mut self) -> Option<Duration> {
         self.backend.serve_clients();
-        let wait = if self.pace.is_paused { IDLE_WAIT } else { self.advance() };
+        let wait = if self.pace.is_paused && self.goal.is_none() { IDLE_WAIT } else { self.advance() };
         if self.stops_at_failures() {
             self.announce_failures();
         }
         self.update_observers();
         (self.outcome.is_none() || !self.is_over()).then_some(wait)
+    }
+
+    /// Lets a simulation run as fast as it can up to a moment, and pauses it exactly there, and nowhere before.
+    pub fn skip_to(&mut self, moment: Duration) {
+        self.goal = Some(moment);
+    }
+
+    /// Whether the moment of [`Self::skip_to`] is still ahead.
+    pub fn is_skipping(&self) -> bool {
+        self.goal.is_some()
     }
 
     /// The faults that the user has injected so far.
@@ -262,7 +275,7 @@ impl<'a> ScenarioRunner<'a> {
         let next = due.map_or(self.next_report, |due| due.min(self.next_report)).max(start);
         let mut until = next;
         if is_simulation {
-            until = self.pace.target(now, start).map_or(next, |target| target.clamp(start, next));
+            until = self.goal.or_else(|| self.pace.target(now, start)).map_or(next, |target| target.clamp(start, next));
         }
         let known_failures = self.stops_at_failures().then(|| self.checker.failure_count());
         let Self { backend, events, checker, faults, story, journal, has_new_links, .. } = self;
@@ -288,6 +301,9 @@ impl<'a> ScenarioRunner<'a> {
         if self.next_report <= elapsed {
             self.report(elapsed);
         }
+        if self.goal.take_if(|goal| *goal <= elapsed).is_some() {
+            self.set_pace(self.pace.speed, true);
+        }
         if until < next { PACE_INTERVAL } else { Duration::ZERO }
     }
 
@@ -311,6 +327,7 @@ impl<'a> ScenarioRunner<'a> {
         {
             self.listener.control(self.now(), RunEvent::Headline { text });
         }
+        self.publish_stage(now);
         self.announce_failures();
         self.end_on_failure(now);
         self.publish_expectations();
@@ -336,7 +353,9 @@ impl<'a> ScenarioRunner<'a> {
 
     /// Acts at a time of [`Self::next_due`], after everything before it has happened.
     fn on_due(&mut self, elapsed: Duration) {
-        if self.counts_traffic || self.checker.measure_from().is_some_and(|from| from <= elapsed) {
+        // A note and the figure beside it would otherwise be from different readings.
+        let is_on_stage = self.story.has_stage() && self.traffic.as_ref().is_some_and(|traffic| traffic.next <= elapsed);
+        if self.counts_traffic || is_on_stage || self.checker.measure_from().is_some_and(|from| from <= elapsed) {
             self.read(Counters::Traffic);
         }
         self.checker.close_deadlines(elapsed);
@@ -369,13 +388,25 @@ impl<'a> ScenarioRunner<'a> {
                 self.faults.trigger(elapsed, fault);
                 self.apply_scheduled();
             }
-            let pauses = scene.pause && self.settings.pauses && self.backend.kind() == EngineKind::Simulation;
+            let is_simulation = self.backend.kind() == EngineKind::Simulation;
+            let pauses = scene.pause && self.settings.pauses && self.goal.is_none();
+            let speed = scene.speed.filter(|_| self.settings.story_sets_speed);
             if scene != Scene::default() {
+                // A replay pauses at the scene, and needs the figures of its note then.
+                self.publish_stage(elapsed);
                 self.listener.control(self.now(), RunEvent::Scene(scene));
             }
-            if pauses {
-                self.set_pace(self.pace.speed, true);
+            if is_simulation && (pauses || speed.is_some()) {
+                self.set_pace(speed.unwrap_or(self.pace.speed), pauses || self.pace.is_paused);
             }
+        }
+    }
+
+    fn publish_stage(&mut self, elapsed: Duration) {
+        if self.listener.follows_expectations()
+            && let Some(stage) = self.story.new_stage(elapsed, view(&self.checker, &self.faults))
+        {
+            self.listener.control(self.now(), RunEvent::Stage { stage });
         }
     }
 

@@ -21,6 +21,8 @@ pub struct RunSettings {
     pub pauses: bool,
     /// Give no verdict once the user has changed the run on the dashboard.
     pub allows_play: bool,
+    /// A scene with a speed changes `speed`: nobody has asked for a certain one.
+    pub story_sets_speed: bool,
 }
 
 /// Runs as fast as it can, until the verdict.
@@ -35,6 +37,7 @@ impl Default for RunSettings {
             readers: Readers::default(),
             pauses: false,
             allows_play: false,
+            story_sets_speed: false,
         }
     }
 }

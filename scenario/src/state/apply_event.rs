@@ -3,7 +3,7 @@
 use super::connections::{PeerConnection, push_bounded};
 use super::labels::{describe, duration, hundredths, is_history};
 use super::limits::{COUNTERS, RTT_SAMPLES};
-use super::model::{AddressBook, Ban, BlockLine, Direction, KnownAddress, Mining, Outbox, Peer, RelayKind, Stall};
+use super::model::{AddressBook, Ban, BlockLine, Direction, KnownAddress, Mining, Outbox, Peer, RefusedCopy, RelayKind, Stall};
 use super::names::split_agent;
 use super::node_view::is_downloading;
 use super::relays::{Arrival, Item, Source, add_reorg, count_drop};
@@ -49,6 +49,7 @@ impl RunState {
                     };
                     self.relays.add_stored(&block.id);
                     self.tree.add(block.id, block.parent, &line);
+                    self.tree.set_header(&block.id, block.header.as_ref());
                     view.blocks.add(block.id, block.parent, line);
                 }
             }
@@ -136,7 +137,7 @@ impl RunState {
                 view.node.bans.retain(|ban| ban.id != peer.to_string());
             }
             Event::AddressUnbanned { address } => view.node.bans.retain(|ban| ban.id != address.to_string()),
-            Event::BlockMined { id, parent, height, transactions, size, difficulty, stream, .. } => {
+            Event::BlockMined { id, parent, height, transactions, size, difficulty, stream, header, .. } => {
                 view.node.blocks_mined = view.node.blocks_mined.saturating_add(1);
                 let (miner, miner_id) = (view.node.name.clone(), view.id);
                 let line = BlockLine {
@@ -146,17 +147,32 @@ impl RunState {
                     ..block_line(at, id.short(), *height, *transactions, *size, *difficulty)
                 };
                 self.tree.add(*id, *parent, &line);
+                self.tree.set_header(id, header.as_deref());
                 self.tree.set_secret(*height, id, view.node.hides_blocks());
                 view.blocks.add(*id, *parent, line);
                 self.relays.add_arrival(Item::Block(*id, *height, miner_id), arrival(Source::Local, false));
             }
-            Event::BlockReceived { id, parent, height, transactions, size, difficulty, stream, age, miner, connection, peer } => {
+            Event::BlockReceived {
+                id,
+                parent,
+                height,
+                transactions,
+                size,
+                difficulty,
+                stream,
+                age,
+                miner,
+                connection,
+                peer,
+                header,
+            } => {
                 view.node.blocks_received = view.node.blocks_received.saturating_add(1);
                 let miner_id = NodeId(miner.0);
                 let (miner, from) = (self.names.peer(&miner_id), Some(self.names.peer(peer)));
                 let line = block_line(at, id.short(), *height, *transactions, *size, *difficulty);
                 let line = BlockLine { miner, miner_id, from, stream: *stream, age: *age, ..line };
                 self.tree.add(*id, *parent, &line);
+                self.tree.set_header(id, header.as_deref());
                 if !view.node.hides_blocks() {
                     self.tree.set_secret(*height, id, false);
                 }
@@ -228,7 +244,13 @@ impl RunState {
                     count_drop(&mut connection.peer.drops, reason);
                 }
             }
-            Event::BlockInvalid { id, .. } => self.relays.add_drop(&Hash256(id.0), &DropReason::Invalid),
+            Event::BlockInvalid { id, changed, .. } => {
+                self.relays.add_drop(&Hash256(id.0), &DropReason::Invalid);
+                if let Some((body, block)) = changed.as_deref().copied().zip(self.tree.get_mut(id)) {
+                    let (node, sender) = (view.node.name.clone(), self.names.peer(&body.peer));
+                    block.refused.get_or_insert_with(|| Arc::new(RefusedCopy { node, sender, body }));
+                }
+            }
             _ => self.apply_connection_event(at, index, event),
         }
     }

@@ -3,6 +3,7 @@
 use super::limits::{TREE_BLOCKS, TREE_HEIGHTS};
 use super::model::{BlockLine, BlockPlace, Branch, ChainBlock};
 use rumormill_node::chain::{BlockId, NodeId, Transfer};
+use rumormill_node::proto::HeaderDetails;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,6 +49,7 @@ impl BlockTree {
             stream,
             at,
             age,
+            hashes: (id, parent),
             ..ChainBlock::default()
         };
         self.insert(TreeBlock { id, parent, line, branch: None });
@@ -63,6 +65,7 @@ impl BlockTree {
             if let Some(position) = self.position(block.line.height, &block.id) {
                 let known = &mut self.blocks[position].line;
                 known.transfers = known.transfers.take().or(block.line.transfers);
+                known.header = known.header.or(block.line.header);
             } else if self.lacks(block.line.height, &block.id) {
                 self.insert(TreeBlock { branch: None, ..block });
             }
@@ -95,10 +98,21 @@ impl BlockTree {
         }
     }
 
-    /// Adds what a block transfers, if it is still here.
+    /// A block, if it is still here.
+    pub(super) fn get_mut(&mut self, id: &BlockId) -> Option<&mut ChainBlock> {
+        self.blocks.iter_mut().rev().find(|block| block.id == *id).map(|block| &mut block.line)
+    }
+
+    pub(super) fn set_header(&mut self, id: &BlockId, header: Option<&HeaderDetails>) {
+        if let Some(block) = header.and_then(|_| self.get_mut(id)) {
+            block.header = header.copied();
+        }
+    }
+
+    /// Adds what a block transfers.
     pub(super) fn set_transfers(&mut self, id: &BlockId, transfers: &[Transfer]) {
-        if let Some(block) = self.blocks.iter_mut().rev().find(|block| block.id == *id) {
-            block.line.transfers.get_or_insert_with(|| transfers.into());
+        if let Some(block) = self.get_mut(id) {
+            block.transfers.get_or_insert_with(|| transfers.into());
         }
     }
 

@@ -225,6 +225,7 @@ mod tests {
                     difficulty: 100,
                     reward: 0,
                     stream: 0,
+                    header: None,
                 };
                 add(&mut events, number, mined);
             }

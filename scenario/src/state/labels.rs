@@ -163,7 +163,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
             let blocks = plural(*depth, "block", "blocks");
             format!("reorg: left {blocks} above {fork_height}, tip {} -> {}", old_tip.short(), new_tip.short())
         }
-        Event::BlockInvalid { id, reason } => format!("block {} is invalid: {reason}", id.short()),
+        Event::BlockInvalid { id, reason, .. } => format!("block {} is invalid: {reason}", id.short()),
         Event::TransactionAccepted { id, from: Some(connection) } => {
             format!("transaction {} from {}", id.short(), peer_name(*connection))
         }

@@ -4,7 +4,7 @@ use super::incidents::Incident;
 use super::model::{
     ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, RunKind, Standing, TimelineLine,
 };
-use crate::preset::{NodeRole, Preset, Scene};
+use crate::preset::{NodeRole, Preset, Scene, Stage};
 use crate::topology::Layout;
 use crate::values::Speed;
 use rumormill_node::chain::NodeId;
@@ -60,6 +60,9 @@ pub struct RunInfo {
     /// The preset has neither miners nor blocks.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_chainless: bool,
+    /// The stage at the start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage: Option<Stage>,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -86,6 +89,7 @@ impl RunInfo {
             layout: preset.layout(),
             has_streams: !preset.chain.streams.is_empty(),
             is_chainless: preset.chain.blocks == 0 && (0..nodes).all(|node| preset.hash_rate(node).is_none()),
+            stage: Stage::new(preset),
             ..Self::default()
         }
     }
@@ -158,6 +162,8 @@ pub enum RunEvent {
     History { node: u32, history: serde_json::Value },
     /// The run has failed, at this moment or a little earlier.
     Failure { failure: RunFailure },
+    /// The stage of the preset, with its current figures.
+    Stage { stage: Stage },
 }
 
 impl RunEvent {
@@ -174,7 +180,7 @@ impl RunEvent {
             Self::Down { .. } | Self::Named { .. } | Self::Paused { .. } | Self::Log { .. } | Self::Scene(_) => false,
             Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::Removed { .. } | Self::End => false,
             Self::Silent { .. } | Self::Incidents { .. } | Self::Attached { .. } | Self::Failure { .. } => false,
-            Self::History { .. } => true,
+            Self::History { .. } | Self::Stage { .. } => true,
         }
     }
 
@@ -191,6 +197,7 @@ impl RunEvent {
             Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => None,
             Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::PeerNames { .. } | Self::Scene(_) => None,
             Self::Notice { .. } | Self::Lost { .. } | Self::Headline { .. } | Self::Failure { .. } | Self::End => None,
+            Self::Stage { .. } => None,
         }
     }
 }

@@ -181,6 +181,7 @@ impl Run {
                 difficulty: 100,
                 reward: 5_000,
                 stream: 0,
+                header: None,
             },
         );
         self.tip(millis, node, number, height);
@@ -203,6 +204,7 @@ impl Run {
                 peer: id(from.0),
                 stream: 0,
                 age: std::time::Duration::ZERO,
+                header: None,
             },
         );
     }

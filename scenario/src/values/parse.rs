@@ -100,16 +100,18 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
     }
 }
 
-/// The moment of a run that a text names: `1:10`, `1:02:03` or `70s`.
+/// The moment of a run that a text names: `1:10`, `1:10.25`, `1:02:03` or `70s`.
 pub fn parse_moment(text: &str) -> Option<Duration> {
     if !text.contains(':') {
         return parse_duration(text);
     }
-    let mut parts =
-        text.split(':').map(|part| part.parse::<u64>().ok().filter(|_| part.bytes().all(|byte| byte.is_ascii_digit())));
+    let (text, fraction) = text.split_once('.').unwrap_or((text, "0"));
+    let number = |part: &str| part.parse::<u64>().ok().filter(|_| part.bytes().all(|byte| byte.is_ascii_digit()));
+    let mut parts = text.split(':').map(number);
     let first = parts.next()??;
     let seconds = parts.try_fold(first, |sum, part| sum.checked_mul(60)?.checked_add(part.filter(|part| *part < 60)?))?;
-    (text.matches(':').count() <= 2).then(|| Duration::from_secs(seconds))
+    let micros = number(fraction)? * 10_u64.pow(6_u32.checked_sub(u32::try_from(fraction.len()).ok()?)?);
+    (text.matches(':').count() <= 2).then(|| Duration::from_secs(seconds).saturating_add(Duration::from_micros(micros)))
 }
 
 /// The bytes of "64 MB" or "1.5 MiB".

@@ -6,8 +6,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-/// The speed of a run or a replay, in percent of real time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The speed of a run or a replay, in percent of real time. Files have it as a factor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(from = "f64", into = "f64")]
 pub struct Speed(u32);
 
 /// In percent: slow enough to watch each message.
@@ -38,6 +39,18 @@ impl Speed {
     /// The real time that some run time takes.
     pub fn real_time(self, run: Duration) -> Duration {
         run.mul_f64(100.0 / f64::from(self.0))
+    }
+}
+
+impl From<f64> for Speed {
+    fn from(factor: f64) -> Self {
+        Self::new((factor * 100.0).round() as u32)
+    }
+}
+
+impl From<Speed> for f64 {
+    fn from(speed: Speed) -> Self {
+        Self::from(speed.0) / 100.0
     }
 }
 

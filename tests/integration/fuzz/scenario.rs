@@ -97,6 +97,7 @@ impl Scenario {
         Preset {
             params: Default::default(),
             headline: None,
+            stage: Vec::new(),
             speed: None,
             triggers: Vec::new(),
             changes: Vec::new(),

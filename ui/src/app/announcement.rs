@@ -34,8 +34,10 @@ impl App {
                     parts.push(popup.help.to_owned());
                     parts.extend(popup.warnings.iter().cloned());
                 }
-            } else if self.help.is_some() {
+            } else if self.help.is_some() || self.ui.stage().is_some() && last.view.take().is_some() {
                 parts.push(plain_text(buf, last.page));
+            } else if self.ui.stage().is_some() {
+                parts.push(plain_text(buf, last.messages));
             } else {
                 if last.view != Some(self.current) {
                     parts.push(self.current.name().to_owned());

@@ -30,9 +30,11 @@ impl App {
 
     fn applicable(&self) -> impl Iterator<Item = Action> {
         let (snapshot, is_view) = (&*self.ui.snapshot, self.help.is_none());
+        let is_on_stage = self.ui.stage().is_some();
         let mode = if is_view { InputMode::View(self.current) } else { InputMode::Help };
         self.keys.enabled(mode, snapshot).filter(move |action| match *action {
-            Action::Show(view) => view.applies_to(snapshot) && !(is_view && view == self.current),
+            Action::Show(view) => view.applies_to(snapshot) && (is_on_stage || !(is_view && view == self.current)),
+            Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
             Action::Undo => !snapshot.faults.is_empty(),
             _ => true,
         })

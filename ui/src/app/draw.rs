@@ -3,7 +3,7 @@
 use super::{ABOUT_SNAPSHOTS, App};
 use crate::canvas::layout::{self, Size};
 use crate::keys::InputMode;
-use crate::panels::{footer, header, popup, position, story};
+use crate::panels::{footer, header, popup, position, stage, story};
 use crate::state::RenderContext;
 use crate::style::glossary;
 use ratatui::buffer::Buffer;
@@ -40,29 +40,43 @@ impl App {
         }
         let size = Size::of(area);
         let (status, mut rest) = layout::top(area, 1);
-        header::draw(ctx, status, self.frozen, self.moments.age());
-        if size != Size::Tiny {
+        let (on_stage, is_past) = (self.ui.stage().filter(|_| size != Size::Tiny), self.moments.age().is_some());
+        match on_stage {
+            Some(shown) => stage::head::title(ctx, status, shown, self.frozen, self.moments.age()),
+            None => header::draw(ctx, status, self.frozen, self.moments.age()),
+        }
+        if size != Size::Tiny && on_stage.is_none() {
             let (tabs, below) = layout::top(rest, 1);
             header::tabs(ctx, tabs, self.current);
             rest = story::headline(ctx, below);
-            if let Some(recording) = &snapshot.recording {
-                let (line, below) = layout::top(rest, 1);
-                position::draw(ctx, line, recording);
-                rest = below;
-            }
+        }
+        // A page has its own slider beside its own notes.
+        if let Some(recording) =
+            snapshot.recording.as_ref().filter(|_| size != Size::Tiny && (self.draws_notes || on_stage.is_none()))
+        {
+            let (line, below) = layout::top(rest, 1);
+            position::draw(ctx, line, recording);
+            rest = below;
         }
         let has_footer = size != Size::Tiny || self.input.is_some() || self.popup.is_some();
         let (rest, keys) = layout::bottom(rest, u16::from(has_footer));
         let (page, messages) = layout::bottom(rest, u16::from(size != Size::Tiny));
         let has_note = self.draws_notes && size != Size::Tiny;
-        let page = if has_note { story::note(ctx, page, self.current, self.moments.age().is_some()) } else { page };
+        let page = match on_stage {
+            _ if !has_note => page,
+            Some(_) => stage::head::note(ctx, page, is_past),
+            None => story::note(ctx, page, self.current, is_past),
+        };
         match &mut self.help {
             Some(help) => help.draw(ctx, page, self.current),
             None => {
-                self.views[self.ui.page(self.current)].draw(ctx, page);
+                match on_stage {
+                    Some(shown) => stage::draw(ctx, page, shown),
+                    None => self.views[self.ui.page(self.current)].draw(ctx, page),
+                }
                 // A story introduces its run itself, and its notes do not cover a panel.
                 let is_asked = self.about > ABOUT_SNAPSHOTS;
-                if (is_asked || self.about > 0 && snapshot.story.is_empty()) && size != Size::Tiny {
+                if (is_asked || self.about > 0 && snapshot.story.is_empty() && on_stage.is_none()) && size != Size::Tiny {
                     story::description(ctx, page, is_asked);
                 }
             }
@@ -75,7 +89,8 @@ impl App {
         let explained =
             self.views[self.ui.page(self.current)].explained(ctx).filter(|_| self.help.is_none() && self.selected > 0);
         let explanation = explained.and_then(|(name, word)| glossary::explain(&name, word));
-        let view = self.problems.is_none().then_some(self.current);
+        // The problems of a demo are its subject, and its note explains them.
+        let view = (self.problems.is_none() && on_stage.is_none()).then_some(self.current);
         footer::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), view);
         match self.input {
             Some(InputMode::Command) => footer::input(ctx, keys, ":", self.command_line.line(), mode),

@@ -8,6 +8,7 @@ mod mouse;
 pub(crate) mod options;
 pub(crate) mod playback;
 mod problems;
+mod story;
 
 use crate::input::command_line::{self, CommandLine};
 use crate::input::fault_keys::Outcome;
@@ -28,7 +29,6 @@ pub use announcement::plain_text;
 use options::Options;
 use playback::{History, PlaybackControl};
 use ratatui::layout::Rect;
-use rumormill_scenario::Moment;
 use rumormill_scenario::state::model::{Snapshot, UserCommand};
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,6 +59,8 @@ pub struct App {
     failures: usize,
     /// The user chose what is shown, so the story does not change it.
     has_own_view: bool,
+    /// The story has left the stage for a view, and returns with its next panels.
+    returns_to_stage: bool,
     /// Previous views, the latest last.
     history: Vec<ViewId>,
     /// The latest snapshot while the screen is frozen.
@@ -83,6 +85,8 @@ pub struct App {
     page_rows: u16,
     /// For how many more snapshots the notice is shown.
     notice: u8,
+    /// The user has changed the run, and has not seen the result yet.
+    awaits_notice: bool,
     /// For how many more snapshots the description is shown.
     about: u8,
     /// For how many more snapshots the new selection is explained.
@@ -138,35 +142,28 @@ impl App {
     }
 
     fn show(&mut self, snapshot: Arc<Snapshot>) {
-        self.notice = if snapshot.notice == self.ui.snapshot.notice { self.notice.saturating_sub(1) } else { NOTICE_SNAPSHOTS };
+        // On a stage, the notes tell of the story's faults.
+        let is_news = snapshot.notice != self.ui.snapshot.notice;
+        self.notice = match is_news && (std::mem::take(&mut self.awaits_notice) || self.ui.stage().is_none()) {
+            true => NOTICE_SNAPSHOTS,
+            false if is_news => 0,
+            false => self.notice.saturating_sub(1),
+        };
         self.about = if snapshot.about == self.ui.snapshot.about { self.about.saturating_sub(1) } else { ABOUT_SNAPSHOTS };
         self.selected = self.selected.saturating_sub(1);
         self.playback.snapshot_received();
         let is_first = self.ui.snapshot.nodes.is_empty();
+        // Whoever runs a protocol on a demo's cluster wants to see that, which only the views show.
+        self.ui.has_left_stage |= snapshot.sequence.is_some() && self.ui.snapshot.sequence.is_none();
         self.ui.show(snapshot);
         let is_single = self.ui.snapshot.nodes.len() == 1 && !self.ui.snapshot.controls.joining;
-        if is_first && is_single && self.current == ViewId::Cluster {
+        if is_first && is_single && self.ui.stage().is_none() && self.current == ViewId::Cluster {
             // A cluster of one node has nothing to compare.
             self.open(ViewId::Node, true);
             self.history.clear();
         }
         self.follow_story();
         self.follow_failures();
-    }
-
-    /// Does what the new scenes of the story ask for.
-    fn follow_story(&mut self) {
-        let snapshot = Arc::clone(&self.ui.snapshot);
-        let seen = std::mem::replace(&mut self.scenes, snapshot.story.len());
-        if self.has_own_view {
-            return;
-        }
-        for Moment { scene, .. } in snapshot.story.iter().skip(seen) {
-            scene.select.into_iter().for_each(|node| self.ui.select_node(node));
-            if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
-                self.open(view, true);
-            }
-        }
     }
 
     /// Whether a key requests to suspend the process (Ctrl-Z).
@@ -199,7 +196,8 @@ impl App {
 
     /// Shows the effect of what the user did. Returns the command again.
     fn finish(&mut self, command: Option<UserCommand>) -> Option<UserCommand> {
-        if command.is_some() {
+        if let Some(command) = &command {
+            self.awaits_notice = !matches!(command, UserCommand::TogglePause | UserCommand::Speed(_));
             self.show_present();
         }
         if self.message.is_some() {
@@ -312,6 +310,7 @@ impl App {
             Action::Pause => self.has_own_view = false,
             _ => {}
         }
+        self.leave_stage_for(action);
         match action {
             Action::Quit => return Some(UserCommand::Quit),
             Action::Confirm => {
@@ -350,6 +349,7 @@ impl App {
             Action::NextView => self.open(self.current.step(1, &self.ui.snapshot), false),
             Action::PreviousView => self.open(self.current.step(ViewId::ALL.len() - 1, &self.ui.snapshot), false),
             Action::Show(view) => self.open(view, true),
+            Action::Stage => self.open_stage(),
             Action::Filter => match self.applied_filter().map(|filter| InputLine::new(filter.clone())) {
                 Some(filter) => (self.filter, self.input) = (filter, Some(InputMode::Filter)),
                 None => self.message = Some("this view has no filter".to_owned()),
@@ -470,11 +470,11 @@ impl App {
                 None if self.ui.focus > 0 => self.ui.focus = 0,
                 None => return self.apply(Outcome::Leave),
             },
-            Outcome::Leave => {
-                if let Some(view) = self.history.pop() {
-                    self.open(view, false);
-                }
-            }
+            Outcome::Leave => match self.history.pop() {
+                Some(view) => self.open(view, false),
+                None if self.ui.snapshot.stage.is_some() => self.open_stage(),
+                None => {}
+            },
             Outcome::Perform(action) => return self.perform(action),
             Outcome::Send(command) => return Some(command),
             Outcome::Prompt(popup) => self.popup = Some(popup),
@@ -486,6 +486,8 @@ impl App {
     fn open(&mut self, view: ViewId, remember: bool) {
         self.help = None;
         self.input = None;
+        let was_on_stage = self.ui.stage().is_some();
+        self.ui.has_left_stage |= was_on_stage;
         if view == self.current {
             return;
         }
@@ -493,7 +495,7 @@ impl App {
             self.message = Some(format!("the {} view is only for a cluster", view.name()));
             return;
         }
-        if remember {
+        if remember && !was_on_stage {
             if self.history.len() == MAX_HISTORY {
                 self.history.remove(0);
             }

@@ -316,6 +316,10 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::PreviousView, "previous view", &[key(KeyCode::BackTab)]).help("Goes to the previous view"),
     // Stands for all views.
     bind(Action::Show(ViewId::Cluster), "", &[]),
+    bind(Action::Stage, "stage", &[ch('V')])
+        .requires(Requires::Stage)
+        .gives_way()
+        .help("Returns to the stage of a demo or a lesson: its note and its large panels"),
     hint(Action::Help, "help", &[ch('?')]).help("Explains the words on the dashboard, and all keys"),
     bind(Action::Redraw, "redraw", &[ctrl('l')]).gives_way().help("Draws the screen again, as after another program has written to the terminal"),
     bind(Action::Suspend, "suspend", &[ctrl('z')]).help("Suspends the program; `fg` in the shell resumes it"),

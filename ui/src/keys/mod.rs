@@ -28,6 +28,8 @@ pub(crate) enum Action {
     NextView,
     PreviousView,
     Show(ViewId),
+    /// Returns to the stage of the preset.
+    Stage,
     Up,
     Down,
     PageUp,
@@ -176,6 +178,7 @@ pub(crate) enum Requires {
     Class,
     /// The same while they can be changed.
     Members,
+    Stage,
 }
 
 impl Requires {
@@ -195,6 +198,7 @@ impl Requires {
             Self::Live => !is_replay,
             Self::Class => snapshot.ranking.is_some(),
             Self::Members => snapshot.ranking.is_some() && !is_replay,
+            Self::Stage => snapshot.stage.is_some(),
         }
     }
 
@@ -215,6 +219,7 @@ impl Requires {
             Self::Replay => "only in a replay",
             Self::Class | Self::Members => "only in a class (watch --listen)",
             Self::Live => "not in a replay",
+            Self::Stage => "only for a preset with a stage, such as a demo",
             Self::Nothing => "",
         }
     }
@@ -276,6 +281,9 @@ impl KeyBinding {
     /// The names of the views that it works in, or such as `everywhere` or `pop-up`.
     pub(crate) fn scope_label(&self) -> String {
         match self.scope {
+            Scope::Everywhere if self.requires == Requires::Replay => "replay".to_owned(),
+            Scope::Everywhere if self.requires == Requires::Live => "live run".to_owned(),
+            Scope::Everywhere if self.requires == Requires::Stage => "run with a stage".to_owned(),
             Scope::Everywhere => "everywhere".to_owned(),
             Scope::Input => "filter, command line".to_owned(),
             Scope::Text => "text input".to_owned(),
@@ -442,7 +450,7 @@ impl KeyMap {
     fn ambiguous_key(&self) -> Option<(Key, [usize; 2])> {
         let controls =
             Abilities { faults: true, peers: true, pause: true, step: true, speed: true, joining: false, traffic: true };
-        let run = Snapshot { controls, ..Snapshot::default() };
+        let run = Snapshot { controls, stage: Some(Default::default()), ..Snapshot::default() };
         let single = Snapshot { controls: Abilities { faults: false, ..controls }, ..Snapshot::default() };
         let class = Snapshot { ranking: Some(Vec::new()), ..run.clone() };
         let replay = Snapshot { recording: Some(Recording::default()), ..class.clone() };

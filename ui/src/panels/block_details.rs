@@ -4,8 +4,9 @@ use super::blocks::known;
 use super::chain::{marker, names, relay, work};
 use super::trace;
 use crate::canvas::layout;
-use crate::canvas::line_writer::width;
+use crate::canvas::line_writer::{LineWriter, width};
 use crate::state::RenderContext;
+use crate::style::theme::Theme;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -62,9 +63,46 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         Some(relay) => trace::draw_spread(ctx, spread, relay, LABEL),
         None => drop(ctx.line(spread).skip(1).left(LABEL, "reached", theme.label).put("no longer recorded", theme.text)),
     }
+    let below = draw_header(ctx, below, block);
     // A gap, if there is room.
     let below = layout::top(below, u16::from(below.height > MIN_ROWS + 2)).1;
     draw_transactions(ctx, below, block, scroll);
+}
+
+pub(super) fn leading_zeros(hash: &str) -> usize {
+    hash.bytes().take_while(|digit| *digit == b'0').count()
+}
+
+/// The highest hash that a block with proof of work may have.
+pub(super) fn target(block: &ChainBlock) -> Option<String> {
+    block.header?.nonce.and(block.target()).map(|target| target.to_string())
+}
+
+/// Writes a hash into some columns, so that its leading zeros stand out.
+pub(super) fn put_hash(writer: &mut LineWriter<'_>, theme: &Theme, hash: &str, columns: usize) {
+    let (zeros, rest) = hash.split_at(leading_zeros(hash).min(columns));
+    writer.put(zeros, theme.ok.bold()).left(columns - zeros.len(), rest, theme.text);
+}
+
+/// Draws the parts of the header that are known, as far as they leave room for some transactions. Returns the rest of the area.
+fn draw_header(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock) -> Rect {
+    let (theme, is_known) = (ctx.theme, block.hashes.0 != Default::default());
+    let rows = [
+        ("hash", is_known.then(|| block.hashes.0.to_string()), true),
+        ("target", target(block), true),
+        ("nonce", block.header.and_then(|header| header.nonce).map(format::exact), false),
+        ("parent hash", is_known.then(|| block.hashes.1.to_string()), true),
+        ("Merkle root", block.header.map(|header| header.tx_root.to_string()), false),
+    ];
+    let rows: Vec<_> = rows.into_iter().filter_map(|(label, text, is_hash)| Some((label, text?, is_hash))).collect();
+    let reserved = if block.transactions == 0 { 1 } else { MIN_ROWS };
+    let (own, rest) = layout::top(area, (rows.len() as u16).min(area.height.saturating_sub(reserved)));
+    for (row, (label, text, is_hash)) in rows.iter().enumerate() {
+        let mut writer = ctx.line(layout::row(own, row));
+        let columns = writer.skip(1).left(LABEL, label, theme.label).room();
+        if *is_hash { put_hash(&mut writer, theme, text, columns) } else { _ = writer.put(text, theme.text) }
+    }
+    rest
 }
 
 /// Lists payer, payee and amount of each transfer. Only the visible rows are looked at, so that thousands scroll without delay.

@@ -9,9 +9,14 @@ use crate::keys::{Action, InputMode, KeyBinding, main_actions};
 use crate::state::{Hit, RenderContext};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::RunKind;
-use rumormill_scenario::state::model::{Problem, ProblemKind, Severity};
+use rumormill_scenario::state::model::{ClockMode, Problem, ProblemKind, RunKind, Severity};
 use rumormill_scenario::values::format;
+
+/// What a stage offers. The other keys of the first view work there too.
+const STAGE_ACTIONS: &[Action] = {
+    use Action::{Faster, Help, Pause, Quit, SeekBack, SeekForward, Show, Slower};
+    &[Pause, Show(ViewId::Cluster), Slower, Faster, SeekBack, SeekForward, Help, Quit]
+};
 
 /// As many key hints as fit. Help and quit, the last two, take precedence.
 pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>) {
@@ -28,7 +33,14 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         Action::Pay | Action::DoubleSpend | Action::HashPower => !ctx.snapshot.is_chainless,
         _ => true,
     };
-    let bindings: Vec<&KeyBinding> = match main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram()) {
+    let is_on_stage = ctx.ui.stage().is_some() && matches!(mode, InputMode::View(_));
+    let name = |binding: &KeyBinding| match binding.action {
+        Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue",
+        Action::Show(_) => "dashboard",
+        _ => binding.name,
+    };
+    let main = if is_on_stage { Some(STAGE_ACTIONS) } else { main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram()) };
+    let bindings: Vec<&KeyBinding> = match main {
         Some(actions) => {
             actions.iter().filter_map(|action| enabled().rfind(|binding| binding.action == *action)).filter(has_use).collect()
         }
@@ -38,7 +50,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
     let (label, separator) = (|binding: &KeyBinding| binding.keys[0].label(set), set.choose("", "/"));
     let columns = |group: &[&KeyBinding]| {
         let labels: Vec<String> = group.iter().map(|binding| label(binding)).collect();
-        width(&labels.join(separator)) + 1 + group[0].name.len() + gap
+        width(&labels.join(separator)) + 1 + name(group[0]).len() + gap
     };
     let mut room = usize::from(area.width).saturating_sub(1);
     let mut fits = vec![false; hints.len()];
@@ -50,15 +62,15 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
             room = room.saturating_sub(columns);
         }
     }
+    let hints: Vec<_> = hints.iter().zip(fits).filter(|(_, fits)| *fits).map(|(group, _)| (group, name(group[0]))).collect();
     let mut writer = ctx.line(area);
     writer.skip(1);
     let mut hits = Vec::new();
-    for (group, _) in hints.iter().zip(fits).filter(|(_, fits)| *fits) {
+    for (group, name) in hints {
         for (position, binding) in group.iter().enumerate() {
             // The name that several keys share belongs to the last one.
             let is_last = position + 1 == group.len();
-            let (rest, style) =
-                if is_last { (format!(" {}", binding.name), theme.label) } else { (separator.to_owned(), theme.title) };
+            let (rest, style) = if is_last { (format!(" {name}"), theme.label) } else { (separator.to_owned(), theme.title) };
             let area = writer.area_of(|writer| writer.put(&label(binding), theme.title).put(&rest, style));
             hits.push((area, Hit::Action(binding.action)));
         }

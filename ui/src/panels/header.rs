@@ -98,7 +98,7 @@ pub(crate) fn title_line(
 }
 
 /// The balance of a single node, the time, and why it does not pass as usual.
-fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(String, Style)> {
+pub(super) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(String, Style)> {
     let (theme, snapshot, set) = (ctx.theme, ctx.snapshot, ctx.glyphs.set);
     let (clock, is_replay) = (snapshot.clock, snapshot.recording.is_some());
     let node = snapshot.nodes.first().filter(|_| snapshot.is_single());
@@ -133,8 +133,10 @@ fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>) -> Vec<(S
 pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let theme = ctx.theme;
     let views: Vec<ViewId> = ViewId::ALL.iter().copied().filter(|view| view.applies_to(ctx.snapshot)).collect();
+    let stage = ctx.key_label(Action::Stage).map(|key| format!(" {key} Stage "));
     // Whether all names fit, with this many columns around each.
-    let fits = |around: usize| views.iter().map(|view| view.name().len() + around).sum::<usize>() + 2 <= area.width.into();
+    let others = 2 + stage.as_deref().map_or(0, width);
+    let fits = |around: usize| views.iter().map(|view| view.name().len() + around).sum::<usize>() + others <= area.width.into();
     let (has_names, padding, gap) = (fits(3), if fits(4) { " " } else { "" }, usize::from(fits(6)));
     // Not all terminals with few colors show reversed text.
     let [open, close] = if theme.has_palette { [" ", " "] } else { ["[", "]"] };
@@ -142,6 +144,7 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let mut writer = ctx.line(area);
     writer.skip(usize::from(!has_names || fits(4)));
     let mut hits = Vec::new();
+    hits.extend(stage.map(|text| (writer.area_of(|writer| writer.put(&text, theme.accent)), Hit::Action(Action::Stage))));
     for view in views.iter().copied() {
         let (digit, name) = (view.digit(), view.name());
         let (text, style) = match view == current {

@@ -14,6 +14,7 @@ use crate::view_id::{Panel, ViewId};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{
     BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, RunKind, SequenceRow,
@@ -60,6 +61,8 @@ pub(crate) struct UiState {
     pub enlarged: bool,
     /// The view shows only the selected node.
     pub one_node: bool,
+    /// The views are shown, although the run has a stage.
+    pub has_left_stage: bool,
     pub spread: Spread,
     pub tints: Tints,
     /// The number of nodes that the run began with. Panels and colors depend on it, so that a node that is added moves nothing.
@@ -159,6 +162,11 @@ impl UiState {
         if self.snapshot.node(self.node).is_none() {
             self.node = self.snapshot.nodes.first().map_or(0, |node| node.index);
         }
+    }
+
+    /// The stage, while it is shown in place of the views.
+    pub(crate) fn stage(&self) -> Option<&Stage> {
+        self.snapshot.stage.as_deref().filter(|_| !self.has_left_stage)
     }
 
     /// Whether the Messages view is the sequence diagram.

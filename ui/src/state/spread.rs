@@ -18,8 +18,8 @@ pub(crate) struct Spread {
     arrivals: BTreeMap<u32, (Duration, u8)>,
     /// Time on the screen.
     shown: Duration,
-    /// The id of the last block that was shown.
-    last: String,
+    /// The last block that was shown, or skipped.
+    last: Option<Arc<Relay>>,
 }
 
 impl Spread {
@@ -33,12 +33,17 @@ impl Spread {
             }
             self.arrivals = arrivals(block);
             if self.shown >= LENGTH + PAUSE {
-                self.last = self.block.take().map_or_else(String::new, |block| block.id.clone());
+                self.last = self.block.take();
             }
             return true;
         }
         self.shown = Duration::ZERO;
-        self.block = snapshot.relays.iter().find(has_spread).filter(|block| block.id != self.last).cloned();
+        self.block = snapshot
+            .relays
+            .iter()
+            .find(has_spread)
+            .filter(|block| self.last.as_ref().is_none_or(|last| last.id != block.id))
+            .cloned();
         if let Some(block) = &self.block {
             self.arrivals = arrivals(block);
         }
@@ -47,8 +52,12 @@ impl Spread {
 
     /// Ends the spread, and skips all blocks so far, because they are no longer the present.
     pub(crate) fn skip(&mut self, snapshot: &Snapshot) {
-        let newest = snapshot.relays.iter().find(has_spread).map(|block| block.id.clone());
-        *self = Self { last: newest.unwrap_or_default(), ..Self::default() };
+        *self = Self { last: snapshot.relays.iter().find(has_spread).cloned(), ..Self::default() };
+    }
+
+    /// The block that [`Self::hops`] is about.
+    pub(crate) fn last_block(&self) -> Option<&Relay> {
+        self.block.as_deref().or(self.last.as_deref()).filter(|_| !self.arrivals.is_empty())
     }
 
     pub(crate) fn is_running(&self) -> bool {

@@ -256,6 +256,7 @@ impl Synchronizer {
                     miner: block.header.miner,
                     connection: sender.connection,
                     peer: sender.id,
+                    header: cx.config.reports_transfers.then(|| Box::new((&block.header).into())),
                 });
             }
             self.downloaded += 1;

@@ -225,7 +225,9 @@ impl Synchronizer {
                 }
             }
             Connected::Invalid(error) => {
-                cx.event(Event::BlockInvalid { id, reason: error.clone() });
+                let forger = sender.as_ref().filter(|_| *error == BlockError::BodyMismatch);
+                let changed = forger.map(|sender| Box::new(super::ChangedBody::new(sender.id, &verdict.block)));
+                cx.event(Event::BlockInvalid { id, reason: error.clone(), changed });
                 if let Some(sender) = sender {
                     if *error == BlockError::BodyMismatch {
                         self.note_refusal(id, sender.connection, cx.now);

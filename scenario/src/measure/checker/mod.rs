@@ -178,6 +178,7 @@ impl ExpectationChecker {
             }
         }
         self.now = now;
+        self.facts.fee_waits.now = self.start + now;
     }
 
     /// All events up to and including `now` have been processed: evaluates deadlines at `now`, before the timeline acts at the

@@ -363,9 +363,21 @@ fn choices(schema: &Value) -> String {
 /// `UPDATE_DOCS=1 cargo test -p rumormill-scenario reference_in_documentation`.
 #[test]
 fn reference_in_documentation_is_up_to_date() {
+    let page = check_reference("presets.md", 12);
+    for (name, _) in BUILT_IN {
+        assert!(page.contains(&format!("`{name}`")), "docs/reference/presets.md does not have the preset `{name}`");
+    }
+    let page = check_reference("stage.md", 1);
+    for figure in schema().pointer("/properties/stage/items/oneOf/3/properties/figure").and_then(names).unwrap() {
+        assert!(page.contains(&format!("`{figure}`")), "docs/reference/stage.md does not have the figure `{figure}`");
+    }
+}
+
+/// Checks or updates a page with at least so many generated parts, and returns it.
+fn check_reference(name: &str, parts: usize) -> String {
     const MARKER: &str = "<!-- reference: ";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/presets.md");
-    let page = std::fs::read_to_string(path).unwrap();
+    let path = format!("{}/../docs/reference/{name}", env!("CARGO_MANIFEST_DIR"));
+    let page = std::fs::read_to_string(&path).unwrap();
     let mut sections = page.split(MARKER);
     let mut updated = sections.next().unwrap().to_owned();
     let (mut count, mut described) = (0, Vec::new());
@@ -377,15 +389,13 @@ fn reference_in_documentation_is_up_to_date() {
         updated.push_str(&format!("{MARKER}{pointer} -->\n{tables}<!-- end -->{rest}"));
         count += 1;
     }
-    assert!(count >= 12, "{count}");
+    assert!(count >= parts, "{count}");
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(path, &updated).unwrap();
     } else {
-        assert!(page == updated, "docs/reference/presets.md is out of date: run this test with UPDATE_DOCS=1");
+        assert!(page == updated, "docs/reference/{name} is out of date: run this test with UPDATE_DOCS=1");
     }
-    for (name, _) in BUILT_IN {
-        assert!(page.contains(&format!("`{name}`")), "docs/reference/presets.md does not have the preset `{name}`");
-    }
+    page
 }
 
 #[test]

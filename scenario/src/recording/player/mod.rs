@@ -30,6 +30,8 @@ pub struct Player {
     pub speed: Speed,
     /// The player's own notice, shown instead of the recorded one.
     notice: Option<(Duration, String)>,
+    /// Whether a scene with a speed changes `speed`.
+    pub story_sets_speed: bool,
     speed_meter: SpeedMeter,
     /// Run time played since the speed was measured.
     unmeasured: Duration,
@@ -65,6 +67,7 @@ impl Player {
             paused: false,
             speed: Speed::REAL,
             notice: None,
+            story_sets_speed: false,
             speed_meter: SpeedMeter::default(),
             unmeasured: Duration::ZERO,
             checkpoints: BTreeMap::from([(playhead.position().line, playhead.checkpoint())]),
@@ -75,8 +78,13 @@ impl Player {
     }
 
     fn recording(&self) -> Recording {
-        let Index { length, marks, truncated, end } = &self.index;
-        Recording { length: *length, marks: marks.clone(), truncated: *truncated || self.playhead.end != *end }
+        let Index { length, marks, notes, truncated, end } = &self.index;
+        Recording {
+            length: *length,
+            marks: marks.clone(),
+            notes: notes.clone(),
+            truncated: *truncated || self.playhead.end != *end,
+        }
     }
 
     pub fn has_ended(&self) -> bool {
@@ -91,7 +99,8 @@ impl Player {
     /// Measures the speed, and sets the load, for the next snapshot. `real` is the real time since the last call.
     pub fn measure(&mut self, real: Duration, load: Load) {
         let played = std::mem::take(&mut self.unmeasured);
-        let percent = if self.is_seeking() { None } else { self.speed_meter.add(real, played) };
+        let target = (!self.is_seeking() && !self.paused).then(|| self.speed.percent());
+        let percent = self.speed_meter.add_at(target, real, played);
         let base = &mut self.playhead.run_state.base;
         (base.clock.measured_percent, base.load) = (percent, load);
     }
@@ -136,6 +145,8 @@ impl Player {
                 self.seeking_to = None;
                 self.at = target.min(self.index.length);
                 self.notice = None;
+                let story = self.playhead.run_state.base.story.iter().rev().filter(|_| self.story_sets_speed);
+                self.speed = story.filter_map(|moment| moment.scene.speed).next().unwrap_or(self.speed);
             } else {
                 self.at = self.playhead.played;
             }
@@ -219,6 +230,9 @@ impl Player {
                     self.index.length = self.index.length.min(self.playhead.played);
                 }
                 return Ok(true);
+            }
+            if let Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) = &self.playhead.next {
+                self.speed = scene.speed.filter(|_| self.story_sets_speed).unwrap_or(self.speed);
             }
             let pauses = match &self.playhead.next {
                 Some((.., Record::Control { control: RunEvent::Scene(scene), .. })) => scene.pause,

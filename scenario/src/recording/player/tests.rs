@@ -305,6 +305,7 @@ fn commands_control_speed_pause_and_steps() {
     player.handle(&UserCommand::TogglePause).unwrap();
     player.handle(&UserCommand::Speed(1)).unwrap();
     assert_eq!(player.speed.percent(), 10);
+    player.measure(SECOND, Load::default());
     player.advance(SECOND).unwrap();
     assert_eq!(player.at, *third + SECOND / 10);
     player.measure(SECOND, Load::default());

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::ops::Bound;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// What one of several colluding nodes knows of the others.
 #[derive(Default)]
@@ -136,10 +137,30 @@ fn all_after(addresses: &BTreeMap<NodeId, SocketAddr>, last: Option<NodeId>) -> 
 /// After Heilman et al., "Eclipse Attacks on Bitcoin's Peer-to-Peer Network" (2015). Otherwise it serves its peers well, so that
 /// only their selection of addresses protects them.
 pub(super) struct Eclipse {
-    pub(super) colluders: Colluders,
+    colluders: Colluders,
+    /// The node that learns nothing of the chain, and how long after the start that begins.
+    victim: Option<(NodeId, Duration)>,
+    started: Time,
+}
+
+impl Eclipse {
+    pub(super) fn new(colluders: &ColluderIds, victim: Option<(NodeId, Duration)>) -> Self {
+        Self { colluders: Colluders::new(colluders), victim, started: Time::default() }
+    }
+}
+
+/// Whether a message tells its receiver of blocks or transactions. Handshakes and pongs do not, and keep connections open.
+fn is_about_the_chain(message: &Message) -> bool {
+    use Message::{Announce, Block, Headers, NewBlock, Transactions};
+    matches!(message, NewBlock { .. } | Block { .. } | Headers { .. } | Announce { .. } | Transactions { .. })
 }
 
 impl Attack for Eclipse {
+    fn on_start(&mut self, context: &mut BehaviorContext<'_>) {
+        self.started = context.now;
+        context.wake_at(context.now);
+    }
+
     fn on_input(&mut self, context: &mut BehaviorContext<'_>, input: &Input) -> bool {
         self.colluders.on_input(input);
         match input {
@@ -154,10 +175,16 @@ impl Attack for Eclipse {
         }
     }
 
-    fn on_output(&mut self, _context: &mut BehaviorContext<'_>, output: &mut Output) -> bool {
+    fn on_output(&mut self, context: &mut BehaviorContext<'_>, output: &mut Output) -> bool {
         self.colluders.on_output(output);
+        let Output::Send { to, message, .. } = output else { return true };
+        if let Some((victim, _)) = self.victim.filter(|(_, after)| context.now.since(self.started) >= *after)
+            && (is_about_the_chain(message) || matches!(**message, Message::CompactBlock { .. }))
+        {
+            to.retain(|connection| self.colluders.peers.get(connection) != Some(&victim));
+        }
         // The wrapped node would send addresses of honest nodes.
-        !matches!(output, Output::Send { message, .. } if matches!(**message, Message::Peers { .. }))
+        !to.is_empty() && !matches!(**message, Message::Peers { .. })
     }
 
     fn on_deadline(&mut self, context: &mut BehaviorContext<'_>) {
@@ -221,18 +248,7 @@ impl Attack for Sybil {
             Output::Event(Event::Disconnected { peer, .. }) => {
                 self.connected.remove(peer);
             }
-            // Handshakes and pongs pass, so that connections stay open.
-            Output::Send { message, .. } => {
-                return !matches!(
-                    **message,
-                    Message::NewBlock { .. }
-                        | Message::Block { .. }
-                        | Message::Headers { .. }
-                        | Message::Announce { .. }
-                        | Message::Transactions { .. }
-                        | Message::Peers { .. }
-                );
-            }
+            Output::Send { message, .. } => return !is_about_the_chain(message) && !matches!(**message, Message::Peers { .. }),
             _ => {}
         }
         true

@@ -52,14 +52,17 @@ struct Race {
 
 impl Race {
     /// Adds a block to the secret branch, and returns the events of a node that has mined it. `now` is Unix milliseconds.
-    fn extend(&mut self, block: &Arc<Block>, now: u64) -> Option<[Event; 2]> {
+    fn extend(&mut self, block: &Arc<Block>, now: u64) -> Option<Vec<Event>> {
         connect_block(&mut self.ledger, block, now)?;
         self.blocks.push(Arc::clone(block));
         let (id, header, state) = (block.id(), block.header, self.ledger.state());
         let mined = Event::block_mined(self.ledger.spec(), block);
         let balance = state.get(&header.miner).map_or(0, |account| account.balance);
         let transactions = state.transfers();
-        Some([mined, Event::TipChanged { id, height: header.height, balance, transactions }])
+        let transfers: Vec<_> = block.transactions.iter().map(|transaction| transaction.transfer).collect();
+        let content = (!transfers.is_empty()).then_some(Event::Transfers { id, transfers });
+        let tip = Event::TipChanged { id, height: header.height, balance, transactions };
+        Some([Some(mined), content, Some(tip)].into_iter().flatten().collect())
     }
 
     /// The blocks of the secret branch, and those of the public one since the fork.
@@ -175,7 +178,7 @@ impl DoubleSpender {
             Race { ledger, blocks: Vec::new(), payment, confirmed: None, delivery: None, is_delivered: false, public_tip: None };
         let events = race.extend(block, now.as_millis())?;
         out.push(race.event(DoubleSpendStage::Paid, attempt, self.node.ledger()));
-        out.extend(events.map(Output::Event));
+        out.extend(events.into_iter().map(Output::Event));
         self.race = Some(Box::new(race));
         self.pass_on(now, Input::Command(Command::SampleTransfer { to, amount, fee: FEE }), out);
         Some(())

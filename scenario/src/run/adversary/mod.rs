@@ -16,7 +16,7 @@ mod spam;
 
 use crate::preset::AttackKind;
 use adversarial_node::{AdversarialNode, Attack};
-use colluders::{Colluders, Eclipse, Sybil};
+use colluders::{Eclipse, Sybil};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{BehaviorWrapper, NodeBehavior};
 use std::collections::BTreeSet;
@@ -25,13 +25,13 @@ use std::sync::Arc;
 /// The ids of all nodes that take part in an attack together.
 pub(super) type ColluderIds = Arc<BTreeSet<NodeId>>;
 
-/// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this one. A restarted node repeats
+/// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this one, and `ids` those of the run. A restarted node repeats
 /// its attack from `seed`.
 ///
 /// [`AttackKind::SlowLoris`] delays each message by the time that its bytes would take. On sockets, the driver also writes them
 /// one by one.
-pub(super) fn wrapper(kind: AttackKind, seed: u64, colluders: ColluderIds) -> BehaviorWrapper {
-    Arc::new(move |node| -> Box<dyn NodeBehavior> { Box::new(AdversarialNode::new(node, attack(&kind, &colluders), seed)) })
+pub(super) fn wrapper(kind: AttackKind, seed: u64, colluders: ColluderIds, ids: Arc<[NodeId]>) -> BehaviorWrapper {
+    Arc::new(move |node| -> Box<dyn NodeBehavior> { Box::new(AdversarialNode::new(node, attack(&kind, &colluders, &ids), seed)) })
 }
 
 /// Changes nothing.
@@ -39,7 +39,7 @@ struct Honest;
 
 impl Attack for Honest {}
 
-fn attack(kind: &AttackKind, colluders: &ColluderIds) -> Box<dyn Attack> {
+fn attack(kind: &AttackKind, colluders: &ColluderIds, ids: &[NodeId]) -> Box<dyn Attack> {
     match kind {
         AttackKind::Silent => Box::new(slow::Silent),
         AttackKind::Slow { delay } => Box::new(slow::Slow::new(Some(*delay))),
@@ -55,7 +55,9 @@ fn attack(kind: &AttackKind, colluders: &ColluderIds) -> Box<dyn Attack> {
         AttackKind::Equivocation => Box::new(equivocation::Equivocation::default()),
         AttackKind::StaleAnnouncer => Box::new(spam::StaleAnnouncer),
         AttackKind::BanBaiting => Box::new(invalid_data::BanBaiting::default()),
-        AttackKind::Eclipse { .. } => Box::new(Eclipse { colluders: Colluders::new(colluders) }),
+        AttackKind::Eclipse { starve, starve_after, .. } => {
+            Box::new(Eclipse::new(colluders, starve.and_then(|node| Some((*ids.get(node as usize)?, *starve_after)))))
+        }
         AttackKind::Sybil { .. } => Box::new(Sybil::new(colluders)),
     }
 }

@@ -1,5 +1,6 @@
 //! Simulated networks of honest nodes and adversaries.
 
+use super::colluders::Colluders;
 use super::*;
 use crate::preset::Preset;
 use crate::run::{Backend, NodeAction, NodeFactory, SimulationBackend};
@@ -74,7 +75,7 @@ impl Net {
                 let attack = &adversaries[adversary].0;
                 let colluders = (honest..count).filter(|other| adversaries[other - honest].0 == *attack);
                 let colluders = Arc::new(colluders.map(|other| keys(other).node_id()).collect());
-                sim.set_behavior(index, Some(wrapper(attack.clone(), seed + index as u64, colluders)));
+                sim.set_behavior(index, Some(wrapper(attack.clone(), seed + index as u64, colluders, Arc::default())));
             }
             sim.restart(index).unwrap();
         }

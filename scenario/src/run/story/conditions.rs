@@ -4,14 +4,16 @@ use super::RunView;
 use super::values::{Values, blocks};
 use crate::measure::has_caught_up;
 use crate::preset::trigger::Variable;
-use crate::preset::{Trigger, When};
+use crate::preset::{StageFigure, Trigger, When};
 use crate::values::{Selection, format};
 use rumormill_node::chain::{AccountId, BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 /// Tips among which a fork is looked for. Each pair of them takes a walk back to their last common block.
 const COMPARED_TIPS: usize = 8;
+/// Events that are kept for an entry. More than those between two checks, or than the payments that wait for confirmations.
+const OCCURRENCES: usize = 4_096;
 
 /// An event that an entry has waited for.
 pub(super) struct Occurrence {
@@ -20,6 +22,8 @@ pub(super) struct Occurrence {
     number: u64,
     /// A payment that still has to get its confirmations, and its receiver.
     payment: Option<(TxId, u32)>,
+    /// A node whose new branch has to be the shorter one, and the height of the fork.
+    reorg: Option<(u32, u64)>,
 }
 
 /// Whether an entry about tips and heights is about a node.
@@ -28,15 +32,44 @@ fn includes(trigger: &Trigger, node: u32, run: RunView<'_>) -> bool {
 }
 
 /// Keeps an event if the entry waits for it.
-pub(super) fn note_event(trigger: &Trigger, occurrence: &mut Option<Occurrence>, event: &NodeEvent, run: RunView<'_>) {
+pub(super) fn note_event(trigger: &Trigger, occurrences: &mut VecDeque<Occurrence>, event: &NodeEvent, run: RunView<'_>) {
     if let Event::Payment { id, .. } = event.event {
         // It has lost its block, or is in another one now.
-        occurrence.take_if(|occurrence| occurrence.payment == Some((id, event.node)));
+        occurrences.retain(|occurrence| occurrence.payment != Some((id, event.node)));
     }
     let Some(new) = occurrence_of(trigger, event, run) else { return };
-    if occurrence.as_ref().is_none_or(|old| trigger.when == When::Reorg && new.number > old.number) {
-        *occurrence = Some(new);
+    match occurrences.front_mut() {
+        Some(old) if !trigger.repeat && new.payment.is_none() && new.reorg.is_none() => {
+            if new.number > old.number {
+                *old = new;
+            }
+        }
+        _ => occurrences.extend((occurrences.len() < OCCURRENCES).then_some(new)),
     }
+}
+
+/// Removes the oldest event that is complete, and returns the values for its note. A payment is complete with its confirmations.
+pub(super) fn take_event(trigger: &Trigger, occurrences: &mut VecDeque<Occurrence>, run: RunView<'_>) -> Option<Values> {
+    if trigger.when == When::Outweighed {
+        return std::iter::from_fn(|| occurrences.pop_front()).find_map(|reorg| outweighed(&reorg, trigger.at_least, run));
+    }
+    let complete = |(position, Occurrence { values, number: height, payment, .. }): (usize, &Occurrence)| {
+        let Some((_, receiver)) = payment else { return Some((position, values.clone())) };
+        let (_, tip, ..) = run.facts.running_tips().find(|(node, ..)| node == receiver)?;
+        let count = (tip + 1).checked_sub(*height).filter(|count| *count >= trigger.at_least)?;
+        Some((position, values.clone().with(Variable::Confirmations, format::plural(count, "confirmation", "confirmations"))))
+    };
+    let (position, values) = occurrences.iter().enumerate().find_map(complete)?;
+    occurrences.remove(position);
+    Some(values)
+}
+
+/// The values of a reorg if its node is now on a shorter branch. At the reorg itself, it may have had only the start of a longer one.
+fn outweighed(Occurrence { values, number: depth, reorg, .. }: &Occurrence, at_least: u64, run: RunView<'_>) -> Option<Values> {
+    let (node, fork) = (*reorg)?;
+    let (_, height, tip, _) = run.facts.running_tips().find(|(own, ..)| *own == node)?;
+    let length = height.checked_sub(fork).filter(|length| length.saturating_add(at_least.max(1)) <= *depth)?;
+    (!run.facts.miners.has_child(height, tip)).then(|| values.clone().with(Variable::Branches, branches(length, *depth)))
 }
 
 fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
@@ -46,11 +79,18 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
     // Only what honest nodes think of a peer counts.
     let judged = |peer: &NodeId| facts.index(peer).filter(|peer| trigger.nodes.contains(*peer) && facts.is_honest(node));
     let pair = |subject: u32, peer: u32| Values::default().with(Node, names.of(subject)).with(Peer, names.of(peer));
-    let seen = |values| Occurrence { values, number: 0, payment: None };
+    let seen = |values| Occurrence { values, number: 0, payment: None, reorg: None };
     Some(match (trigger.when, event) {
         (When::Reorg, Event::Reorg { depth, fork_height, .. }) if *depth >= at_least && includes(trigger, node, run) => {
             let values = Values::default().with(Node, names.of(node)).with(Fork, fork_height).with(Depth, blocks(*depth));
             Occurrence { number: *depth, ..seen(values) }
+        }
+        (When::Outweighed, &Event::Reorg { depth, fork_height, .. }) if includes(trigger, node, run) => {
+            let values = Values::default().with(Node, names.of(node)).with(Fork, fork_height).with(Depth, blocks(depth));
+            Occurrence { number: depth, reorg: Some((node, fork_height)), ..seen(values) }
+        }
+        (When::Refused, Event::BlockInvalid { changed: Some(body), .. }) if includes(trigger, node, run) => {
+            seen(pair(node, facts.index(&body.peer)?))
         }
         (When::Penalty, Event::Reputation { peer, delta: ..0, value, reason, .. })
             if i128::from(*value) <= -100 * i128::from(at_least) =>
@@ -63,7 +103,7 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
             let values = pair(node, payer).with(Amount, format::coins(transfer.amount)).with(Fee, format::coins(transfer.fee));
             match (trigger.when, status) {
                 (When::Confirmed, PaymentStatus::Confirmed { height, .. }) => {
-                    Occurrence { values, number: *height, payment: Some((*id, node)) }
+                    Occurrence { number: *height, payment: Some((*id, node)), ..seen(values) }
                 }
                 (When::Reversed, PaymentStatus::Reversed { .. }) => seen(values),
                 _ => return None,
@@ -84,11 +124,15 @@ fn branches(first: u64, second: u64) -> String {
     format!("{first} and {}", blocks(second))
 }
 
-/// The values of an entry's note, if its condition holds now.
-pub(super) fn check(trigger: &Trigger, occurrence: Option<&Occurrence>, run: RunView<'_>) -> Option<Values> {
+/// The values of an entry's note, if it waits for a state, and that holds now.
+pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
     let (facts, at_least) = (run.facts, trigger.at_least);
     let tips = || facts.running_tips().filter(|(node, ..)| includes(trigger, *node, run));
+    // Nodes that are named have to run. Otherwise a condition would hold without the one that it is written for.
+    let is_missing = |(node, is_expected)| includes(trigger, node, run) && (is_expected || trigger.nodes != Selection::All);
     let holds = match trigger.when {
+        When::Height | When::Synced | When::Agreement if facts.absent_nodes().any(is_missing) => false,
+        When::Waiting => super::figures::number(StageFigure::Waiting, facts)? >= at_least,
         When::Time => true,
         When::Healed => !run.has_faults,
         When::Punched => facts.traversal.as_ref()?.links() >= at_least,
@@ -108,17 +152,8 @@ pub(super) fn check(trigger: &Trigger, occurrence: Option<&Occurrence>, run: Run
             let lead = height.checked_sub(others.map(|(_, height, ..)| height).max()?).filter(|lead| *lead >= at_least)?;
             return Some(Values::default().with(Variable::Node, run.names.of(node)).with(Variable::Lead, blocks(lead)));
         }
-        When::Confirmed => {
-            let Occurrence { values, number: height, payment } = occurrence?;
-            let (_, tip, ..) = facts.running_tips().find(|(node, ..)| Some(*node) == payment.map(|(_, receiver)| receiver))?;
-            let confirmations = (tip + 1).checked_sub(*height).filter(|confirmations| *confirmations >= at_least)?;
-            return Some(
-                values.clone().with(Variable::Confirmations, format::plural(confirmations, "confirmation", "confirmations")),
-            );
-        }
-        When::Reorg | When::Penalty | When::Ban | When::Reversed | When::DoubleSpend | When::GaveUp => {
-            return Some(occurrence?.values.clone());
-        }
+        When::Confirmed | When::Reorg | When::Penalty | When::Ban | When::Reversed | When::DoubleSpend | When::GaveUp => false,
+        When::Outweighed | When::Refused => false,
     };
     holds.then(Values::default)
 }

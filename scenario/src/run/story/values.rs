@@ -2,8 +2,9 @@
 //! one as for several.
 
 use super::RunView;
-use crate::preset::Scene;
+use super::figures::number;
 use crate::preset::trigger::{UNKNOWN, Variable, fill};
+use crate::preset::{Scene, StageFigure};
 use crate::values::format;
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -37,30 +38,36 @@ impl Values {
 
 /// A value of the whole run.
 fn general(variable: Variable, RunView { facts, .. }: RunView<'_>) -> Option<String> {
-    let percent = |share: f64| format!("{:.0}%", share * 100.0);
-    Some(match variable {
-        Variable::Height => {
-            facts.running_tips().filter(|(node, ..)| facts.is_honest(*node)).map(|(_, height, ..)| height).max()?.to_string()
-        }
-        Variable::Blocks => blocks(facts.chain_growth()),
-        Variable::Stale => blocks(facts.blocks.created.saturating_sub(facts.chain_growth())),
-        Variable::Propagation => format::millis(facts.blocks.time_to_all()?),
-        Variable::AdversaryPower => percent(facts.adversary_power()?),
-        Variable::AdversaryShare => percent(facts.adversary_share()?),
-        Variable::AdversaryLinks => {
-            let peers: Vec<bool> = facts.adversary_peers().flatten().collect();
-            let theirs = peers.iter().filter(|is_adversary| **is_adversary).count();
-            (!peers.is_empty()).then(|| percent(theirs as f64 / peers.len() as f64))?
-        }
+    let figure = |figure: StageFigure| Some(figure.format(number(figure, facts)?));
+    let counted = |figure, one, many| Some(format::plural(number(figure, facts)?, one, many));
+    match variable {
+        Variable::Height => figure(StageFigure::Height),
+        Variable::LowestHeight => figure(StageFigure::LowestHeight),
+        Variable::Blocks => counted(StageFigure::Blocks, "block", "blocks"),
+        Variable::Mined => counted(StageFigure::Mined, "block", "blocks"),
+        Variable::Stale => counted(StageFigure::Stale, "block", "blocks"),
+        Variable::ReorgDepth => counted(StageFigure::ReorgDepth, "block", "blocks"),
+        Variable::Punched => counted(StageFigure::Punched, "link", "links"),
+        Variable::Waiting => counted(StageFigure::Waiting, "payment", "payments"),
+        Variable::Messages => counted(StageFigure::Messages, "message", "messages"),
+        Variable::Hops => Some(format::plural(facts.blocks.median_hops()?.into(), "hop", "hops")),
+        Variable::Bytes => figure(StageFigure::Bytes),
+        Variable::StaleRate => figure(StageFigure::StaleRate),
+        Variable::SuccessRate => figure(StageFigure::SuccessRate),
+        Variable::Propagation => figure(StageFigure::Propagation),
+        Variable::BlockP95 => figure(StageFigure::BlockP95),
+        Variable::PaymentP95 => figure(StageFigure::PaymentP95),
+        Variable::AdversaryPower => figure(StageFigure::AdversaryPower),
+        Variable::AdversaryShare => figure(StageFigure::AdversaryShare),
+        Variable::AdversaryLinks => figure(StageFigure::AdversaryLinks),
+        Variable::Reachable => figure(StageFigure::Reachable),
         Variable::Eclipsed => {
-            facts.adversary_peers().filter(|peers| !peers.is_empty() && !peers.contains(&false)).count().to_string()
+            Some(facts.adversary_peers().filter(|peers| !peers.is_empty() && !peers.contains(&false)).count().to_string())
         }
-        Variable::Attempts => facts.double_spends.attempts.to_string(),
-        Variable::Successes => facts.double_spends.successes.to_string(),
-        Variable::HighFeeWait => format::millis(facts.fee_waits.of_high_fees()?),
-        Variable::LowFeeWait => format::millis(facts.fee_waits.of_low_fees()?),
-        Variable::Reachable => percent(facts.traversal.as_ref()?.reachable_share()?),
-        Variable::Punched => format::plural(facts.traversal.as_ref()?.links(), "link", "links"),
-        _ => return None,
-    })
+        Variable::Attempts => Some(facts.double_spends.attempts.to_string()),
+        Variable::Successes => Some(facts.double_spends.successes.to_string()),
+        Variable::HighFeeWait => facts.fee_waits.of_high_fees().map(format::millis),
+        Variable::LowFeeWait => facts.fee_waits.of_low_fees().map(format::millis),
+        _ => None,
+    }
 }

@@ -36,7 +36,7 @@ fn story_is_told_and_pauses_only_where_somebody_can_continue() {
         // The story changes nothing in the network.
         assert_eq!(outcome.trace_hash, simulate(SMALL, 7, Speed::FULL, Vec::new()).outcome.trace_hash);
         let controls = observer.recording.controls.lock().unwrap();
-        let scene = Scene { note: Some("Look.".to_owned()), pause: true, view: None, select: Some(2) };
+        let scene = Scene { note: Some("Look.".to_owned()), pause: true, select: Some(2), ..Scene::default() };
         assert_eq!(controls.iter().filter(|control| **control == RunEvent::Scene(scene.clone())).count(), 1);
         let has_paused = controls.iter().any(|control| matches!(control, RunEvent::Clock { mode: ClockMode::Paused, .. }));
         assert_eq!(has_paused, pauses);
@@ -106,6 +106,49 @@ fn repeated_entry_occurs_once_for_each_payment() {
     let told =
         controls.iter().filter_map(|control| if let RunEvent::Scene(scene) = control { scene.note.as_deref() } else { None });
     assert_eq!(told.collect::<Vec<_>>(), ["n0 paid n1 12.50, 0.25", "n0 paid n1 3.00, 0.01"]);
+}
+
+#[test]
+fn repeated_entry_occurs_for_payments_that_wait_at_the_same_time() {
+    let timeline = r#"
+        { at = "5s", fault = { pay = 1, from = "n0", to = "n1" } },
+        { at = "5s", fault = { pay = 2, from = "n2", to = "n1" } },
+        { at = "6s", fault = { pay = 3, from = "n0", to = "n1" } },
+        { when = "confirmed", nodes = "n1", at_least = 4, repeat = true, note = "{amount}" },
+    "#;
+    let (_, run) = notes(timeline, Speed::FULL);
+    let controls = run.observer.controls.lock().unwrap();
+    assert_eq!(controls.iter().filter(|control| matches!(control, RunEvent::Scene(_))).count(), 3);
+}
+
+#[test]
+fn condition_on_named_nodes_waits_for_all_of_them() {
+    let timeline = r#"
+        { at = "1ms", fault = { kill = "n3", for = "20s" } },
+        { when = "height", nodes = "n0, n3", at_least = 2, note = "named" },
+        { when = "height", at_least = 2, note = "all that run" },
+    "#;
+    let (notes, _) = notes(timeline, Speed::FULL);
+    assert!(matches!(&notes[..], [(..20, _), (20.., last)] if last == "named"), "{notes:?}");
+}
+
+#[test]
+fn run_skips_past_pauses_to_an_exact_moment_and_takes_the_speed_of_its_story() {
+    let timeline = "timeline = [{ at = '1s', pause = true, speed = 0.01, note = 'Look.' }]";
+    let preset = Preset::parse("small", &format!("{timeline}\n{}", quiet())).unwrap_or_else(|error| panic!("{error}"));
+    for (story_sets_speed, speed) in [(true, Speed::new(1)), (false, Speed::REAL)] {
+        let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+        let settings = RunSettings { pauses: true, speed: Speed::REAL, story_sets_speed, ..RunSettings::default() };
+        let save = Box::new(|_: &[_]| String::new());
+        let mut runner = ScenarioRunner::new(&mut backend, &Plan::new(&preset), settings, Vec::new(), Arc::new(()), save);
+        let moment = Duration::from_micros(7_123_456);
+        runner.start();
+        runner.skip_to(moment);
+        while !runner.pace.is_paused {
+            runner.turn();
+        }
+        assert_eq!((runner.backend.elapsed(), runner.pace.speed, runner.is_skipping()), (moment, speed, false));
+    }
 }
 
 #[test]

@@ -111,6 +111,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
                 difficulty: 100,
                 reward: 5_003,
                 stream: 0,
+                header: None,
             },
             Some("mined block 12 (b0000005): 3 transactions, reward 50.03"),
             true,
@@ -128,6 +129,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
                 peer,
                 stream: 0,
                 age: Duration::ZERO,
+                header: None,
             },
             Some("received block 12 (b0000005) from alice: 1 transaction"),
             true,
@@ -139,7 +141,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
             true,
         ),
         (
-            Event::BlockInvalid { id: block(5), reason: BlockError::WrongStateRoot },
+            Event::BlockInvalid { id: block(5), reason: BlockError::WrongStateRoot, changed: None },
             Some("block b0000005 is invalid: wrong state root"),
             true,
         ),
@@ -291,6 +293,7 @@ fn progress_is_printed_instead_of_blocks_during_synchronization() {
         peer,
         stream: 0,
         age: Duration::ZERO,
+        header: None,
     };
     let mut events = vec![
         (0, Event::Connected { connection, address, direction: Direction::Outbound, peer }),

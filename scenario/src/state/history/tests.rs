@@ -170,6 +170,7 @@ fn block_of_a_miner_that_is_not_watched_has_no_time_and_a_gap_in_its_path() {
             miner,
             connection,
             peer,
+            header: None,
         };
         watcher.event(millis, node, event);
     };

@@ -1,6 +1,7 @@
 //! Recent blocks.
 
-use rumormill_node::chain::{NodeId, Transfer};
+use rumormill_node::chain::{BlockId, Header, NodeId, Transfer};
+use rumormill_node::proto::{ChangedBody, HeaderDetails};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -70,9 +71,30 @@ pub struct ChainBlock {
     pub place: BlockPlace,
     /// Indexes of the running nodes whose tip it is, sorted.
     pub tip_of: Vec<u32>,
+    /// Its whole id, and that of its parent; zero if they are unknown.
+    pub hashes: (BlockId, BlockId),
+    /// `None` if no observed node has reported them.
+    pub header: Option<HeaderDetails>,
+    /// The first copy with changed transactions that a node has refused.
+    pub refused: Option<Arc<RefusedCopy>>,
+}
+
+/// A copy of a block whose transactions are not those of its header.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RefusedCopy {
+    /// The names of the node that has refused it, and of its sender.
+    pub node: String,
+    pub sender: String,
+    pub body: ChangedBody,
 }
 
 impl ChainBlock {
+    /// The highest id that has the work of its difficulty, if that is known.
+    pub fn target(&self) -> Option<BlockId> {
+        (self.difficulty > 0).then(|| Header::target(self.difficulty))
+    }
+
     /// How old it is at a moment of the run.
     pub fn age_at(&self, now: Duration) -> Duration {
         now.saturating_sub(self.at).saturating_add(self.age)

@@ -4,7 +4,7 @@
 //! them. All times are run times: durations since the start of the run, virtual in a simulation. Watched nodes have started before
 //! their dashboard, so its run times are counted from the Unix epoch; see [`Clock::began`].
 
-use crate::preset::Moment;
+use crate::preset::{Moment, Stage, StageFigure};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,6 +15,7 @@ mod absent_peer;
 mod blocks;
 mod class;
 mod command;
+mod curve;
 mod discovery;
 mod failure;
 mod link;
@@ -26,9 +27,10 @@ mod sequence;
 
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer};
-pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, Reorg, branch_letter};
+pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, RefusedCopy, Reorg, branch_letter};
 pub use class::{ClassTopology, Standing};
 pub use command::{Abilities, UserCommand};
+pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
 pub use link::{Link, LinkEnd};
@@ -104,6 +106,10 @@ pub struct Snapshot {
     pub failures: Vec<Arc<RunFailure>>,
     /// It is a cluster in which no node has a block or mines.
     pub is_chainless: bool,
+    /// `None` while the run has no stage.
+    pub stage: Option<Arc<Stage>>,
+    /// The numbers of the stage over time.
+    pub curves: BTreeMap<StageFigure, Arc<Curve>>,
 }
 
 /// What a run observes.
@@ -138,6 +144,11 @@ impl Clock {
     /// The time since the dashboard or the recording began.
     pub const fn position(&self) -> Duration {
         self.elapsed.saturating_sub(self.began)
+    }
+
+    /// The target speed while time passes.
+    pub fn live_speed(&self) -> Option<u32> {
+        (self.mode == ClockMode::Live).then_some(self.speed_percent)
     }
 
     /// As fast as the machine can; also in [`UserCommand::Speed`].
@@ -493,6 +504,8 @@ pub struct Recording {
     pub marks: Vec<(Duration, String)>,
     /// The file ends in the middle of a line.
     pub truncated: bool,
+    /// The times of the notes of its story.
+    pub notes: Vec<Duration>,
 }
 
 /// Traffic a second. Like all rates of traffic, it is an average over about 5 seconds.

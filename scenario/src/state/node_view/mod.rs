@@ -66,6 +66,7 @@ impl NodeView {
         (self.node.reason, self.node.is_silent) = (Some(reason), false);
         self.node.sync = Sync::default();
         self.node.mempool = (0, 0);
+        self.node.reachability = Default::default();
         self.node.values.clear();
         self.node.absent_peers.clear();
         self.received.clear();

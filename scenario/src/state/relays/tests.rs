@@ -85,6 +85,7 @@ fn stored_blocks_are_no_news() {
         age: Duration::ZERO,
         transactions: 0,
         size: 0,
+        header: None,
     };
     run.event(10, 0, Event::StoredBlocks { blocks: vec![stored] });
     run.received(1_000, 1, 7, 1, (0, 0));
@@ -256,8 +257,17 @@ fn percentiles_count_all_arrivals() {
 fn branch(run: &mut Run, node: u32, first: u64, count: u64) {
     for height in 1..=count {
         let (id, parent) = (block(first + height), block(if height == 1 { 0 } else { first + height - 1 }));
-        let mined =
-            Event::BlockMined { id, parent, height, transactions: 1, size: 700, difficulty: 100, reward: 5_000, stream: 0 };
+        let mined = Event::BlockMined {
+            id,
+            parent,
+            height,
+            transactions: 1,
+            size: 700,
+            difficulty: 100,
+            reward: 5_000,
+            stream: 0,
+            header: None,
+        };
         run.event(1_000 + height, node, mined);
         run.tip(1_000 + height, node, first + height, height);
     }

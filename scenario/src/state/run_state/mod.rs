@@ -18,7 +18,7 @@ use super::relays::Relays;
 use super::sequence::SequenceFold;
 use super::{LinkLine, Names, Record, RunEvent, RunInfo, labels};
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
-use crate::preset::{Moment, NodeRole};
+use crate::preset::{Moment, NodeRole, Stage};
 use crate::values::format::plural;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, KindCount, NodeEvent, Time};
@@ -60,6 +60,10 @@ pub struct RunState {
     link_conditions: Vec<LinkLine>,
 }
 
+fn opened(stage: &Stage) -> Option<Arc<Stage>> {
+    (!stage.panels.is_empty()).then(|| Arc::new(stage.clone()))
+}
+
 impl RunState {
     pub fn new(run: &RunInfo) -> Self {
         let names = run.nodes.iter().take(NODES).cloned();
@@ -84,6 +88,7 @@ impl RunState {
                 clock,
                 kind: run.kind,
                 is_chainless: run.is_chainless,
+                stage: run.stage.as_ref().and_then(opened),
                 ..Snapshot::default()
             },
             log_level: LogLevel::Debug,
@@ -267,6 +272,15 @@ impl RunState {
             }
             RunEvent::Scene(scene) => {
                 push_bounded(&mut self.base.story, Moment { at, scene: scene.clone() }, MOMENTS);
+            }
+            RunEvent::Stage { stage } => {
+                self.base.stage = opened(stage);
+                for (figure, value) in &stage.numbers {
+                    let curve = self.base.curves.entry(*figure).or_default();
+                    if curve.points().last().is_none_or(|(_, last)| last != value) {
+                        Arc::make_mut(curve).add(at, *value);
+                    }
+                }
             }
             RunEvent::Headline { text } => self.base.headline.clone_from(text),
             RunEvent::Removed { node } => {

@@ -298,8 +298,20 @@ fn peer_is_at_least_as_high_as_its_own_block() {
     let (connection, peer, miner) = (ConnectionId(4), id(1), id(2).account());
     let (transactions, size, difficulty, stream, age) = Default::default();
     let (id, parent) = (block(7), block(6));
-    let received =
-        Event::BlockReceived { id, parent, height: 7, transactions, size, difficulty, stream, age, miner, connection, peer };
+    let received = Event::BlockReceived {
+        id,
+        parent,
+        height: 7,
+        transactions,
+        size,
+        difficulty,
+        stream,
+        age,
+        miner,
+        connection,
+        peer,
+        header: None,
+    };
     run.event(100, 0, received);
     run.event(200, 0, Event::PeerHeight { connection: ConnectionId(5), height: 6 });
     assert_eq!(run.snapshot(1_000).nodes[0].peer(5).unwrap().height, 7);
@@ -470,6 +482,7 @@ fn stored_blocks_are_shown() {
         age: Duration::ZERO,
         transactions: 7,
         size: 900,
+        header: None,
     };
     run.started(1_000, 0, 3);
     run.event(1_000, 0, Event::StoredBlocks { blocks: (1..=3).map(stored).collect() });
@@ -498,6 +511,7 @@ fn single_node_is_called_by_its_port_and_its_stored_blocks_keep_their_age() {
         miner: AccountId(id.0),
         difficulty: 1,
         age,
+        header: None,
     };
     for event in [
         Event::Started { id, height: 1, tip, balance: 0, max_peers: 8, mining: None },

@@ -33,6 +33,7 @@ fn check_key(action: Action) {
             act(&mut app, action);
             assert_eq!(app.current, if action == Action::NextView { ViewId::Node } else { ViewId::Payments });
         }
+        Action::Stage => super::stage::check_return(action),
         Action::Show(view) => {
             act(&mut app, action);
             assert_eq!(app.current, view);

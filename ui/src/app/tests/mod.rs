@@ -90,6 +90,7 @@ mod problems;
 mod properties;
 mod selection;
 mod single_node;
+mod stage;
 mod watch;
 
 const SIZES: [(u16, u16); 4] = [(120, 36), (80, 24), (60, 15), (10, 3)];
@@ -415,13 +416,14 @@ fn only_node_and_peers_begin_with_one_node() {
 #[test]
 fn dashboard_follows_the_story() {
     let mut app = app();
-    let moment = |note: &str, view: Option<&str>| Moment {
+    let moment = |note: &str, view: Option<&str>| rumormill_scenario::Moment {
         at: Duration::from_secs(5),
         scene: rumormill_scenario::Scene {
             note: Some(note.to_owned()),
             pause: true,
             view: view.map(str::to_owned),
             select: Some(3),
+            ..Default::default()
         },
     };
     let mut snapshot = snapshots::snapshot(snapshots::TICK);

@@ -31,7 +31,12 @@ pub(super) fn lanes(blocks: &[ChainBlock]) -> Vec<Option<usize>> {
         };
         return blocks.iter().map(lane).collect();
     }
-    let mut lanes = vec![None; blocks.len()];
+    of_branches(blocks).into_iter().map(Some).collect()
+}
+
+/// The lane of each block by its branch alone.
+pub(crate) fn of_branches(blocks: &[ChainBlock]) -> Vec<usize> {
+    let mut lanes = vec![0; blocks.len()];
     let mut taken: Vec<(usize, RangeInclusive<u64>)> = Vec::new();
     for (rank, run) in runs(blocks) {
         let heights = blocks[run[run.len() - 1]].height..=blocks[run[0]].height;
@@ -39,7 +44,7 @@ pub(super) fn lanes(blocks: &[ChainBlock]) -> Vec<Option<usize>> {
         let is_free = |lane: &usize| taken.iter().all(|(other, used)| other != lane || !overlaps(used));
         // The first lane is for what the honest nodes follow.
         let lane = (usize::from(rank >= Rank::Secret)..).find(is_free).unwrap_or_default();
-        run.into_iter().for_each(|position| lanes[position] = Some(lane));
+        run.into_iter().for_each(|position| lanes[position] = lane);
         taken.push((lane, heights));
     }
     lanes

@@ -1,6 +1,6 @@
 //! The newest blocks as cards, from left to right by height, with a row for each branch. The waiting payments are the last card.
 
-mod lanes;
+pub(super) mod lanes;
 
 use super::chain::heaviest_branch;
 use crate::canvas::layout::{self, Size};
@@ -220,7 +220,7 @@ fn block_style(ctx: &RenderContext<'_>, block: &ChainBlock) -> Style {
 
 /// Draws a card with a title in its upper border. Of the other texts, the last one that fits is in the lower border of a low card.
 fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, content]: [&str; 3], style: Style, is_dashed: bool) {
-    let (theme, set) = (ctx.theme, ctx.glyphs.set);
+    let theme = ctx.theme;
     let is_faint = style == theme.border || style == theme.label;
     let (bold, plain) = if is_faint { (theme.label, theme.label) } else { (style.bold(), style.not_bold()) };
     let content_style = if content.starts_with(ctx.glyphs.in_block) { plain } else { theme.label };
@@ -237,17 +237,8 @@ fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, content]: [&
             .put(right, style);
         return;
     }
-    let [line, side] = if is_dashed { set.choose(["╌", "╎"], [".", ":"]) } else { set.choose(["─", "│"], ["-", "|"]) };
-    let [top, bottom] = set.choose([["╭", "╮"], ["╰", "╯"]], [[".", "."], ["'", "'"]]);
-    let texts = [(title, bold), (text, plain), (content, content_style), ("", style)];
-    let last = usize::from(area.height) - 1;
-    for (row, (text, text_style)) in texts.into_iter().enumerate().take(last + 1) {
-        let ([left, right], filling) = match row {
-            0 => (top, line),
-            _ if row == last => (bottom, line),
-            _ => ([side, side], " "),
-        };
-        ctx.line(layout::row(area, row)).put(left, style).put(&filling.repeat(inner), style).put(right, style);
+    draw_outline(ctx, area, style, is_dashed);
+    for (row, (text, text_style)) in [(title, bold), (text, plain), (content, content_style)].into_iter().enumerate() {
         if !text.is_empty() {
             let columns = width(text).min(inner - 2);
             ctx.line(layout::row(area, row)).skip(1).put(" ", style).left(columns, text, text_style).put(" ", style);
@@ -255,9 +246,24 @@ fn draw_card(ctx: &mut RenderContext<'_>, area: Rect, [title, text, content]: [&
     }
 }
 
+pub(super) fn draw_outline(ctx: &mut RenderContext<'_>, area: Rect, style: Style, is_dashed: bool) {
+    let set = ctx.glyphs.set;
+    let [line, side] = if is_dashed { set.choose(["╌", "╎"], [".", ":"]) } else { set.choose(["─", "│"], ["-", "|"]) };
+    let [top, bottom] = set.choose([["╭", "╮"], ["╰", "╯"]], [[".", "."], ["'", "'"]]);
+    for row in 0..area.height {
+        let ([left, right], filling) = match row {
+            0 => (top, line),
+            _ if row + 1 == area.height => (bottom, line),
+            _ => ([side, side], " "),
+        };
+        let filling = filling.repeat(area.width.saturating_sub(2).into());
+        ctx.line(layout::row(area, row.into())).put(left, style).put(&filling, style).put(right, style);
+    }
+}
+
 /// The lines in the gaps between cards: for each cell, the sides that they touch.
 #[derive(Default)]
-struct Joints(BTreeMap<(u16, u16), usize>);
+pub(super) struct Joints(BTreeMap<(u16, u16), usize>);
 
 impl Joints {
     const LEFT: usize = 1;
@@ -268,7 +274,7 @@ impl Joints {
     const SYMBOLS: [&str; 16] = [" ", "─", "─", "─", "│", "╯", "╰", "┴", "│", "╮", "╭", "┬", "│", "┤", "├", "┼"];
 
     /// Adds a line in a column, which comes in from the left in one row and leaves to the right in another.
-    fn connect(&mut self, x: u16, from: u16, to: u16) {
+    pub(super) fn connect(&mut self, x: u16, from: u16, to: u16) {
         *self.0.entry((x, from)).or_default() |= Self::LEFT;
         *self.0.entry((x, to)).or_default() |= Self::RIGHT;
         for y in from.min(to)..from.max(to) {
@@ -277,7 +283,7 @@ impl Joints {
         }
     }
 
-    fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
+    pub(super) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         for (&(x, y), &sides) in &self.0 {
             let ascii = match (sides & (Self::LEFT | Self::RIGHT), sides & (Self::UP | Self::DOWN)) {
                 (_, 0) => "-",

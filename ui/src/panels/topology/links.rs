@@ -34,6 +34,8 @@ pub(super) enum Kind {
     /// It leads to an adversary.
     Hostile,
     Busy,
+    /// Both.
+    Flooded,
     Cut,
     Selected,
 }
@@ -47,7 +49,7 @@ impl Kind {
             Self::Slow | Self::Normal => ctx.theme.link,
             Self::Punched => ctx.theme.accent,
             Self::Busy => ctx.theme.hot,
-            Self::Hostile | Self::Cut => ctx.theme.bad,
+            Self::Hostile | Self::Flooded | Self::Cut => ctx.theme.bad,
             Self::Selected => ctx.theme.title,
         }
     }
@@ -65,21 +67,26 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
     let (snapshot, selected) = (ctx.snapshot, ctx.ui.node);
     let (has_labels, has_many) = (snapshot.links.len() <= MAX_LABELS, snapshot.links.len() > MANY_LINKS);
     let is_dense = has_many && snapshot.links.len() > SPARSE_LINKS * snapshot.nodes.len();
+    let is_mesh = is_dense && snapshot.links.len() >= snapshot.nodes.len() * (snapshot.nodes.len() - 1) / 2;
+    let subject = ctx.ui.stage().and_then(|stage| stage.subject);
+    let is_of_subject = |link: &Link| subject.map(|node| link.from == node || link.to == LinkEnd::Node(node));
     let max_rate = snapshot.links.iter().map(|link| link.rate).max().unwrap_or(0);
     let mut latencies: Vec<Duration> = snapshot.links.iter().filter_map(latency).collect();
     latencies.sort_unstable();
     let slow = latencies.get(latencies.len() / 2).map_or(SLOW, |usual| usual.saturating_mul(2).max(SLOW));
     let in_transit = ctx.ui.spread.in_transit();
+    let group = |end: usize| snapshot.nodes.get(end).and_then(|node| node.group.as_deref());
     let mut joined_groups = BTreeSet::new();
     let mut is_drawn = |link: &Link, ends: (usize, usize)| {
         let is_between = |from: u32, to: u32| (link.from, link.to) == (from.min(to), LinkEnd::Node(from.max(to)));
         // All members of a class report to the dashboard, n0. That would hide how they are linked.
         let is_report = snapshot.ranking.is_some() && link.from == 0;
-        let [first, second] = [ends.0, ends.1].map(|end| snapshot.nodes.get(end).and_then(|node| node.group.as_deref()));
+        let [first, second] = [ends.0, ends.1].map(group);
         // Of many links between two groups, one stands for all.
         let is_bundled = has_many && snapshot.layout.is_grouped && first != second;
         let is_usual = if is_bundled { joined_groups.insert((first.min(second), first.max(second))) } else { !is_report };
         is_usual
+            || is_of_subject(link) == Some(true)
             || is_report && link.to == LinkEnd::Node(selected)
             || ctx.ui.link_to.is_some_and(|to| is_between(selected, to))
             || in_transit.iter().any(|(from, to, _)| is_between(*from, *to))
@@ -90,7 +97,12 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
         let kind = match ctx.ui.link_to {
             Some(to) if (link.from, link.to) == (selected.min(to), LinkEnd::Node(selected.max(to))) => Kind::Selected,
             _ if link.cut => Kind::Cut,
-            _ if link.rate >= BUSY_RATE && link.rate.saturating_mul(100) >= max_rate.saturating_mul(BUSY_SHARE) => Kind::Busy,
+            // The links of one node would stand out as a star.
+            _ if is_mesh && !snapshot.layout.is_grouped => Kind::Faint,
+            _ if is_dense && is_of_subject(link) == Some(false) && group(ends.0) == group(ends.1) => Kind::Faint,
+            _ if link.rate >= BUSY_RATE && link.rate.saturating_mul(100) >= max_rate.saturating_mul(BUSY_SHARE) => {
+                if is_hostile(ends.0) || is_hostile(ends.1) { Kind::Flooded } else { Kind::Busy }
+            }
             _ if is_hostile(ends.0) != is_hostile(ends.1) => Kind::Hostile,
             _ if link.is_punched => Kind::Punched,
             _ if is_dense && !snapshot.layout.is_grouped => Kind::Faint,
@@ -146,7 +158,7 @@ fn draw_line(dots: &mut Dots, area: Rect, from: (u16, u16), to: (u16, u16), kind
         _ => true,
     };
     dots.line(from, to, kind as u8, keep);
-    if matches!(kind, Kind::Busy | Kind::Selected) {
+    if matches!(kind, Kind::Busy | Kind::Flooded | Kind::Selected) {
         // Twice as thick, so that it differs without colors.
         let beside = |(x, y): (i32, i32)| if is_flat { (x, y + 1) } else { (x + 1, y) };
         dots.line(beside(from), beside(to), kind as u8, keep);

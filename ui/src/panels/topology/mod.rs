@@ -16,7 +16,7 @@ use links::{DrawnLink, MAX_LABELS};
 use places::{Place, Places};
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Layout, Node};
+use rumormill_scenario::state::model::{Layout, Node, Snapshot};
 use std::collections::BTreeMap;
 use strum::VariantArray;
 
@@ -34,6 +34,8 @@ const OTHER_ROWS: u16 = 4;
 const OTHER_COLUMNS: u16 = 3;
 /// Links for each node up to which they can be told apart in a large network.
 const SPARSE_LINKS: usize = 3;
+/// Nodes that a large panel can have on one ring.
+const MAX_RING: usize = 80;
 /// Nodes and external peers that can be added without moving the others.
 const ADDED_NODES: usize = 12;
 /// The smallest area in which links can be followed.
@@ -58,6 +60,11 @@ impl Topology {
         u16::try_from(nodes.div_ceil(rows)).unwrap_or(u16::MAX).saturating_add(OTHER_COLUMNS)
     }
 
+    /// Whether a large panel has room for each node and its links.
+    pub(crate) fn can_show_links(snapshot: &Snapshot) -> bool {
+        snapshot.nodes.len() <= Layout::MAX_NODES || snapshot.nodes.len() <= MAX_RING && is_sparse(snapshot, snapshot.nodes.len())
+    }
+
     pub(crate) fn draw(&self, ctx: &mut RenderContext<'_>, area: Rect) {
         let snapshot = ctx.snapshot;
         // Nodes that are added find room between the others, unless they become many.
@@ -68,16 +75,20 @@ impl Topology {
         let position = self.metric % (names.len() + Metric::VARIANTS.len());
         let colors = names.get(position).map(|name| Colors::new(&ctx.snapshot.nodes, name));
         let (colors, metric) = (colors.as_ref(), position.saturating_sub(names.len()));
-        // Each side of an ellipse has room for one node in a row. Many nodes with many links are only a blot.
-        let most = if ctx.snapshot.layout.is_empty() { usize::from(rows.saturating_sub(1)) * 2 } else { usize::MAX };
-        let is_sparse =
-            ctx.snapshot.links.len() <= SPARSE_LINKS * points && ctx.snapshot.nodes.iter().all(|node| node.group.is_none());
-        if points > most || points > Layout::MAX_NODES && !is_sparse || area.width < MIN_DRAWING.0 || rows < MIN_DRAWING.1 {
+        // Each side of an ellipse has room for one name in a row. A stage is about the shape, and does without names.
+        let has_room =
+            !snapshot.layout.is_empty() || ctx.ui.stage().is_some() || points <= usize::from(rows.saturating_sub(1)) * 2;
+        let is_blot = points > Layout::MAX_NODES && !is_sparse(snapshot, points);
+        if !has_room || is_blot || area.width < MIN_DRAWING.0 || rows < MIN_DRAWING.1 {
             cells::draw(ctx, area, CellContent::VARIANTS[metric], colors);
         } else {
             draw_network(ctx, area, points, Metric::VARIANTS[metric], colors);
         }
     }
+}
+
+fn is_sparse(snapshot: &Snapshot, points: usize) -> bool {
+    snapshot.links.len() <= SPARSE_LINKS * points && snapshot.nodes.iter().all(|node| node.group.is_none())
 }
 
 /// `planned` is the number of nodes for which a circle has places.
@@ -97,7 +108,12 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, planned: usize, metric:
     let is_grouped = snapshot.layout.is_grouped;
     let names = snapshot.nodes.iter().map(|node| &node.name).chain(snapshot.external_peers.iter().map(|peer| &peer.name));
     // In a group, only the group has a name, in the row above it.
-    let columns = |name: &String| if is_grouped { 0 } else { width(name).min(usize::from(drawing.width) / 4) as u16 + 1 };
+    let subject = ctx.ui.stage().and_then(|stage| snapshot.node(stage.subject?));
+    let has_name = |name: &String| match subject.filter(|node| node.name == *name) {
+        Some(node) => node.group.as_ref() != Some(name) || !is_grouped,
+        None => !is_grouped && (ctx.ui.stage().is_none() || planned <= Layout::MAX_NODES),
+    };
+    let columns = |name: &String| if !has_name(name) { 0 } else { width(name).min(usize::from(drawing.width) / 4) as u16 + 1 };
     let columns: Vec<u16> = names.map(columns).collect();
     let Places { places, dividers } =
         Places::new(snapshot, planned, &ctx.ui.summary.sides, layout::top(drawing, is_grouped.into()).1, &columns);
@@ -145,7 +161,9 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
     let name_style =
         if ctx.ui.marked.contains(&node.index) { theme.accent.underlined() } else { color.unwrap_or(ctx.name_style(&node.name)) };
     let label = draw_point(ctx, area, place, (symbol, style), (&node.name, name_style.bold()));
-    if node.index == ctx.ui.node && ctx.snapshot.nodes.len() > 1 {
+    // A stage needs no selection until somebody chooses a node.
+    let is_chosen = ctx.ui.stage().is_none_or(|stage| stage.subject.is_some() || ctx.ui.node != 0);
+    if node.index == ctx.ui.node && ctx.snapshot.nodes.len() > 1 && is_chosen {
         // A tint would hardly show behind a symbol without its name.
         if label.width > 1 { ctx.highlight_row(label) } else { ctx.highlight(label) }
     }

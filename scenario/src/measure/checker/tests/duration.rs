@@ -45,7 +45,17 @@ fn shortened_run_has_too_few_blocks_to_judge_a_share() {
             run.event(
                 S,
                 node,
-                Event::BlockMined { id, parent, height: 1, difficulty: 1, transactions: 0, size: 1, reward: 0, stream: 0 },
+                Event::BlockMined {
+                    id,
+                    parent,
+                    height: 1,
+                    difficulty: 1,
+                    transactions: 0,
+                    size: 1,
+                    reward: 0,
+                    stream: 0,
+                    header: None,
+                },
             );
         }
         run.end(at)

@@ -350,7 +350,7 @@ fn reputation_bounds_apply_to_every_peer() {
 /// Ids consist of the same byte 32 times; 0 is the genesis block.
 fn mined(name: u8, parent: u8, height: u64) -> Event {
     let (id, parent) = (BlockId([name; 32]), BlockId([parent; 32]));
-    Event::BlockMined { id, parent, height, transactions: 0, size: 1, difficulty: 100, reward: 0, stream: 0 }
+    Event::BlockMined { id, parent, height, transactions: 0, size: 1, difficulty: 100, reward: 0, stream: 0, header: None }
 }
 
 fn received(name: u8, height: u64, from: u32) -> Event {
@@ -366,6 +366,7 @@ fn received(name: u8, height: u64, from: u32) -> Event {
         peer: id(from),
         stream: 0,
         age: Duration::ZERO,
+        header: None,
     }
 }
 

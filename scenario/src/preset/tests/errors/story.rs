@@ -11,16 +11,16 @@ fn mistakes_in_stories() {
     check(&[
         (
             entries(r#"{ when = "frok", note = "N" }"#),
-            "unknown `when` \"frok\" | \"frok\" | did you mean `fork`? | allowed: time, height, synced, fork, lead, reorg, agreement, healed, penalty, ban, confirmed, reversed, double-spend, gave-up, punched",
+            "unknown `when` \"frok\" | \"frok\" | did you mean `fork`? | allowed: time, height, synced, fork, lead, reorg, agreement, healed, penalty, ban, confirmed, reversed, double-spend, gave-up, punched, waiting, outweighed, refused",
         ),
         (entries(r#"{ when = "fork" }"#), "nothing happens in this entry | { when = \"fork\" } | add a `fault` or a `note`"),
         (
             entries(r#"{ when = "fork", note = "{depth}" }"#),
-            "there is no value `depth` here | \"{depth}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, fork, branches",
+            "there is no value `depth` here | \"{depth}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, mined, stale_rate, reorg_depth, lowest_height, block_p95, payment_p95, hops, messages, bytes, waiting, success_rate, fork, branches",
         ),
         (
             entries(r#"{ when = "fork", name = "split" }, { when = "reorg", after = "spilt", note = "N" }"#),
-            "no entry before this one is named \"spilt\" | \"spilt\" | did you mean `split`? | allowed: split",
+            "no entry is named \"spilt\" | \"spilt\" | did you mean `split`? | allowed: split",
         ),
         (
             entries(r#"{ when = "fork", before = "heald", note = "N" }, { when = "healed", name = "healed" }"#),
@@ -36,11 +36,20 @@ fn mistakes_in_stories() {
         ),
         (
             entries(r#"{ when = "fork", at = "5s", note = "N" }"#),
-            "`when` cannot be used with `at` | when | use a separate entry; several can have the same time | allowed: at, fault, name, note, pause, view, select",
+            "`when` cannot be used with `at` | when | use a separate entry; several can have the same time | allowed: at, fault, name, note, pause, view, select, stage, speed",
+        ),
+        (entries(r#"{ when = "fork", name = "a", after = "a" }"#), "this entry never occurs | \"a\" | `after` leads back to it"),
+        (
+            entries(r#"{ at = "1s", stage = [{ panel = "curve", figure = "waits" }] }"#),
+            "this figure is not one number | \"waits\" | show it in a panel \"figures\"",
+        ),
+        (
+            format!("stage = [{{ panel = 'curve', figure = 'stale', beside = 'bytes' }}]\n{GOOD}"),
+            "these figures have different units | 'bytes' | a curve has one axis",
         ),
         (
             format!("headline = \"{{node}}\"\n{GOOD}"),
-            "there is no value `node` here | \"{node}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched",
+            "there is no value `node` here | \"{node}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, mined, stale_rate, reorg_depth, lowest_height, block_p95, payment_p95, hops, messages, bytes, waiting, success_rate",
         ),
     ]);
 }

@@ -1,0 +1,97 @@
+//! The stage of a preset, and the ways between it and the views.
+
+use super::*;
+use rumormill_scenario::preset::{BlockPart, Stage, StageFigure, StagePanel};
+use rumormill_scenario::{Moment, Scene};
+
+fn with_stage(mut snapshot: Snapshot, panels: Vec<StagePanel>) -> Snapshot {
+    let mut stage = Stage::default();
+    (stage.panels, stage.steps, stage.block_capacity) = (panels, (1, 3), 10_000);
+    stage.numbers = [(StageFigure::Stale, 1_234), (StageFigure::AdversaryPower, 350_000)].into();
+    snapshot.stage = Some(Arc::new(stage));
+    tell(&mut snapshot, Scene { note: Some("Look at the chain. It has forked.".to_owned()), ..Scene::default() });
+    snapshot
+}
+
+fn tell(snapshot: &mut Snapshot, scene: Scene) {
+    snapshot.story.push(Moment { at: snapshot.clock.elapsed, scene });
+}
+
+fn usual() -> Snapshot {
+    let figures = StagePanel::Figures { title: None, show: vec![StageFigure::AdversaryPower, StageFigure::Stale] };
+    with_stage(snapshots::partitioned(snapshots::TICK), vec![StagePanel::Network, figures, StagePanel::Chain])
+}
+
+fn is_on_stage(app: &mut App) -> bool {
+    text(&drawn(app, 120, 36)).contains("step 1 of 3")
+}
+
+pub(super) fn check_return(action: Action) {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, usual());
+    press(&mut app, "6");
+    assert!(!is_on_stage(&mut app));
+    act(&mut app, action);
+    assert!(is_on_stage(&mut app));
+}
+
+#[test]
+fn stage_matches_snapshots() {
+    let draw = |glyphs| pages(ThemeName::Default, glyphs, &usual(), "", text);
+    insta::assert_snapshot!("stage", [draw(GlyphSet::Unicode), draw(GlyphSet::Ascii)].concat());
+}
+
+#[test]
+fn keys_of_the_first_view_leave_the_stage_only_if_they_change_that_view() {
+    for (keys, stays) in [("", true), ("jx\n", true), ("1", false), ("t", false), ("w", false), ("\n", false)] {
+        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, usual());
+        press(&mut app, keys);
+        assert_eq!(is_on_stage(&mut app), stays, "{keys:?}");
+        (0..3).for_each(|_| _ = press_code(&mut app, KeyCode::Esc));
+        assert!(is_on_stage(&mut app), "Esc leads back after {keys:?}");
+    }
+}
+
+#[test]
+fn story_returns_to_the_stage_unless_the_user_has_left_it() {
+    for (keys, view, returns) in [("", Some("chain"), true), ("1P", None, false)] {
+        let (mut snapshot, mut app) = (usual(), app_with(ThemeName::Default, GlyphSet::Unicode, usual()));
+        press(&mut app, keys);
+        tell(&mut snapshot, Scene { view: view.map(str::to_owned), ..Scene::default() });
+        app.set_snapshot(Arc::new(snapshot.clone()));
+        assert!(!is_on_stage(&mut app));
+        tell(&mut snapshot, Scene { stage: vec![StagePanel::Chain], ..Scene::default() });
+        app.set_snapshot(Arc::new(snapshot));
+        assert_eq!(is_on_stage(&mut app), returns);
+    }
+}
+
+#[test]
+fn every_panel_fits_every_screen_and_has_only_ascii_where_it_must() {
+    use StagePanel::{Block, Chain, Curve, Download, Figures, Mempool, Network, Peers};
+    let figures = Figures { title: None, show: vec![StageFigure::Sources, StageFigure::Payment, StageFigure::Hops] };
+    let curve = Curve { figure: StageFigure::Stale, beside: None };
+    let panels = [Network, Chain, figures, curve, Mempool, Peers, Download, Block { mark: Some(BlockPart::Nonce) }];
+    let runs = [snapshots::partitioned, snapshots::downloading, snapshots::regions, |tick| snapshots::cluster(100, tick)];
+    for (run, panel) in runs.iter().flat_map(|run| panels.iter().map(move |panel| (run, panel))) {
+        for count in 1..=3 {
+            let mut app =
+                app_with(ThemeName::Default, GlyphSet::Ascii, with_stage(run(snapshots::TICK), vec![panel.clone(); count]));
+            (0..2).for_each(|_| _ = app.animate(Duration::from_secs(1)));
+            for (width, height) in [(60, 15), (61, 50), (80, 24), (100, 30), (250, 16)] {
+                let page = text(&drawn(&mut app, width, height));
+                assert!(page.is_ascii() && page.contains("It has forked."), "{page}");
+            }
+        }
+    }
+}
+
+#[test]
+fn custom_protocol_opens_the_views_once() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, usual());
+    let with_protocol = Arc::new(Snapshot { sequence: Some(Default::default()), ..usual() });
+    app.set_snapshot(Arc::clone(&with_protocol));
+    assert!(!is_on_stage(&mut app));
+    press(&mut app, "V");
+    app.set_snapshot(with_protocol);
+    assert!(is_on_stage(&mut app));
+}

@@ -1,0 +1,73 @@
+//! The waiting payments as columns, the highest fee first, and where the next block ends.
+
+use super::{frame, named};
+use crate::canvas::layout;
+use crate::canvas::line_writer::{EIGHTHS, width};
+use crate::state::RenderContext;
+use ratatui::layout::Rect;
+use rumormill_scenario::preset::Stage;
+use rumormill_scenario::values::format;
+use std::cmp::Reverse;
+
+/// Columns of the line behind the next block, with its margins.
+const DIVIDER: u16 = 2;
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
+    let (theme, set) = (ctx.theme, ctx.glyphs.set);
+    let waiting = ctx.snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting());
+    let mut waiting: Vec<_> = waiting.map(|payment| payment.transfer).collect();
+    waiting.sort_by_key(|transfer| Reverse(transfer.fee));
+    let inside = frame(ctx, area, "Waiting payments, by fee", &format!("{} waiting", format::exact(waiting.len() as u64)));
+    let Some(highest) = waiting.first().map(|transfer| transfer.fee.max(1)) else {
+        return ctx.placeholder(inside, "none waits");
+    };
+    let ((head, rest), room) = (layout::top(inside, 1), usize::from(inside.width.saturating_sub(DIVIDER)));
+    let (plot, axis) = layout::bottom(rest, 1);
+    let step = (room / waiting.len()).clamp(1, 2);
+    let fit = usize::try_from(stage.block_capacity).unwrap_or(usize::MAX).min(waiting.len());
+    // Payments share a column if there are more than the panel has.
+    let column = |position: usize| {
+        let own = if waiting.len() > room { position * room / waiting.len() } else { position * step };
+        own as u16 + if position >= fit { DIVIDER } else { 0 }
+    };
+    let cell = |x: u16, row: u16| Rect::new(plot.x + x, plot.bottom().saturating_sub(row + 1), 1, 1).intersection(plot);
+    let eighths = |fee: u64| (u128::from(fee) * 8 * u128::from(plot.height)).div_ceil(highest.into()) as u16;
+    for (position, transfer) in waiting.iter().enumerate() {
+        let (height, style) = (eighths(transfer.fee), if position < fit { theme.accent } else { theme.link });
+        let style = if named(ctx, &transfer.from).is_some() { theme.ok } else { style };
+        for row in 0..height.div_ceil(8) {
+            let symbol = set.choose(EIGHTHS[usize::from((height - 8 * row).min(8)) - 1], "#");
+            ctx.line(cell(column(position), row)).put(symbol, style);
+        }
+    }
+    let divider = if fit < waiting.len() { column(fit) - DIVIDER } else { plot.width };
+    (0..plot.height).for_each(|row| _ = ctx.line(cell(divider, row)).put(set.choose("╎", ":"), theme.label));
+    let mut writer = ctx.line(head);
+    writer.put("next block", theme.accent);
+    if fit < waiting.len() {
+        writer.skip(2).column(usize::from(divider + DIVIDER)).put("have to wait", theme.label);
+    }
+
+    let (mut writer, mut used) = (ctx.line(axis), 0);
+    for position in [0, fit.saturating_sub(1), waiting.len() - 1] {
+        let text = format::coins(waiting[position].fee);
+        let start = (usize::from(column(position)) + 1).saturating_sub(width(&text));
+        if start >= used {
+            writer.column(start).put(&text, theme.label);
+            used = start + width(&text) + 1;
+        }
+    }
+    for (position, transfer) in waiting.iter().enumerate() {
+        let Some(node) = named(ctx, &transfer.from) else { continue };
+        let (x, above) = (column(position), eighths(transfer.fee).div_ceil(8));
+        let text = format!("{} {}", node.name, format::coins(transfer.fee));
+        // Above a low column, and beside a high one.
+        let (x, row, text) = if above + 2 <= plot.height {
+            ctx.line(cell(x, above)).put(set.choose("↓", "v"), theme.ok);
+            (x.min(plot.width.saturating_sub(width(&text) as u16)), above + 1, text)
+        } else {
+            (x + 1, plot.height.saturating_sub(1), format!("{} {text}", set.choose("←", "<")))
+        };
+        ctx.line(Rect { width: plot.width.saturating_sub(x), ..cell(x, row) }).put(&text, theme.ok.bold());
+    }
+}
