@@ -2,8 +2,7 @@
 """Records demo.gif and all pictures of the dashboard in the guide.
 
 Run it in the repository after a change of the dashboard: python3 docs/demo.py
-It needs cargo and the ports 8080 to 8083 and 9080 to 9082, and on Debian and Ubuntu it installs what else is missing. The clusters have fixed seeds
-and repeat, but the moment of the typed payment changes the blocks after it.
+It needs cargo and the ports 8080 to 8083 and 9080 to 9082, and on Debian and Ubuntu it installs what else is missing.
 """
 import fcntl
 import json
@@ -30,14 +29,10 @@ PROGRAM = "target/debug/rumormill"
 BACKGROUND, FOREGROUND = (24, 24, 32), (214, 218, 230)
 # What the dashboard asks the terminal, and the answers for which it chooses its dark palette.
 ANSWERS = {b"\x1b]10;?": b"\x1b]10;rgb:d6/da/e6\x07", b"\x1b]11;?": b"\x1b]11;rgb:18/18/20\x07", b"\x1b[c": b"\x1b[?62c"}
-# What the user types, and the seconds until the next keys. The preset tells its story and pauses twice, until P.
-SCRIPT = [
-    ("", 4),
-    (":pay n7 12.50\r", 5),
-    ("+", 3),
-    ("P+", 7),
-    ("--P", 6),
-]
+# The speed of the demo, and how long the film stays at its pauses.
+SPEED = "6x"
+SECONDS_TO_READ = 2.5
+SECONDS_AT_THE_END = 5
 
 
 def install():
@@ -226,7 +221,8 @@ def record_watch(painter):
 
 def record_double_spend(painter):
     terminal = Terminal([PROGRAM, "cluster", "double-spend"])
-    terminal.wait_for("has handed over the goods")
+    terminal.wait_for("hands over the goods")
+    terminal.run(2.5)
     painter.draw(terminal.screen).save("docs/guide/double-spend.png", optimize=True)
     terminal.quit()
 
@@ -245,23 +241,28 @@ def record_sequence(painter):
 
 
 def record_demo(painter):
-    """A payment is confirmed, a cluster splits, two branches grow, and one of them is dropped when it heals."""
+    """A cluster splits, two branches grow, and one of them is dropped when it heals."""
     frames = []
-    terminal = Terminal([PROGRAM, "cluster", "partition-heal", "--speed", "2x"])
-    # The first frame already shows blocks.
-    terminal.run(3)
-    for keys, seconds in SCRIPT:
-        for key in keys:
-            terminal.press(key)
-            terminal.run(0.08)
+    terminal = Terminal([PROGRAM, "cluster", "partition-heal", "--speed", SPEED])
+
+    def film(seconds):
         start = time.monotonic()
-        for frame in range(seconds * FRAMES_PER_SECOND):
+        for frame in range(round(seconds * FRAMES_PER_SECOND)):
             # Drawing takes time too, and the run goes on.
             terminal.run(start + (frame + 1) / FRAMES_PER_SECOND - time.monotonic())
             frames.append(painter.draw(terminal.screen))
-    terminal.press("6")
-    terminal.run(1)
-    painter.draw(terminal.screen).save("docs/chain.png", optimize=True)
+
+    # The first frame has the split network, and both branches.
+    terminal.wait_for("What will happen")
+    terminal.press("P")
+    terminal.wait_for("The chain has forked")
+    while "the end" not in terminal.screen.display[0]:
+        film(0.4)
+        if "paused" in terminal.screen.display[0] and "the end" not in terminal.screen.display[0]:
+            film(SECONDS_TO_READ)
+            terminal.press("P")
+            film(0.6)
+    film(SECONDS_AT_THE_END)
     terminal.quit()
     # One palette for all frames, so that unchanged cells are equal.
     cells = list(painter.cells.values())
@@ -275,7 +276,7 @@ def record_demo(painter):
     size = os.path.getsize("demo.gif")
     print(f"demo.gif: {len(frames)} frames, {size} bytes")
     if size > MAX_BYTES:
-        sys.exit(f"demo.gif is larger than {MAX_BYTES} bytes: shorten SCRIPT")
+        sys.exit(f"demo.gif is larger than {MAX_BYTES} bytes: raise SPEED")
 
 
 def main():
