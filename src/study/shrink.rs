@@ -157,8 +157,17 @@ impl Case {
         timeline.retain(|entry| entry.at <= failure.at);
         let (random_faults, story, triggers) = Default::default();
         let measure_from = preset.measure_from.filter(|from| *from < duration);
-        let preset =
-            Preset { timeline, expectations, random_faults, story, triggers, measure_from, headline: None, ..preset.clone() };
+        let preset = Preset {
+            timeline,
+            expectations,
+            random_faults,
+            story,
+            triggers,
+            measure_from,
+            headline: None,
+            stage: Vec::new(),
+            ..preset.clone()
+        };
         Self { preset, failure }.ending_at(duration)
     }
 

@@ -16,8 +16,8 @@ const PAYMENTS: usize = 8;
 pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_member: bool) -> String {
     let Clock { mode, speed_percent, .. } = snapshot.clock;
     let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.duration));
-    let told = || snapshot.story.iter().filter(|moment| moment.scene.note.is_some()).map(|moment| moment.at).collect();
-    let mut steps: Vec<Duration> = snapshot.recording.as_ref().map_or_else(told, |recording| recording.notes.clone());
+    let so_far = || snapshot.story.iter().filter(|moment| moment.scene.note.is_some()).map(|moment| moment.at).collect();
+    let mut steps: Vec<Duration> = snapshot.recording.as_ref().map_or_else(so_far, |recording| recording.notes.clone());
     let end = snapshot.stage.as_ref().and_then(|stage| stage.end);
     steps.retain(|at| end.is_none_or(|end| *at <= end));
     json!({

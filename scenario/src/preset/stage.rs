@@ -18,7 +18,7 @@ pub struct Stage {
     pub subject: Option<u32>,
     /// The notes so far, and all that the story can still reach. Those that repeat do not count.
     pub steps: (u32, u32),
-    /// When the story has told the last of them.
+    /// When the story reached the last of them.
     pub end: Option<Duration>,
     /// The figures of all scenes, as far as they are measured. A curve begins before its scene does.
     pub numbers: BTreeMap<StageFigure, u64>,

@@ -94,7 +94,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, block
             lines.extend(lowest.map(|fee| (format!("fees from {}", format::coins(fee)), theme.label)));
         }
         _ => {
-            // Where a block was found says more than by whom.
+            // The region of a miner says more than its name.
             if let Some(region) = region.filter(|region| is_one_of_several(ctx.snapshot, region)) {
                 lines = vec![(region.to_owned(), if is_stale { style } else { ctx.name_style(&block.miner) }.bold())];
             }
