@@ -18,6 +18,9 @@ use std::time::{Duration, Instant};
 /// Timeout for what takes a second or two on an idle machine.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
+/// Timeout for a whole command. A protocol program waits for a core at each event, which is slow beside the sweeps of other tests.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(600);
+
 /// How long a process may take to exit after a signal: 5 s, and some more on a busy machine.
 pub(crate) const EXIT_TIMEOUT: Duration = Duration::from_secs(7);
 
@@ -33,7 +36,7 @@ pub(crate) fn rumormill() -> Command {
 
 /// Runs a command to its end. Returns the exit code, standard output and standard error.
 pub(crate) fn run(command: Command) -> (Option<i32>, String, String) {
-    let output = assert_cmd::Command::from_std(command).timeout(TIMEOUT).output().unwrap();
+    let output = assert_cmd::Command::from_std(command).timeout(COMMAND_TIMEOUT).output().unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
     (output.status.code(), text(output.stdout), text(output.stderr))
 }
