@@ -25,9 +25,9 @@ impl From<&Header> for HeaderDetails {
 pub struct ChangedBody {
     /// The peer that sent them.
     pub peer: NodeId,
-    /// Their number.
+    /// How many transactions the peer sent.
     pub transactions: usize,
-    /// Their Merkle root.
+    /// The Merkle root of those transactions, which differs from the one in the header.
     pub tx_root: Hash256,
 }
 

@@ -17,7 +17,7 @@ pub enum MessageStep {
         number: u64,
         /// `None` if it is published.
         to: Option<NodeId>,
-        /// What it says.
+        /// The protocol, kind and data of the message.
         #[serde(flatten)]
         content: MessageContent,
         /// What the protocol was handling, if that was a message or a timer.
@@ -29,20 +29,20 @@ pub enum MessageStep {
         from: NodeId,
         /// The number of a published message. Other messages do not carry theirs.
         publication: Option<u64>,
-        /// What it says.
+        /// The protocol, kind and data of the message.
         #[serde(flatten)]
         content: MessageContent,
     },
     /// A message that this node has sent will not arrive.
     Lost {
-        /// The message.
+        /// The number that the message got when it was sent.
         number: u64,
-        /// Why.
+        /// Why the message did not arrive.
         reason: MessageLoss,
     },
     /// The link will deliver a datagram of this node twice.
     Duplicated {
-        /// The message.
+        /// The number that the message got when it was sent.
         number: u64,
     },
 }

@@ -27,7 +27,7 @@ enum Content {
 }
 
 impl Content {
-    /// With its label.
+    /// The height of a figure, including its label.
     fn rows(&self, is_large: bool) -> u16 {
         match self {
             Self::Unknown | Self::Text(..) if is_large => 1 + digits::ROWS,
