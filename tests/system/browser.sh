@@ -54,10 +54,10 @@ PYTHON
 [[ $(grep -o "<h2>[^<]*" "$work/report.txt") == "<h2>Ranking"* ]] || fail "the report of a class does not begin with the ranking"
 ! grep -q "e-[0-9]*%<" "$work/report.txt" || fail "an empty chart has an axis"
 
-# The labels in the charts of two runs whose faults begin at almost the same time.
+# The labels in the charts of two runs whose faults begin at almost the same time. As a module, the check runs after the page's script.
 "$rumormill" compare "$work/run.json" "$work/later.json" --html "$work/compare.html" >/dev/null
 cat >>"$work/compare.html" <<'HTML'
-<script>
+<script type="module">
 const isWrong = (text, index, texts) => {
   const [box, chart] = [text.getBoundingClientRect(), text.ownerSVGElement.getBoundingClientRect()];
   const overlaps = (other) => box.left < other.right && other.left < box.right && box.top + 4 < other.bottom && other.top + 4 < box.bottom;
