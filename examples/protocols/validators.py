@@ -1,6 +1,6 @@
 """Validators in place of miners, after "Streamlet: Textbook Streamlined Blockchains" (Chan and Shi, 2020).
 
-Time is divided into epochs, and the members lead them in turns.
+The time since the genesis block is divided into epochs, and the members lead them in turns.
 
 - Propose: the leader builds a block on the longest notarized chain that it knows.
 - Vote: a validator votes once in an epoch, for a valid block of the leader with a notarized parent. Its votes never go down in
@@ -29,7 +29,8 @@ class Validator(Protocol):
         self.proposal = (0, "")  # epoch and block
         self.notarized: dict[int, str] = {}  # by epoch
         self.valid: dict[str, Block] = {}  # the blocks that the node has fetched
-        self.final, self.final_since = self.known(0), self.now
+        self.genesis = self.known(0)
+        self.final, self.final_since = self.genesis, self.now
         self.tips: dict[str, tuple[int, str]] = {}  # for liars: what each peer has announced last
         self.audience: list[str] = []
 
@@ -47,7 +48,7 @@ class Validator(Protocol):
         return block
 
     def epoch(self) -> int:
-        return int(self.clock // self.epoch_seconds)
+        return int((self.clock - self.genesis.time) // self.epoch_seconds)
 
     def leader(self) -> str:
         return self.members[self.epoch() % len(self.members)]
@@ -55,12 +56,15 @@ class Validator(Protocol):
     def wait_for_epoch(self) -> None:
         self.set("waiting_s", round(self.now - self.final_since))
         # A little longer, so that the epoch has begun on all clocks.
-        self.set_timer(self.epoch_seconds * 1.05 - self.clock % self.epoch_seconds, "epoch")
+        self.set_timer(self.genesis.time + (self.epoch() + 1.05) * self.epoch_seconds - self.clock, "epoch")
+
+    def tell(self, member: str, kind: str, epoch: int, block_id: str) -> None:
+        self.send(member, kind, {"epoch": epoch, "block": block_id})
 
     def broadcast(self, kind: str, epoch: int, block_id: str) -> None:
         for member in self.members:
             if member == self.id or member in self.peers:
-                self.send(member, kind, [epoch, block_id])
+                self.tell(member, kind, epoch, block_id)
 
     def notarized_blocks(self) -> dict[int, Block]:
         return {epoch: self.valid[block_id] for epoch, block_id in self.notarized.items() if block_id in self.valid}
@@ -81,13 +85,13 @@ class Validator(Protocol):
         if not self.lies:
             self.broadcast("propose", self.epoch(), block_id)
         elif self.audience and (peer := self.audience.pop()) in self.peers:
-            self.send(peer, "propose", [self.epoch(), block_id])
+            self.tell(peer, "propose", self.epoch(), block_id)
         self.mine_for_audience()
 
     # Vote
 
     def on_message(self, peer: str, kind: str, data: Any) -> None:
-        epoch, block_id = data
+        epoch, block_id = data["epoch"], data["block"]
         if peer not in self.members or epoch <= self.store["final_epoch"]:
             return
         if self.lies:
@@ -100,8 +104,8 @@ class Validator(Protocol):
         has_quorum, includes_honest = len(senders) >= self.quorum, len(senders) > len(self.members) - self.quorum
         # Announce a block that has the votes, or that an honest validator has announced.
         is_convincing = includes_honest if kind == "notarized" else kind == "vote" and has_quorum
-        if is_convincing and data not in self.store["announced"]:
-            self.store["announced"].append(data)
+        if is_convincing and [epoch, block_id] not in self.store["announced"]:
+            self.store["announced"].append([epoch, block_id])
             self.broadcast("notarized", epoch, block_id)
         # With a quorum of announcements, enough are honest to make all others announce it too.
         if kind == "notarized" and has_quorum and epoch not in self.notarized:
@@ -149,7 +153,7 @@ class Validator(Protocol):
 
     def flatter(self, peer: str, kind: str, epoch: int, block_id: str) -> None:
         if kind != "propose":
-            self.send(peer, kind, [epoch, block_id])
+            self.tell(peer, kind, epoch, block_id)
         if kind == "notarized":
             self.tips[peer] = max(self.tips.get(peer, (0, "")), (epoch, block_id))
 
