@@ -3,7 +3,7 @@
 use super::connections::push_bounded;
 use super::incidents::{Happening, Incident, NamedPeer};
 use super::journal::Journal;
-use super::limits::{CLOCK_TOLERANCE, RECENT_EVENTS, SAME_MISBEHAVIOR, SAME_MOMENT};
+use super::limits::{CLOCK_TOLERANCE, RECENT_EVENTS, RESTART, SAME_MISBEHAVIOR, SAME_MOMENT};
 use super::model::{RecentEvent, Reorg, RunKind, Severity, TxId};
 use super::run_state::RunState;
 use crate::values::format::{self, plural};
@@ -18,6 +18,8 @@ use std::time::Duration;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Topic {
     Started,
+    /// It is never combined, but the next start of its node has to find it.
+    Down(u32),
     Connected,
     Disconnected,
     Penalized(NodeId),
@@ -70,6 +72,21 @@ impl RecentEvents {
             let entry = Entry { event: Arc::new(event), peers: Some((vec![name], several)), ..Entry::default() };
             push_bounded(&mut self.lists[CONNECTIONS], entry, RECENT_EVENTS[CONNECTIONS]);
         }
+    }
+
+    /// Lists the start of a node. A restart by a fault has its own line, and takes back that the node is down.
+    fn add_start(&mut self, index: u32, event: RecentEvent) {
+        let list = &mut self.lists[OTHERS];
+        let down = list.iter().rposition(|entry| entry.topic == Some(Topic::Down(index)));
+        match down {
+            Some(down) if event.time.since(list[down].event.time) < RESTART => return drop(list.remove(down)),
+            // The starts that were listed before it went down cannot stand for this one.
+            Some(down) => list[..down].iter_mut().for_each(|entry| _ = entry.topic.take_if(|topic| *topic == Topic::Started)),
+            None => {}
+        }
+        // A node that is starting has no id yet.
+        let part = NodeId(std::array::from_fn(|byte| index.to_be_bytes()[byte % 4]));
+        self.combine(Topic::Started, [part; 2], event, |entry| format!("{} nodes started", entry.parts.len()));
     }
 
     /// Adds an event that a node reports about another one to a recent one with its topic, or else lists it. `summary` returns the
@@ -167,12 +184,7 @@ impl RunState {
         let event = match what {
             Happening::Started => match after {
                 Some(after) => of_node(Some(Notice), &format!("started again{after}")),
-                None => {
-                    // A node that is starting has no id yet.
-                    let part = NodeId(std::array::from_fn(|byte| index.to_be_bytes()[byte % 4]));
-                    let summary = |entry: &Entry| format!("{} nodes started", entry.parts.len());
-                    return events.combine(Topic::Started, [part; 2], of_node(None, "started"), summary);
-                }
+                None => return events.add_start(index, of_node(None, "started")),
             },
             Happening::Stopped => of_node(Some(Warning), "stopped"),
             Happening::Crashed => of_node(Some(Critical), "crashed or was killed"),
@@ -180,7 +192,11 @@ impl RunState {
             Happening::Slept { time } => {
                 of_node(Some(Warning), &format!("slept for {}, or its clock jumped", format::duration(*time)))
             }
-            Happening::Down { reason } => new(Some(Critical), None, format!("{name} is down: {reason}")),
+            Happening::Down { reason } => {
+                let event = Arc::new(new(Some(Critical), None, format!("{name} is down: {reason}")));
+                let entry = Entry { event, topic: Some(Topic::Down(index)), ..Entry::default() };
+                return push_bounded(&mut events.lists[OTHERS], entry, RECENT_EVENTS[OTHERS]);
+            }
             Happening::Silent { time: None } => of_node(Some(Warning), "stopped answering"),
             Happening::Silent { time: Some(time) } => {
                 of_node(Some(Warning), &format!("did not answer for {}", format::duration(*time)))
@@ -348,6 +364,16 @@ mod tests {
         run.apply(10_000, RunEvent::fault("fault #1: kill n1".to_owned()));
         run.started(20_000, 1, 0);
         assert_eq!(texts(&mut run, 21_000), ["n1 started", "fault #1: kill n1", "n1 is down: killed"]);
+    }
+
+    #[test]
+    fn node_that_runs_again_is_not_listed_as_down() {
+        let mut run = Run::new(2);
+        for (node, down, up) in [(0, 100, 1_200), (1, 1_500, 2_600), (1, 3_000, 3_010)] {
+            run.apply(down, RunEvent::Down { node, reason: "killed".to_owned() });
+            run.started(up, node, 0);
+        }
+        assert_eq!(texts(&mut run, 4_000), ["n1 started", "n1 is down: killed", "n0 started", "n0 is down: killed"]);
     }
 
     #[test]
