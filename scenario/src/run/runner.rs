@@ -18,6 +18,7 @@ use crate::state::{RunEvent, tee};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
 use rumormill_node::store::Batch;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
@@ -35,6 +36,8 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 /// Intervals between readings of the nodes' counters, in time of the run.
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
 const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
+/// How long the end of a run waits for the counters of nodes on sockets.
+const LAST_ANSWER: Duration = Duration::from_secs(1);
 /// Least number of points in the charts of a long run, and most lines with the statistics of a node.
 const CHART_SAMPLES: u32 = 200;
 /// Most lines with statistics in the log of a simulation, unless it has more nodes. More would bury all other lines.
@@ -261,6 +264,9 @@ impl<'a> ScenarioRunner<'a> {
             self.read_last(self.backend.elapsed());
             self.create_outcome(false)
         });
+        if self.backend.kind() == EngineKind::Sockets {
+            self.await_traffic();
+        }
         self.checker.set_failures(self.failures.announced, self.failures.sequence);
         self.checker.set_story(self.story.scenes);
         self.checker.set_faults(self.faults.history().to_vec());
@@ -337,6 +343,23 @@ impl<'a> ScenarioRunner<'a> {
     pub(super) fn read_last(&mut self, now: Duration) {
         self.read(Counters::Traffic);
         self.checker.sample(now);
+    }
+
+    /// Completes the totals of nodes that answer in their own time. Whatever else they do meanwhile is after the end of the run.
+    fn await_traffic(&mut self) {
+        let running = self.checker.facts().running_tips().map(|(node, ..)| node);
+        let mut awaited: BTreeSet<_> = running.filter(|node| self.faults.is_responsive(*node)).collect();
+        awaited.iter().for_each(|node| self.backend.read(*node, Counters::Traffic));
+        let deadline = Instant::now() + LAST_ANSWER;
+        while !awaited.is_empty()
+            && let Some(wait) = deadline.checked_duration_since(Instant::now())
+            && let Ok(event) = self.events.recv_timeout(wait)
+        {
+            if let Event::TrafficStats { .. } = event.event {
+                awaited.remove(&event.node);
+                self.checker.on_event(&event);
+            }
+        }
     }
 
     /// Has all nodes report counters.

@@ -38,6 +38,17 @@ echo '{"do":"agree","key":"k","value":'"$v}" ;;"#;
 }
 
 #[test]
+fn run_that_fails_at_once_on_sockets_has_its_traffic() {
+    let fails = r#"*'"peer-connected"'*) n=$((n + 1)); echo '{"do":"agree","key":"k","value":'$n'}' ;;"#;
+    let folder = Folder::new("", fails);
+    // The end of the run races with the nodes' answers.
+    for _ in 0..8 {
+        let (code, output, errors) = folder.cluster("--engine sockets --report report.json");
+        assert!(code == Some(1) && folder.report()["figures"]["messages_sent"].as_u64() > Some(0), "{output}{errors}");
+    }
+}
+
+#[test]
 fn error_of_a_program_ends_only_its_run() {
     // Only with the seed 8 is there a node with this id.
     let id = rumormill_scenario::run::node_keys(8, 0).node_id();

@@ -333,6 +333,11 @@ impl FaultScheduler {
         self.applied.is_running(node)
     }
 
+    /// Whether a node runs and is not paused.
+    pub(super) fn is_responsive(&self, node: u32) -> bool {
+        self.applied.is_responsive(node)
+    }
+
     /// # Errors
     /// A message for the user if the node is down.
     pub fn check_running(&self, node: u32) -> Result<(), String> {
