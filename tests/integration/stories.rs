@@ -117,6 +117,9 @@ fn picture(snapshot: &Arc<Snapshot>, (width, height): (u16, u16)) -> String {
     plain_text(&screen, screen.area)
 }
 
+/// The longest real time of a story.
+const TWO_MINUTES: Duration = Duration::from_secs(120);
+
 /// Checks that a story tells all of its notes within two minutes, and that in one of its pauses the picture has all of these words.
 fn check_whole_story(preset: &Preset, words: &[&str]) {
     let notes = check(preset);
@@ -125,7 +128,7 @@ fn check_whole_story(preset: &Preset, words: &[&str]) {
         assert!(notes.iter().any(|(note, _)| is_note_of(trigger, note)), "{} does not reach {trigger:?}", preset.title);
     }
     let time = real_time(preset, &notes);
-    assert!(time.is_some_and(|time| time <= Duration::from_secs(120)), "{} takes {time:?}", preset.title);
+    assert!(time.is_some_and(|time| time <= TWO_MINUTES), "{} takes {time:?}", preset.title);
     let pauses = || notes.iter().map(|(_, snapshot)| snapshot).filter(|snapshot| snapshot.story.last().unwrap().scene.pause);
     // Without the rows of the note.
     for size in [(130, 34), (100, 27)] {
@@ -212,8 +215,8 @@ fn lesson_on_partitions_shows_a_reorg_of_the_depth_that_it_answers() {
     assert!(Lesson::parse(&lessons::ALL[5]).unwrap().answer.contains("one block"));
 }
 
-/// Seeds of twenty with which a story has to reach its end. Chance decides whether a fork or an attack happens in time, but a story
-/// must not need a lucky seed.
+/// Seeds of twenty with which a story has to reach its end in two minutes. Chance decides whether a fork or an attack happens in time,
+/// but a story must not need a lucky seed.
 const WHOLE_STORIES: usize = 18;
 
 fn check_twenty_seeds(presets: impl Iterator<Item = Preset>) {
@@ -222,11 +225,12 @@ fn check_twenty_seeds(presets: impl Iterator<Item = Preset>) {
         let play = |preset: Preset| real_time(&preset, &check(&preset));
         let times: Vec<_> = (1..=20).filter_map(|seed| play(Preset { seed, ..preset.clone() })).collect();
         println!("{}: {} of 20 stories reach their end, the longest in {:.0?}", preset.title, times.len(), times.iter().max());
-        if times.len() < WHOLE_STORIES {
-            too_rare.push((preset.title, times.len()));
+        let in_time = times.iter().filter(|time| **time <= TWO_MINUTES).count();
+        if in_time < WHOLE_STORIES {
+            too_rare.push((preset.title, in_time));
         }
     }
-    assert!(too_rare.is_empty(), "fewer than {WHOLE_STORIES} of 20 stories reach their end: {too_rare:?}");
+    assert!(too_rare.is_empty(), "fewer than {WHOLE_STORIES} of 20 stories reach their end in time: {too_rare:?}");
 }
 
 #[test]
