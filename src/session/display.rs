@@ -42,8 +42,8 @@ pub(crate) struct DisplayArguments {
     /// [default: RUST_LOG for the log, or info]
     #[arg(long, value_name = "LEVEL", value_parser = log_filter)]
     log_level: Option<String>,
-    /// The times of plain lines
-    #[arg(long, value_name = "FORM", default_value = "seconds")]
+    /// Times of plain lines: seconds or millis in UTC, or elapsed since the start
+    #[arg(long, value_name = "FORM", default_value = "seconds", hide_possible_values = true)]
     log_time: LineTime,
 }
 

@@ -170,7 +170,7 @@ pub(crate) const fn style(figure: Figure) -> (&'static str, Format) {
         Figure::TransactionTimeToAll => ("  reached all nodes", time),
         Figure::HighFeeWait => ("  waited with a high fee", time),
         Figure::LowFeeWait => ("  waited with a low fee", time),
-        Figure::DoubleSpendAttempts => ("attempts to spend twice", count),
+        Figure::DoubleSpendAttempts => ("double-spend attempts", count),
         Figure::DoubleSpends => ("  successful", count),
         Figure::DoubleSpendRate => ("  success rate", percent),
         Figure::MessagesSent => ("messages sent", count),

@@ -64,7 +64,7 @@ pub enum StagePanel {
     },
     /// A number over time.
     Curve {
-        /// The number.
+        /// The number that the curve follows.
         figure: StageFigure,
         /// A second number with the same unit, to compare it with.
         #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -25,8 +25,8 @@ use std::sync::Arc;
 /// The ids of all nodes that take part in an attack together.
 pub(super) type ColluderIds = Arc<BTreeSet<NodeId>>;
 
-/// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this one, and `ids` those of the run. A restarted node repeats
-/// its attack from `seed`.
+/// Turns a node into an adversary. `colluders` are all nodes with the same attack, including this one, and `ids` are those of all
+/// nodes of the run. A restarted node repeats its attack from `seed`.
 ///
 /// [`AttackKind::SlowLoris`] delays each message by the time that its bytes would take. On sockets, the driver also writes them
 /// one by one.
