@@ -33,7 +33,8 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let step = 1 + usize::from(usize::from(list.height) >= 2 * (peers.len() + node.bans.len()));
     let mut rows = (step - 1..).step_by(step).map(|row| layout::row(list, row));
     for (ban, row) in node.bans.iter().zip(&mut rows) {
-        let text = format!("banned for {}: {}", format::duration(ban.until.saturating_sub(snapshot.clock.elapsed)), ban.reason);
+        let text =
+            format!("banned for {} more: {}", format::duration(ban.until.saturating_sub(snapshot.clock.elapsed)), ban.reason);
         let symbol = ctx.glyphs.down;
         ctx.line(row).put(symbol, theme.bad).skip(1).left(names - 2, &ban.name, theme.bad.bold()).put(&text, theme.bad);
     }
