@@ -185,7 +185,7 @@ pub enum Event {
         /// Addresses now in the address book.
         known: usize,
     },
-    /// A block mined by this node became the tip.
+    /// A block mined by this node joined the main chain. One that a custom protocol has requested is reported on any branch.
     BlockMined {
         /// The block.
         id: BlockId,

@@ -69,7 +69,7 @@ pub(super) struct Miner {
     /// How many blocks are still to be mined as fast as possible; see [`Command::MineBlock`](super::Command::MineBlock).
     requested: u32,
     raised: Option<Raised>,
-    /// Blocks of this node that are not on the main chain yet, or may return to it.
+    /// Blocks of this node that are not reported yet.
     blocks: BTreeSet<BlockId>,
 }
 
@@ -269,11 +269,12 @@ impl Miner {
         }
         let tip = ledger.tip().height;
         self.blocks.retain(|id| ledger.header(id).is_some_and(|header| header.height + MINED_KEPT >= tip));
-        self.blocks.insert(id);
+        // Two requests in one millisecond can give the same block.
+        self.blocks.extend(ledger.body(&id).is_none().then_some(id));
     }
 
-    /// A block joined the main chain. Reports it if this node mined it, and returns whether it did.
-    pub(super) fn on_connected(&mut self, cx: &mut Context, ledger: &Ledger, block: &Block) -> bool {
+    /// A block joined the main chain, or is validated for a protocol. Reports it once if this node mined it, and returns whether it did.
+    pub(super) fn report_own(&mut self, cx: &mut Context, ledger: &Ledger, block: &Block) -> bool {
         let id = block.id();
         let is_own = self.blocks.remove(&id);
         if is_own {
@@ -378,7 +379,7 @@ mod tests {
         let (own, other) = (builder.mine(vec![pay(0, 0, 5, 3)], 1), builder.mine(Vec::new(), 2));
         miner.note_mined(&ledger, own.id(), false);
         for block in [&own, &other, &own] {
-            miner.on_connected(&mut cx, &ledger, block);
+            miner.report_own(&mut cx, &ledger, block);
         }
         let [Output::Event(Event::BlockMined { id, reward, .. })] = &cx.out[..] else { panic!("{} outputs", cx.out.len()) };
         assert_eq!((*id, *reward), (own.id(), ledger.spec().reward + 3));

@@ -90,6 +90,10 @@ fn validators_tolerate_one_liar_but_not_two() {
     assert_eq!((code, &*errors), (Some(0), ""), "{output}");
     let (code, output, errors) = run("mine-conflict.toml");
     assert!(code == Some(1) && output.matches("missed; the final block").count() == 2, "{output}{errors}");
+    // Liars request the same block for several peers.
+    let (_, log, _) = folder.run("cluster mine-conflict.toml --protocol 'python3 mine.py' --headless");
+    let mined: Vec<_> = log.lines().filter_map(|line| Some(line.split_once(" mined block ")?.1)).collect();
+    assert!(mined.len() > 5 && mined.iter().collect::<std::collections::BTreeSet<_>>().len() == mined.len(), "{log}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //! A protocol sends messages to one peer, or publishes them to all nodes. `publish` relays those with Plumtree (epidemic broadcast
 //! trees), and `receipts` repeats a message to a peer until it is confirmed. `chain` shows the chain to protocols, `situation`
 //! their cluster and parameters, `stable` keeps their data through restarts, `observation` has what they tell observers, and `trace`
-//! shows those their messages.
+//! reports their messages to those observers.
 
 mod chain;
 mod observation;

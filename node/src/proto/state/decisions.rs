@@ -7,6 +7,7 @@ use super::{Miner, State};
 use crate::chain::{BlockId, Connected, Ledger, Readiness, RefusalReason};
 use crate::proto::limits::FINAL_CANDIDATES;
 use crate::proto::miner::Parent;
+use crate::proto::report::report_transfers;
 use crate::proto::{Decision, Event, Refusal};
 use std::collections::VecDeque;
 
@@ -116,6 +117,10 @@ impl State {
             (Readiness::Needs(needed), _) => (None, Some(needed)),
             (Readiness::Ready, BlockRequest::Mining(parent)) => (Some(parent), None),
             (Readiness::Ready, BlockRequest::Validating(_)) => {
+                // Others can fetch it from now on, also if it is not on the main chain.
+                if let Some(block) = ledger.body(&id).filter(|block| self.miner.report_own(&mut self.cx, ledger, block)) {
+                    report_transfers(&mut self.cx, &block);
+                }
                 self.cx.event(Event::BlockBuilt { id, height });
                 (None, None)
             }

@@ -446,7 +446,7 @@ impl State {
         let is_recent = !self.sync.is_behind(cx.now, REPORTED_BLOCKS);
         let reports_all = cx.config.reports_transfers && is_recent;
         for block in connected {
-            let is_own = self.miner.on_connected(cx, &self.sync.ledger, block);
+            let is_own = self.miner.report_own(cx, &self.sync.ledger, block);
             if is_own || reports_all {
                 report_transfers(cx, block);
             }

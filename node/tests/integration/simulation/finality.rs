@@ -205,6 +205,8 @@ fn requested_block_has_the_named_parent_and_any_kind_of_seal() {
         net.order(0, Command::RequestBlock(Some(first)));
         let beside = built(&net, 0).unwrap();
         assert_eq!((net.tip(1).height, net.sim.block(0, &beside).unwrap().header.parent), (3, first), "{seal:?}");
+        let mined = net.last(0, |event| if let Event::BlockMined { id, .. } = event { Some(*id) } else { None });
+        assert_eq!(mined, Some(beside), "it is reported before others can fetch it");
         // The other node has to fetch this parent.
         net.order(1, Command::RequestBlock(Some(beside)));
         let last = built(&net, 1).unwrap();
