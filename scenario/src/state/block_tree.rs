@@ -135,6 +135,12 @@ impl BlockTree {
         }
     }
 
+    /// Whether the number that a branch once had belongs to another one now.
+    pub(super) fn has_reused_number(&self, branch: &Branch) -> bool {
+        let mut holders = self.blocks.iter().filter(|block| block.branch.is_some() && block.branch == branch.number).peekable();
+        holders.peek().is_some() && holders.all(|block| block.line.id != branch.id)
+    }
+
     /// Ids and names of the miners of all blocks.
     pub(super) fn miners_mut(&mut self) -> impl Iterator<Item = (NodeId, &mut String)> {
         self.blocks.iter_mut().map(|block| (block.line.miner_id, &mut block.line.miner))

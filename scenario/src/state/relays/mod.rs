@@ -1,6 +1,7 @@
 //! Traces blocks and transactions from node to node, and lists them with other recent events.
 
 use super::Names;
+use super::block_tree::BlockTree;
 use super::connections::push_bounded;
 use super::history::Shift;
 use super::limits::{BLOCK_HOPS, MAX_HOPS, MAX_PATH, RELAYS, REORG_GAP, REORGS};
@@ -292,6 +293,14 @@ pub(super) fn add_reorg(
     reorgs.insert(0, Arc::new(Reorg { at: (at, at), fork, nodes: vec![node], deepest: depth, old, new }));
     reorgs.truncate(REORGS);
     true
+}
+
+/// Has a reorg name its branches by their ids once one of its letters means another branch.
+pub(super) fn forget_reused_letters(reorgs: &mut [Arc<Reorg>], tree: &BlockTree) {
+    for reorg in reorgs.iter_mut().filter(|reorg| tree.has_reused_number(&reorg.old) || tree.has_reused_number(&reorg.new)) {
+        let Reorg { old, new, .. } = Arc::make_mut(reorg);
+        (old.number, new.number) = (None, None);
+    }
 }
 
 /// The row of a reorg in the list of relays.

@@ -298,6 +298,20 @@ fn nodes_that_switch_together_are_one_reorg() {
 }
 
 #[test]
+fn reorg_gives_up_its_letters_when_other_branches_get_them() {
+    let mut run = Run::new(6);
+    branch(&mut run, 0, 100, 4);
+    branch(&mut run, 5, 200, 5);
+    run.snapshot(2_000);
+    switch(&mut run, 3_000, 0, 4);
+    run.tip(3_000, 0, 205, 5);
+    assert_eq!(run.snapshot(4_000).reorgs[0].names(), ["A", "B"]);
+    run.mined(5_000, 0, 206, 6);
+    run.mined(5_000, 5, 306, 6);
+    assert_eq!(run.snapshot(6_000).reorgs[0].names(), ["b000", "b000"]);
+}
+
+#[test]
 fn a_switch_back_and_a_late_one_are_other_reorgs() {
     let mut run = Run::new(6);
     branch(&mut run, 0, 100, 4);

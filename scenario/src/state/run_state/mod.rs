@@ -14,7 +14,7 @@ use super::node_view::NodeView;
 use super::payments::Payments;
 use super::recent_events::RecentEvents;
 use super::records::FAULTS;
-use super::relays::Relays;
+use super::relays::{Relays, forget_reused_letters};
 use super::sequence::SequenceFold;
 use super::{LinkLine, Names, Record, RunEvent, RunInfo, labels};
 use crate::limits::{MAX_PAYMENT, MAX_SAMPLE_PAYMENT};
@@ -357,6 +357,7 @@ impl RunState {
             let now = self.last_tick();
             if self.tree.update() && self.nodes.len() > 1 {
                 self.branch_ends = self.tree.branch_ends();
+                forget_reused_letters(&mut self.base.reorgs, &self.tree);
             }
             let best = self.best_height();
             for (index, node) in &mut self.nodes {
