@@ -2,7 +2,7 @@
 
 use crate::limits::AGREED_KEYS;
 use crate::state::model::{ExpectationLine, FailureKind, FailureMark, RunFailure, Verdict};
-use crate::state::replace_ids;
+use crate::state::{replace_ids, with_short_ids};
 use crate::values::format::plural;
 use crate::values::{NameTable, format_duration};
 use rumormill_node::chain::NodeId;
@@ -64,7 +64,10 @@ impl ProtocolVerdicts {
 
     fn violation_of(&self, key: &str, claims: [&Claim; 2], indices: &HashMap<NodeId, u32>) -> RunFailure {
         let (kind, key) = (FailureKind::Violation(words_of(key)), self.with_names(key, indices));
-        let values = claims.map(|claim| (claim, self.with_names(&claim.value, indices)));
+        let whole = claims.map(|claim| (claim, self.with_names(&claim.value, indices)));
+        let short = whole.each_ref().map(|(claim, value)| (*claim, with_short_ids(value)));
+        // Different values must not look equal.
+        let values = if short[0].1 == short[1].1 { whole } else { short };
         let [first, second] = values
             .each_ref()
             .map(|(claim, value)| format!("{value} on {} at {}", self.names.of(claim.node), format_duration(claim.at)));
@@ -83,7 +86,7 @@ impl ProtocolVerdicts {
         self.claims.insert(key, claim);
     }
 
-    /// A printable text with names in place of the ids of nodes. Other ids stay whole, or different values could look equal.
+    /// A printable text with names in place of the ids of nodes.
     fn with_names(&self, text: &str, indices: &HashMap<NodeId, u32>) -> String {
         sanitize(&replace_ids(text, |id| indices.get(id).map(|node| self.names.of(*node).to_string())))
     }
@@ -154,6 +157,16 @@ mod tests {
             lines(&verdicts),
             [(Verdict::Missed, "leader is [\"alice\"] on alice at 1s, but \u{fffd} on n4 at 4s".to_owned())]
         );
+    }
+
+    #[test]
+    fn ids_of_blocks_are_short_unless_the_values_would_look_equal() {
+        let id = |first: u8, last: u8| format!("00{}{last:02x}", format!("{first:02x}").repeat(30));
+        for (other, shown) in [(id(0xcd, 1), "cdcdcdcd".to_owned()), (id(0xab, 2), id(0xab, 2))] {
+            let mut verdicts = ProtocolVerdicts::default();
+            [id(0xab, 1), other].iter().for_each(|value| agree(&mut verdicts, 0, "chain", "block 3", value));
+            assert_eq!(verdicts.violation.unwrap().marks[1].text, format!("block 3 is {shown}"));
+        }
     }
 
     #[test]

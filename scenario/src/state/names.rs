@@ -201,6 +201,11 @@ impl Names {
     }
 }
 
+/// A text with each word of 64 hexadecimal digits shortened as the id of a block is, which it usually is if it names no node.
+pub(crate) fn with_short_ids(text: &str) -> String {
+    replace_ids(text, |id| Some(rumormill_node::chain::BlockId(id.0).short()))
+}
+
 /// A text with each word of 64 hexadecimal digits replaced by its name, if it has one.
 pub(crate) fn replace_ids(text: &str, name: impl Fn(&NodeId) -> Option<String>) -> String {
     let replace = |piece: &str| {

@@ -1,7 +1,7 @@
 //! The sequence diagram of custom protocols, and the texts that the dashboard and reports show for it.
 
 use super::{ProtocolValue, RunFailure};
-use crate::state::replace_ids;
+use crate::state::with_short_ids;
 use crate::values::format;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -195,7 +195,7 @@ impl SequenceMessage {
 
     /// `term=2 granted=true`, with short ids.
     fn brief_data(&self) -> String {
-        let data = replace_ids(&self.data, |id| Some(id.short()));
+        let data = with_short_ids(&self.data);
         let fields = data.strip_prefix('{').map(|rest| rest.strip_suffix('}').unwrap_or(rest));
         let separator = |character, depth| match character {
             '"' => Some(""),
@@ -282,6 +282,6 @@ mod tests {
             [r#"term=2 log=[[1,a,\":b]] cut={x:1,…"#, r#"{"term": 2, "log": [[1, "a,\":b"]], "cut": {"x": 1, …"#]
         );
         assert_eq!(texts("null"), ["", "null"]);
-        assert_eq!(texts(&format!("[\"{}\",1]", "ab".repeat(32)))[0], "[abababab,1]");
+        assert_eq!(texts(&format!("[\"00{}\",1]", "ab".repeat(31)))[0], "[abababab,1]");
     }
 }

@@ -100,8 +100,8 @@ impl SequenceFold {
         self.stopped.insert(node.to_owned(), values);
         let routes: Vec<_> = self.routes.keys().filter(|(_, to)| to.as_deref() == Some(node)).cloned().collect();
         routes.iter().for_each(|route| self.lose(route, &format!("{node} went down")));
-        // Its own row explains why it loses its peers.
-        self.links.retain(|ends, _| ends.iter().all(|end| end != node));
+        // Its own row explains why it loses its peers, but not when they are back.
+        self.links.iter_mut().filter(|(ends, _)| ends.iter().any(|end| end == node)).for_each(|(_, is_up)| *is_up = false);
         self.mark(at, node.to_owned(), Mark::Down(sanitize(reason)));
     }
 

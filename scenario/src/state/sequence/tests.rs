@@ -140,5 +140,17 @@ fn link_that_has_carried_a_message_gets_one_row_when_it_ends_and_returns() {
     run.connect(40, 0, 1, 3);
     run.apply(50, RunEvent::Down { node: 1, reason: "killed".to_owned() });
     run.disconnect(60, 0, 1, 3);
-    assert_eq!(rows(&mut run), ["10 beat: arrived at 20", "30 disconnected from n0", "40 connected to n1", "50 killed"]);
+    run.started(70, 1, 0);
+    run.connect(80, 1, 0, 4);
+    assert_eq!(
+        rows(&mut run),
+        [
+            "10 beat: arrived at 20",
+            "30 disconnected from n0",
+            "40 connected to n1",
+            "50 killed",
+            "70 restarted",
+            "80 connected to n0"
+        ]
+    );
 }
