@@ -3,6 +3,7 @@
 use super::preset::print_remarks;
 use crate::error::CliError;
 use crate::output::guard::{Files, Force};
+use crate::output::write_stderr;
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::INTERRUPTED;
 use crate::session::{signals, start_runtime};
@@ -86,6 +87,11 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
     let mut study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone())?;
     let presets = study.presets_by_network();
     presets.iter().for_each(|preset| print_remarks(preset));
+    // Each setting has all varied keys, so one tells which of them may be misspelled.
+    let varied = study.settings.iter().take(1).flat_map(|setting| &setting.preset.warnings);
+    for warning in varied.filter(|warning| presets.iter().all(|preset| !preset.warnings.contains(warning))) {
+        write_stderr(format_args!("{warning}\n"));
+    }
     #[cfg(feature = "export")]
     if let Some(Target::Kubernetes) = arguments.to {
         return print_job(arguments, &study);

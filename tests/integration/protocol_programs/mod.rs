@@ -74,6 +74,13 @@ fn values_are_judged_and_reported() {
 }
 
 #[test]
+fn sweep_warns_once_of_a_misspelled_parameter() {
+    let (code, _, errors) =
+        Folder::new("params = { batch = 1 }", "").run("sweep test.toml --vary params.bacth=1,2 --out runs.csv");
+    assert!(code == Some(0) && errors.matches("did you mean `batch`?").count() == 1, "{errors}");
+}
+
+#[test]
 fn sweep_has_values_as_columns() {
     let folder = Folder::new("", SETS_ROUND);
     let (code, output, errors) = folder.run("sweep test.toml --protocol 'sh test.sh' --seeds 1..2 --out runs.csv");
