@@ -52,11 +52,14 @@ pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
     let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()));
     let lesson = lessons::numbered().nth(number).and_then(|(_, page)| Lesson::parse(page)).ok_or_else(unknown)?;
     let tried: Vec<&str> = arguments.set.iter().flat_map(|change| ["--set", change]).collect();
-    let watched: Vec<String> = lesson.watched().into_iter().chain(tried.iter().map(|word| (*word).to_owned())).collect();
+    let mut watched: Vec<String> = lesson.watched().into_iter().chain(tried.iter().map(|word| (*word).to_owned())).collect();
     // A mistake in a setting is reported before anybody makes a prediction.
     watched_preset(&watched)?;
-    let (title, introduction, question) = (lesson.title, text(lesson.introduction, ""), text(lesson.question, ""));
-    let question = if tried.is_empty() { question } else { format!("What changes with {}?", arguments.set.join(" and ")) };
+    let (title, introduction, mut question) = (lesson.title, text(lesson.introduction, ""), text(lesson.question, ""));
+    if !tried.is_empty() {
+        question = format!("What changes with {}?", differences(&lesson, &arguments.set).join(" and "));
+        watched.extend(["--set".to_owned(), format!("about={question}")]);
+    }
     write_stdout(&format!("Lesson {number}: {title}\n\n{introduction}\n\n{question}\n\n"));
 
     let failed = |error: io::Error| CliError::Runtime(format!("cannot play the lesson: {error}"));
@@ -90,6 +93,17 @@ pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
         write_stdout(&format!("{}\n\n{}\n{}", text(lesson.answer, ""), text(lesson.next, ""), command.unwrap_or_default()));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// The settings in which the second run of a lesson differs from the first, if it also has those that are `tried`.
+fn differences<'a>(lesson: &Lesson, tried: &'a [String]) -> Vec<&'a str> {
+    let mut runs = lesson.commands.iter().filter(|command| command.starts_with("cluster "));
+    let [first, second] = [runs.next(), runs.next_back()].map(|command| {
+        let options = command.into_iter().flat_map(|command| command.split("--set ").skip(1));
+        options.filter_map(|rest| rest.split(' ').next()).collect::<Vec<_>>()
+    });
+    let is_replaced = |own: &str| tried.iter().any(|other| other.split('=').next() == own.split('=').next());
+    second.into_iter().filter(|own| !first.contains(own) && !is_replaced(own)).chain(tried.iter().map(String::as_str)).collect()
 }
 
 /// The preset that these arguments of `rumormill` run.
@@ -152,6 +166,14 @@ fn wrapped(markdown: &str, indent: &str, columns: usize) -> String {
 mod tests {
     use super::*;
     use crate::cli::preset::check_story;
+
+    #[test]
+    fn question_about_a_setting_names_all_that_differs() {
+        let lesson = Lesson::parse(&lessons::ALL[10]).unwrap();
+        let [power, confirmations] = ["nodes.group.0.hash_power=10%", "adversary.confirmations=1"].map(|it| [it.to_owned()]);
+        assert_eq!(differences(&lesson, &power), ["adversary.confirmations=6", &power[0]]);
+        assert_eq!(differences(&lesson, &confirmations), [&confirmations[0]]);
+    }
 
     #[test]
     fn every_page_has_all_parts() {
