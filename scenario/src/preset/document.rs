@@ -4,6 +4,7 @@
 use super::names::NodeNames;
 use super::renamed::current_value;
 use super::schema::{Variant, is_free_table, names};
+use crate::values::format::plural;
 use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest, number, whole};
 use crate::values::units::Unit;
 use serde_json::{Map, Value, json};
@@ -178,7 +179,12 @@ impl<'a> Checker<'a> {
             _ => None,
         };
         if converted.is_none() {
-            let what = format!("`{key}` is {}", describe(found));
+            let what = match found {
+                DeValue::Array(list) if schema["type"] == "array" => {
+                    format!("`{key}` has {}", plural(list.len() as u64, "entry", "entries"))
+                }
+                _ => format!("`{key}` is {}", describe(found)),
+            };
             let diagnostic = Diagnostic::new(value.span(), what).label(format!("wanted: {}", wanted(schema)));
             let comma = found.as_str().filter(|text| text.contains(',')).zip(Unit::of(schema));
             let is_decimal =

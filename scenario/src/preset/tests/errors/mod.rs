@@ -234,7 +234,7 @@ fn topologies() {
             kind("kind = \"degrees\"\ndegrees = [{ degree = 2, share = \"70%\" }, { degree = 4, share = \"20%\" }]"),
             r#"the shares add up to 90% | [{ degree = 2, share = "70%" }, { degree = 4, share = "20%" }] | wanted: 100%"#,
         ),
-        (kind("edges = [[\"n0\"]]"), r#"`edges` is an array | ["n0"] | wanted: a pair of nodes such as ["n0", "n1"]"#),
+        (kind("edges = [[\"n0\"]]"), r#"`edges` has 1 entry | ["n0"] | wanted: a pair of nodes such as ["n0", "n1"]"#),
         (
             kind("edges = [[\"n0\", \"n0\"]]"),
             r#"a node cannot be linked to itself | ["n0", "n0"] | wanted: two different nodes such as ["n0", "n1"]"#,
