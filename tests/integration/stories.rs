@@ -173,7 +173,7 @@ fn demos_tell_their_whole_story_and_show_their_subject() {
         &["mallory → shop", "mallory → mallory", "public", "secret", "2 confirmations"],
         &["mallory → shop", "mallory 60%", "dropped", "reversed"],
         &["pool 33%", "secret"],
-        &["have to wait", "alice 0.01", "bob: 2.00", "full"],
+        &["have to wait", "alice 0.01", "bob: fee 2.00", "full"],
         &["europe", "stale blocks"],
         &["miner", "3 hops"],
         &["validated", "of 20,0", "by peer"],

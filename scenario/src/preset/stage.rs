@@ -64,7 +64,7 @@ pub enum StagePanel {
     },
     /// A number over time.
     Curve {
-        /// The number that the curve follows.
+        /// The figure that the curve follows. It must be a single number.
         figure: StageFigure,
         /// A second number with the same unit, to compare it with.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -166,8 +166,8 @@ impl StageFigure {
             Self::Propagation => "a block reaches all nodes in",
             Self::BlockP95 => "a block reaches 95% in",
             Self::PaymentP95 => "a payment reaches 95% in",
-            Self::Messages => "messages sent",
-            Self::Bytes => "bytes sent",
+            Self::Messages => "messages sent in total",
+            Self::Bytes => "bytes sent in total",
             Self::Waiting => "payments that wait",
             Self::AdversaryPower => "share of the hash power",
             Self::AdversaryShare => "share of the main chain",

@@ -1,6 +1,6 @@
 //! The spread of a block over the network, in slow motion. Everything in it follows from the arrivals that the nodes reported.
 
-use rumormill_scenario::state::model::{Clock, Hop, Relay, RelayKind, Snapshot};
+use rumormill_scenario::state::model::{Clock, Hop, Node, Relay, RelayKind, Snapshot};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -73,6 +73,12 @@ impl Spread {
     pub(crate) fn has_arrived(&self, node: u32) -> Option<bool> {
         let block = self.block.as_ref()?;
         self.arrivals.get(&node).map(|(after, _)| *after <= self.now(block))
+    }
+
+    /// Whether a node is below the block and has not got it: the run is paused before that, or the node is cut off.
+    pub(crate) fn misses(&self, node: &Node) -> bool {
+        let is_below = self.block.as_ref().is_some_and(|block| Some(node.height) < block.height);
+        is_below && !self.arrivals.contains_key(&node.index)
     }
 
     /// The hops from the miner to a node that has the block already. They stay until the next block spreads.
@@ -170,6 +176,14 @@ mod tests {
         assert_eq!(pictures, expected);
         spread.advance(&snapshot, PAUSE);
         assert_eq!((spread.has_arrived(0), spread.advance(&snapshot, LENGTH)), (None, false), "each block is shown once");
+    }
+
+    #[test]
+    fn node_without_an_arrival_misses_the_block_only_if_it_is_below_it() {
+        let mut spread = Spread::default();
+        spread.advance(&snapshot("a"), Duration::ZERO);
+        let misses = |(index, height)| spread.misses(&Node { index, height, ..Node::default() });
+        assert_eq!([(4, 6), (4, 7), (1, 6)].map(misses), [true, false, false]);
     }
 
     #[test]

@@ -23,6 +23,8 @@ use rumormill_scenario::state::model::{AccountId, Node};
 const SIDE_BY_SIDE: u16 = 80;
 /// A panel with fewer rows shows too little, and is left out.
 const MIN_ROWS: u16 = 6;
+/// The same for a panel that has the whole width.
+const STACKED_ROWS: u16 = 8;
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     ctx.active = false;
@@ -55,7 +57,8 @@ fn arrange(stage: &Stage, area: Rect) -> Vec<(&StagePanel, Rect)> {
         vec![(left, first), (right, second)]
     };
     let lowest = |panel: &StagePanel, rows: u16| match panel {
-        StagePanel::Chain => chain::rows(stage).min(rows * 3 / 5),
+        // Smaller cards are better than no other panel.
+        StagePanel::Chain => chain::rows(stage).min(rows * 3 / 5).min(rows.saturating_sub(STACKED_ROWS).max(STACKED_ROWS)),
         StagePanel::Download => download::ROWS.min(rows / 2),
         _ => rows / 2,
     };
@@ -69,7 +72,7 @@ fn arrange(stage: &Stage, area: Rect) -> Vec<(&StagePanel, Rect)> {
         [] => Vec::new(),
         [others @ .., last] => {
             let rows = lowest(last, area.height);
-            let others = &others[others.len().saturating_sub(((area.height - rows) / (MIN_ROWS + 2)).into())..];
+            let others = &others[others.len().saturating_sub(((area.height - rows) / STACKED_ROWS).into())..];
             let (mut upper, lower) = layout::bottom(area, if others.is_empty() { area.height } else { rows });
             let mut areas = vec![(last, lower)];
             for (panel, left) in others.iter().zip((1..=others.len() as u16).rev()) {

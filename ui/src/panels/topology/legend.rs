@@ -77,7 +77,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink])
         (Kind::Punched, ctx.glyphs.set.choose("┄┄", "- -"), "punched"),
         (Kind::Slow, slow, "slow"),
         (Kind::Busy, busy, "busy"),
-        (Kind::Flooded, busy, "busy, to an adversary"),
+        (Kind::Flooded, busy, "busy, with an adversary"),
     ];
     let drawn = kinds.into_iter().filter(|(kind, ..)| links.iter().any(|link| link.kind == *kind));
     let mut entries = states(ctx);

@@ -1,6 +1,7 @@
 //! What the large card of a block says.
 
 use crate::canvas::layout;
+use crate::canvas::line_writer::width;
 use crate::panels::block_details::put_hash;
 use crate::panels::cards::draw_outline;
 use crate::panels::stage::{bars, named};
@@ -103,13 +104,21 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, block
             lines.extend((count > 0 && payments.is_empty()).then_some((text, theme.label)));
         }
     }
-    for transfer in payments {
+    for (position, transfer) in payments.into_iter().enumerate() {
         let [from, to] = [&transfer.from, &transfer.to].map(|account| ctx.snapshot.account_name(account));
         let style = if transfer.from == transfer.to { theme.bad } else { theme.ok }.bold();
         let style = if is_stale { theme.warn.crossed_out() } else { style };
-        let (whole, short) = (format!("{from} {} {to}", ctx.glyphs.arrow), format!("{} {to}", ctx.glyphs.arrow));
-        let whole = if detail == Detail::Fees { format!("{from}: {}", format::coins(transfer.fee)) } else { whole };
-        lines.push((if whole.chars().count() <= columns { whole } else { short }, style));
+        let (fee, arrow) = (format::coins(transfer.fee), ctx.glyphs.arrow);
+        let whole = if detail == Detail::Fees { format!("{from}: fee {fee}") } else { format!("{from} {arrow} {to}") };
+        if width(&whole) <= columns {
+            lines.push((whole, style));
+        } else if detail == Detail::Fees {
+            lines.push((format!("{from}: {fee}"), style));
+        } else {
+            // Above the receiver, the name of the miner would read as that of the payer.
+            lines.drain(..usize::from(position == 0 && detail == Detail::Payments));
+            lines.extend([(from.to_string(), style), (format!("{arrow} {to}"), style)]);
+        }
         lines.extend((detail == Detail::Payments).then(|| (format::coins(transfer.amount), style)));
     }
     for (row, (text, style)) in lines.iter().enumerate() {

@@ -38,9 +38,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let columns: u16 = match detail {
         Detail::Hashes => 21,
         Detail::Fees => 18,
+        Detail::Payments if !has_payments && area.width >= 75 => 15,
         _ if is_narrow => 14,
-        Detail::Payments if has_payments => 21,
-        Detail::Payments => 15,
+        Detail::Payments => 21,
         Detail::Work => 13,
     };
     // Columns of the line before a card.
