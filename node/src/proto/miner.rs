@@ -69,8 +69,8 @@ pub(super) struct Miner {
     /// How many blocks are still to be mined as fast as possible; see [`Command::MineBlock`](super::Command::MineBlock).
     requested: u32,
     raised: Option<Raised>,
-    /// Blocks of this node that are not reported yet.
-    blocks: BTreeSet<BlockId>,
+    /// Blocks of this node that have had no [`Event::BlockMined`] yet.
+    unreported: BTreeSet<BlockId>,
 }
 
 impl Miner {
@@ -268,15 +268,17 @@ impl Miner {
             self.requested = self.requested.saturating_sub(1);
         }
         let tip = ledger.tip().height;
-        self.blocks.retain(|id| ledger.header(id).is_some_and(|header| header.height + MINED_KEPT >= tip));
+        self.unreported.retain(|id| ledger.header(id).is_some_and(|header| header.height + MINED_KEPT >= tip));
         // Two requests in one millisecond can give the same block.
-        self.blocks.extend(ledger.body(&id).is_none().then_some(id));
+        if ledger.body(&id).is_none() {
+            self.unreported.insert(id);
+        }
     }
 
     /// A block joined the main chain, or is validated for a protocol. Reports it once if this node mined it, and returns whether it did.
     pub(super) fn report_own(&mut self, cx: &mut Context, ledger: &Ledger, block: &Block) -> bool {
         let id = block.id();
-        let is_own = self.blocks.remove(&id);
+        let is_own = self.unreported.remove(&id);
         if is_own {
             cx.event(Event::block_mined(ledger.spec(), block));
         }

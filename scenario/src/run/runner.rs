@@ -37,7 +37,7 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
 const STATISTICS_INTERVAL: Duration = Duration::from_secs(10);
 /// How long the end of a run waits for the counters of nodes on sockets.
-const LAST_ANSWER: Duration = Duration::from_secs(1);
+const FINAL_READING_TIMEOUT: Duration = Duration::from_secs(1);
 /// Least number of points in the charts of a long run, and most lines with the statistics of a node.
 const CHART_SAMPLES: u32 = 200;
 /// Most lines with statistics in the log of a simulation, unless it has more nodes. More would bury all other lines.
@@ -345,12 +345,12 @@ impl<'a> ScenarioRunner<'a> {
         self.checker.sample(now);
     }
 
-    /// Completes the totals of nodes that answer in their own time. Whatever else they do meanwhile is after the end of the run.
+    /// Waits for the final traffic counters, which nodes on sockets report asynchronously. Other events are dropped: the run has ended.
     fn await_traffic(&mut self) {
         let running = self.checker.facts().running_tips().map(|(node, ..)| node);
         let mut awaited: BTreeSet<_> = running.filter(|node| self.faults.is_responsive(*node)).collect();
         awaited.iter().for_each(|node| self.backend.read(*node, Counters::Traffic));
-        let deadline = Instant::now() + LAST_ANSWER;
+        let deadline = Instant::now() + FINAL_READING_TIMEOUT;
         while !awaited.is_empty()
             && let Some(wait) = deadline.checked_duration_since(Instant::now())
             && let Ok(event) = self.events.recv_timeout(wait)

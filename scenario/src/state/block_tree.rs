@@ -137,7 +137,8 @@ impl BlockTree {
 
     /// Whether the number that a branch once had belongs to another one now.
     pub(super) fn has_reused_number(&self, branch: &Branch) -> bool {
-        let mut holders = self.blocks.iter().filter(|block| block.branch.is_some() && block.branch == branch.number).peekable();
+        let Some(number) = branch.number else { return false };
+        let mut holders = self.blocks.iter().filter(|block| block.branch == Some(number)).peekable();
         holders.peek().is_some() && holders.all(|block| block.line.id != branch.id)
     }
 

@@ -46,8 +46,8 @@ pub(super) const NOTICED_WITHIN: Duration = Duration::from_secs(10);
 pub(super) const HISTORY_TRANSFERS: usize = 4_096;
 /// Time within which the links that a cluster opens or closes are one event, and so are the bans of one peer.
 pub(super) const SAME_MOMENT: Duration = Duration::from_secs(3);
-/// A node that is back within this time was restarted. On sockets, that is not the same instant.
-pub(super) const RESTART: Duration = Duration::from_millis(500);
+/// A node that is back within this time was restarted. On sockets, a restart takes some milliseconds.
+pub(super) const RESTART_GAP: Duration = Duration::from_millis(500);
 /// Time within which the penalties of one peer are one event.
 pub(super) const SAME_MISBEHAVIOR: Duration = Duration::from_secs(60);
 /// Round-trip times of each peer.

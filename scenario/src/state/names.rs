@@ -201,7 +201,8 @@ impl Names {
     }
 }
 
-/// A text with each word of 64 hexadecimal digits shortened as the id of a block is, which it usually is if it names no node.
+/// A text with each word of 64 hexadecimal digits shortened like a block id.
+/// In the data of protocols, most ids that name no node are those of blocks.
 pub(crate) fn with_short_ids(text: &str) -> String {
     replace_ids(text, |id| Some(rumormill_node::chain::BlockId(id.0).short()))
 }

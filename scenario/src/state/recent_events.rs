@@ -3,7 +3,7 @@
 use super::connections::push_bounded;
 use super::incidents::{Happening, Incident, NamedPeer};
 use super::journal::Journal;
-use super::limits::{CLOCK_TOLERANCE, RECENT_EVENTS, RESTART, SAME_MISBEHAVIOR, SAME_MOMENT};
+use super::limits::{CLOCK_TOLERANCE, RECENT_EVENTS, RESTART_GAP, SAME_MISBEHAVIOR, SAME_MOMENT};
 use super::model::{RecentEvent, Reorg, RunKind, Severity, TxId};
 use super::run_state::RunState;
 use crate::values::format::{self, plural};
@@ -74,13 +74,13 @@ impl RecentEvents {
         }
     }
 
-    /// Lists the start of a node. A restart by a fault has its own line, and takes back that the node is down.
+    /// Lists the start of a node. After a restart, it removes the entry "is down" instead, because the fault has its own entry.
     fn add_start(&mut self, index: u32, event: RecentEvent) {
         let list = &mut self.lists[OTHERS];
         let down = list.iter().rposition(|entry| entry.topic == Some(Topic::Down(index)));
         match down {
-            Some(down) if event.time.since(list[down].event.time) < RESTART => return drop(list.remove(down)),
-            // The starts that were listed before it went down cannot stand for this one.
+            Some(down) if event.time.since(list[down].event.time) < RESTART_GAP => return drop(list.remove(down)),
+            // If this start were combined with an earlier one, the newest entry of the node would be "is down".
             Some(down) => list[..down].iter_mut().for_each(|entry| _ = entry.topic.take_if(|topic| *topic == Topic::Started)),
             None => {}
         }

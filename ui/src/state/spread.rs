@@ -76,7 +76,7 @@ impl Spread {
     }
 
     /// Whether a node is below the block and has not got it: the run is paused before that, or the node is cut off.
-    pub(crate) fn misses(&self, node: &Node) -> bool {
+    pub(crate) fn is_unreached(&self, node: &Node) -> bool {
         let is_below = self.block.as_ref().is_some_and(|block| Some(node.height) < block.height);
         is_below && !self.arrivals.contains_key(&node.index)
     }
@@ -179,11 +179,11 @@ mod tests {
     }
 
     #[test]
-    fn node_without_an_arrival_misses_the_block_only_if_it_is_below_it() {
+    fn node_without_an_arrival_is_unreached_only_if_it_is_below_the_block() {
         let mut spread = Spread::default();
         spread.advance(&snapshot("a"), Duration::ZERO);
-        let misses = |(index, height)| spread.misses(&Node { index, height, ..Node::default() });
-        assert_eq!([(4, 6), (4, 7), (1, 6)].map(misses), [true, false, false]);
+        let is_unreached = |(index, height)| spread.is_unreached(&Node { index, height, ..Node::default() });
+        assert_eq!([(4, 6), (4, 7), (1, 6)].map(is_unreached), [true, false, false]);
     }
 
     #[test]

@@ -118,7 +118,9 @@ impl State {
             (Readiness::Ready, BlockRequest::Mining(parent)) => (Some(parent), None),
             (Readiness::Ready, BlockRequest::Validating(_)) => {
                 // Others can fetch it from now on, also if it is not on the main chain.
-                if let Some(block) = ledger.body(&id).filter(|block| self.miner.report_own(&mut self.cx, ledger, block)) {
+                if let Some(block) = ledger.body(&id)
+                    && self.miner.report_own(&mut self.cx, ledger, &block)
+                {
                     report_transfers(&mut self.cx, &block);
                 }
                 self.cx.event(Event::BlockBuilt { id, height });

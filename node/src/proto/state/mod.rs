@@ -1,11 +1,12 @@
 //! Owns the components and routes each input to the ones that it concerns.
 //!
-//! `commands` carries out commands, `connections` handles new and ended connections, `messages` checks the rate of messages from
-//! peers and dispatches them, `payments` connects the payments with the relay and the store, `protocols` does so for custom
-//! protocols, `decisions` carries out what they decide about the chain, and `behavior` is the interface through which
-//! drivers run a node.
+//! `blocks` handles changes of the chain, `commands` carries out commands, `connections` handles new and ended connections,
+//! `messages` checks the rate of messages from peers and dispatches them, `payments` connects the payments with the relay and the
+//! store, `protocols` does so for custom protocols, `decisions` carries out what they decide about the chain, and `behavior` is the
+//! interface through which drivers run a node.
 
 mod behavior;
+mod blocks;
 mod commands;
 mod connections;
 mod decisions;
@@ -18,25 +19,23 @@ pub use behavior::{BehaviorWrapper, NodeBehavior};
 use super::context::Context;
 use super::discovery::Discovery;
 use super::limits::{
-    BANS, INBOUND_QUERIES, MAINTENANCE, MEMPOOL_EXPIRY_CHECK, MINING_LAG, OWN_PAUSE, QUERY_CONNECTIONS, REPORTED_BLOCKS,
-    USER_CONNECTIONS,
+    BANS, INBOUND_QUERIES, MAINTENANCE, MEMPOOL_EXPIRY_CHECK, MINING_LAG, OWN_PAUSE, QUERY_CONNECTIONS, USER_CONNECTIONS,
 };
 use super::miner::{Conditions, Miner};
 use super::payments::Payments;
 use super::peers::Peers;
 use super::protocols::Protocols;
 use super::relay::Relay;
-use super::report::{Report, report_balances, report_transfers, set_report_timer};
+use super::report::{Report, set_report_timer};
 use super::storage::Storage;
 use super::sync::Synchronizer;
 use super::timers::Timer;
 use super::traversal::Traversal;
 use super::{
-    Command, Config, ConnectionId, Counters, DropReason, Event, Failure, Input, LookedUp, Mining, Output, Reachability, Time,
-    VerifiedRecords,
+    Command, Config, ConnectionId, Counters, Failure, Input, LookedUp, Mining, Output, Reachability, Time, VerifiedRecords,
 };
 use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
-use crate::chain::{Block, Connected, KeyPair, Ledger, Mempool, NodeId, Reorg, Verdict};
+use crate::chain::{KeyPair, Ledger, Mempool, NodeId};
 use crate::store::{SavedAddresses, SavedBan};
 use crate::wire::{Message, MessageKind};
 use decisions::Decisions;
@@ -395,123 +394,6 @@ impl State {
             if self.sync.is_active() || !self.sync.ledger.wanted().is_empty() {
                 cx.set_timer(MAINTENANCE, Timer::Maintenance);
             }
-        }
-    }
-
-    fn on_validated(&mut self, verdict: &Verdict) {
-        let validated = self.sync.on_validated(&mut self.cx, &mut self.peers, verdict);
-        self.release_closed();
-        match validated {
-            Connected::Tip { connected, reorg } => self.on_new_tip(&connected, reorg.as_ref()),
-            // It is stored now, so that a long branch does not stay in memory until it becomes the main chain.
-            Connected::Side(block) => self.store(&[block]),
-            Connected::Invalid(_) => {
-                self.cx.metrics.count_drop(DropReason::Invalid);
-                self.cx.metrics.assign_drops_to(MessageKind::Block);
-            }
-            Connected::Replayed | Connected::Stale => {}
-        }
-        let Self { cx, peers, .. } = self;
-        self.sync.advance(cx);
-        self.sync.schedule(cx, peers);
-    }
-
-    /// The node starts from a downloaded state.
-    fn on_snapshot(&mut self) {
-        let Self { cx, peers, sync, .. } = self;
-        self.payments.on_new_tip(cx, &sync.ledger, &mut self.mempool, &[], None, false);
-        self.storage.payments.extend(self.payments.take_changes());
-        self.report.on_snapshot(cx, &sync.ledger);
-        self.storage.store_snapshot(cx, &sync.ledger);
-        sync.advance(cx);
-        sync.schedule(cx, peers);
-        self.run_miner(Miner::update);
-    }
-
-    /// Removes stored blocks that are too old, if the user wants to keep fewer than before.
-    fn prune_stored_history(&mut self) {
-        let Self { cx, sync, storage, .. } = self;
-        let Some(keep) = cx.config.sync.keep_blocks else { return };
-        let first = sync.ledger.first_block();
-        sync.ledger.prune_history(keep);
-        if sync.ledger.first_block() > first {
-            storage.store(cx, &sync.ledger, &[]);
-        }
-    }
-
-    fn on_new_tip(&mut self, connected: &[Arc<Block>], reorg: Option<&Reorg>) {
-        let cx = &mut self.cx;
-        let disconnected = reorg.map_or(&[][..], |reorg| &reorg.disconnected);
-        // While it downloads a long chain, nobody follows single transfers.
-        let is_recent = !self.sync.is_behind(cx.now, REPORTED_BLOCKS);
-        let reports_all = cx.config.reports_transfers && is_recent;
-        for block in connected {
-            let is_own = self.miner.report_own(cx, &self.sync.ledger, block);
-            if is_own || reports_all {
-                report_transfers(cx, block);
-            }
-        }
-        let tip = self.sync.ledger.tip();
-        if let Some(&Reorg { depth, fork_height, old_tip, .. }) = reorg {
-            cx.event(Event::Reorg { depth, fork_height, old_tip, new_tip: tip.id });
-        }
-        self.report.on_new_tip(cx, &self.sync.ledger, connected, disconnected);
-        if is_recent {
-            report_balances(cx, &self.sync.ledger, &self.peers);
-        }
-        let returned = self.payments.on_new_tip(cx, &self.sync.ledger, &mut self.mempool, connected, reorg, is_recent);
-        self.relay.forget_rejected(cx);
-        if let Some(keep) = cx.config.sync.keep_blocks {
-            self.sync.ledger.prune_history(keep);
-        }
-        self.store(connected);
-        let Self { cx, peers, .. } = self;
-        if self.relay.missed_transactions && !self.sync.is_behind(cx.now, cx.config.sync.initial_download) {
-            self.relay.request_missed(cx, peers);
-        }
-        // Old blocks are not announced.
-        if !self.sync.is_behind(cx.now, 1)
-            && let Some(block) = connected.last().filter(|block| block.header.height == tip.height)
-        {
-            self.relay.confirm_to_miners(cx, peers, connected);
-            self.relay.announce_block(cx, peers, block, tip.id);
-        }
-        // After the block, on which they may depend.
-        self.relay.announce_returned(cx, peers, &self.mempool, &returned);
-        self.run_miner(Miner::update);
-    }
-
-    /// Stores blocks, and in the same transaction what has changed about payments.
-    fn store(&mut self, blocks: &[Arc<Block>]) {
-        self.storage.payments.extend(self.payments.take_changes());
-        self.storage.store(&mut self.cx, &self.sync.ledger, blocks);
-    }
-
-    fn on_mined(&mut self, block: &Arc<Block>) {
-        // Otherwise the tip has changed since.
-        let (ledger, parent) = (&self.sync.ledger, &block.header.parent);
-        if *parent == ledger.tip().id || self.miner.is_requested(ledger, parent) {
-            self.add_own_block(block);
-        }
-    }
-
-    /// Adds a block that does not come from a peer. It is validated like any other.
-    fn add_own_block(&mut self, block: &Arc<Block>) {
-        let Self { cx, peers, .. } = self;
-        if cx.stopping {
-            return;
-        }
-        let id = block.id();
-        match self.sync.ledger.insert_header_with_id(id, &block.header, cx.clock()) {
-            Ok(_) => {
-                let is_for_protocol = self.miner.is_requested(&self.sync.ledger, &block.header.parent);
-                if is_for_protocol {
-                    self.decisions.note_mined(id);
-                }
-                self.miner.note_mined(&self.sync.ledger, id, is_for_protocol);
-                self.sync.add_body(cx, peers, None, id, block);
-            }
-            Err(error) => cx.warn(format!("a block of this node is invalid: {error}")),
         }
     }
 

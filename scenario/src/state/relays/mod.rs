@@ -295,7 +295,7 @@ pub(super) fn add_reorg(
     true
 }
 
-/// Has a reorg name its branches by their ids once one of its letters means another branch.
+/// Removes the letters of each reorg if another branch has got one of them. The reorg then names its branches by their ids.
 pub(super) fn forget_reused_letters(reorgs: &mut [Arc<Reorg>], tree: &BlockTree) {
     for reorg in reorgs.iter_mut().filter(|reorg| tree.has_reused_number(&reorg.old) || tree.has_reused_number(&reorg.new)) {
         let Reorg { old, new, .. } = Arc::make_mut(reorg);

@@ -298,7 +298,7 @@ fn nodes_that_switch_together_are_one_reorg() {
 }
 
 #[test]
-fn reorg_gives_up_its_letters_when_other_branches_get_them() {
+fn reorg_names_branches_by_id_once_its_letters_are_reused() {
     let mut run = Run::new(6);
     branch(&mut run, 0, 100, 4);
     branch(&mut run, 5, 200, 5);

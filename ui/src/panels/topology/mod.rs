@@ -152,7 +152,7 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
     let symbol = match condition {
         _ if color.is_some() => ctx.glyphs.ok,
         Condition::Branch(branch) => theme.branch(branch).0,
-        Condition::State(NodeState::Ok) if ctx.ui.spread.misses(node) => ctx.glyphs.starting,
+        Condition::State(NodeState::Ok) if ctx.ui.spread.is_unreached(node) => ctx.glyphs.starting,
         _ if node.is_running() && node.adversary.is_none() && ctx.ui.spread.has_arrived(node.index) == Some(false) => {
             ctx.glyphs.starting
         }

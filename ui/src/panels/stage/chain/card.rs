@@ -116,7 +116,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, block
             lines.push((format!("{from}: {fee}"), style));
         } else {
             // Above the receiver, the name of the miner would read as that of the payer.
-            lines.drain(..usize::from(position == 0 && detail == Detail::Payments));
+            if position == 0 && detail == Detail::Payments {
+                lines.clear();
+            }
             lines.extend([(from.to_string(), style), (format!("{arrow} {to}"), style)]);
         }
         lines.extend((detail == Detail::Payments).then(|| (format::coins(transfer.amount), style)));

@@ -38,6 +38,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let columns: u16 = match detail {
         Detail::Hashes => 21,
         Detail::Fees => 18,
+        // Room for "17 payments", except on a phone, where a fork needs more cards.
         Detail::Payments if !has_payments && area.width >= 75 => 15,
         _ if is_narrow => 14,
         Detail::Payments => 21,
