@@ -17,7 +17,7 @@ impl App {
             return;
         }
         let snapshot = Arc::clone(&self.ui.snapshot);
-        let mode = self.input_mode();
+        let (mode, shows_description) = (self.input_mode(), self.shows_description());
         let mut ctx = RenderContext {
             ui: &self.ui,
             snapshot: &snapshot,
@@ -74,10 +74,8 @@ impl App {
                     Some(shown) => stage::draw(ctx, page, shown),
                     None => self.views[self.ui.page(self.current)].draw(ctx, page),
                 }
-                // A story introduces its run itself, and its notes do not cover a panel.
-                let is_asked = self.about > ABOUT_SNAPSHOTS;
-                if (is_asked || self.about > 0 && snapshot.story.is_empty() && on_stage.is_none()) && size != Size::Tiny {
-                    story::description(ctx, page, is_asked);
+                if shows_description && size != Size::Tiny {
+                    story::description(ctx, page, self.about > ABOUT_SNAPSHOTS);
                 }
             }
         }

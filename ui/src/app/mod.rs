@@ -232,6 +232,11 @@ impl App {
         }
     }
 
+    /// A story or a stage introduces its run itself, so the description then appears only on request.
+    fn shows_description(&self) -> bool {
+        self.about > ABOUT_SNAPSHOTS || self.about > 0 && self.ui.snapshot.story.is_empty() && self.ui.stage().is_none()
+    }
+
     fn shows_diagram(&self) -> bool {
         self.current == ViewId::Messages && self.ui.shows_diagram()
     }
@@ -289,7 +294,8 @@ impl App {
     /// Performs the action that the user has chosen, in place of the last message and the description.
     fn act(&mut self, action: Action) -> Option<UserCommand> {
         self.message = None;
-        let was_described = std::mem::take(&mut self.about) > 0;
+        let was_described = self.shows_description();
+        self.about = 0;
         match action {
             // Only closes the description.
             Action::Back if was_described => None,

@@ -52,6 +52,15 @@ fn keys_of_the_first_view_leave_the_stage_only_if_they_change_that_view() {
 }
 
 #[test]
+fn description_opens_with_the_first_key_press() {
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Snapshot { about: "Two halves mine.".to_owned(), ..usual() });
+    for is_shown in [false, true, false] {
+        assert_eq!(text(&drawn(&mut app, 120, 36)).contains("Two halves mine."), is_shown);
+        press(&mut app, "i");
+    }
+}
+
+#[test]
 fn story_returns_to_the_stage_unless_the_user_has_left_it() {
     for (keys, view, returns) in [("", Some("chain"), true), ("1P", None, false)] {
         let (mut snapshot, mut app) = (usual(), app_with(ThemeName::Default, GlyphSet::Unicode, usual()));
