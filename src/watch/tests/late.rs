@@ -60,12 +60,17 @@ async fn late_watcher_shows_what_the_node_shows() {
         Node::builder(ChainSpec { initial_difficulty: 10, ..ChainSpec::lab() }).config(config).listen(([127, 0, 0, 1], 0))
     };
     let alice = builder("alice").event_sink(0, own.sink()).spawn().await.unwrap();
-    let (bob, carol) = (builder("bob").spawn().await.unwrap(), builder("carol").spawn().await.unwrap());
+    let of_bob =
+        LiveRun::start(RunInfo { nodes: vec!["bob".to_owned()], start: now(), ..RunInfo::default() }, RunClock::default(), true)
+            .unwrap();
+    let bob = builder("bob").event_sink(0, of_bob.sink()).spawn().await.unwrap();
+    let carol = builder("carol").spawn().await.unwrap();
     let node = || own.snapshot().nodes[0].clone();
 
     // Its past: a reorg, a payment, blocks of a peer, a ban, and some seconds of traffic.
     [(&alice, 2), (&bob, 4)].into_iter().for_each(|(node, blocks)| (0..blocks).for_each(|_| node.command(Command::MineBlock)));
-    wait_until("alice mines", || node().height == 2).await;
+    // If they connected earlier, bob could mine the rest of his blocks on those of alice.
+    wait_until("both mine", || node().height == 2 && of_bob.snapshot().nodes[0].height == 4).await;
     for peer in [&bob, &carol] {
         alice.connect(peer.address().unwrap()).await.unwrap();
     }
