@@ -1,6 +1,6 @@
 # An image with nothing but the program. Build the binaries first:
 #
-#     scripts/dist && docker build --tag rumormill:0.1.2 .
+#     scripts/dist && docker build --tag rumormill:0.1.3 .
 FROM scratch
 ARG PROCESSOR=x86_64
 COPY dist/rumormill-linux-${PROCESSOR} /rumormill
