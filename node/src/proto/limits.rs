@@ -94,7 +94,7 @@ pub const TRIED_PER_GROUP: usize = 64;
 pub const TRIED_CHALLENGES: usize = 10;
 /// Limit of remembered own addresses. A machine has few, but an attacker may claim many.
 pub const OWN_ADDRESSES: usize = 64;
-/// Limit of removed addresses that cannot be added again before their back-off ends.
+/// Limit of removed addresses whose back-off is remembered.
 pub const DROPPED_ADDRESSES: usize = 1_000;
 /// A new address that was not seen for this long is removed.
 pub const STALE_NEW: Duration = Duration::from_secs(24 * 3_600);

@@ -272,3 +272,30 @@ fn four_slow_links_are_faster_than_one() {
     let (one, four) = (download_time(1), download_time(4));
     assert!(four * 2 < one, "{four:?} with four sources, {one:?} with one");
 }
+
+#[test]
+fn dead_nodes_are_dialed_less_and_less_often_and_are_welcome_back() {
+    let mut net = Net::new(spec(0), 1);
+    net.add(config(&[], false));
+    for _ in 1..12 {
+        net.add(config(&[0], false));
+    }
+    // Without a free slot it never tests an address, so it keeps handing out the dead ones.
+    net.add(Config { max_outbound: 1, ..config(&[0], false) });
+    net.sim.run_for(120 * SECOND);
+    net.sim.kill(5);
+    net.sim.kill(6);
+
+    let mut per_minute = Vec::new();
+    for _ in 0..30 {
+        net.events.lock().unwrap().clear();
+        net.sim.run_for(60 * SECOND);
+        per_minute.push(net.count(|event| matches!(event, Event::DialFailed { .. })));
+    }
+    // By now, each of eleven nodes tries each of the two addresses about once a minute.
+    assert!(per_minute[0] > 0 && per_minute[25..].iter().sum::<usize>() <= 5 * 11 * 2 * 5 / 4, "{per_minute:?}");
+
+    net.sim.restart(5).unwrap();
+    net.sim.run_for(2 * SECOND);
+    assert!(net.sim.node(5).unwrap().ready_peers().len() >= 8);
+}

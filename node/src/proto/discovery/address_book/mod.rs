@@ -11,10 +11,12 @@
 //! | `entry` | one address, and its source |
 //! | `index` | indexes: the worst address of a source, the next due dial |
 //! | `outcome` | the results of dials and connections |
+//! | `dropped` | the back-off of removed addresses |
 //! | `select` | which address is dialed next |
 //! | `saved` | conversion for saving |
 //! | `listing` | what users see of an address |
 
+mod dropped;
 mod entry;
 mod index;
 mod listing;
@@ -36,6 +38,7 @@ use crate::proto::peer_data::Known;
 use crate::proto::scope::{self, GROUP, Prefix, SUBNET};
 use crate::proto::{AddressScope, Config, Time};
 use crate::store::AddressSource;
+use dropped::Dropped;
 use entry::{AddressEntry, ConnectionState};
 use index::Index;
 use rand::rngs::ChaCha8Rng;
@@ -60,8 +63,8 @@ pub(crate) struct AddressBook {
     index: Index,
     /// This node's own addresses, at most [`OWN_ADDRESSES`].
     own: BTreeSet<SocketAddr>,
-    /// Addresses removed by the user or because they did not answer, and until when they cannot be added again.
-    dropped: BTreeMap<SocketAddr, Time>,
+    /// Addresses removed by the user or because they did not answer.
+    dropped: Dropped,
     /// Tried addresses to be tested, each with the new address that would replace it.
     challenges: BTreeMap<SocketAddr, SocketAddr>,
     /// Addresses dialed before all others.
@@ -84,7 +87,7 @@ impl AddressBook {
             entries: BTreeMap::new(),
             index: Index::default(),
             own: BTreeSet::new(),
-            dropped: BTreeMap::new(),
+            dropped: Dropped::default(),
             challenges: BTreeMap::new(),
             anchors: Vec::new(),
             changed: false,
@@ -114,6 +117,7 @@ impl AddressBook {
 
     fn insert(&mut self, address: SocketAddr, entry: AddressEntry) {
         self.remove(&address);
+        self.dropped.remove(&address);
         self.index.insert(address, &entry);
         self.entries.insert(address, entry);
         self.revision += 1;
@@ -124,6 +128,9 @@ impl AddressBook {
         let entry = self.entries.remove(address)?;
         self.index.remove(*address, &entry);
         self.challenges.remove(address);
+        if entry.failures > 0 {
+            self.dropped.insert(*address, &entry);
+        }
         self.revision += 1;
         self.changed = true;
         Some(entry)
@@ -161,11 +168,7 @@ impl AddressBook {
 
     /// Removes any address. Peers cannot bring it back for a while. Returns whether it was there.
     pub(crate) fn forget(&mut self, cx: &Context, address: SocketAddr) -> bool {
-        let was_there = self.remove(&address).is_some();
-        if was_there {
-            self.block(address, cx.now + FORGOTTEN_ADDRESS);
-        }
-        was_there
+        self.block(address, cx.now + FORGOTTEN_ADDRESS)
     }
 
     /// Whether this node may know and dial an address.
@@ -199,13 +202,19 @@ impl AddressBook {
             }
             return false;
         }
-        let is_blocked = *source != Source::Inbound && self.dropped.get(&address).is_some_and(|until| *until > now);
+        // A node that connects to this one is back. What others say proves nothing.
+        let is_hearsay = *source != Source::Inbound;
+        let is_blocked = is_hearsay && self.dropped.is_blocked(&address, now);
         let is_recent = now.since(seen.min(now)) <= STALE_NEW || seen == Time(0);
         if is_blocked || !is_recent || !self.is_usable(address) {
             return false;
         }
         let order = self.rng.next_u64();
-        self.admit(address, AddressEntry::new(node, origin, seen, now, order), source.is_there())
+        let mut entry = AddressEntry::new(node, origin, seen, now, order);
+        if is_hearsay {
+            self.dropped.resume(&address, &mut entry);
+        }
+        self.admit(address, entry, source.is_there())
     }
 
     /// Adds a new entry if the limits allow it or a worse one can be removed. If `is_confirmed`, its node is known to be there.
@@ -356,7 +365,7 @@ impl AddressBook {
 
     /// Removes addresses that were not seen for long.
     pub(crate) fn drop_stale(&mut self, now: Time) {
-        self.dropped.retain(|_, until| *until > now);
+        self.dropped.expire(now);
         let is_stale = |entry: &AddressEntry| {
             let max_age = if entry.tried { STALE_TRIED } else { STALE_NEW };
             !entry.bootstrap && entry.connection == ConnectionState::None && now.since(entry.seen.max(entry.since)) > max_age
@@ -365,11 +374,12 @@ impl AddressBook {
         stale.iter().for_each(|address| drop(self.remove(address)));
     }
 
-    /// An address was removed and cannot be added again before `until`.
-    fn block(&mut self, address: SocketAddr, until: Time) {
-        if self.dropped.len() < DROPPED_ADDRESSES {
-            self.dropped.insert(address, until);
-        }
+    /// Removes an address, and keeps it out at least `until` then. Returns whether it was there.
+    fn block(&mut self, address: SocketAddr, until: Time) -> bool {
+        let Some(mut entry) = self.remove(&address) else { return false };
+        entry.next = entry.next.max(until);
+        self.dropped.insert(address, &entry);
+        true
     }
 
     /// Whether there is a connection with this address, or a dial.

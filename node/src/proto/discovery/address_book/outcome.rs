@@ -143,7 +143,6 @@ impl AddressBook {
         let unreliable =
             |entry: &AddressEntry| !entry.bootstrap && entry.attempts >= LEAST_ATTEMPTS && entry.quality() < LEAST_QUALITY;
         if self.entries.get(&address).is_some_and(unreliable) {
-            self.remove(&address);
             self.block(address, cx.now + cx.config.timing.longest_redial_pause());
         }
     }

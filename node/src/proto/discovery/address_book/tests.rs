@@ -148,6 +148,36 @@ fn removed_address_cannot_return_before_its_back_off_ends() {
 }
 
 #[test]
+fn hearsay_keeps_the_back_off_and_the_node_itself_ends_it() {
+    for (source, pauses) in [(origin(2), HOUR / 32..=HOUR), (Source::Inbound, Duration::ZERO..=LAB.redial.0)] {
+        let mut book = book(&[], AddressScope::Any);
+        book.learn(&origin(1), local(2), Some(id(2)), NOW, NOW);
+        while miss(&mut book, local(2), NOW).is_some() {}
+
+        let later = NOW + HOUR;
+        book.drop_stale(later);
+        assert!(book.learn(&source, local(2), Some(id(2)), later, later));
+        let pause = miss(&mut book, local(2), later).unwrap();
+        assert!(pauses.contains(&pause), "{pause:?} after {source:?}");
+    }
+}
+
+#[test]
+fn dead_addresses_beyond_the_limit_displace_the_oldest_but_no_forgotten_one() {
+    let mut book = book(&[local(1)], AddressScope::Any);
+    book.forget(&at(NOW), local(1));
+    let mut now = NOW;
+    for port in (2..).take(DROPPED_ADDRESSES + 1) {
+        now = now + Duration::from_secs(1);
+        book.learn(&origin(1), local(port), None, now, now);
+        while miss(&mut book, local(port), now).is_some() {}
+        assert!(!book.learn(&origin(1), local(port), None, now, now), "{port}");
+    }
+    assert!(!book.learn(&origin(1), local(1), None, now, now));
+    bounds_hold(&book);
+}
+
+#[test]
 fn claimed_port_does_not_replace_a_known_node() {
     let mut book = book(&[local(1)], AddressScope::Any);
     for n in [2, 3] {

@@ -1,0 +1,55 @@
+//! Remembers removed addresses, because peers keep handing them back.
+
+use super::entry::AddressEntry;
+use crate::proto::Time;
+use crate::proto::limits::{DROPPED_ADDRESSES, STALE_NEW};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+/// The back-off that an address had when it was removed.
+struct BackOff {
+    /// It cannot be added again before this time.
+    until: Time,
+    failures: u32,
+    failing: Time,
+}
+
+#[derive(Default)]
+pub(super) struct Dropped(BTreeMap<SocketAddr, BackOff>);
+
+impl Dropped {
+    /// Keeps an address out until its next dial would have been due.
+    pub(super) fn insert(&mut self, address: SocketAddr, entry: &AddressEntry) {
+        self.0.insert(address, BackOff { until: entry.next, failures: entry.failures, failing: entry.failing });
+        if self.0.len() > DROPPED_ADDRESSES
+            && let Some((&earliest, _)) = self.0.iter().min_by_key(|(_, back_off)| back_off.until)
+        {
+            self.0.remove(&earliest);
+        }
+    }
+
+    pub(super) fn remove(&mut self, address: &SocketAddr) {
+        self.0.remove(address);
+    }
+
+    pub(super) fn is_blocked(&self, address: &SocketAddr, now: Time) -> bool {
+        self.0.get(address).is_some_and(|back_off| back_off.until > now)
+    }
+
+    /// Lets the new entry of an address continue with the back-off of its old one.
+    pub(super) fn resume(&self, address: &SocketAddr, entry: &mut AddressEntry) {
+        if let Some(back_off) = self.0.get(address) {
+            entry.failures = back_off.failures;
+            entry.failing = back_off.failing;
+        }
+    }
+
+    /// Forgets the addresses that have been dead for so long that reports of them are ignored anyway.
+    pub(super) fn expire(&mut self, now: Time) {
+        self.0.retain(|_, back_off| now.since(back_off.until) <= STALE_NEW);
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.0.len()
+    }
+}
