@@ -1,4 +1,4 @@
-//! Holds back the messages of custom protocols until what they have stored is durable.
+//! Holds back the messages of custom protocols until what they have stored or made final is durable.
 //!
 //! A message can reveal any earlier change, and the relay and the receipts repeat messages later. So all of them wait, and not only
 //! those of the input that has made the change.
@@ -20,8 +20,10 @@ pub(super) struct Barrier {
 }
 
 impl Barrier {
-    pub(super) fn on_change(&mut self) {
+    /// Returns the number of the change.
+    pub(super) fn on_change(&mut self) -> u64 {
         self.changed += 1;
+        self.changed
     }
 
     /// The number of the last change, unless it is durable.

@@ -554,7 +554,8 @@ pub enum Event {
         /// The address.
         address: SocketAddr,
     },
-    /// A custom protocol has made a block final, and with it all before it. A node also reports its stored final block when it starts.
+    /// A custom protocol has made a block final, and with it all before it, and that is on disk. A node also reports its stored final
+    /// block when it starts.
     Finalized {
         /// The block.
         id: BlockId,

@@ -5,8 +5,8 @@ use super::barrier::Barrier;
 use super::context::Context;
 use super::limits::STORE_RETRY;
 use super::timers::Timer;
-use super::{Failure, Output};
-use crate::chain::{Block, BlockId, Ledger, PaymentChanges, Snapshot};
+use super::{Event, Failure, Output};
+use crate::chain::{Block, BlockId, Ledger, PaymentChanges, Snapshot, Tip};
 use crate::store::{Batch, ProtocolChanges};
 use crate::util::LogThrottle;
 use std::collections::BTreeMap;
@@ -19,7 +19,9 @@ pub(super) struct Storage {
     /// Changes that go into the next batch.
     pub(super) payments: PaymentChanges,
     protocols: ProtocolChanges,
-    pub(super) barrier: Barrier,
+    barrier: Barrier,
+    /// Final blocks that are not reported yet, each with the change that makes it durable.
+    final_blocks: Vec<(u64, Tip)>,
     /// Whether the store does not have the headers before the snapshot that the node started from.
     lacks_headers: bool,
     /// Whether the last attempt failed and [`Timer::StoreRetry`] is set.
@@ -51,6 +53,18 @@ impl Storage {
     pub(super) fn add_protocol_changes(&mut self, changes: ProtocolChanges) {
         self.protocols.extend(changes);
         self.barrier.on_change();
+    }
+
+    /// A block has become final. It is reported once the next batch is durable, so that no crash can take it back.
+    pub(super) fn add_final_block(&mut self, block: Tip) {
+        self.final_blocks.push((self.barrier.on_change(), block));
+    }
+
+    pub(super) fn on_durable(&mut self, cx: &mut Context, change: u64) {
+        self.barrier.on_durable(change);
+        for (_, block) in self.final_blocks.extract_if(.., |(needed, _)| *needed <= change) {
+            cx.event(Event::Finalized { id: block.id, height: block.height });
+        }
     }
 
     /// Lets the messages of protocols among the outputs from `first` on leave only if their data is durable.

@@ -26,6 +26,10 @@ pub async fn reorg(client: &NodeClient, depth: u64) -> Result<String, String> {
         return Err("on this chain blocks take their time: only proof of work can be done faster".to_owned());
     }
     let fork = tip.height - depth;
+    let final_block = client.query(|state| state.ledger().final_block()).await.map_err(stopped)?;
+    if let Some(block) = final_block.filter(|block| block.height > fork) {
+        return Err(format!("block {} is final, so only the blocks after it can be replaced", block.height));
+    }
     let branch = client.query(move |state| state.ledger().truncated(fork)).await.map_err(stopped)?;
     let mut branch = branch.ok_or_else(|| format!("the node has no state at height {fork} any more: choose a smaller depth"))?;
     // With a new miner each time, the blocks differ from the old ones, also from those of an earlier reorg.

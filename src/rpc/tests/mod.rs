@@ -132,6 +132,11 @@ async fn node_is_controlled_at_run_time() {
     let again: String = client.call("lab_reorg", json!({ "depth": 1 })).await.unwrap();
     assert!(again.starts_with("replaced 1 blocks"), "{again}");
 
+    server.node.command(rumormill_node::proto::Command::Finalize(mined[0].parse().unwrap()));
+    let height = server.node.tip().await.unwrap().height;
+    let error = client.call::<String>("lab_reorg", json!({ "depth": height })).await.unwrap_err();
+    assert!(error.to_string().contains("block 1 is final"), "{error}");
+
     let started: bool = client.call("mining_start", json!({ "hashes_per_second": 1 })).await.unwrap();
     let mining: Value = client.call("mining_status", json!({})).await.unwrap();
     assert_eq!((started, &mining["hashes_per_second"]), (true, &json!(1)));

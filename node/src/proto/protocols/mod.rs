@@ -79,7 +79,7 @@ pub trait Protocol: Send {
     /// A payment from or to this node's account has a new status.
     fn on_payment(&mut self, cx: &mut ProtocolContext<'_>, id: TxId, transfer: &Transfer, status: &PaymentStatus) {}
 
-    /// A block has become final; see [`ProtocolContext::finalize`]. After a restart, this reports the stored one.
+    /// A block has become final, and that is on disk; see [`ProtocolContext::finalize`]. After a restart, this reports the stored one.
     fn on_final(&mut self, cx: &mut ProtocolContext<'_>, id: BlockId, height: u64) {}
 
     /// The node has built a block for [`ProtocolContext::request_block`]. It need not be on the main chain.

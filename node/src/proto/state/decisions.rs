@@ -97,11 +97,11 @@ impl State {
         let before = self.sync.ledger.final_block();
         let moved = self.sync.ledger.finalize(&id);
         let Some(block) = self.sync.ledger.final_block().filter(|block| Some(*block) != before) else { return };
+        self.storage.add_final_block(block);
         match moved {
             Some(Connected::Tip { connected, reorg }) => self.on_new_tip(&connected, reorg.as_ref()),
             _ => self.store(&[]),
         }
-        self.cx.event(Event::Finalized { id, height: block.height });
         self.sync.on_finalized(&mut self.cx, &mut self.peers);
     }
 

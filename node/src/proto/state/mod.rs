@@ -292,7 +292,7 @@ impl State {
                     self.sync.schedule(cx, peers);
                 }
             }
-            Input::Confirmed(change) => self.storage.barrier.on_durable(change),
+            Input::Confirmed(change) => self.storage.on_durable(cx, change),
             Input::StoreFailed(error) => self.storage.on_store_failed(cx, &error),
             Input::ReadFailed(error) => self.storage.on_read_failed(cx, &error),
         }

@@ -307,7 +307,10 @@ impl Synchronizer {
         }
         let announced = peer.sync.knows_block(&id);
         self.end_request(cx, peers, &id, connection, 0);
-        if let Some(peer) = peers.get_mut(&connection) {
+        // A search asks every peer again and again, which must not slow down their other blocks.
+        if (announced || !self.search.includes(&id))
+            && let Some(peer) = peers.get_mut(&connection)
+        {
             // Otherwise its fast answers would attract all requests.
             peer.sync.body_window = (peer.sync.body_window / 4).max(1);
             peer.sync.withholding = true;

@@ -3,6 +3,8 @@
 //! Such a block may be on a branch that no peer announces, but peers serve every block that they have validated. So the node requests
 //! it from one peer after the other, then its parent, and so on until it reaches a known block. Each id authenticates the next header,
 //! so a peer cannot lead the search astray. The ledger then downloads and validates the branch like any other.
+//!
+//! All searches share one limit on headers. One that never ends keeps only its own headers, and gives way if they fill the limit.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Header, HeaderError, RefusalReason};
@@ -31,6 +33,43 @@ impl Search {
 
     pub(super) fn len(&self) -> usize {
         self.headers.len()
+    }
+
+    /// The headers that have arrived, from a wanted block backward.
+    fn branch(&self, target: BlockId) -> impl Iterator<Item = (BlockId, &Header)> {
+        let entry = |id| Some((id, self.headers.get(&id)?));
+        std::iter::successors(entry(target), move |(_, header)| entry(header.parent))
+    }
+
+    /// The wanted blocks that are still sought, each with the block that it needs next.
+    fn open(&self) -> impl Iterator<Item = (BlockId, BlockId)> {
+        self.progress.iter().filter_map(|(target, next)| Some((*target, next.ok()?)))
+    }
+
+    fn drop_unneeded_headers(&mut self) {
+        let mut needed = BTreeSet::new();
+        for (target, _) in self.open() {
+            for (id, _) in self.branch(target) {
+                // Branches share their older parts.
+                if !needed.insert(id) {
+                    break;
+                }
+            }
+        }
+        self.headers.retain(|id, _| needed.contains(id));
+    }
+
+    /// Gives up the longest branch, if another one waits for room.
+    fn make_room(&mut self) {
+        let needed: BTreeSet<_> = self.open().map(|(_, next)| next).collect();
+        if needed.len() < 2 {
+            return;
+        }
+        let Some((_, missing)) = self.open().max_by_key(|(target, _)| self.branch(*target).count()) else { return };
+        for next in self.progress.values_mut().filter(|next| **next == Ok(missing)) {
+            *next = Err(RefusalReason::Displaced);
+        }
+        self.drop_unneeded_headers();
     }
 }
 
@@ -67,8 +106,13 @@ impl Synchronizer {
                 self.search.progress.insert(target, next);
             }
         }
-        if self.search.progress.is_empty() {
-            self.search.headers.clear();
+
+        let has_ended = |target| !matches!(self.search.progress.get(target), Some(Ok(_)));
+        if earlier.keys().any(has_ended) {
+            self.search.drop_unneeded_headers();
+        }
+        if self.search.len() >= SOUGHT_HEADERS {
+            self.search.make_room();
         }
     }
 
@@ -84,8 +128,7 @@ impl Synchronizer {
         if ledger.header(&next).is_none() {
             return Ok(next);
         }
-        let branch = std::iter::successors(Some(target), |id| headers.get(id).map(|header| header.parent));
-        let branch: Vec<_> = branch.take_while(|id| *id != next).filter_map(|id| Some((id, headers.get(&id)?))).collect();
+        let branch: Vec<_> = self.search.branch(target).take_while(|(id, _)| *id != next).collect();
         for (id, header) in branch.into_iter().rev() {
             match ledger.insert_header_with_id(id, header, cx.clock()) {
                 Ok(()) => {}

@@ -17,6 +17,7 @@ mod claims;
 mod discovery;
 mod duplicate_key;
 mod faults;
+mod finality;
 mod handshake;
 mod hostile;
 mod hosts;

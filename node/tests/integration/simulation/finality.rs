@@ -85,6 +85,21 @@ fn node_moves_to_a_lighter_final_block_and_stays_there_after_a_restart() {
 }
 
 #[test]
+fn finality_is_reported_once_a_full_disk_has_room_again() {
+    let [chain, _] = fork(3, [0, 0]);
+    let mut net = Net::after(&chain);
+    net.add_with(fixed(&[]), &[&chain]);
+    net.sim.set_disk_full(0, true);
+    net.order(0, Command::Finalize(chain.blocks[2].id()));
+    net.order(0, Command::Finalize(chain.tip()));
+    assert_eq!(net.count(|event| matches!(event, Event::Finalized { .. })), 0);
+
+    net.sim.set_disk_full(0, false);
+    net.sim.run_for(10 * SECOND);
+    assert_eq!(net.count(|event| matches!(event, Event::Finalized { .. })), 2);
+}
+
+#[test]
 fn block_that_a_peer_keeps_beside_its_chain_is_fetched() {
     let [heavy, light] = fork(3, [40, 5]);
     let mut net = Net::after(&heavy);
