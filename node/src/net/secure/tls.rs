@@ -11,7 +11,7 @@ use crate::proto::Direction;
 use bytes::{BufMut, BytesMut};
 use rustls::client::Resumption;
 use rustls::crypto::CryptoProvider;
-use rustls::crypto::ring::{default_provider, kx_group};
+use rustls::crypto::ring::{self as ring_provider, kx_group};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::NoServerSessionStorage;
 use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection, version::TLS13};
@@ -68,11 +68,12 @@ impl Identity {
 }
 
 /// X25519 and Ed25519 only: no node uses other algorithms.
+#[allow(deprecated, reason = "ring lacks post-quantum key exchange, which protocol version 1 does not use")]
 fn provider() -> CryptoProvider {
     CryptoProvider {
         kx_groups: vec![kx_group::X25519],
         signature_verification_algorithms: certificate::SIGNATURES,
-        ..default_provider()
+        ..ring_provider::default_provider()
     }
 }
 
