@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn keys_that_were_free_in_earlier_releases_can_be_chosen() {
-        read("[keys]\nkill = 'i'\nrestart = 'R'\ncut = '['\nloss = ']'\n").unwrap();
+        read("[keys]\nkill = 'i'\nrestart = 'R'\ncut = '['\nloss = ']'\nfilter = 'F'\n").unwrap();
     }
 
     #[test]
@@ -195,7 +195,7 @@ mod tests {
         }
         let error = read("[columns]\nnodes = ['heigth']\nnode = []\n").unwrap_err();
         assert!(error.contains("did you mean `height`?") && error.contains("did you mean `nodes`?"), "{error}");
-        let error = read("[keys]\nhelp = 'F1'\nkill = 'r'\n").unwrap_err();
+        let error = read("[keys]\nhelp = 'F1'\nkill = 'r'\nrestart = 'r'\n").unwrap_err();
         assert!(error.contains("r is both kill and restart") && error.contains("config.toml:3:1"), "{error}");
         assert!(read("theme = ").unwrap_err().contains("invalid TOML"));
     }

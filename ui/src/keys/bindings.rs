@@ -29,7 +29,7 @@ const fn bind(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
         scope: Everywhere,
         requires: Requires::Nothing,
         in_footer: false,
-        gives_way: false,
+        is_custom: false,
     }
 }
 
@@ -45,7 +45,7 @@ const fn fault(action: Action, name: &'static str, keys: &'static [Key]) -> KeyB
 
 /// A lasting change of a cluster.
 const fn edit(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    bind(action, name, keys).views(&[ViewId::Cluster]).requires(Cluster).gives_way()
+    bind(action, name, keys).views(&[ViewId::Cluster]).requires(Cluster)
 }
 
 const fn peer(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
@@ -53,7 +53,7 @@ const fn peer(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
 }
 
 const fn payment(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    hint(action, name, keys).views(&[ViewId::Payments]).requires(Peers).gives_way()
+    hint(action, name, keys).views(&[ViewId::Payments]).requires(Peers)
 }
 
 /// A key that edits a text.
@@ -63,7 +63,7 @@ const fn text(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBi
 
 /// A key of the Peers view that the first page of a single node has too.
 const fn single(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
-    hint(action, name, keys).views(&[ViewId::Node]).requires(Requires::SingleNode).gives_way()
+    hint(action, name, keys).views(&[ViewId::Node]).requires(Requires::SingleNode)
 }
 
 impl KeyBinding {
@@ -84,10 +84,6 @@ impl KeyBinding {
         Self { requires, ..self }
     }
 
-    const fn gives_way(self) -> Self {
-        Self { gives_way: true, ..self }
-    }
-
     const fn help(self, help: &'static str) -> Self {
         Self { help, ..self }
     }
@@ -105,9 +101,8 @@ const NODE_VIEWS: &[ViewId] = &[ViewId::Node, ViewId::Peers, ViewId::Messages, V
 
 pub(super) static KEY_BINDINGS: LazyLock<Vec<KeyBinding>> = LazyLock::new(|| {
     let views = || ViewId::ALL.iter().zip(&VIEW_KEYS);
-    let show = |(view, key): (&ViewId, &'static Key)| KeyBinding {
-        gives_way: *view == ViewId::Payments,
-        ..bind(Action::Show(*view), view.name(), std::slice::from_ref(key)).help(view.help())
+    let show = |(view, key): (&ViewId, &'static Key)| {
+        bind(Action::Show(*view), view.name(), std::slice::from_ref(key)).help(view.help())
     };
     let views = || views().map(show);
     TABLE
@@ -201,7 +196,6 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Ranking, "ranking", &[ch('R')])
         .views(&[ViewId::Cluster])
         .requires(Class)
-        .gives_way()
         .help("Shows only the ranking of a class, or the whole view again"),
     fault(Action::Partition, "partition", &[ch('p')]).help("Separates the marked nodes, or the selected one, from all others"),
     hint(Action::PreviousPanel, "panel", &[key(KeyCode::Left), ch('h')]).views(PANEL_VIEWS).help("Goes to the previous panel"),
@@ -213,13 +207,11 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Pay, "pay", &[ch('$')])
         .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Payments])
         .requires(Peers)
-        .gives_way()
         .help("Opens a form to pay from the account of the selected node"),
     payment(Action::Bump, "bump", &[ch('b')]).help("Offers a higher fee for the selected payment of a node; asks for the fee"),
     payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment of a node, after confirmation"),
     hint(Action::Traffic, "traffic", &[ch('T')])
         .requires(Requires::Traffic)
-        .gives_way()
         .help("Starts or stops small payments from a single node to its peers"),
     peer(Action::Connect, "connect", &[ch('a')]).help("Connects the selected node to an address; asks for the address"),
     peer(Action::Disconnect, "disconnect", &[ch('X')]).help("Closes the connection with the selected peer, which may reconnect"),
@@ -268,12 +260,11 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Faster, "speed", &[ch('+'), ch('=')])
         .requires(Speed)
         .help("Runs at the next higher speed: up to a hundred times real time, then as fast as it can"),
-    hint(Action::SeekBack, "rewind", &[ch('[')]).requires(Live).gives_way().help("Shows what happened five seconds before, while the run goes on"),
-    hint(Action::SeekForward, "rewind", &[ch(']')]).requires(Live).gives_way().help("Goes five seconds forward again, up to the present"),
+    hint(Action::SeekBack, "rewind", &[ch('[')]).requires(Live).help("Shows what happened five seconds before, while the run goes on"),
+    hint(Action::SeekForward, "rewind", &[ch(']')]).requires(Live).help("Goes five seconds forward again, up to the present"),
     bind(Action::Problems, "problems", &[ch('E')])
-        .gives_way()
         .help("Lists all problems with their remedies. The next key applies to the node of the selected problem"),
-    bind(Action::Describe, "description", &[ch('i')]).gives_way().help("Shows the description of the run and its notes so far, and how to join a class"),
+    bind(Action::Describe, "description", &[ch('i')]).help("Shows the description of the run and its notes so far, and how to join a class"),
     bind(Action::PageUp, "page up", &[key(KeyCode::PageUp), ctrl('b')]).help("Moves up a page"),
     bind(Action::PageDown, "page down", &[key(KeyCode::PageDown), ctrl('f')]).help("Moves down a page"),
     bind(Action::HalfPageUp, "half page up", &[ctrl('u')]).help("Moves up half a page"),
@@ -295,10 +286,9 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::NextKind, "kinds", &[ch('f')])
         .views(&[ViewId::Messages])
         .help("Shows only messages of the next kind; after the last kind, all messages. In the diagram, chooses the kinds to hide"),
-    bind(Action::Columns, "nodes", &[ch('|')]).views(&[ViewId::Messages]).gives_way().help("Chooses the nodes of the diagram"),
+    bind(Action::Columns, "nodes", &[ch('|')]).views(&[ViewId::Messages]).help("Chooses the nodes of the diagram"),
     hint(Action::Diagram, "switch", &[ch('d')])
         .views(&[ViewId::Messages])
-        .gives_way()
         .help("Switches between the sequence diagram of a custom protocol and the relayed blocks and payments"),
     hint(Action::NextLevel, "level", &[ch('v')])
         .views(&[ViewId::Logs])
@@ -318,10 +308,9 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Show(ViewId::Cluster), "", &[]),
     bind(Action::Stage, "stage", &[ch('V')])
         .requires(Requires::Stage)
-        .gives_way()
         .help("Returns to the stage of a demo or a lesson: its note and its large panels"),
     hint(Action::Help, "help", &[ch('?')]).help("Explains the words on the dashboard, and all keys"),
-    bind(Action::Redraw, "redraw", &[ctrl('l')]).gives_way().help("Draws the screen again, as after another program has written to the terminal"),
+    bind(Action::Redraw, "redraw", &[ctrl('l')]).help("Draws the screen again, as after another program has written to the terminal"),
     bind(Action::Suspend, "suspend", &[ctrl('z')]).help("Suspends the program; `fg` in the shell resumes it"),
     hint(Action::Quit, "quit", &[ch('q'), ctrl('c')]).help("Ends the run"),
     hint(Action::Complete, "complete", &[key(KeyCode::Tab)])

@@ -237,9 +237,8 @@ pub(crate) struct KeyBinding {
     /// One sentence.
     pub help: &'static str,
     pub in_footer: bool,
-    /// Whether it gives up a key that the user has chosen for another action. Every binding that is added after the first release
-    /// does, so that configurations remain valid.
-    pub gives_way: bool,
+    /// Whether the user chose its keys.
+    pub is_custom: bool,
 }
 
 /// What receives the keys.
@@ -355,6 +354,9 @@ impl Key {
 #[derive(Clone, Debug)]
 pub struct KeyMap(Vec<KeyBinding>);
 
+/// It always quits.
+const CONTROL_C: Key = Key { code: KeyCode::Char('c'), control: true };
+
 impl Default for KeyMap {
     fn default() -> Self {
         Self(KEY_BINDINGS.to_vec())
@@ -413,18 +415,15 @@ impl KeyMap {
     /// there is no such action.
     pub fn set(&mut self, action: &str, keys: &[Key]) -> bool {
         let mut keys = keys.to_vec();
-        let control_c = Key { code: KeyCode::Char('c'), control: true };
-        if action == Action::Quit.name() && !keys.contains(&control_c) {
-            keys.push(control_c);
+        if action == Action::Quit.name() && !keys.contains(&CONTROL_C) {
+            keys.push(CONTROL_C);
         }
         // Key bindings live as long as the program.
         let keys: &'static [Key] = keys.leak();
         let mut bindings: Vec<_> = self.changeable().filter(|binding| binding.action.name() == action).collect();
-        // A configuration that names a new action knows it, so a conflict is a mistake.
-        let is_new = bindings.iter().all(|binding| binding.gives_way);
         for binding in &mut bindings {
             binding.keys = keys;
-            binding.gives_way &= !is_new;
+            binding.is_custom = true;
         }
         !bindings.is_empty()
     }
@@ -435,15 +434,29 @@ impl KeyMap {
         Some((key.label(GlyphSet::Ascii), bindings.map(|index| self.0[index].action.name())))
     }
 
-    /// Takes the keys that other actions have from the bindings that earlier releases did not have. Call it after the last
-    /// [`set`](Self::set).
+    /// Takes the user's keys away from the actions that have them by default. Call it after the last [`set`](Self::set).
     pub fn resolve_conflicts(&mut self) {
         while let Some((key, bindings)) = self.ambiguous_key()
-            && let Some(index) = bindings.into_iter().find(|index| self.0[*index].gives_way)
+            && let Some(index) = self.loser(key, bindings)
         {
             let binding = &mut self.0[index];
             binding.keys = binding.keys.iter().copied().filter(|other| *other != key).collect::<Vec<_>>().leak();
         }
+    }
+
+    /// Which of two bindings has to give up the key that they share. `None` if only the user can decide that.
+    fn loser(&self, key: Key, bindings: [usize; 2]) -> Option<usize> {
+        if key == CONTROL_C {
+            return None;
+        }
+        let default = bindings.into_iter().find(|index| !self.0[*index].is_custom);
+        // An action can gain bindings in other views after the user has chosen its key. They must not invalidate that choice.
+        default.or_else(|| bindings.into_iter().find(|index| self.is_additional(*index)))
+    }
+
+    /// Whether an earlier binding has the same action.
+    fn is_additional(&self, index: usize) -> bool {
+        self.0[..index].iter().any(|earlier| earlier.action == self.0[index].action)
     }
 
     /// A key that triggers two actions in the same place, and the indices of their bindings.

@@ -35,20 +35,31 @@ fn users_can_change_keys() {
 }
 
 #[test]
-fn newer_bindings_give_way_to_the_keys_of_the_user() {
+fn users_key_wins_over_every_default() {
     let [run, _] = snapshots();
-    let changed = |action, key: Key| {
+    for &key in KEY_BINDINGS.iter().flat_map(|binding| binding.keys).filter(|key| **key != CONTROL_C) {
         let mut keys = KeyMap::default();
-        keys.set(action, &[key]);
+        keys.set("help", &[key]);
         keys.resolve_conflicts();
-        keys
-    };
-    for (action, key) in [("kill", "i"), ("kill", "R"), ("kill", "["), ("kill", "]"), ("seek-back", "x")] {
-        let key = key.parse().unwrap();
-        let keys = changed(action, key);
-        assert_eq!((keys.lookup(key, InputMode::View(ViewId::Cluster), &run), keys.conflict()), (Some(Action::Kill), None));
+        assert_eq!(keys.conflict(), None);
+        for view in ViewId::ALL {
+            assert_eq!(keys.lookup(key, InputMode::View(*view), &run), Some(Action::Help), "{key:?}");
+        }
     }
-    assert!(changed("describe", "x".parse().unwrap()).conflict().is_some());
+}
+
+#[test]
+fn only_the_users_own_bindings_and_ctrl_c_conflict() {
+    for (actions, key, is_conflict) in
+        [(&["kill", "restart"][..], "F5", true), (&["kill", "seek-back"], "F5", false), (&["kill"], "Ctrl-C", true)]
+    {
+        let mut keys = KeyMap::default();
+        for action in actions {
+            keys.set(action, &[key.parse().unwrap()]);
+        }
+        keys.resolve_conflicts();
+        assert_eq!(keys.conflict().is_some(), is_conflict, "{actions:?}");
+    }
 }
 
 #[test]
