@@ -216,7 +216,8 @@ impl Builder {
             return Err(wrong("not a number"));
         }
         let (slot, second) = (usize::from(field == Field::Jitter), Decimal::new(1, 9));
-        let (factor, unit) = match (column.factor, field.unit().and_then(|unit| values.slots[unit as usize].as_ref())) {
+        let unit_column = field.unit().and_then(|unit| values.slots[unit as usize].as_ref());
+        let (factor, unit) = match (column.factor, unit_column.filter(|(unit, ..)| self.remarks.applies(unit, &column))) {
             _ if !own_unit.is_empty() => {
                 (Some(quantity.value_factor(own_unit).ok_or_else(|| wrong("no value with a known unit"))?), Unit::Value)
             }

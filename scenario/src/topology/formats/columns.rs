@@ -68,6 +68,8 @@ pub(crate) struct Column {
     pub is_round_trip: bool,
     /// If a node or link has several columns for one field, the lowest counts.
     pub rank: usize,
+    /// The known name that it has, without a unit.
+    pub stem: &'static str,
 }
 
 /// Names in lower case, without anything but letters and digits. Those that come first count more.
@@ -157,7 +159,12 @@ impl Column {
 
     /// A column without a unit, which counts more than all others.
     pub(crate) fn plain(field: Field, is_of_links: bool) -> Self {
-        Self { field, is_of_links, factor: None, seconds_below: None, is_round_trip: false, rank: 0 }
+        Self { field, is_of_links, factor: None, seconds_below: None, is_round_trip: false, rank: 0, stem: "" }
+    }
+
+    /// Whether this column of units is named after another column, as `LinkSpeedUnits` is after `LinkSpeed`.
+    pub(super) fn is_unit_of(&self, other: &Self) -> bool {
+        other.field.unit() == Some(self.field) && !other.stem.is_empty() && self.stem.starts_with(other.stem)
     }
 
     fn find(name: &str, names: Names, is_of_links: bool) -> Option<Self> {
@@ -172,6 +179,11 @@ pub(super) fn names_nodes(name: &str) -> bool {
     lists.any(|(_, known)| known.contains(&&*name))
 }
 
+/// Whether these are the columns of a table of links.
+pub(super) fn has_both_ends(columns: &[Option<Column>]) -> bool {
+    [Field::Source, Field::Target].iter().all(|end| columns.iter().flatten().any(|column| column.field == *end))
+}
+
 /// Whether nobody expects an effect of this name.
 pub(super) fn is_drawing(name: &str) -> bool {
     DRAWING.contains(&&*compact(name))
@@ -183,11 +195,12 @@ fn compact(name: &str) -> String {
 
 /// What a name is, if it is in a list, with the unit behind it: `latency_ms`, `Latency (ms)`, `bandwidthMbps`, `avg_rtt`. Nothing depends
 /// on underscores, because igraph removes them when it writes GML.
-fn recognize(name: &str, known: &[&str], plain: Column) -> Option<Column> {
+fn recognize(name: &str, known: &[&'static str], plain: Column) -> Option<Column> {
     const SEPARATORS: [char; 6] = [' ', '_', '-', '.', '(', '['];
     let whole = compact(name);
     let Some(quantity) = plain.field.quantity() else {
-        return Some(Column { rank: known.iter().position(|known| *known == whole)?, ..plain });
+        let rank = known.iter().position(|known| *known == whole)?;
+        return Some(Column { rank, stem: known[rank], ..plain });
     };
     let average = ["average", "avg", "mean", "median"];
     known.iter().enumerate().find_map(|(rank, known)| {
@@ -195,6 +208,7 @@ fn recognize(name: &str, known: &[&str], plain: Column) -> Option<Column> {
         if !start.starts_with(known) {
             return None;
         }
+        let plain = Column { stem: known, ..plain };
         // The unit as it is written: its letters can be upper-case.
         let skipped = whole.chars().count() - start.chars().count() + known.len();
         let behind = name.char_indices().filter(|(_, c)| c.is_alphanumeric()).nth(skipped).map_or(name.len(), |(at, _)| at);

@@ -1,7 +1,7 @@
 //! CSV: a table of links, and optionally one of nodes. Each begins with the names of its columns.
 
 use super::builder::{Builder, Values};
-use super::columns::{Column, Field, names_nodes};
+use super::columns::{Column, Field, has_both_ends, names_nodes};
 use super::{Mistake, limits};
 use csv::{ReaderBuilder, StringRecord};
 
@@ -21,7 +21,7 @@ impl Table {
         let columns = |of: fn(&str) -> Option<Column>| header.iter().map(|name| of(name.trim())).collect::<Vec<_>>();
         let has = |columns: &[Option<Column>], field| columns.iter().flatten().any(|column| column.field == field);
         let of_links = columns(Column::of_links);
-        if has(&of_links, Field::Source) && has(&of_links, Field::Target) {
+        if has_both_ends(&of_links) {
             return Some(Self { header: header.clone(), columns: of_links, is_of_links: true });
         }
         let of_nodes = columns(Column::of_nodes);
@@ -120,7 +120,8 @@ fn first_header(text: &str) -> Result<(usize, u8), Mistake> {
         }
         at += line.len();
     }
-    let cause = "no line has the names of the columns: begin the file with a line such as source,target,latency_ms";
+    let cause = "no line has the names of the columns: begin the file with a line such as source,target,latency_ms. A matrix must be \
+                 square, with the same labels on its rows and columns";
     Err(Mistake::new(0, cause))
 }
 

@@ -1,7 +1,7 @@
 //! Edge lists, as NetworkX, igraph and SNAP write them: a link in each line, usually without a header.
 
 use super::builder::{Builder, Values};
-use super::columns::{Column, Field};
+use super::columns::{Column, Field, has_both_ends};
 use super::values::is_missing;
 use super::{Mistake, limits};
 
@@ -32,8 +32,7 @@ fn unquote(text: &str) -> &str {
 /// The columns that a line names, if it is a header. Only those with spaces between their names get here.
 fn header(line: &Line<'_>) -> Option<Vec<Option<Column>>> {
     let columns: Vec<_> = line.cells.iter().map(|name| Column::of_links(name)).collect();
-    let fields = columns.iter().take(2).map(|column| column.map(|column| column.field));
-    fields.eq([Some(Field::Source), Some(Field::Target)]).then_some(columns)
+    has_both_ends(&columns).then_some(columns)
 }
 
 /// Whether a text begins as an edge list does. A header with unknown names must not become a link.

@@ -1,7 +1,7 @@
 //! Files that describe a network, as other programs and people write them: CSV, GraphML and GML. All of them are read into one
 //! [`Network`], which can be written as GraphML and CSV.
 //!
-//! - `csv`, `edge_list`, `graphml`, `gml`: the formats, each read as nodes and links with named values
+//! - `csv`, `edge_list`, `matrix`, `graphml`, `gml`: the formats, each read as nodes and links with named values
 //! - `columns`, `values`: which values have a meaning here, and their units
 //! - `builder`: joins nodes and links to a network, and checks it
 //! - `remarks`: what users have to know about that
@@ -13,6 +13,7 @@ mod csv;
 mod edge_list;
 mod gml;
 mod graphml;
+mod matrix;
 mod remarks;
 mod values;
 mod write;
@@ -153,6 +154,7 @@ impl Network {
             "" => Err(Mistake::new(0, "the file is empty")),
             start if start.starts_with('<') => graphml::read(text, builder),
             start if gml::is_gml(start) => gml::read(text, builder),
+            _ if let Some(matrix) = matrix::Matrix::recognize(text) => matrix.read(builder),
             _ if !csv::has_header(text) && edge_list::is_edge_list(text) => edge_list::read(text, builder),
             _ => csv::read(text, builder),
         };

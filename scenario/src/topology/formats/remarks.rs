@@ -40,6 +40,11 @@ impl Remarks {
         }
     }
 
+    /// Whether a column of units applies to a column of numbers: unless it is named after another one in the file.
+    pub(super) fn applies(&self, unit: &Column, numbers: &Column) -> bool {
+        unit.is_unit_of(numbers) || !self.columns.iter().any(|usage| unit.is_unit_of(&usage.column))
+    }
+
     /// Notes a value that counts.
     pub(crate) fn add(&mut self, column: Column, value: f64, unit: Unit) {
         let Some(usage) = self.columns.iter_mut().find(|usage| usage.column == column) else { return };

@@ -301,7 +301,7 @@ fn errors_name_place_cause_and_fix() {
         ("", "file:1:1: the file is empty"),
         (
             "1,2,3\n",
-            "file:1:1: no line has the names of the columns: begin the file with a line such as source,target,latency_ms",
+            "file:1:1: no line has the names of the columns: begin the file with a line such as source,target,latency_ms. A matrix must be square, with the same labels on its rows and columns",
         ),
         ("id,region\na,x", "file:1:1: the file has nodes but no links: append a table with the columns source and target"),
         ("source,target,delay\n\n# x\n\"a\",b,fast", "file:4:7: \"fast\" is not a number: write a time such as 20 or 20ms"),
@@ -330,7 +330,7 @@ fn errors_name_place_cause_and_fix() {
         ("source,target\na", "file:2:1: the target of a link is missing"),
         (
             "one,other\na,b\nb,c",
-            "file:1:1: no line has the names of the columns: begin the file with a line such as source,target,latency_ms",
+            "file:1:1: no line has the names of the columns: begin the file with a line such as source,target,latency_ms. A matrix must be square, with the same labels on its rows and columns",
         ),
         ("id,region\nana,x\nana,y\nsource,target\nana,ana", "file:3:1: the node \"ana\" is listed twice: remove one of them"),
         (
@@ -429,4 +429,65 @@ proptest! {
     fn any_text_is_a_network_or_an_error(text in "(source,target,latency\n|<graphml>|<graph>|<node id='a'/>|graph \\[|node \\[|id 1|\\]|a,b,1|\"|\n|,|\\PC){0,12}") {
         let _ = Network::parse("file", &text);
     }
+}
+
+#[test]
+fn square_matrix_is_a_network_with_any_labels() {
+    let expected = parse("source,target,latency\na,b,12\na,c,80\nb,c,71\n").links;
+    for (text, first) in [
+        ("0 12 80\n12 0 71\n80 71 0\n", "n0"),
+        ("# ms\r\n2\t12\t80\r\n12\t3\t71\r\n80\t71\t2\r\n", "n0"),
+        (",12,80\n12,,71\n80,71,\n", "n0"),
+        ("0.0e+00 1.2e+01 8.0e+01\n0 0 7.1e+01\n0 0 0\n", "n0"),
+        (",0,1,2\n0,0,12,80\n1,12,0,71\n2,80,71,0\n", "0"),
+        ("0,1,2\n0,12,80\n12,0,71\n80,71,0\n", "0"),
+        ("a,b,c\n0,12,80\n12,0,71\n80,71,0\n", "a"),
+        ("0,12,80,\n12,0,71,\n,,,\n80,71,0,\n", "n0"),
+        ("sep=;\n;A;B;C;\na;0;12;80;\nb;12;0;71;\nc;80;71;0;\n", "a"),
+        ("a 0 12 80\nb 12 0 71\nc 80 71 0\n", "a"),
+        ("  a b c\na - 12 80\nb 12 - 71\nc 80 71 -\n", "a"),
+        ("name;c;b;a\na;80;12,0;1\nb;71;1;12\nc;1;71;80\n", "a"),
+        ("rtt_s,\"Rome, IT\",b,c\n\"Rome, IT\",,0.024,0.16\nb,,,0.142\nc,,,\n", "Rome, IT"),
+    ] {
+        let network = parse(text);
+        assert_eq!((&network.links, &*network.nodes[0].name), (&expected, first), "{text}");
+    }
+}
+
+#[test]
+fn matrix_can_be_asymmetric_and_lack_links() {
+    let network = parse("0 12 -1\n20 0 71\ninf 71 0\n");
+    assert_eq!((latencies(&network), network.links.len()), ([12.0, 20.0], 2));
+    assert!(error("0 12 80\n12 0 x\n80 71 0\n").contains("not a number"));
+    assert!(error(",a,b\na,0,slow\nb,5,0\n").contains("file:2:1: \"slow\" is not a number"));
+}
+
+#[test]
+fn square_edge_list_is_not_a_matrix() {
+    for (text, links) in [
+        ("0 1\n1 0\n", 1),
+        ("0 1\n1 2\n2 0\n", 3),
+        ("0 1 5\n1 2 7.5\n", 2),
+        ("0 1 5\n1 2 7\n2 3 9\n", 3),
+        ("a b 5\nb c 7\nc a 9\n", 3),
+        ("source,target,weight\n0,1,5\n2,0,7\n2,3,0\n", 3),
+    ] {
+        let network = parse(text);
+        assert!(network.links.len() == links && network.links[0].there.latency.is_none(), "{text}");
+    }
+}
+
+#[test]
+fn edge_list_can_begin_with_an_id() {
+    for delimiter in [" ", ",", "\t"] {
+        let text = "id source target latency\n1 a b 5\n2 b c 7\n".replace(' ', delimiter);
+        assert_eq!(parse(&text), parse("source,target,latency\na,b,5\nb,c,7\n"), "{text}");
+    }
+}
+
+#[test]
+fn column_of_units_applies_to_the_column_that_it_is_named_after() {
+    let gml = |values| format!("graph [ edge [ source 0 target 1 LinkSpeed \"1\" LinkSpeedUnits \"G\" {values} ] ]");
+    assert_eq!(parse(&gml("bandwidth 8")).links[0].there.bandwidth, Some(1_000_000));
+    assert!(error(&gml("bandwidth 1000000000")).contains("Without a unit, it is in Mbit/s"));
 }

@@ -1,0 +1,177 @@
+//! Square latency matrices: a row for each sender and a column for each receiver, with or without labels.
+//!
+//! A short edge list can be square too. A table is a matrix if its rows and columns have the same labels, or else if its numbers make
+//! no sense as an edge list: see [`Matrix::is_unambiguous`].
+
+use super::Mistake;
+use super::builder::{Builder, Values};
+use super::columns::{Column, Field, has_both_ends};
+use super::values::{is_infinite, is_missing};
+use crate::values::parse::split_unit;
+use csv::{ReaderBuilder, StringRecord, Trim};
+use std::collections::BTreeSet;
+
+/// The most columns that an edge list has a use for: two ends and four conditions.
+const EDGE_COLUMNS: usize = 6;
+
+struct Row {
+    at: usize,
+    cells: StringRecord,
+}
+
+pub(super) struct Matrix {
+    rows: Vec<Row>,
+    /// The cells of a row before its first latency: 1 with labels, otherwise 0.
+    indent: usize,
+    senders: Vec<String>,
+    receivers: Vec<String>,
+    /// The cell above the labels of the rows, which can name the unit.
+    corner: String,
+    has_decimal_commas: bool,
+}
+
+impl Matrix {
+    pub(super) fn recognize(text: &str) -> Option<Self> {
+        let (_, first) = lines(text).next()?;
+        let delimiter = [b';', b'\t', b'|', b','].into_iter().find(|delimiter| first.as_bytes().contains(delimiter));
+        // Labels and a trailing delimiter can each add a cell.
+        let width = split(first, delimiter)?.len();
+        let size = lines(text).take(width + 3).count();
+        if size < 2 || size.abs_diff(width) > 2 {
+            return None;
+        }
+        let rows = lines(text).map(|(at, line)| Some(Row { at, cells: split(line, delimiter)? }));
+        let mut rows: Vec<Row> = rows.collect::<Option<_>>()?;
+
+        if rows.iter().all(|row| row.cells.len() > 2 && row.cells.iter().next_back() == Some("")) && width > size {
+            for row in &mut rows {
+                row.cells.truncate(row.cells.len() - 1);
+            }
+        }
+
+        let top = rows[0].cells.clone();
+        let has_header = is_header(&top, size);
+        if has_header {
+            rows.remove(0);
+        }
+        let count = rows.len();
+        let indent = rows[0].cells.len().checked_sub(count).filter(|indent| *indent <= 1)?;
+        if count < 2 || rows.iter().any(|row| row.cells.len() != indent + count) {
+            return None;
+        }
+
+        let row_labels: Vec<String> = rows.iter().map(|row| row.cells[0].to_owned()).collect();
+        let receivers: Vec<String> = match (has_header, indent) {
+            (true, _) => top.iter().skip(top.len().checked_sub(count)?).map(|label| spelled_as(label, &row_labels)).collect(),
+            (false, 1) => row_labels.clone(),
+            (false, _) => (0..count).map(|node| format!("n{node}")).collect(),
+        };
+        let senders = if indent == 1 { row_labels } else { receivers.clone() };
+        let names: BTreeSet<_> = senders.iter().collect();
+        if names.len() != count || names != receivers.iter().collect() {
+            return None;
+        }
+
+        let corner = if has_header && top.len() > count { top[0].to_owned() } else { String::new() };
+        let matrix = Self { rows, indent, senders, receivers, corner, has_decimal_commas: delimiter != Some(b',') };
+        let names_ends = has_both_ends(&top.iter().map(Column::of_links).collect::<Vec<_>>());
+        (has_header && indent == 1 || !names_ends && matrix.is_unambiguous()).then_some(matrix)
+    }
+
+    fn cell(&self, from: usize, to: usize) -> &str {
+        &self.rows[from].cells[self.indent + to]
+    }
+
+    fn positions(&self) -> impl Iterator<Item = (usize, usize)> {
+        let count = self.rows.len();
+        (0..count).flat_map(move |from| (0..count).map(move |to| (from, to)))
+    }
+
+    /// Whether it shows that its numbers are latencies: by an empty diagonal, by symmetry, by its width, or by fractions in the columns where
+    /// an edge list has its nodes.
+    fn is_unambiguous(&self) -> bool {
+        let count = self.rows.len();
+        let mut ends = self.rows.iter().flat_map(|row| row.cells.iter().take(2));
+        let has_fractions = ends.any(|cell| number(cell).is_some_and(|number| number.fract() != 0.0));
+        let has_empty_diagonal = (0..count).all(|node| is_no_link(self.cell(node, node)));
+        let is_symmetric = self.positions().all(|(from, to)| self.cell(from, to) == self.cell(to, from));
+        // With two columns, `0 1` and `1 0` are the two directions of a link.
+        let has_shape = count > 2 && (has_empty_diagonal || is_symmetric) || count > EDGE_COLUMNS;
+        // A single typo is reported, instead of turning the matrix into an edge list.
+        let words = self.positions().filter(|(from, to)| !is_value(self.cell(*from, *to))).count();
+        (has_fractions || has_shape) && words <= 1
+    }
+
+    pub(super) fn read(&self, mut builder: Builder) -> Result<Builder, Mistake> {
+        builder.numbers.has_decimal_commas = self.has_decimal_commas;
+        let (name, column) = match Column::of_links(&self.corner).filter(|column| column.field.quantity().is_some()) {
+            Some(column) => (self.corner.as_str(), column),
+            None => ("matrix", Column::plain(Field::Latency, true)),
+        };
+        builder.name(name, Some(column));
+
+        for (sender, row) in self.senders.iter().zip(&self.rows) {
+            let mut node = Values::default();
+            node.set(Column::plain(Field::Id, false), sender, row.at);
+            builder.node(node, row.at)?;
+        }
+        for (from, to) in self.positions() {
+            if self.senders[from] == self.receivers[to] || is_no_link(self.cell(from, to)) {
+                continue;
+            }
+            let at = self.rows[from].at;
+            let mut link = Values::default();
+            link.set(Column::plain(Field::Source, true), &self.senders[from], at);
+            link.set(Column::plain(Field::Target, true), &self.receivers[to], at);
+            link.set(column, self.cell(from, to), at);
+            builder.link(link, true, at)?;
+        }
+        Ok(builder)
+    }
+}
+
+/// The lines that are neither blank nor comments, with their positions.
+fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let all = text.split_inclusive('\n').scan(0, |end, line| Some((std::mem::replace(end, *end + line.len()), line)));
+    all.filter(|(_, line)| {
+        !line.trim().trim_matches([',', ';']).is_empty() && !line.starts_with(['#', '%']) && !line.starts_with("sep=")
+    })
+}
+
+/// Without a delimiter, spaces separate the cells.
+fn split(line: &str, delimiter: Option<u8>) -> Option<StringRecord> {
+    let Some(delimiter) = delimiter else {
+        return Some(line.split_whitespace().map(|cell| cell.trim_matches('"')).collect());
+    };
+    let mut reader = ReaderBuilder::new().delimiter(delimiter).has_headers(false).trim(Trim::All).from_reader(line.as_bytes());
+    reader.records().next()?.ok()
+}
+
+/// Whether the first of this many rows has labels. pandas and R number the columns if they have no names.
+fn is_header(top: &StringRecord, rows: usize) -> bool {
+    let corner = usize::from(rows == top.len());
+    let labels = || top.iter().skip(corner);
+    let is_numbered = [0, 1].into_iter().any(|first| labels().zip(first..).all(|(label, number)| label.parse() == Ok(number)));
+    let has_ids = !is_value(&top[0]) && labels().all(|label| label.parse::<u64>().is_ok());
+    let has_room = rows > top.len() || rows == top.len() && number(&top[0]).is_none();
+    has_room && (is_numbered || has_ids || !labels().all(is_value))
+}
+
+/// The label of a column as its row has it. Headers are often capitalized.
+fn spelled_as(label: &str, row_labels: &[String]) -> String {
+    let same = row_labels.iter().find(|known| *known == label);
+    same.or_else(|| row_labels.iter().find(|known| known.eq_ignore_ascii_case(label))).map_or(label, String::as_str).to_owned()
+}
+
+fn number(cell: &str) -> Option<f64> {
+    split_unit(cell).0.replace(',', ".").parse().ok()
+}
+
+fn is_value(cell: &str) -> bool {
+    is_no_link(cell) || number(cell).is_some()
+}
+
+/// Programs write 0 or -1 for pairs that are not linked or were not measured.
+fn is_no_link(cell: &str) -> bool {
+    is_missing(cell) || is_infinite(cell) || matches!(number(cell), Some(0.0 | -1.0))
+}
