@@ -198,6 +198,7 @@ mod tests {
             assert_eq!((files.len(), network.nodes.len()), (1, 1_000));
             assert_eq!(network.links.iter().map(|link| link.ends).collect::<Vec<_>>(), preset.edges());
         }
-        assert_eq!(export::omitted(&preset, true), Vec::<&str>::new());
+        let omitted = export::omitted(&preset, true);
+        assert!(omitted.contains(&"expectations") && !omitted.contains(&"link conditions"), "{omitted:?}");
     }
 }

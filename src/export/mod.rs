@@ -4,17 +4,19 @@
 //! files: on real machines, other tools provide them.
 
 mod kubernetes;
+mod omitted;
 
 pub(crate) use kubernetes::job_manifests;
 pub use kubernetes::{SERVER_SIDE, sweep_job};
+pub use omitted::omitted;
 
+use crate::config::values::ChainName;
 use crate::rpc::{TOKEN_VARIABLE, new_token};
 use clap::ValueEnum;
-use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::Mining;
 use rumormill_node::store::directory::replace_file;
-use rumormill_scenario::limits::MAX_NODES;
-use rumormill_scenario::{Plan, Preset};
+use rumormill_scenario::limits::{MAX_NODES, MAX_TRIES};
+use rumormill_scenario::{NetworkProfile, Preset, Seal};
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -79,6 +81,8 @@ struct NodeFile {
     max_inbound: u64,
     max_outbound: u64,
     min_peers: u64,
+    chain: ChainName,
+    profile: NetworkProfile,
 }
 
 /// Longest name of a project: a StatefulSet adds the number of a pod and a hash, and labels have at most 63 characters.
@@ -92,6 +96,22 @@ fn project_name(preset: &Preset) -> String {
     parts.join("-").chars().take(MAX_NAME).collect::<String>().trim_end_matches('-').to_owned()
 }
 
+/// Of the chains that single nodes can be on, the one with the preset's seal or streams.
+fn chain_of(preset: &Preset) -> ChainName {
+    match preset.nodes.mining.as_ref().map(|mining| mining.seal).unwrap_or_default() {
+        Seal::Work if preset.chain.streams.is_empty() => ChainName::Lab,
+        Seal::Work => ChainName::Tristream,
+        Seal::Space => ChainName::Space,
+        Seal::Clock => ChainName::Clock,
+    }
+}
+
+/// A simulation has slower miners. All of them speed up by the same factor, so that they keep their shares.
+fn real_hash_rate(preset: &Preset, rate: u64) -> u64 {
+    let average = preset.nodes.mining.as_ref().map_or(1, |mining| mining.tries_per_second);
+    (rate.saturating_mul(Mining::DEFAULT_TRIES) / average.clamp(1, Mining::DEFAULT_TRIES)).min(MAX_TRIES)
+}
+
 /// The nodes of a preset. `host` returns the name with which others reach a node.
 fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<String>, ExportError> {
     let edges = preset.edges();
@@ -103,6 +123,8 @@ fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<Strin
         let hash_rate = preset.hash_rate(node);
         let settings = preset.settings(node);
         let (exchange, kademlia) = (settings.peer_exchange.unwrap_or(false), settings.kademlia.unwrap_or(false));
+        let mut tuning = preset.tuning();
+        tuning.sync.mode = settings.sync.or(tuning.sync.mode);
         toml::to_string(&NodeFile {
             name: format!("n{node}"),
             port: PORT,
@@ -113,15 +135,16 @@ fn node_files(preset: &Preset, host: impl Fn(u32) -> String) -> Result<Vec<Strin
             rpc_port: RPC_PORT,
             rpc_listen: "::",
             mine: hash_rate.is_some(),
-            // A simulation has slower miners.
-            tries: hash_rate.map(|tries| tries.max(Mining::DEFAULT_TRIES)),
+            tries: hash_rate.map(|rate| real_hash_rate(preset, rate)),
             peer_exchange: exchange,
             kademlia,
             max_inbound: settings.max_inbound.map_or(links.max(32), u64::from),
             max_outbound: settings.max_outbound.map_or(links.max(8), u64::from),
             min_peers: if exchange || kademlia { links.max(3) } else { links },
+            chain: chain_of(preset),
+            profile: settings.profile.unwrap_or_default(),
         })
-        .map(|text| text + &preset.tuning().to_toml())
+        .map(|text| text + &tuning.to_toml())
     };
     (0..preset.nodes.count).map(|node| file(node).map_err(|error| ExportError::Format(error.to_string()))).collect()
 }
@@ -208,36 +231,6 @@ fn make_readable(path: &Path, mode: u32) -> std::io::Result<()> {
 #[cfg(not(unix))]
 fn make_readable(_: &Path, _: u32) -> std::io::Result<()> {
     Ok(())
-}
-
-/// What the preset has and the files do not contain. Those of a network have its link conditions, except rare ones.
-pub fn omitted(preset: &Preset, is_network: bool) -> Vec<&'static str> {
-    let plan = Plan::new(preset);
-    let has = |is_omitted: fn(&LinkConditions) -> bool| plan.links.values().any(is_omitted);
-    let parts = if is_network {
-        vec![
-            (has(|link| link.reorder > 0), "reordered packets"),
-            (has(|link| link.duplicate > 0), "duplicated packets"),
-            (has(|link| link.corrupt > 0), "corrupted packets"),
-        ]
-    } else {
-        let settings: Vec<_> = (0..preset.nodes.count).map(|node| preset.settings(node)).collect();
-        vec![
-            (has(|link| *link != LinkConditions::default()), "link conditions"),
-            (settings.iter().any(|node| node.bandwidth.is_some()), "nodes.bandwidth"),
-            (settings.iter().any(|node| node.download.is_some()), "nodes.download"),
-            (settings.iter().any(|node| node.uploads.is_some()), "nodes.uploads"),
-            (preset.nodes.have_routers(), "nodes.nat"),
-            (preset.transport != Default::default(), "transport"),
-            (preset.chain.padding.is_some(), "chain.padding"),
-            (preset.chain.validation_time.is_some(), "chain.validation_time"),
-            (!preset.traffic.is_zero(), "traffic"),
-            (!preset.timeline.is_empty() || !preset.random_faults.is_empty(), "the timeline"),
-            (!preset.adversaries.is_empty(), "adversaries"),
-            (!preset.expectations.is_empty(), "expectations"),
-        ]
-    };
-    parts.into_iter().filter(|(has_part, _)| *has_part).map(|(_, name)| name).collect()
 }
 
 fn yaml(value: &impl Serialize) -> Result<String, ExportError> {

@@ -37,8 +37,51 @@ fn large_presets_are_rejected_and_missing_parts_are_named() {
                 nodes = { count = 2, bandwidth = \"1 MB/s\", download = \"1 MB/s\", uploads = \"sequential\" }\n\
                 chain = { padding = \"1 MB\", validation_time = \"1s\" }\ntraffic = { transactions_per_second = 1 }\n";
     let preset = Preset::parse("mine", text).unwrap_or_else(|error| panic!("{error}"));
-    let expected = ["nodes.bandwidth", "nodes.download", "nodes.uploads", "chain.padding", "chain.validation_time", "traffic"];
+    let expected = ["chain.padding", "chain.validation_time", "nodes.bandwidth", "nodes.download", "nodes.uploads", "traffic"];
     assert_eq!(omitted(&preset, false), expected);
+}
+
+#[test]
+fn chain_profile_and_sync_mode_are_kept() {
+    for (preset, line) in [
+        ("tristream", "chain = \"tristream\""),
+        ("space-time", "chain = \"space\""),
+        ("eclipse", "profile = \"public\""),
+        ("snapshot-join", "mode = \"snapshot\""),
+    ] {
+        assert!(exported(preset, Target::Compose).values().any(|file| file.contains(line)), "{preset}");
+    }
+}
+
+#[test]
+fn every_changed_setting_is_exported_or_named() {
+    let result = |changes: &[String]| {
+        let preset = Preset::find_with("tristream", changes).unwrap();
+        (compose_files(&preset).unwrap(), omitted(&preset, false))
+    };
+    let (files, names) = result(&[]);
+    for (change, name) in [
+        ("nodes.mining.block_time = '9s'", Some("nodes.mining.block_time")),
+        ("chain.stream.0.reward = 1", Some("chain.stream")),
+        ("chain.reward = 1", Some("chain.reward")),
+        ("chain.constant_difficulty = true", Some("chain.constant_difficulty")),
+        ("nodes.starts = 'n0'", Some("nodes.starts")),
+        ("nodes.hole_punching = false", Some("nodes.hole_punching")),
+        ("params.batch = 2", Some("params")),
+        ("nodes.sync = 'snapshot'", None),
+        ("nodes.max_inbound = 5", None),
+        ("relay.fan_out = 2", None),
+    ] {
+        let (changed_files, mut new_names) = result(&[change.to_owned()]);
+        new_names.retain(|name| !names.contains(name));
+        assert_eq!((new_names, changed_files == files), (Vec::from_iter(name), name.is_some()), "{change}");
+    }
+}
+
+#[test]
+fn slow_miners_keep_their_shares() {
+    let preset = Preset::find("tristream").unwrap();
+    assert_eq!([150, 300, 600].map(|rate| real_hash_rate(&preset, rate)), [1_000, 2_000, 4_000]);
 }
 
 #[test]
