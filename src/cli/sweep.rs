@@ -15,6 +15,7 @@ use crate::study::sweep::Sweep;
 use crate::study::vary::Vary;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset_change;
+use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -83,14 +84,25 @@ Exit codes:
   1    a run missed an expectation, or a runtime error
   130  the sweep was interrupted: its complete runs are in the file";
 
+/// The heading of a warning. The rest differs from setting to setting, and one example is enough.
+fn gist(warning: &str) -> Option<&str> {
+    warning.lines().next()
+}
+
 pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
     let mut study = Study::new(&arguments.preset, &arguments.set, &arguments.vary, arguments.seeds.clone())?;
     let presets = study.presets_by_network();
     presets.iter().for_each(|preset| print_remarks(preset));
-    // Each setting has all varied keys, so one tells which of them may be misspelled.
-    let varied = study.settings.iter().take(1).flat_map(|setting| &setting.preset.warnings);
-    for warning in varied.filter(|warning| presets.iter().all(|preset| !preset.warnings.contains(warning))) {
-        write_stderr(format_args!("{warning}\n"));
+    let mut printed: BTreeSet<_> = presets.iter().flat_map(|preset| &preset.warnings).map(|warning| gist(warning)).collect();
+    for warning in study.settings.iter().flat_map(|setting| &setting.preset.warnings) {
+        if printed.insert(gist(warning)) {
+            write_stderr(format_args!("{warning}\n"));
+        }
+    }
+    for vary in arguments.vary.iter().filter(|vary| vary.is_param()) {
+        for value in &vary.repeated {
+            write_stderr(format_args!("warning: --vary {}: {value} is left out, because it equals an earlier value", vary.key));
+        }
     }
     #[cfg(feature = "export")]
     if let Some(Target::Kubernetes) = arguments.to {

@@ -21,6 +21,19 @@ pub(crate) struct Vary {
     /// The whole argument.
     #[cfg_attr(not(feature = "export"), allow(dead_code, reason = "for pods"))]
     pub text: String,
+    /// Other spellings of the values, which get no runs of their own.
+    pub repeated: Vec<String>,
+}
+
+impl Vary {
+    /// Whether it varies a parameter of a protocol, for which the spelling of a value can matter.
+    pub(crate) fn is_param(&self) -> bool {
+        is_param(&self.key)
+    }
+}
+
+fn is_param(key: &str) -> bool {
+    key.trim().split('.').any(|part| part == "params")
 }
 
 impl FromStr for Vary {
@@ -28,7 +41,7 @@ impl FromStr for Vary {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let (key, list) = text.split_once('=').ok_or("write KEY=VALUES, as in links.latency=50ms,200ms")?;
-        let mut values = read_values(list)?;
+        let mut values = read_values(list, is_param(key))?;
         if let Some(repeated) =
             values.iter().enumerate().find_map(|(index, value)| values[..index].contains(value).then_some(value))
         {
@@ -38,9 +51,9 @@ impl FromStr for Vary {
             return Err("a value is missing: write KEY=VALUES, as in links.latency=50ms,200ms".to_owned());
         }
         let mut seen = HashSet::new();
-        values.retain(|value| seen.insert(normalize(value)));
+        let repeated = values.extract_if(.., |value| !seen.insert(normalize(value))).collect();
         let (key, numbers) = (key.trim().to_owned(), numbers(&values));
-        Ok(Self { key, values, numbers, text: text.to_owned() })
+        Ok(Self { key, values, numbers, text: text.to_owned(), repeated })
     }
 }
 
@@ -76,11 +89,14 @@ fn quantity(text: &str) -> Option<(&'static str, f64)> {
     }
 }
 
-fn read_values(list: &str) -> Result<Vec<String>, String> {
+fn read_values(list: &str, keeps_spelling: bool) -> Result<Vec<String>, String> {
     // Values in quotes and lists may contain commas.
     if let Ok(table) = toml::from_str::<toml::Table>(&format!("list = [{list}]"))
         && let Some(toml::Value::Array(values)) = table.get("list")
     {
+        if keeps_spelling && values.iter().all(|value| value.is_integer() || value.is_float()) {
+            return Ok(list.split(',').take(values.len()).map(|number| number.trim().to_owned()).collect());
+        }
         return Ok(values.iter().map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned)).collect());
     }
     let mut values = Vec::new();
@@ -218,5 +234,12 @@ mod tests {
         assert_eq!(quantities("a=1 kB"), Some(("bytes", vec![1_000.0])));
         assert_eq!(quantities("a=ring,line"), None);
         assert_eq!(quantities("a=1,2s"), None, "no common unit");
+    }
+
+    #[test]
+    fn parameter_keeps_the_spelling_of_its_numbers() {
+        let vary: Vary = "params.version=1.10, 1.20, 1.1".parse().unwrap();
+        assert_eq!(vary.values, ["1.10", "1.20"]);
+        assert_eq!(vary.repeated, ["1.1"]);
     }
 }

@@ -91,6 +91,8 @@ pub struct RunFacts {
     /// The group of each node: nodes of different groups cannot reach each other.
     pub(super) groups: Vec<u32>,
     adversaries: Vec<bool>,
+    /// See [`Plan::starved`].
+    starved: BTreeSet<u32>,
     indices: HashMap<NodeId, u32>,
     pub blocks: Propagation,
     pub transactions: Propagation,
@@ -151,6 +153,7 @@ impl RunFacts {
             start,
             nodes: vec![NodeFacts::default(); plan.count as usize],
             groups: vec![0; plan.count as usize],
+            starved: plan.starved.clone(),
             adversaries: (0..plan.count).map(|node| plan.adversaries.contains(&node)).collect(),
             blocks: Propagation::new(regions()),
             transactions: Propagation::new(regions()),
@@ -301,9 +304,10 @@ impl RunFacts {
         self.nodes.iter().map(|node| node.height)
     }
 
-    /// The tips of the honest nodes.
+    /// The tips of the honest nodes, except those that the preset starves.
     pub fn tips(&self) -> TipStatus {
-        let active = self.honest_nodes().filter(|(_, node)| node.is_running || node.is_expected);
+        let active =
+            self.honest_nodes().filter(|(index, node)| (node.is_running || node.is_expected) && !self.starved.contains(index));
         TipStatus::new(active.map(|(index, node)| (index, node.is_running.then_some((node.tip, node.height)))))
     }
 

@@ -42,15 +42,6 @@ pub(super) fn apply<'i>(table: &mut DeTable<'i>, changes: &DeTable<'i>, schema: 
     }
 }
 
-/// Removes the entries of the timeline that have no fault, unless a change has set one of their values. Changes are written behind
-/// `file_length`.
-pub(super) fn remove_story(document: &mut DeTable<'_>, file_length: usize) {
-    let Some(DeValue::Array(entries)) = document.get_mut("timeline").map(Spanned::get_mut) else { return };
-    let is_story =
-        |entry: &DeTable<'_>| !entry.contains_key("fault") && entry.values().all(|value| value.span().end <= file_length);
-    *entries = entries.iter().filter(|entry| !entry.get_ref().as_table().is_some_and(is_story)).cloned().collect();
-}
-
 /// In an array of tables, a change applies to the entry with the given number (`expect.0.at_most`), or to all (`expect.at_most`).
 fn apply_to_list<'i>(
     name: &Spanned<DeString<'i>>,
@@ -175,7 +166,7 @@ mod tests {
     fn story_of_a_built_in_preset_gives_way_to_changes() {
         let honest = ["adversary = []", "expect = []"];
         let preset = built_in("spam", &honest).unwrap();
-        assert!(preset.story.is_empty() && preset.warnings.concat().contains("left out"), "{:?}", preset.warnings);
+        assert!(preset.warnings.concat().contains("is skipped"), "{:?}", preset.warnings);
         assert!(built_in("spam", &["nodes.count = 13"]).unwrap().warnings.is_empty());
         assert!(built_in("spam", &["timeline.0.select = 'n99'"]).unwrap_err().contains("n99"));
         let own = Preset::text("spam").unwrap().replace("floods", "spams");
@@ -203,6 +194,18 @@ mod tests {
                 matches!(&warnings[..], [only] if only.contains("this changes nothing") && only.contains(part)),
                 "{warnings:?}"
             );
+        }
+    }
+
+    #[test]
+    fn misspelled_placeholder_is_a_warning() {
+        for (entry, warnings) in [
+            ("at = '1s', note = '{heigth}'", 1),
+            ("at = '1s', note = '{depth}'", 1),
+            ("when = 'reorg', note = '{Depth} {block_p59} { height }'", 3),
+            ("at = '1s', note = '{height} {} {1, 2}'", 0),
+        ] {
+            assert_eq!(changed(&[&format!("timeline = [{{ {entry} }}]")]).unwrap().warnings.len(), warnings, "{entry}");
         }
     }
 }

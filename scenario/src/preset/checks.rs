@@ -35,7 +35,11 @@ impl Reader<'_, '_> {
     pub(super) fn check_within_run(&self, table: &SpannedValue<'_>, key: &str, time: Duration) {
         if let Some(end) = self.duration.filter(|end| time > *end) {
             let label = format!("the run ends at {}", exact::duration(end));
-            self.mistake(value_span(table, key), format!("`{key}` is after the end of the run"), label);
+            let late =
+                Diagnostic::new(value_span(table, key), format!("`{key}` is after the end of the run")).label(label).follows();
+            // Nothing is left of a period that begins after the end.
+            let is_beginning = matches!(key, "at" | "from");
+            self.report.add(if is_beginning { late } else { late.clamped(exact::duration(end)) });
         }
     }
 
@@ -391,7 +395,10 @@ impl Reader<'_, '_> {
             && let Some((node, _)) = self.overlap(nodes, &adversaries)
         {
             let what = format!("n{node} is an adversary, so it need not agree with the others");
-            self.mistake(value_span(table, "nodes"), what, "leave it out, or select \"honest\"");
+            let selected = nodes.iter(self.names.count.unwrap_or_default());
+            let honest = Selection::of_nodes(selected.filter(|node| !adversaries.iter().any(|some| some.contains(*node))));
+            let mistake = Diagnostic::new(value_span(table, "nodes"), what).label("leave it out, or select \"honest\"");
+            self.report.add(mistake.follows().clamped(honest.to_string()));
         }
     }
 }

@@ -123,6 +123,9 @@ pub struct Preset {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 3))]
     pub stage: Vec<super::StagePanel>,
+    /// The expectations of a built-in preset that its changes have left without any nodes or time to check.
+    #[serde(skip)]
+    pub skipped_expectations: Vec<String>,
 }
 
 /// The nodes `n0` and following. Those of groups come last.

@@ -52,7 +52,7 @@ impl NodeNames {
                 return None;
             };
             for name in names.split(',').map(str::trim) {
-                match self.ranges(report, text.span(), name) {
+                match self.ranges(report, text, name) {
                     Some(Selection::All) => return Some(Selection::All),
                     Some(Selection::Some(more)) => {
                         selected = selected.map(|ranges: Vec<RangeInclusive<u32>>| [ranges, more].concat())
@@ -79,7 +79,8 @@ impl NodeNames {
         selection.single()
     }
 
-    fn ranges(&self, report: &Report, span: Span, name: &str) -> Option<Selection> {
+    fn ranges(&self, report: &Report, text: &SpannedValue<'_>, name: &str) -> Option<Selection> {
+        let span = text.span();
         if let Some((_, nodes)) = self.named.iter().find(|(known, _)| known == name) {
             return Some(nodes.clone());
         }
@@ -100,7 +101,10 @@ impl NodeNames {
         if let (Some(highest), Some(count)) = (selection.highest(), self.count)
             && highest >= count
         {
-            let missing = Diagnostic::new(span, format!("there is no n{highest}"));
+            let mut missing = Diagnostic::new(span, format!("there is no n{highest}"));
+            if let Some(Ok(whole)) = text.get_ref().as_str().map(str::parse::<Selection>) {
+                missing = missing.clamped(Selection::of_nodes(whole.iter(count)).to_string());
+            }
             report.add(missing.label(format!("the last node is n{}", count.saturating_sub(1))).follows());
             return None;
         }

@@ -2,7 +2,7 @@
 
 use super::expectation::Expectation;
 use super::link_table::LinkTable;
-use super::{Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate, Trigger};
+use super::{AttackKind, Moment, Preset, RandomFault, Seal, TimelineEntry, TrafficRate, Trigger};
 use crate::limits::{AGREEMENT_GRACE, MAX_MESHED, SETTLING_BLOCKS};
 use rumormill_node::link::LinkConditions;
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,10 +61,38 @@ pub struct Plan {
     pub keeps_sequence: bool,
     /// The stage at the start, if the preset has one at any time.
     pub stage: Option<super::Stage>,
+    /// Honest nodes that the preset cuts off from the chain on purpose. They need not agree with the others at the end.
+    pub starved: BTreeSet<u32>,
 }
 
 /// Shortest default duration of a run.
 const DEFAULT_DURATION: Duration = Duration::from_secs(60);
+
+/// The nodes that an adversary starves by name, and those that are linked only to adversaries which relay nothing.
+fn starved_nodes(preset: &Preset) -> BTreeSet<u32> {
+    let mut starved = BTreeSet::new();
+    if preset.adversaries.is_empty() {
+        return starved;
+    }
+
+    let mut served = BTreeSet::new();
+    for (node, peer) in preset.edges().into_iter().flat_map(|(a, b)| [(a, b), (b, a)]) {
+        match (preset.attack(node), preset.attack(peer)) {
+            (Some(_), _) => continue,
+            (None, Some(AttackKind::Sybil { .. } | AttackKind::Silent)) => starved.insert(node),
+            (None, _) => served.insert(node),
+        };
+    }
+    // If no node is served, there is no chain to be cut off from.
+    starved.retain(|node| !served.is_empty() && !served.contains(node));
+
+    for adversaries in &preset.adversaries {
+        if let AttackKind::Eclipse { starve: Some(node), .. } = adversaries.attack {
+            starved.insert(node);
+        }
+    }
+    starved
+}
 
 impl Plan {
     pub fn new(preset: &Preset) -> Self {
@@ -97,6 +125,7 @@ impl Plan {
             has_proof_of_work: mining.is_some_and(|mining| mining.seal == Seal::Work),
             added_links: LinkConditions { latency: common.latency.max(lowest.unwrap_or_default()), ..common },
             late: (0..count).filter(|node| !preset.nodes.starts.contains(*node)).collect(),
+            starved: starved_nodes(preset),
             adversaries: (0..count).filter(|node| preset.attack(*node).is_some()).collect(),
             links,
             others,

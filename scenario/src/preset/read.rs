@@ -1,9 +1,9 @@
 //! Parses a preset file: the tables are checked against the schema and read one by one, so that one run reports all mistakes.
 
 use super::StagePanel;
-use super::changes;
 use super::document::{Checker, KeyValue, SpannedValue};
 use super::file_format::{Nodes, Preset};
+use super::fit::{Adjustments, fit};
 use super::names::NodeNames;
 use super::renamed::rename_keys;
 use super::schema::{Variant, fault_schema, schema};
@@ -12,6 +12,7 @@ use super::tuning::Tuning;
 use super::{
     Adversaries, BUILT_IN, EngineKind, Fault, Moment, PresetError, RandomFault, Scene, TimedFault, TimelineEntry, Trigger,
 };
+use super::{changes, params};
 use crate::limits::MAX_NODE_NAME;
 use crate::topology::{NetworkFile, Region, Topology, TopologyTable, is_defined};
 use crate::values::toml_errors::{Diagnostic, Report, Span};
@@ -24,20 +25,10 @@ use toml::de::DeTable;
 
 /// Parses a preset. Errors call its file `origin`. `changes` are lines of TOML that replace values of the file.
 pub(super) fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<Preset, PresetError> {
-    let error = match read_changed(name, origin, text, changes, true) {
-        Err(error) if !changes.is_empty() && BUILT_IN.iter().any(|(_, built_in)| *built_in == text) => error,
-        result => return result,
-    };
-    // The story of a built-in preset can name nodes that the changes remove. It does not affect the run, so it must not prevent it.
-    let mut preset = read_changed(name, origin, text, changes, false).map_err(|_| error)?;
-    preset.warnings.push(format!("warning: the notes of {name} do not fit the changed values, and are left out"));
-    Ok(preset)
-}
-
-fn read_changed(name: &str, origin: &str, text: &str, changes: &[String], has_story: bool) -> Result<Preset, PresetError> {
     let (document, syntax) = DeTable::parse_recoverable(text);
     let mut document = document.into_inner();
     rename_keys(&mut document);
+    let unchanged = document.clone();
     let mut report = Report::default();
     // Padding in place of the file and of earlier changes, so that a position belongs to one of them.
     let mut end = text.len();
@@ -58,23 +49,46 @@ fn read_changed(name: &str, origin: &str, text: &str, changes: &[String], has_st
         changes::apply(&mut document, &changed, schema(), &report);
         report.add_syntax(change, &syntax);
     }
-    if !has_story {
-        changes::remove_story(&mut document, text.len());
+    // Users cannot edit a built-in preset, so its own entries give way to their changes.
+    let is_built_in = BUILT_IN.iter().any(|(_, built_in)| *built_in == text);
+    let mut adjustments = Adjustments::default();
+    if is_built_in && !changes.is_empty() {
+        adjustments = fit(&mut document, text.len(), |document| {
+            let trial = Report::default();
+            Reader::new(&trial, document).preset(name, origin);
+            trial.errors()
+        });
     }
-    let preset = Reader::new(&report, &document).preset(name, origin);
+
+    let mut preset = Reader::new(&report, &document).preset(name, origin);
+    if let Some(preset) = &mut preset {
+        let source = format!("{text}\n{}", changes.join("\n"));
+        params::keep_types(preset, &unchanged, &document, &source, &report);
+        if !adjustments.skipped.is_empty() {
+            preset.skipped_expectations = skipped_expectations(&read(name, origin, text, &[])?, &unchanged, &adjustments);
+        }
+    }
     report.add_syntax(text, &syntax);
     let render = |mut report: Report| {
         let in_changes = report.split_off(text.len() + 1).render("--set", &changes.join("\n"));
         [report.render(origin, text), in_changes].concat()
     };
-    let warnings = report.split_warnings();
+    let mut warnings = render(report.split_warnings());
+    warnings.extend(adjustments.warning(origin, text));
     match preset {
-        Some(preset) if report.is_empty() => Ok(Preset { changes: changes.to_vec(), warnings: render(warnings), ..preset }),
+        Some(preset) if report.is_empty() => Ok(Preset { changes: changes.to_vec(), warnings, ..preset }),
         _ => {
             let mistakes = report.count_distinct();
             Err(PresetError::Wrong { name: origin.to_owned(), mistakes, report: render(report).join("\n\n") })
         }
     }
+}
+
+/// Describes the expectations of a preset that were skipped. `document` is the one that the preset was read from.
+fn skipped_expectations(preset: &Preset, document: &DeTable<'_>, adjustments: &Adjustments) -> Vec<String> {
+    let tables = document.get("expect").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter());
+    let skipped = preset.expectations.iter().zip(tables).filter(|(_, table)| adjustments.skipped.contains(&table.span()));
+    skipped.map(|(expectation, _)| expectation.to_string()).collect()
 }
 
 /// Reads a fault as the timeline of a preset has it: `kill = "n3", for = "20s"`, or in words: `kill=n3 for=20s`.
@@ -245,6 +259,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             expectations: expectations.into_iter().map(|(expectation, _)| expectation).collect(),
             params,
             stage,
+            skipped_expectations: Vec::new(),
         };
         self.check_hash_rates(&preset);
         Some(preset)
@@ -286,6 +301,9 @@ impl<'d, 'i> Reader<'d, 'i> {
                 }
                 TimelineItem::Once { at, fault, name, scene } => (at, fault, name, scene),
             };
+            if let Some(note) = &scene.note {
+                self.check_variables(note, None, &value_span(table, "note"));
+            }
             parts.triggers.extend(name.map(|name| (Trigger::named_time(name, at), table)));
             parts.faults.extend(fault.map(|fault| (TimelineEntry { at, fault }, table)));
             parts.story.extend((scene != Scene::default()).then_some(Moment { at, scene }));

@@ -313,13 +313,11 @@ pub(super) mod tests {
     fn names_of_earlier_releases_are_known() {
         let mut known = BTreeSet::new();
         list_names(schema(), "", &mut known);
-        let released = [
-            include_str!("../../../tests/fixtures/released/18bfe24/preset-names.txt"),
-            include_str!("../../../tests/fixtures/released/113ffc67/preset-names.txt"),
-            include_str!("../../../tests/fixtures/released/4b1b7f4a/preset-names.txt"),
-            include_str!("../../../tests/fixtures/released/2ce8f7ea/preset-names.txt"),
-        ];
-        for line in released.into_iter().flat_map(str::lines) {
+        let read = |path: &str| {
+            std::fs::read_to_string(format!("{}/../tests/fixtures/released/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+        };
+        let released: String = read("releases.txt").lines().map(|release| read(&format!("{release}/preset-names.txt"))).collect();
+        for line in released.lines() {
             let (path, value) = line.split_once(" = ").map_or((line, None), |(path, value)| (path, Some(value)));
             let tables = std::iter::once("").chain(path.split('.'));
             let path = tables.zip(path.split('.')).map(|(table, key)| current_key(table, key)).collect::<Vec<_>>().join(".");

@@ -7,7 +7,7 @@ use super::trigger::{Variable, fill};
 use super::{FaultRate, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFault, TimelineEntry, Trigger, When};
 use crate::limits::MAX_MESHED;
 use crate::values::exact;
-use crate::values::toml_errors::{Diagnostic, Span};
+use crate::values::toml_errors::{Diagnostic, Span, nearest};
 use std::collections::BTreeSet;
 use strum::VariantNames;
 
@@ -67,11 +67,11 @@ impl Reader<'_, '_> {
                 self.mistake(key_span(table, "repeat"), "a time does not repeat", "use `every` for a fault at random times");
             }
             if let Some(note) = &trigger.scene.note {
-                self.check_variables(note, trigger.when, &value_span(table, "note"));
+                self.check_variables(note, Some(trigger.when), &value_span(table, "note"));
             }
         }
         if let Some((text, written)) = headline.zip(self.node("headline")) {
-            self.check_variables(text, When::Time, &written.span());
+            self.check_variables(text, Some(When::Time), &written.span());
         }
     }
 
@@ -86,14 +86,17 @@ impl Reader<'_, '_> {
         }
     }
 
-    fn check_variables(&self, text: &str, when: When, span: &Span) {
-        let is_known =
-            |name: &&str| name.parse().is_ok_and(|known: Variable| known.is_general() || when.variables().contains(&known));
+    /// Checks the placeholders in a text. `when` is `None` for a note at a fixed time, where releases have accepted any braces.
+    pub(super) fn check_variables(&self, text: &str, when: Option<When>, span: &Span) {
+        let of_event = when.unwrap_or_default().variables();
+        let is_known = |name: &&str| name.parse().is_ok_and(|known: Variable| known.is_general() || of_event.contains(&known));
+        let known = Variable::VARIANTS.iter().copied().filter(is_known);
         fill(text, |name| {
-            if name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_') && !name.is_empty() && !is_known(&name) {
-                let known = Variable::VARIANTS.iter().copied().filter(is_known);
-                self.report
-                    .add(Diagnostic::unknown(span.clone(), format!("there is no value `{name}` here"), name, known).follows());
+            let is_word = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+            if !is_known(&name) && (is_word || nearest(name.trim(), known.clone()).is_some()) {
+                let what = format!("there is no value `{name}` here");
+                let unknown = Diagnostic::unknown(span.clone(), what, name.trim(), known.clone()).follows();
+                self.report.add(if is_word && when.is_some() { unknown } else { unknown.warning() });
             }
             None
         });
@@ -110,7 +113,8 @@ impl Reader<'_, '_> {
                 && at.saturating_add(duration) > end
             {
                 let label = format!("the run ends {} after it begins", exact::duration(end - *at));
-                self.mistake(value_span(table, "for"), "this fault is undone after the end of the run", label);
+                let mistake = Diagnostic::new(value_span(table, "for"), "this fault is undone after the end of the run");
+                self.report.add(mistake.label(label).follows().clamped(exact::duration(end - *at)));
             }
         }
     }

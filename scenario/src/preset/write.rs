@@ -413,7 +413,7 @@ mod tests {
                         reward: blocks,
                     }).collect(),
                 };
-            let mut preset = Preset { stage: stage(), headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
+            let mut preset = Preset { skipped_expectations: Vec::new(), stage: stage(), headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
                 name: "mine".to_owned(),

@@ -30,6 +30,7 @@ impl Report<'_> {
             load_limits: load_limits(preset, facts),
             headings: facts.story.iter().filter_map(heading).collect(),
             preset_file: Some(portable_text(preset).lines().map(str::to_owned).collect()),
+            skipped_expectations: preset.skipped_expectations.clone(),
             ..RunReport::measured(plan, outcome, facts)
         }
     }

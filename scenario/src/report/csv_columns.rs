@@ -2,7 +2,8 @@
 //! in the report.
 
 /// The columns that each release added, beginning with all of version 0.1.1. `*` stands for the name of a protocol's value.
-const RELEASED: &[&str] = &["\
+const RELEASED: &[&str] = &[
+    "\
     preset title seed set engine version commit preset_hash trace_hash nodes elapsed_us measure_from_us judged verdict \
     counts_met counts_missed counts_pending standing \
     blocks_count blocks_arrived blocks_timed blocks_p50_us blocks_p95_us blocks_all_us blocks_worst_us blocks_hops \
@@ -24,7 +25,11 @@ const RELEASED: &[&str] = &["\
     events_payment events_relayed events_balances events_double_spend events_reachability events_punched events_punch_failed \
     events_value \
     events_connectivity events_health events_loss events_outbox events_statistics events_traffic_stats \
-    place name blocks share coins"];
+    place name blocks share coins",
+    "\
+    events_address_book events_address_forgotten events_agreed events_block_built events_block_fetched events_decision_refused \
+    events_finalized events_protocol_failed events_protocol_message failure",
+];
 
 /// Sorts columns by the release that added them, with those of no release last. The columns of one release keep their order.
 pub fn sort_columns(columns: &mut [impl AsRef<str>]) {

@@ -75,6 +75,9 @@ pub struct RunReport {
     /// The last moments of the protocols of a failed run, if its plan [keeps them](crate::preset::Plan::keeps_sequence).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sequence: Option<Vec<super::DiagramRow>>,
+    /// The expectations of a built-in preset that `set` has left without any nodes or time to check.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub skipped_expectations: Vec<String>,
 }
 
 /// Reports write verdicts in lowercase, unlike recordings.

@@ -15,7 +15,8 @@ impl Report<'_> {
         };
         let is_missed = outcome.count(Verdict::Missed) == 0 && outcome.has_failed();
         let agreement = Some(agreement).filter(|_| is_missed || outcome.lines.is_empty());
-        let lines: Vec<_> = outcome.lines.iter().chain(&agreement).collect();
+        let left_out: Vec<_> = self.preset.skipped_expectations.iter().map(|text| skipped_line(text)).collect();
+        let lines: Vec<_> = outcome.lines.iter().chain(&agreement).chain(&left_out).collect();
         let count = |verdict| lines.iter().filter(|line| line.verdict == verdict).count();
         let (tests, failures, skipped) = (lines.len(), count(Verdict::Missed), count(Verdict::Pending));
         let name = escape_xml(&self.preset.name);
@@ -47,6 +48,14 @@ impl Report<'_> {
              <testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"0\" skipped=\"{skipped}\" time=\"{time:.3}\">\n  \
              <properties>\n{properties}  </properties>\n{cases}</testsuite>\n"
         )
+    }
+}
+
+fn skipped_line(text: &str) -> ExpectationLine {
+    ExpectationLine {
+        text: text.to_owned(),
+        verdict: Verdict::Pending,
+        measured: "it does not fit the changed values".to_owned(),
     }
 }
 

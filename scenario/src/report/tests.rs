@@ -189,7 +189,7 @@ fn all_fields_are_documented() {
     let text = text.replace("[traffic]", "[traffic]\nmax_fee = 1")
         + "[[timeline]]\nat = \"16s\"\nfault = { double_spend = \"n0\", victim = \"n1\", give_up = 1 }\n";
     let run = simulate(&text, 7, Speed::FULL, Vec::new());
-    let preset = Preset::parse("small", &text).unwrap();
+    let preset = Preset { skipped_expectations: vec!["one".to_owned()], ..Preset::parse("small", &text).unwrap() };
     let report = Report { preset: &preset, plan: &Plan::new(&preset), outcome: &run.outcome, facts: run.checker.facts() }.data();
     let mut found = BTreeMap::new();
     fields(&json!(report), "", &mut found);

@@ -39,6 +39,9 @@ impl Report<'_> {
         for line in &self.outcome.lines {
             let _ = writeln!(text, "{}", format_expectation(line));
         }
+        for expectation in &self.preset.skipped_expectations {
+            let _ = writeln!(text, "skipped: {expectation}");
+        }
         let Traffic { messages, bytes, duplicates, deliveries } = self.facts.traffic;
         let nodes = match self.plan.count {
             1 => "one node".to_owned(),
@@ -131,13 +134,17 @@ impl Report<'_> {
             0 => String::new(),
             count => format!(", {count} not decided"),
         };
+        let skipped = match self.preset.skipped_expectations.len() {
+            0 => String::new(),
+            count => format!(", {count} more skipped"),
+        };
         let verdict = self.outcome.verdict().into_str();
         let standing = match self.facts.failures.first() {
             _ if !self.is_chainless() => format!("; {}", self.outcome.tips),
             Some(failure) => format!("; {}", failure.text),
             None => String::new(),
         };
-        format!("seed {}: {verdict}, {met} of {all} expectations met{pending}{standing}", self.preset.seed)
+        format!("seed {}: {verdict}, {met} of {all} expectations met{pending}{skipped}{standing}", self.preset.seed)
     }
 }
 

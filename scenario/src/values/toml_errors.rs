@@ -12,18 +12,20 @@ pub type Span = Range<usize>;
 /// One mistake.
 #[derive(Clone, Debug)]
 pub struct Diagnostic {
-    span: Span,
-    what: String,
+    pub(crate) span: Span,
+    pub(crate) what: String,
     label: String,
     note: String,
     may_follow: bool,
     is_warning: bool,
+    /// The nearest valid value, if the mistake is that the value is out of range.
+    pub(crate) clamped: Option<String>,
 }
 
 impl Diagnostic {
     pub fn new(span: Span, what: impl Into<String>) -> Self {
         let (label, note) = (String::new(), String::new());
-        Self { span, what: what.into(), label, note, may_follow: false, is_warning: false }
+        Self { span, what: what.into(), label, note, may_follow: false, is_warning: false, clamped: None }
     }
 
     /// A name that is not in `known`: suggests the nearest one and lists all.
@@ -58,6 +60,10 @@ impl Diagnostic {
     /// Marks something that is valid, but probably not meant.
     pub fn warning(self) -> Self {
         Self { is_warning: true, ..self }
+    }
+
+    pub(crate) fn clamped(self, value: String) -> Self {
+        Self { clamped: Some(value), ..self }
     }
 
     fn render(&self, origin: &str, source: &str) -> String {
@@ -130,6 +136,11 @@ impl Report {
         let others = self.0.get_mut();
         others.retain(|other| !other.may_follow && !broken.contains(&line(other.span.start)));
         others.extend(syntax);
+    }
+
+    /// Everything but the warnings.
+    pub(crate) fn errors(&self) -> Vec<Diagnostic> {
+        self.0.borrow().iter().filter(|diagnostic| !diagnostic.is_warning).cloned().collect()
     }
 
     /// Removes the warnings and returns them.

@@ -95,6 +95,7 @@ impl Scenario {
         let honest = Selection::of_nodes(self.honest_nodes());
         let end = self.duration + GRACE;
         Preset {
+            skipped_expectations: Vec::new(),
             params: Default::default(),
             headline: None,
             stage: Vec::new(),
