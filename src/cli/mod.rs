@@ -30,6 +30,7 @@ pub use crate::config::configuration_table;
 #[doc(hidden)]
 pub use crate::error::CliError;
 
+use crate::config::paths;
 use crate::output::{check_stdout, has_lost_output, write_stderr};
 use crate::session::open_files;
 use crate::shutdown::{self, Shutdown};
@@ -112,7 +113,7 @@ enum Subcommand {
     Replay(replay::ReplayArguments),
     /// Create a plot, to mine on a chain with proofs of space
     Plot(plot::PlotArguments),
-    /// Check or compact the stored chain of a node
+    /// Check, compact or reset the stored chain of a node
     #[command(subcommand)]
     Store(store::StoreCommand),
     /// Play a short experiment for beginners
@@ -148,7 +149,7 @@ pub fn main() -> ExitCode {
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
     // On an invalid argument, `--help` and `--version` clap prints, and the program exits here.
-    let matches = help::group_commands(Arguments::command()).try_get_matches().unwrap_or_else(|error| {
+    let matches = help::group_commands(paths::expand_arguments(Arguments::command())).try_get_matches().unwrap_or_else(|error| {
         let printed = error.print().and_then(|()| io::stdout().flush());
         if !error.use_stderr() {
             check_stdout(printed);

@@ -1,7 +1,7 @@
 //! Reads arguments, variables and `node.toml`, and merges them.
 
-use super::NetworkName;
 use super::settings::{Key, PREFIX, Settings};
+use super::{NetworkName, mistakes, paths};
 use crate::error::CliError;
 use crate::rpc::TOKEN_VARIABLE;
 use clap::ArgMatches;
@@ -9,7 +9,7 @@ use clap::parser::ValueSource;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::preset::renamed::rename_keys;
-use rumormill_scenario::values::toml_errors::{Diagnostic, Report, Span, nearest};
+use rumormill_scenario::values::toml_errors::{Diagnostic, Report, Span, describe, nearest};
 use rumormill_scenario::{SHARED_TABLES, SharedKey, Tuning};
 use serde::Deserialize;
 use serde::de::value::MapDeserializer;
@@ -193,7 +193,7 @@ impl Layers {
                 continue;
             }
             if name == CONFIG_VARIABLE {
-                config = Some(value.into());
+                config = Some(paths::expand(value.into()));
                 continue;
             }
             let Some(entry) = self.entries.iter_mut().find(|entry| entry.key.variable() == name) else {
@@ -298,16 +298,20 @@ impl Layers {
                 continue;
             }
             let span = value.span();
+            let texts = argument_texts(value.get_ref());
             match parse::<_, toml::de::Error>(entry.key.name(), value) {
                 Ok(mut value) => {
-                    if let ("data_dir", Some(data_dir), Some(directory)) = (entry.key.name(), value.as_str(), path.parent()) {
-                        value = directory.join(data_dir).to_string_lossy().into();
+                    if paths::is_text_with_path(&entry.key.argument)
+                        && let Some(written) = value.as_str()
+                    {
+                        let base = if name == "data_dir" { path.parent() } else { None };
+                        value = paths::expand_in(base.unwrap_or(Path::new("")), Path::new(written)).to_string_lossy().into();
                     }
                     entry.set(value, Source::File, Some(key));
                 }
                 Err(error) => {
                     let span = error.span().unwrap_or(span);
-                    let problem = format!("`{name}`: {}", error.message());
+                    let problem = format!("`{name}`: {}", mistakes::advice(&entry.key.argument, &texts));
                     self.file_errors.add(Diagnostic::new(span, problem).note(entry.key.help().0));
                 }
             }
@@ -316,6 +320,16 @@ impl Layers {
         let path = sanitize(&path.display().to_string());
         self.file = Some(File { path, text });
         Ok(true)
+    }
+}
+
+/// The items of a value, as they would be written on the command line.
+fn argument_texts(value: &DeValue<'_>) -> Vec<String> {
+    match value {
+        DeValue::Array(items) => items.iter().flat_map(|item| argument_texts(item.get_ref())).collect(),
+        DeValue::String(text) => vec![text.to_string()],
+        DeValue::Table(_) | DeValue::Datetime(_) => Vec::new(),
+        other => vec![describe(other)],
     }
 }
 
@@ -355,7 +369,11 @@ pub(super) fn parse_variable(key: &Key, text: &str) -> Result<Value, String> {
     let text = text.trim();
     match key.shared {
         Some(shared) => shared.parse(text).map_err(|error| format!("{text:?}: {error}")),
-        None => parse_own_variable(key.name(), text).map_err(|error| error.to_string()),
+        None if paths::is_text_with_path(&key.argument) => Ok(paths::expand_text(text).into()),
+        None => parse_own_variable(key.name(), text).map_err(|_| {
+            let items = text.split(|c| Some(c) == key.argument.get_value_delimiter());
+            mistakes::advice(&key.argument, &items.map(|item| item.trim().to_owned()).collect::<Vec<_>>())
+        }),
     }
 }
 

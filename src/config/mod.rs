@@ -4,7 +4,9 @@
 //! errors. [`preferences`] are the settings of the dashboard in `config.toml`, and [`values`] parses the values of arguments.
 
 mod layers;
+mod mistakes;
 mod network;
+pub(crate) mod paths;
 pub(crate) mod preferences;
 mod settings;
 pub(crate) mod values;

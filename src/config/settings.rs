@@ -352,7 +352,7 @@ fn argument(key: SharedKey) -> Arg {
 /// A key with the argument that sets it.
 #[derive(Debug)]
 pub(super) struct Key {
-    argument: Arg,
+    pub argument: Arg,
     /// Presets have the key too.
     pub shared: Option<SharedKey>,
 }

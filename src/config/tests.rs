@@ -243,12 +243,12 @@ fn all_mistakes_are_reported_at_once() {
         "--> mine.toml:4:",
         "\"here\": the port is missing",
         "--> mine.toml:5:13",
-        "expected one of `noise`, `tls`, `plain`",
+        "use noise, tls, quic or plain",
         "--> mine.toml:6:8",
-        "error: RUMORMILL_MAX_OUTBOUND: invalid type: string \"-1\"",
+        "error: RUMORMILL_MAX_OUTBOUND: write an integer from 0 to 10000",
         "outbound connections, up to 1000",
         "error: unknown variable RUMORMILL_DNS_SEED: did you mean RUMORMILL_DNS_SEEDS?",
-        "error: RUMORMILL_UPNP: invalid type: string \"perhaps\", expected a boolean",
+        "error: RUMORMILL_UPNP: write true or false",
     ];
     for words in expected {
         assert!(error.contains(words), "{words:?} is not in:\n{error}");
@@ -519,4 +519,22 @@ fn every_key_can_be_set_by_a_variable() {
         load(&[], &[(&format!("RUMORMILL_{name}"), value)]).unwrap_or_else(|error| panic!("{name}: {error}"));
     }
     assert_eq!(load(&[], &[("RUMORMILL_RPC_PORT", "9081")]).unwrap().settings.rpc_port, Some(9081));
+}
+
+#[test]
+fn errors_do_not_name_the_types_of_rust() {
+    for key in Key::all().iter().filter(|key| key.shared.is_none()) {
+        for value in ["-1", "70000", "1.5", "true", "'x y'", "[true]", "{ a = 1 }", "2026-01-01"] {
+            let in_file = load_file(&format!("{} = {value}", key.name()), &[], &[]).err();
+            for error in in_file.into_iter().chain(load(&[], &[(&key.variable(), value)]).err()) {
+                let jargon = ["u64", "u16", "variant", "invalid type", "sequence", "struct", "enum"];
+                assert!(!jargon.iter().any(|word| error.contains(word)), "{error}");
+            }
+        }
+    }
+    for (text, advice) in
+        [("tries = '5'", "without quotation marks"), ("chain = 'spcae'", "one of lab, space"), ("port = -1", "to 65535")]
+    {
+        assert!(load_file(text, &[], &[]).unwrap_err().contains(advice), "{text}");
+    }
 }

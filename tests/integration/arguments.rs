@@ -269,3 +269,26 @@ fn cluster_raises_the_limit_on_open_files_or_explains_it() {
     assert!(raised.contains("new peer") && !raised.contains("open files"), "{raised}");
     assert!(errors("-n 200").contains("but this system allows 200, so links may be missing. Raise the limit (ulimit -n "));
 }
+
+#[cfg(unix)]
+#[test]
+fn tilde_is_the_home_directory_in_arguments_variables_and_files() {
+    let home = tempfile::tempdir().unwrap();
+    let work = tempfile::tempdir().unwrap();
+    std::fs::write(home.path().join("node.toml"), "data_dir = '~/from-file'").unwrap();
+    std::fs::write(home.path().join("links.csv"), "source,target,latency\na,b,5").unwrap();
+    std::fs::write(home.path().join("p.toml"), "title = 'T'\nabout = 'A'\nseed = 1\ntopology.file = '~/links.csv'\n[nodes]")
+        .unwrap();
+    for (line, variable, created) in [
+        ("node --print-id --data-dir=~/from-argument", None, "from-argument/identity.key"),
+        ("node --print-id", Some(("RUMORMILL_DATA_DIR", "~/from-variable")), "from-variable/identity.key"),
+        ("node --print-id", Some(("RUMORMILL_CONFIG", "~/node.toml")), "from-file/identity.key"),
+        ("preset export ~/p.toml --to csv --out=~/out", None, "out/p.csv"),
+    ] {
+        let mut command = crate::common::rumormill();
+        command.current_dir(work.path()).env("HOME", home.path()).envs(variable).args(line.split(' '));
+        let (code, _, errors) = crate::common::run(command);
+        assert!(code == Some(0) && home.path().join(created).exists(), "{line}: {errors}");
+    }
+    assert_eq!(std::fs::read_dir(work.path()).unwrap().count(), 0);
+}

@@ -90,7 +90,8 @@ impl Content {
 impl NetworkFile {
     /// Reads the file of a preset, whose path is relative to the file of the preset.
     pub fn read(preset: &str, path: &str) -> Result<Self, String> {
-        let path = Path::new(preset).parent().unwrap_or(Path::new("")).join(path);
+        // The file is only read, so no release has put it into a directory named `~` by mistake.
+        let (path, _) = crate::values::resolve_path(Path::new(preset).parent().unwrap_or(Path::new("")), Path::new(path));
         let (network, remarks, hash) = Network::read_with_remarks(&path).map_err(|error| error.to_string())?;
         let absolute = std::path::absolute(&path).unwrap_or(path);
         Ok(Self { path: absolute.to_string_lossy().into_owned(), hash, content: Arc::new(Content::new(network, remarks)) })

@@ -1,0 +1,64 @@
+//! Paths that begin with `~`. A shell expands it only at the start of an unquoted word, and never in a file.
+
+use std::path::{Path, PathBuf, absolute};
+
+/// What a path means that is written relative to `base`. A leading `~` is the home directory.
+///
+/// Earlier releases took `~` literally. If `base` has a directory with that name, it stays in use until the user has moved its content,
+/// and the second value is a warning that says how.
+pub fn resolve_path(base: &Path, path: &Path) -> (PathBuf, Option<String>) {
+    resolve(base, path, std::env::home_dir().as_deref())
+}
+
+fn resolve(base: &Path, path: &Path, home: Option<&Path>) -> (PathBuf, Option<String>) {
+    let literal = base.join(path);
+    let Ok(rest) = path.strip_prefix("~") else { return (literal, None) };
+    let Some(home) = home else {
+        return (literal, Some(format!("there is no home directory, so {} is in a directory named ~", path.display())));
+    };
+
+    let expanded = home.join(rest);
+    let was_moved = expanded.exists() && !literal.exists();
+    if was_moved || !base.join("~").is_dir() {
+        return (expanded, None);
+    }
+
+    // In full, because a shell would take `~` in a command that moves or removes it for the home directory.
+    let literal = absolute(&literal).unwrap_or(literal);
+    let warning = format!(
+        "using {}, because a directory named ~ exists there. To use your home directory instead, stop rumormill and move it to {}",
+        literal.display(),
+        expanded.display()
+    );
+    (literal, Some(warning))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_leading_tilde_is_the_home_directory() {
+        for (path, expected) in
+            [("~", "/home"), ("~/a", "/home/a"), ("~a", "base/~a"), ("a/~", "base/a/~"), ("./~/a", "base/~/a")]
+        {
+            assert_eq!(resolve(Path::new("base"), Path::new(path), Some(Path::new("/home"))), (expected.into(), None));
+        }
+    }
+
+    #[test]
+    fn directory_named_tilde_is_used_until_it_is_moved() {
+        let base = tempfile::tempdir().unwrap();
+        let home = tempfile::tempdir().unwrap();
+        let old = base.path().join("~/chain");
+        let new = home.path().join("chain");
+        std::fs::create_dir_all(&old).unwrap();
+
+        let (path, warning) = resolve(base.path(), Path::new("~/chain"), Some(home.path()));
+        assert_eq!(path, old);
+        assert!(warning.unwrap().ends_with(&format!("move it to {}", new.display())));
+
+        std::fs::rename(old, &new).unwrap();
+        assert_eq!(resolve(base.path(), Path::new("~/chain"), Some(home.path())), (new, None));
+    }
+}
