@@ -87,7 +87,7 @@ pub(super) fn run(ProtocolCommand::New { name, from }: &ProtocolCommand) -> Resu
     let mut files: Vec<_> = own.chain([(MODULE.0.to_owned(), MODULE.1)]).collect();
     files.retain(|(path, text)| !fs::read(path).is_ok_and(|old| old == text.as_bytes()));
     if let Some((path, _)) = files.iter().find(|(path, _)| fs::symlink_metadata(path).is_ok()) {
-        let fix = if path == MODULE.0 { "Remove it, or go to another directory" } else { "Choose another NAME" };
+        let fix = if path == MODULE.0 { "Rename it, or go to another directory" } else { "Choose another NAME" };
         return Err(CliError::Usage(format!("{path} exists and has other content, so nothing was written. {fix}")));
     }
     for (path, text) in &files {

@@ -4,13 +4,17 @@ use crate::config::values::{self, ChainName};
 use crate::config::{NetworkName, chain_spec, data_directories};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
-use rumormill_node::store::{DataDirectory, DiskStore};
+use rumormill_node::chain::Stored;
+use rumormill_node::store::limits::CHAIN_FILE;
+use rumormill_node::store::{DataDirectory, DiskStore, Store, StoreError};
+use rumormill_scenario::values::format::plural;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum StoreCommand {
-    /// Verify all stored blocks and accounts
+    /// Verify everything that is stored
     #[command(after_help = "\
 Examples:
   rumormill store check                     the node on port 8080
@@ -25,6 +29,15 @@ All blocks stay. Correct the protocol first, or it makes the same block final ag
 Examples:
   rumormill store clear-finality --port 8081")]
     ClearFinality(Target),
+    /// Move the stored chain aside, so that the node downloads it again. The node keeps its key
+    #[command(after_help = "\
+The node forgets its final block, its pending payments and what its protocols have stored, such as their votes.
+Nothing is deleted: to undo the reset, rename the old file back.
+
+Examples:
+  rumormill store reset --port 8081
+  rumormill store reset ~/nodes/a")]
+    Reset(Target),
 }
 
 #[derive(Debug, clap::Args)]
@@ -44,7 +57,8 @@ pub(super) struct Target {
 }
 
 impl Target {
-    fn open(&self) -> Result<(DataDirectory, DiskStore), CliError> {
+    /// Locks the directory, so that no node writes to it.
+    fn lock(&self) -> Result<DataDirectory, CliError> {
         let path = match &self.directory {
             Some(path) => path.clone(),
             None => data_directories(self.network.as_ref(), self.port)?.into_iter().next().unwrap_or_default(),
@@ -53,9 +67,16 @@ impl Target {
         if !DiskStore::exists(&path) {
             return Err(CliError::Usage(format!("DIR: there is no chain in {}", path.display())));
         }
-        // Locked, so that no node writes to it.
-        let directory = DataDirectory::open(&path)?;
-        let store = DiskStore::open(&path, &chain_spec(self.chain, self.network.as_ref()))?;
+        Ok(DataDirectory::open(&path)?)
+    }
+
+    fn store_in(&self, directory: &DataDirectory) -> Result<DiskStore, StoreError> {
+        DiskStore::open(directory.path(), &chain_spec(self.chain, self.network.as_ref()))
+    }
+
+    fn open(&self) -> Result<(DataDirectory, DiskStore), CliError> {
+        let directory = self.lock()?;
+        let store = self.store_in(&directory)?;
         Ok((directory, store))
     }
 }
@@ -72,6 +93,9 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
                     write_stderr(format_args!("{percent}% of {all} blocks"));
                 }
             })?;
+            if checked.was_repaired {
+                write_stderr(format_args!("warning: the file was damaged and has been repaired. Its latest changes may be lost"));
+            }
             let blocks = checked.blocks;
             let missing = match checked.missing {
                 0 => String::new(),
@@ -88,6 +112,7 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
                 None => "no block is final\n".to_owned(),
             });
         }
+        StoreCommand::Reset(target) => reset(target)?,
         StoreCommand::Compact(target) => {
             let (_directory, mut store) = target.open()?;
             let (before, after) = store.compact()?;
@@ -95,4 +120,55 @@ pub(super) fn run(command: &StoreCommand) -> Result<ExitCode, CliError> {
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn reset(target: &Target) -> Result<(), CliError> {
+    let directory = target.lock()?;
+    let forgotten = match target.store_in(&directory).and_then(|mut store| store.load()) {
+        Ok(Some(stored)) => contents(&stored),
+        Ok(None) => vec!["nothing, because the store was empty".to_owned()],
+        // The store is damaged or has another chain, which are the usual reasons for a reset.
+        Err(_) => vec![
+            "its blocks, which it downloads again if a peer has them".to_owned(),
+            "any final block and any pending payments".to_owned(),
+            format!("anything that its protocols have stored: {VOTES}"),
+        ],
+    };
+
+    let old = directory.set_chain_aside()?;
+    write_stdout(&format!(
+        "moved the store to {}\nThe node keeps its key, its address book and its journal. It forgets:\n",
+        old.display()
+    ));
+    for part in forgotten {
+        write_stdout(&format!("  - {part}\n"));
+    }
+    write_stdout(&format!("To undo this, stop the node and rename that file to {CHAIN_FILE}.\n"));
+    Ok(())
+}
+
+const VOTES: &str = "a validator may now contradict its earlier votes";
+
+fn contents(stored: &Stored) -> Vec<String> {
+    let blocks = plural(stored.headers.len() as u64, "block", "blocks");
+    let mut parts = vec![format!("{blocks}, which it downloads again if a peer has them")];
+    if let Some(id) = stored.finalized {
+        parts.push(format!("that block {} is final", id.short()));
+    }
+
+    let own = stored.payments.payments.values().filter(|payment| payment.status.is_waiting());
+    let pending = own.count() + stored.payments.mempool.len();
+    if pending > 0 {
+        let payments = plural(pending as u64, "pending payment", "pending payments");
+        parts.push(format!("{payments}, which peers may still mine: check `rumormill history` before you pay again"));
+    }
+
+    let mut values: BTreeMap<&str, u64> = BTreeMap::new();
+    for (protocol, _) in stored.protocols.keys() {
+        *values.entry(protocol).or_default() += 1;
+    }
+    for (protocol, count) in values {
+        parts.push(format!("{} stored by the protocol {protocol:?}: {VOTES}", plural(count, "value", "values")));
+    }
+    parts
 }

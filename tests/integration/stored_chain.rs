@@ -1,7 +1,9 @@
-//! `rumormill store`: checks the stored chain of a node, and returns unused space.
+//! `rumormill store`: checks, compacts and resets the stored chain of a node.
 
+use crate::common::released::released;
 use crate::common::{rumormill, run};
 use flate2::read::GzDecoder;
+use rumormill_node::store::DataDirectory;
 use std::fs::{self, File};
 use std::path::Path;
 
@@ -33,4 +35,31 @@ fn stored_chain_is_checked_and_compacted() {
     fs::write(&path, bytes).unwrap();
     let (code, output, errors) = store(&["check"], directory.path());
     assert!(code == Some(1) && errors.contains("the stored chain is damaged"), "{output}{errors}");
+}
+
+#[test]
+fn reset_deletes_nothing_and_says_what_the_node_forgets() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = |name: &str| directory.path().join(name);
+    let fixture = File::open(released("0836bf16/node/chain.redb.gz")).unwrap();
+    std::io::copy(&mut GzDecoder::new(fixture), &mut File::create(file("chain.redb")).unwrap()).unwrap();
+    fs::write(file("identity.key"), "the key").unwrap();
+
+    let lock = DataDirectory::open(directory.path()).unwrap();
+    assert!(store(&["reset"], directory.path()).2.contains("is in use"));
+    drop(lock);
+
+    let (_, output, errors) = store(&["reset"], directory.path());
+    for part in ["chain.redb.old-1", "17 blocks", "is final", "2 pending payments", "stored by the protocol \"chain\""] {
+        assert!(output.contains(part), "{part}: {output}{errors}");
+    }
+    assert!(!file("chain.redb").exists());
+
+    fs::write(file("chain.redb"), "damaged").unwrap();
+    assert!(store(&["check"], directory.path()).2.contains("rumormill store reset"));
+    assert!(store(&["reset"], directory.path()).1.contains("any final block"));
+    assert_eq!(["chain.redb.old-2", "identity.key"].map(|name| fs::read_to_string(file(name)).unwrap()), ["damaged", "the key"]);
+
+    fs::rename(file("chain.redb.old-1"), file("chain.redb")).unwrap();
+    assert_eq!(store(&["check"], directory.path()).1, "the chain is intact: 17 blocks up to height 15\n");
 }

@@ -1,7 +1,7 @@
 //! A node's data directory: private to its owner, and locked by one process.
 
 use super::StoreError;
-use super::limits::{ANY_PORT_DIRECTORIES, KEY_FILE, LOCK_FILE};
+use super::limits::{ANY_PORT_DIRECTORIES, CHAIN_FILE, KEY_FILE, LOCK_FILE};
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{Read, Seek, Write};
 use std::path::{Path, PathBuf};
@@ -60,6 +60,22 @@ impl DataDirectory {
     /// Path of the key file; see [`load_or_create`](super::identity::load_or_create).
     pub fn key_file(&self) -> PathBuf {
         self.path.join(KEY_FILE)
+    }
+
+    /// Renames the chain database, so that the node starts with an empty one. Returns the new path, which no file had before.
+    ///
+    /// # Errors
+    /// [`StoreError::NotWritable`].
+    pub fn set_chain_aside(&self) -> Result<PathBuf, StoreError> {
+        let name = |number| self.path.join(format!("{CHAIN_FILE}.old-{number}"));
+        let mut number = 1;
+        while name(number).symlink_metadata().is_ok() {
+            number += 1;
+        }
+        std::fs::rename(self.path.join(CHAIN_FILE), name(number))
+            .and_then(|()| sync_directory(&self.path))
+            .map_err(|error| StoreError::NotWritable { path: self.path.clone(), reason: error.to_string() })?;
+        Ok(name(number))
     }
 }
 

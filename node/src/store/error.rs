@@ -11,8 +11,8 @@ pub enum StoreError {
     Io(String),
     /// The stored chain cannot be read.
     #[error(
-        "the stored chain is damaged: {0}. Delete chain.redb to download it again (but keep identity.key, the node's \
-         identity), or choose another --data-dir"
+        "the stored chain is damaged: {0}. Restore a backup, or run `rumormill store reset` with the data directory: it \
+         keeps the key, moves the store aside, and says what the node will forget"
     )]
     Damaged(String),
     /// The directory or a file in it cannot be created or written.

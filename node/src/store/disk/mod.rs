@@ -45,6 +45,8 @@ pub struct Checked {
     pub blocks: u64,
     /// Blocks that are not stored, because the node started from a snapshot or keeps only the last ones.
     pub missing: u64,
+    /// Whether the database had damage that it could repair.
+    pub was_repaired: bool,
 }
 
 #[derive(Clone)]
@@ -95,10 +97,14 @@ impl DiskStore {
     /// # Errors
     /// [`StoreError::Damaged`] with the first mistake.
     pub fn check(&mut self, mut progress: impl FnMut(usize, usize)) -> Result<Checked, StoreError> {
+        // Ordinary reads do not verify the checksums of pages.
+        let was_intact = self.run(|_, database| Ok(database.check_integrity()?))?;
+        let mut checked = Checked { was_repaired: !was_intact, ..Checked::default() };
+
         // Verifies headers and accounts.
-        let Some(stored) = self.load()? else { return Ok(Checked::default()) };
+        let Some(stored) = self.load()? else { return Ok(checked) };
         let heights: BTreeMap<BlockId, u64> = stored.headers.iter().map(|header| (header.id(), header.height)).collect();
-        let mut checked = Checked { height: heights.get(&stored.tip).copied().unwrap_or(0), ..Checked::default() };
+        checked.height = heights.get(&stored.tip).copied().unwrap_or(0);
         for (position, (id, height)) in heights.iter().enumerate() {
             match self.block(id)? {
                 Some(block) if !block.body_matches() => {
@@ -166,7 +172,7 @@ impl DiskStore {
 
     /// Runs `work` on the database, which it opens first if necessary. Closes the database after an error, since redb rejects all
     /// further operations then.
-    fn run<T>(&self, work: impl FnOnce(&Self, &Database) -> Result<T, DatabaseFailure>) -> Result<T, StoreError> {
+    fn run<T>(&self, work: impl FnOnce(&Self, &mut Database) -> Result<T, DatabaseFailure>) -> Result<T, StoreError> {
         let mut cell = self.database.borrow_mut();
         let (opener, database) = &mut *cell;
         // redb reports most kinds of damage as errors, but panics for some.
@@ -249,7 +255,10 @@ impl DiskStore {
     }
 
     fn write_batch(&self, database: &Database, batch: &Batch, committed: &Committed) -> Result<(), DatabaseFailure> {
-        let write = database.begin_write()?;
+        let mut write = database.begin_write()?;
+        // After a crash, redb silently rolls back a damaged last commit, unless a second sync has proved that it was complete. Blocks
+        // can be downloaded again, but nothing else can.
+        write.set_two_phase_commit(batch.finalized.is_some() || !batch.protocols.is_empty() || !batch.payments.is_empty());
         {
             let mut headers = write.open_table(HEADERS)?;
             let mut blocks = write.open_table(BLOCKS)?;

@@ -329,3 +329,32 @@ fn payments_are_stored_with_the_batch_even_without_a_block() {
     let stored = DiskStore::open(directory.path(), &spec).unwrap().load().unwrap().unwrap();
     assert_eq!(stored.payments, StoredPayments { payments: [(second.id(), payment(second))].into(), mempool: vec![other] });
 }
+
+/// Neither the name of a stored value nor the id of the final block has a checksum of its own.
+#[test]
+fn check_notices_damage_outside_of_the_chain() {
+    for was_killed in [false, true] {
+        for damaged in [&b"last-vote"[..], &[0xab; 32]] {
+            let directory = tempfile::tempdir().unwrap();
+            let file = directory.path().join(CHAIN_FILE);
+            let mut batch = Chain::new().batch_of(3);
+            batch.protocols.insert(("raft".to_owned(), "last-vote".to_owned()), Some(vec![1]));
+            batch.finalized = Some(BlockId([0xab; 32]));
+            let mut store = open(directory.path());
+            store.commit(&batch).unwrap();
+            let unclosed = std::fs::read(&file).unwrap();
+            drop(store);
+            let mut bytes = if was_killed { unclosed } else { std::fs::read(&file).unwrap() };
+
+            std::fs::write(&file, &bytes).unwrap();
+            assert_eq!(open(directory.path()).check(|_, _| {}).unwrap().blocks, 3);
+
+            while let Some(offset) = bytes.windows(damaged.len()).position(|window| window == damaged) {
+                bytes[offset] ^= 1;
+            }
+            std::fs::write(&file, &bytes).unwrap();
+            let checked = DiskStore::open(directory.path(), &spec()).and_then(|mut store| store.check(|_, _| {}));
+            assert!(matches!(checked, Err(StoreError::Damaged(_))), "killed: {was_killed}, {checked:?}");
+        }
+    }
+}
