@@ -236,6 +236,11 @@ impl LiveRun {
         &self.run
     }
 
+    /// See [`RunClock::lead`].
+    pub(crate) fn clock_lead(&self) -> Duration {
+        self.clock.lead()
+    }
+
     /// The journal of a single node.
     pub(crate) fn journal(&self) -> Vec<Incident> {
         self.process().fold.state.journal(0).to_vec()

@@ -3,8 +3,8 @@
 use crate::output::write_stderr;
 use std::panic::PanicHookInfo;
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
 
 /// Why a run ends. The first reason counts.
@@ -39,16 +39,28 @@ pub(crate) struct Shutdown {
     reason: watch::Sender<Option<Reason>>,
     /// Set by the trigger, for threads that poll.
     pub flag: Arc<AtomicBool>,
+    failure: Arc<OnceLock<String>>,
 }
 
 impl Shutdown {
     pub(crate) fn new() -> Self {
-        Self { reason: watch::Sender::new(None), flag: Arc::new(AtomicBool::new(false)) }
+        Self { reason: watch::Sender::new(None), flag: Arc::new(AtomicBool::new(false)), failure: Arc::default() }
     }
 
     pub(crate) fn trigger(&self, reason: Reason) {
         self.reason.send_modify(|current| *current = current.or(Some(reason)));
         self.flag.store(true, Ordering::Release);
+    }
+
+    /// Triggers the shutdown because of an error, whose cause is one line.
+    pub(crate) fn fail(&self, reason: Reason, cause: String) {
+        self.failure.get_or_init(|| cause);
+        self.trigger(reason);
+    }
+
+    /// The cause of the first error, if there was one.
+    pub(crate) fn failure(&self) -> Option<&str> {
+        self.failure.get().map(String::as_str)
     }
 
     pub(crate) fn is_triggered(&self) -> bool {
@@ -75,7 +87,7 @@ pub(crate) fn install_panic_hook(shutdown: Shutdown) {
         if rumormill_node::util::is_panic_caught() {
             return tracing::error!("caught a panic: {}", describe(info));
         }
-        shutdown.trigger(Reason::Panic);
+        shutdown.fail(Reason::Panic, format!("panic: {}", describe(info)));
         rumormill_ui::restore_terminal();
         write_stderr(format_args!(
             "error: rumormill panicked ({}). This is a bug: please report it, with what you did, as CONTRIBUTING.md describes",

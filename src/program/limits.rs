@@ -11,6 +11,9 @@ pub(crate) const FIRST_ANSWER: Duration = Duration::from_secs(10);
 /// Time for a program to exit after its input has closed.
 pub(crate) const EXIT: Duration = Duration::from_secs(1);
 
+/// How much later than its program a node may notice a signal that both have received.
+pub(crate) const SAME_SIGNAL: Duration = Duration::from_secs(1);
+
 /// Actions for one event.
 pub(crate) const ACTIONS: usize = 10_000;
 

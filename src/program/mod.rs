@@ -22,6 +22,7 @@ mod warnings;
 
 pub(crate) use process::end_all;
 
+use crate::config::paths;
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::shutdown::{Reason, Shutdown};
@@ -34,6 +35,7 @@ use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Instant;
 use warnings::Warnings;
 
 /// The command of a protocol. Only the command line makes one: it has no form in any file.
@@ -54,6 +56,7 @@ impl FromStr for Program {
         // On Windows, a backslash separates the parts of a path.
         let escaped = if cfg!(windows) { command.replace('\\', "/") } else { command.to_owned() };
         let words = shell_words::split(&escaped).map_err(|error| error.to_string())?;
+        let words: Vec<_> = words.iter().map(|word| paths::expand_text(word)).collect();
         let has_extension = |word: &&String| {
             let extension = Path::new(word).extension().and_then(|extension| extension.to_str());
             !word.starts_with('-') && extension.is_some_and(|extension| extension.chars().all(char::is_alphabetic))
@@ -145,10 +148,22 @@ impl Protocols {
         if self.is_watched || are_counted { factories.traced() } else { factories }
     }
 
-    /// Ends all runs with an error.
-    fn abort(&self, message: String) {
+    /// Ends all runs with an error. `cause` sums up the message in one line.
+    fn abort(&self, cause: String, message: String) {
         self.failure.get_or_init(|| message);
-        self.shutdown.trigger(Reason::ProgramFailed);
+        self.shutdown.fail(Reason::ProgramFailed, cause);
+    }
+
+    /// Whether a signal is ending this process too. A service manager signals all processes at once, and a program can react sooner.
+    fn is_stopping(&self) -> bool {
+        // The task that handles signals may need this thread's share of the runtime.
+        tokio::task::block_in_place(|| {
+            let deadline = Instant::now() + limits::SAME_SIGNAL;
+            while !self.shutdown.is_triggered() && Instant::now() < deadline {
+                std::thread::sleep(limits::SAME_SIGNAL / 100);
+            }
+        });
+        self.shutdown.reason() == Some(Reason::Signal)
     }
 
     /// # Errors

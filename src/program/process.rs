@@ -7,7 +7,7 @@ use super::limits::{ANSWER, EXIT, FIRST_ANSWER, MAX_LINE, MAX_STDERR};
 use rumormill_node::util::lock;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::{Duration, Instant};
@@ -33,6 +33,8 @@ pub(super) struct Process {
     /// Time for the next event; `None` for no limit.
     limit: Option<Duration>,
     watched: Arc<Watched>,
+    /// How it ended, if it has closed its output.
+    status: Option<ExitStatus>,
 }
 
 /// What the watchdog shares with the node.
@@ -60,7 +62,7 @@ impl Watched {
     }
 
     /// Ends the program, and what it has started. Returns how it ended, unless it has ended before.
-    fn end(&self) -> Option<std::process::ExitStatus> {
+    fn end(&self) -> Option<ExitStatus> {
         let mut child = lock(&self.child).take()?;
         // These fail if the processes have ended by themselves.
         #[cfg(unix)]
@@ -144,7 +146,7 @@ impl Process {
             return Err(format!("cannot start a thread: {error}"));
         }
         let limit = (!is_debugged).then_some(FIRST_ANSWER);
-        Ok(Self { input, output: BufReader::new(output), stderr, stderr_read: 0, limit, watched })
+        Ok(Self { input, output: BufReader::new(output), stderr, stderr_read: 0, limit, watched, status: None })
     }
 
     pub(super) fn begin_event(&self) {
@@ -188,13 +190,14 @@ impl Process {
         }
     }
 
-    fn explain_end(&self) -> String {
+    fn explain_end(&mut self) -> String {
         // An interpreter closes its output before it exits, and its own status says more than that of the signal.
         let closed = Instant::now();
         while closed.elapsed() < EXIT / 2 && self.watched.is_running() {
             std::thread::sleep(EXIT / 200);
         }
         let status = self.watched.end();
+        self.status = status;
         match self.watched.verdict.get() {
             Some(Verdict::Floods) => floods(),
             Some(Verdict::Hangs) => format!(
@@ -208,6 +211,17 @@ impl Process {
             }
             None => format!("it has ended{}", status.map(|status| format!(" ({status})")).unwrap_or_default()),
         }
+    }
+
+    /// Whether it has ended the way programs do on SIGTERM: by the signal, or with the exit code of a handler.
+    pub(super) fn may_have_been_stopped(&self) -> bool {
+        const SIGTERM: i32 = 15;
+        let Some(status) = self.status else { return false };
+        #[cfg(unix)]
+        if std::os::unix::process::ExitStatusExt::signal(&status) == Some(SIGTERM) {
+            return true;
+        }
+        status.success() || status.code() == Some(128 + SIGTERM)
     }
 
     /// Ends the program after a failure. Returns the end of what it has written to standard error during the event.

@@ -33,7 +33,7 @@ pub(super) enum State {
     NotStarted,
     /// Since this time of the run.
     Running(Process, Time),
-    Failed,
+    Ended,
 }
 
 impl Shared {
@@ -41,8 +41,9 @@ impl Shared {
     pub(super) fn start(&self, now: Time) -> State {
         Process::start(&self.program.words, self.protocols.is_debugged).map_or_else(
             |problem| {
-                self.protocols.abort(format!("--protocol {:?}: {problem}", self.program.command));
-                State::Failed
+                let message = format!("--protocol {:?}: {problem}", self.program.command);
+                self.protocols.abort(message.clone(), message);
+                State::Ended
             },
             |process| State::Running(process, now),
         )
@@ -89,11 +90,12 @@ impl Shared {
         }
         let (after, event) = (seconds(cx.now().since(began)), serde_json::to_string(event).unwrap_or_default());
         let _ = write!(details, "  node:  {}, {after} s after the start\n  event: {}", cx.name(), quote(&event));
+        let summary = quote(exception(&lines).unwrap_or(problem));
         match &self.cluster {
             Some(Cluster { seed, .. }) => _ = write!(details, "\n  seed:  {seed} (a simulation repeats with --seed {seed})"),
-            None => self.protocols.abort(details.clone()),
+            None => self.protocols.abort(format!("protocol {}: {summary}", self.program.name), details.clone()),
         }
-        cx.fail(quote(exception(&lines).unwrap_or(problem)), details);
+        cx.fail(summary, details);
     }
 }
 

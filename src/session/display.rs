@@ -179,7 +179,7 @@ pub(crate) fn start_dashboard(
             Ok(()) => shutdown.trigger(Reason::Quit),
             Err(error) => {
                 write_stderr(format_args!("error: the dashboard failed: {error}. Use --headless to run without it"));
-                shutdown.trigger(Reason::DashboardFailed)
+                shutdown.fail(Reason::DashboardFailed, format!("dashboard: {error}"))
             }
         };
         drop(guard);

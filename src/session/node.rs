@@ -78,7 +78,12 @@ pub(crate) fn run(
     arguments.display.check()?;
     failures.extend(diagnosis::OPEN_FILES, raise_file_limit(settings.max_inbound.0 + settings.max_outbound.0));
     let runtime = start_runtime(thread_count())?;
-    let result = runtime.block_on(run_node(configuration, arguments, failures, protocols, shutdown));
+    // It stays `None` if nobody can ask what has happened, now or later.
+    let mut journal = None;
+    let result = runtime.block_on(run_node(configuration, arguments, failures, protocols, shutdown, &mut journal));
+    if let (Err(error), Some(journal)) = (&result, journal) {
+        journal.fail(error.to_string());
+    }
     // Does not wait for a database that is still being opened or repaired: it survives that like a kill.
     runtime.shutdown_background();
     result
@@ -113,12 +118,13 @@ async fn run_node(
     failures: Failures,
     protocols: NodeProtocols<'_>,
     shutdown: Shutdown,
+    journal: &mut Option<Keeper>,
 ) -> Result<ExitCode, CliError> {
     signals::listen(shutdown.clone())?;
-    let Some(started) = unless_shut_down(&shutdown, start(configuration, arguments, failures, protocols)).await else {
+    let Some(started) = unless_shut_down(&shutdown, start(configuration, arguments, failures, protocols, journal)).await else {
         return Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code));
     };
-    let RunningNode { node, name, mut session, log, rpc, journal, mut instructions, mut follower } = started?;
+    let RunningNode { node, name, mut session, log, rpc, mut instructions, mut follower } = started?;
     let (sender, mut commands) = mpsc::unbounded_channel();
     // The node may have stopped already.
     let on_command = move |command| drop(sender.send(command));
@@ -159,9 +165,9 @@ async fn run_node(
     // The files of the server are in the data directory, which another node can take once this one has stopped.
     rpc.iter().for_each(RpcServer::withdraw);
     let last_commit = node.stop().await;
-    match journal {
-        Some(journal) if reason == Reason::Panic => journal.fail(),
-        journal => drop(journal),
+    let failure = shutdown.failure().map(str::to_owned).or_else(|| last_commit.as_ref().err().map(ToString::to_string));
+    if let (Some(journal), Some(cause)) = (journal.take(), failure) {
+        journal.fail(cause);
     }
     if let Some(rpc) = rpc {
         if session.outputs.state.as_ref().is_some_and(|run| run.flush()) {
@@ -183,8 +189,6 @@ struct RunningNode {
     session: Session,
     log: Option<LogGuard>,
     rpc: Option<RpcServer>,
-    /// `None` if nobody can ask what has happened, now or later.
-    journal: Option<Keeper>,
     /// From the dashboard that it joined.
     instructions: mpsc::UnboundedReceiver<Instruction>,
     follower: Follower,
@@ -199,12 +203,13 @@ async fn unless_shut_down<T>(shutdown: &Shutdown, work: impl Future<Output = T>)
     }
 }
 
-/// Opens the store and starts the node.
+/// Opens the store and starts the node. The journal is opened first, so that it can record why that fails.
 async fn start(
     configuration: Configuration,
     arguments: &OutputArguments,
     mut failures: Failures,
     (protocols, situation): NodeProtocols<'_>,
+    journal: &mut Option<Keeper>,
 ) -> Result<RunningNode, CliError> {
     let settings = &configuration.settings;
     let cluster = arguments.cluster.map(invitation::accept).transpose()?;
@@ -246,6 +251,11 @@ async fn start(
     let (record, clock) = (arguments.record.as_deref(), RunClock::default());
     let mut session = Session::new(info, clock, &arguments.display, record, has_state, on_failure)?;
     session.survives_lost_lines = true;
+    if let Some(run) = session.outputs.state.clone() {
+        let outputs = Arc::clone(&session.outputs);
+        let keeper = Keeper::start(run, directory.as_ref().map(DataDirectory::path), move |control| outputs.control(control));
+        *journal = Some(keeper.map_err(CliError::thread)?);
+    }
     if let Some(cluster) = &cluster {
         names.set_peers(&cluster.names);
         session.outputs.control(RunEvent::PeerNames { names: cluster.names.clone() });
@@ -319,9 +329,6 @@ async fn start(
         builder = builder.upnp(Upnp::default());
     }
     let node = builder.spawn().await.map_err(|error| start_error(&error))?;
-    let outputs = Arc::clone(&session.outputs);
-    let keep = |run| Keeper::start(run, data_directory.clone(), move |control| outputs.control(control));
-    let journal = session.outputs.state.clone().map(keep).transpose().map_err(CliError::thread)?;
     let rpc = match rpc.zip(session.outputs.state.clone()) {
         Some((listen, run)) => {
             let nodes = NodeClients::default();
@@ -353,7 +360,7 @@ async fn start(
     }
     let port = node.address().filter(|_| settings.name.is_none()).map(|address| format!(":{}", address.port()));
     let name = port.unwrap_or_else(|| name(NodeId::short));
-    Ok(RunningNode { node, name, session, log, rpc, journal, instructions, follower })
+    Ok(RunningNode { node, name, session, log, rpc, instructions, follower })
 }
 
 /// Opens the plot that is given or in the data directory, if there is one.
@@ -382,7 +389,9 @@ fn start_error(error: &StartError) -> CliError {
         StartError::Listen { .. } => format!("PORT or --listen: {error}"),
         StartError::Upnp(_) => format!("--upnp: {error}"),
         StartError::Store(_) | StartError::Secure(_) | StartError::System(_) => error.to_string(),
-        StartError::Restore(_) => format!("{error}. Choose another --data-dir, or use --ephemeral to keep everything in memory"),
+        StartError::Restore(_) => format!(
+            "{error}. `rumormill store reset` moves the stored chain aside and keeps the key; or choose another --data-dir"
+        ),
     })
 }
 

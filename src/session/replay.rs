@@ -14,6 +14,7 @@ use rumormill_scenario::measure::LoadMeter;
 use rumormill_scenario::recording::{Player, Reader, RecordingError, destination, shiviz};
 use rumormill_scenario::state::model::UserCommand;
 use rumormill_scenario::state::{Format, Record, RunEvent};
+use rumormill_scenario::values::format::plural;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::Path;
@@ -76,6 +77,7 @@ impl<'a> Replay<'a> {
             Err(RecordingError::Write(_)) => return Ok(()),
             exported => exported.map_err(failed)?,
         };
+        warn_of_unknown_events(&reader);
         write_stderr(format_args!("wrote {count} events; upload the file to ShiViz"));
         Ok(())
     }
@@ -118,6 +120,7 @@ impl<'a> Replay<'a> {
         if lost > 0 {
             write_stderr(format_args!("warning: {lost} events are missing because they arrived too fast to be recorded"));
         }
+        warn_of_unknown_events(&reader);
         if let Some(line) = reader.invalid_line {
             write_stderr(format_args!("warning: line {line} of the recording is invalid, so the rest is not played"));
         } else if reader.is_truncated {
@@ -182,6 +185,13 @@ fn unpack(path: &Path) -> Result<Option<NamedTempFile>, CliError> {
         copied => drop(copied.map_err(failed)?),
     }
     Ok(Some(file))
+}
+
+fn warn_of_unknown_events(reader: &Reader) {
+    if reader.unknown_events > 0 {
+        let events = plural(reader.unknown_events, "event", "events");
+        write_stderr(format_args!("warning: skipped {events} that only a newer version of rumormill knows"));
+    }
 }
 
 fn recording_error(path: &Path, error: &RecordingError) -> CliError {

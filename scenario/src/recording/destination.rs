@@ -25,9 +25,7 @@ pub fn open(path: &Path) -> io::Result<File> {
         Some(2) => std::os::fd::AsFd::as_fd(&io::stderr()).try_clone_to_owned().map(File::from),
         _ if is_stream(path) => File::options().write(true).append(path.is_file()).open(path),
         _ => File::create_new(path).map_err(|error| match error.kind() {
-            ErrorKind::AlreadyExists => {
-                io::Error::new(error.kind(), "a file with this name exists; remove it, or choose another name")
-            }
+            ErrorKind::AlreadyExists => io::Error::new(error.kind(), "a file with this name exists; choose another name"),
             _ => error,
         }),
     }

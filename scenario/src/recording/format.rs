@@ -2,14 +2,15 @@
 
 use super::limits::{MAX_LINE_BYTES, VERSION};
 use crate::state::limits::NODES;
-use crate::state::{Record, RunInfo};
-use rumormill_node::proto::{NodeEvent, Time};
+use crate::state::{Record, RunEvent, RunInfo};
+use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::escape_unprintable;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::io;
 use std::time::Duration;
+use strum::VariantNames;
 
 /// Why a file cannot be played.
 #[derive(Debug, thiserror::Error)]
@@ -119,12 +120,23 @@ impl Record {
         append_line(&line, out)
     }
 
+    /// The same, but a line of more than `limit` bytes is written as lost, so that it cannot make the whole recording unreadable.
+    pub(super) fn write_within(&self, limit: usize, start: Time, out: &mut Vec<u8>) -> io::Result<()> {
+        let before = out.len();
+        self.write(start, out)?;
+        if out.len() - before <= limit {
+            return Ok(());
+        }
+        out.truncate(before);
+        Self::Control { at: self.at(), control: RunEvent::Lost { count: 1 } }.write(start, out)
+    }
+
     /// The line as it stands in a recording that begins at `start`.
     pub fn to_json(&self, start: Time) -> Box<RawValue> {
         to_json(|out| self.write(start, out))
     }
 
-    /// The line of the [`RunEvent::History`](crate::state::RunEvent::History) of a single node, whose content is JSON already.
+    /// The line of the [`RunEvent::History`] of a single node, whose content is JSON already.
     pub fn history_json(start: Time, at: Time, history: &RawValue) -> Box<RawValue> {
         #[derive(Serialize)]
         #[serde(tag = "control", rename = "history")]
@@ -166,6 +178,21 @@ pub fn peek(line: &[u8]) -> Option<(Duration, &[u8])> {
     let end = name.iter().position(|byte| *byte == b'"')?;
     // A truncated line can be followed by another one without a line feed.
     (line.last() == Some(&b'}')).then_some((Duration::from_micros(t), &name[..end]))
+}
+
+/// Whether this version has an event or a control with this name.
+pub(super) fn is_known(name: &[u8]) -> bool {
+    Event::NAMES.iter().chain(RunEvent::VARIANTS).any(|known| known.as_bytes() == name)
+}
+
+/// Whether a line is well-formed, but has a kind of event or control that only a newer version knows.
+pub(super) fn is_from_newer_version(line: &[u8]) -> bool {
+    let name = match serde_json::from_slice::<RawLine<Value, Value>>(line) {
+        Ok(RawLine { e: Some(event), c: None, .. }) => event["event"].clone(),
+        Ok(RawLine { e: None, c: Some(control), .. }) => control["control"].clone(),
+        _ => return false,
+    };
+    name.as_str().is_some_and(|name| !is_known(name.as_bytes()))
 }
 
 /// Splits off the number at the start.
@@ -498,6 +525,17 @@ mod tests {
             let error = error(&format!("{{\"rumormill\":\"recording\",\"version\":{version},\"start\":\"noon\"}}"));
             assert!(matches!(error, RecordingError::Version { found } if found == u64::from(version)) && error.is_argument());
             assert!(error.to_string().contains(hint), "{error}");
+        }
+    }
+
+    #[test]
+    fn line_that_is_too_long_to_be_read_is_written_as_lost() {
+        let notice = Record::Control { at: START, control: RunEvent::Notice { text: "x".repeat(100) } };
+        let length = notice.to_json(START).get().len() + 1;
+        for (limit, name) in [(length, "notice"), (length - 1, "lost")] {
+            let mut out = Vec::new();
+            notice.write_within(limit, START, &mut out).unwrap();
+            assert_eq!(Record::read(START, &out).unwrap().name(), name);
         }
     }
 }

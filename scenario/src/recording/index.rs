@@ -2,7 +2,7 @@
 //! parsed, so the pass is about as fast as the disk.
 
 use super::RecordingError;
-use super::format::peek;
+use super::format::{is_from_newer_version, is_known, peek};
 use super::limits::{MARK_GAP, MARKS};
 use super::reader::{Position, Reader};
 use crate::preset::Scene;
@@ -24,6 +24,7 @@ pub(super) struct Index {
     pub notes: Vec<Duration>,
     /// The file ends in the middle of a line.
     pub truncated: bool,
+    pub unknown_events: u64,
 }
 
 impl Index {
@@ -34,16 +35,20 @@ impl Index {
         let mut marks = Marks { names: Names::new(&reader.run.nodes), is_single, gap: MARK_GAP, ..Marks::default() };
         let (mut end, mut length) = (reader.position, Duration::ZERO);
         let mut has_invalid_line = false;
+        let mut unknown_events = 0;
         while let Some(raw) = reader.next_raw()? {
             let peeked = peek(raw);
             if let Some((at, name)) = peeked
                 && !marks.needs(name)
+                && is_known(name)
             {
                 length = length.max(at);
             } else if let Some(line) = Record::read(start, raw) {
                 // Events of nodes on different threads can be slightly out of order.
                 length = length.max(line.at().since(start));
                 marks.add_line(length, &line);
+            } else if is_from_newer_version(raw) {
+                unknown_events += 1;
             } else {
                 has_invalid_line = true;
                 break;
@@ -51,7 +56,14 @@ impl Index {
             end = reader.position;
         }
         let notes = marks.list.iter().filter(|mark| mark.kind == Kind::Note).map(|mark| mark.at).collect();
-        Ok(Self { length, end, notes, marks: marks.into_list(), truncated: has_invalid_line || reader.is_truncated })
+        Ok(Self {
+            length,
+            end,
+            notes,
+            marks: marks.into_list(),
+            truncated: has_invalid_line || reader.is_truncated,
+            unknown_events,
+        })
     }
 }
 

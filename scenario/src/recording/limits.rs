@@ -12,8 +12,8 @@ pub const FLUSH_INTERVAL: Duration = Duration::from_millis(200);
 pub const WRITE_BYTES: usize = 256 * 1_024;
 /// Time that the end of a run waits for the last lines, in case the disk hangs.
 pub const FINISH_TIMEOUT: Duration = Duration::from_secs(5);
-/// Longest line. The traffic statistics of thousands of peers fit, but other files without line breaks are rejected early.
-pub const MAX_LINE_BYTES: usize = 16 * 1_024 * 1_024;
+/// Longest line that is written or read. The conditions of a million links fit.
+pub const MAX_LINE_BYTES: usize = 256 * 1_024 * 1_024;
 /// Bytes read at a time.
 pub const READ_BYTES: usize = 256 * 1_024;
 /// Minimum number of lines between two checkpoints. They are replayed in a few milliseconds.

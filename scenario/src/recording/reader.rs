@@ -2,6 +2,7 @@
 //! skipped, as editors add them.
 
 use super::RecordingError;
+use super::format::is_from_newer_version;
 use super::limits::{MAX_LINE_BYTES, READ_BYTES};
 use crate::state::{Record, RunInfo};
 use serde::de::IgnoredAny;
@@ -27,6 +28,8 @@ pub struct Reader {
     pub is_truncated: bool,
     /// The number of the invalid line.
     pub invalid_line: Option<u64>,
+    /// How many lines were skipped, because only a newer version knows their kind of event.
+    pub unknown_events: u64,
 }
 
 /// The start of a line.
@@ -62,7 +65,7 @@ impl Reader {
     fn new(source: Box<dyn Source>) -> Result<Self, RecordingError> {
         let input = BufReader::with_capacity(READ_BYTES, source);
         let (run, line, position) = (RunInfo::default(), Vec::new(), Position::default());
-        let mut reader = Self { input, run, line, position, is_truncated: false, invalid_line: None };
+        let mut reader = Self { input, run, line, position, is_truncated: false, invalid_line: None, unknown_events: 0 };
         match reader.next_raw().map(|line| line.is_some()) {
             Ok(true) => {}
             Ok(false) if reader.line.is_empty() || reader.line.starts_with(RunInfo::HEADER_START) => {
@@ -81,16 +84,22 @@ impl Reader {
     /// [`RecordingError::Io`] and [`RecordingError::LineTooLong`].
     #[expect(clippy::should_implement_trait, reason = "an iterator would hide that errors end it")]
     pub fn next(&mut self) -> Result<Option<Record>, RecordingError> {
-        let (position, start) = (self.position, self.run.start);
-        let Some(raw) = self.next_raw()? else { return Ok(None) };
-        let line = Record::read(start, raw);
-        if line.is_none() {
-            // The lines after an invalid one are not trusted.
-            self.is_truncated = true;
-            self.invalid_line = Some(self.position.line);
-            self.position = position;
+        let start = self.run.start;
+        loop {
+            let position = self.position;
+            let Some(raw) = self.next_raw()? else { return Ok(None) };
+            if let Some(line) = Record::read(start, raw) {
+                return Ok(Some(line));
+            }
+            if !is_from_newer_version(raw) {
+                // The lines after an invalid one are not trusted.
+                self.is_truncated = true;
+                self.invalid_line = Some(self.position.line);
+                self.position = position;
+                return Ok(None);
+            }
+            self.unknown_events += 1;
         }
-        Ok(line)
     }
 
     /// The bytes of the next complete line, without spaces and line breaks around it. Blank lines are skipped.

@@ -1,7 +1,7 @@
 //! Writes a run to a file while it takes place. A queue and a separate thread prevent nodes from waiting for the disk.
 
 use super::destination;
-use super::limits::{FINISH_TIMEOUT, FLUSH_INTERVAL, QUEUE_LINES, WRITE_BYTES};
+use super::limits::{FINISH_TIMEOUT, FLUSH_INTERVAL, MAX_LINE_BYTES, QUEUE_LINES, WRITE_BYTES};
 use crate::state::{EventQueue, Record, RunEvent, RunInfo};
 use rumormill_node::proto::{EventSink, Time};
 use rumormill_node::util::lock;
@@ -140,7 +140,7 @@ impl<W: Write> Writer<W> {
     }
 
     fn write(&mut self, line: &Record) -> io::Result<()> {
-        if let Err(error) = line.write(self.start, &mut self.buffer) {
+        if let Err(error) = line.write_within(MAX_LINE_BYTES, self.start, &mut self.buffer) {
             tracing::warn!(%error, "cannot serialize a line of the recording");
         }
         if self.buffer.len() >= WRITE_BYTES { self.flush() } else { Ok(()) }

@@ -99,6 +99,10 @@ pub enum Happening {
     Attacked {
         text: String,
     },
+    /// Its run ended with an error.
+    Failed {
+        reason: String,
+    },
     /// Of a later version.
     #[serde(other)]
     Unknown,

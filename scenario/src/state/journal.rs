@@ -12,16 +12,16 @@ const CONNECTIONS: usize = 1;
 const OTHERS: usize = 2;
 
 fn class(what: &Happening) -> usize {
-    use Happening::{Crashed, Down, Frozen, Joined, Left, Penalized, Silent, Slept, Started, Stopped};
+    use Happening::{Crashed, Down, Failed, Frozen, Joined, Left, Penalized, Silent, Slept, Started, Stopped};
     match what {
-        Started | Stopped | Crashed | Frozen { .. } | Slept { .. } | Down { .. } | Silent { .. } => RUNS,
+        Started | Stopped | Crashed | Failed { .. } | Frozen { .. } | Slept { .. } | Down { .. } | Silent { .. } => RUNS,
         Joined { .. } | Left { .. } | Penalized { .. } => CONNECTIONS,
         _ => OTHERS,
     }
 }
 
 const fn ends_run(what: &Happening) -> bool {
-    matches!(what, Happening::Stopped | Happening::Crashed | Happening::Down { .. })
+    matches!(what, Happening::Stopped | Happening::Crashed | Happening::Failed { .. } | Happening::Down { .. })
 }
 
 /// The oldest first.
@@ -44,7 +44,21 @@ impl Journal {
             return;
         }
         let kind = class(&incident.what);
-        self.0.insert(self.0.partition_point(|known| known.at <= incident.at), incident);
+        let position = self.0.partition_point(|known| known.at <= incident.at);
+
+        // A node that fails still shuts down in order, but its run has only one end.
+        if let Some(previous) = self.0[..position].iter_mut().rfind(|known| class(&known.what) == RUNS) {
+            match (&previous.what, &incident.what) {
+                (Happening::Failed { .. }, Happening::Stopped) => return,
+                (Happening::Stopped, Happening::Failed { .. }) => {
+                    previous.what = incident.what;
+                    return;
+                }
+                _ => {}
+            }
+        }
+
+        self.0.insert(position, incident);
         let of_kind: Vec<usize> = (0..self.0.len()).filter(|position| class(&self.0[*position].what) == kind).collect();
         if of_kind.len() > JOURNAL[kind] {
             self.0.remove(of_kind[0]);

@@ -44,6 +44,10 @@ pub(super) const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 pub(super) const NOTICED_WITHIN: Duration = Duration::from_secs(10);
 /// Transfers of blocks in the history of a node: about a megabyte as JSON. Those of older blocks are left out.
 pub(super) const HISTORY_TRANSFERS: usize = 4_096;
+/// Bytes of log text in a history. A protocol can log lines of any length; the newest ones that fit are kept.
+pub(super) const HISTORY_LOG_BYTES: usize = 512 << 10;
+/// Bytes of a history as JSON, which is several times that of a busy node. The watcher of a larger one starts from the present.
+pub(super) const HISTORY_BYTES: usize = 8 << 20;
 /// Time within which the links that a cluster opens or closes are one event, and so are the bans of one peer.
 pub(super) const SAME_MOMENT: Duration = Duration::from_secs(3);
 /// A node that is back within this time was restarted. On sockets, a restart takes some milliseconds.

@@ -44,6 +44,19 @@ impl LogBuffer {
         entries
     }
 
+    /// The newest entries whose texts fit into this many bytes.
+    pub(super) fn newest(&self, mut room: usize) -> Vec<(Arc<LogLine>, bool)> {
+        let mut kept = Vec::new();
+        for (line, is_users_payment) in self.entries().into_iter().rev() {
+            if line.text.len() <= room {
+                room -= line.text.len();
+                kept.push((line, is_users_payment));
+            }
+        }
+        kept.reverse();
+        kept
+    }
+
     pub(super) fn retain(&mut self, keeps: impl Fn(&LogLine) -> bool) {
         for lines in [&mut self.payments, &mut self.warnings, &mut self.info, &mut self.debug] {
             lines.retain(|line| keeps(line));

@@ -188,6 +188,7 @@ impl RunState {
             },
             Happening::Stopped => of_node(Some(Warning), "stopped"),
             Happening::Crashed => of_node(Some(Critical), "crashed or was killed"),
+            Happening::Failed { reason } => of_node(Some(Critical), &format!("failed: {reason}")),
             Happening::Frozen { time } => of_node(Some(Warning), &format!("was frozen for {}", format::duration(*time))),
             Happening::Slept { time } => {
                 of_node(Some(Warning), &format!("slept for {}, or its clock jumped", format::duration(*time)))

@@ -2,9 +2,11 @@
 
 use super::Access::Read;
 use super::{Call, NoParameters, Registry, RpcError};
+use rumormill_node::proto::Time;
 use rumormill_scenario::state::model::{Absence, AbsentPeer, RecentEvent, Severity};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 pub(super) fn add(methods: &mut Registry) {
     methods.add("node_overview", Read, "Tells how long a node has run, which peers it misses, and what has happened.", overview);
@@ -80,7 +82,7 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
         Severity::Critical => "critical",
     };
     let past = |event: &RecentEvent| PastEvent {
-        time: event.time.as_millis(),
+        time: by_system_clock(event.time, run.start, call.server.run.clock_lead()),
         severity: event.severity.map(|severity| word(severity).to_owned()),
         text: event.text.clone(),
     };
@@ -93,4 +95,22 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
         missing_peers: node.absent_peers.iter().map(|peer| missing(peer)).collect(),
         events: events.map(|event| past(event)).collect(),
     })
+}
+
+/// Unix milliseconds. The times of the run that began at `start` are ahead by `lead` if the system clock was set back since.
+fn by_system_clock(time: Time, start: Time, lead: Duration) -> u64 {
+    let lead = if time < start { Duration::ZERO } else { lead };
+    time.as_millis().saturating_sub(lead.as_millis() as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn events_of_this_run_follow_a_clock_that_was_set_back() {
+        let times =
+            [8_000, 9_500].map(|time| by_system_clock(Time::from_millis(time), Time::from_millis(9_000), Duration::from_secs(5)));
+        assert_eq!(times, [8_000, 4_500]);
+    }
 }

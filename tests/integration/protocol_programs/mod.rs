@@ -186,3 +186,36 @@ fn new_keeps_what_the_user_has_written() {
         assert_eq!(folder.run(&format!("protocol new {name}")).0, Some(2), "{name}");
     }
 }
+
+/// What the journal in the data directory `node` says of each start and end.
+fn runs_in_journal(folder: &Folder) -> Vec<String> {
+    let describe = |line: &str| {
+        let incident: Value = line.parse().unwrap();
+        ["what", "reason"].iter().filter_map(|field| incident[field].as_str()).collect::<Vec<_>>().join(": ")
+    };
+    folder.read("node/journal.jsonl").lines().map(describe).collect()
+}
+
+#[test]
+fn node_that_ends_with_an_error_records_the_cause() {
+    let folder = Folder::new("", "*) exit 3 ;;");
+    let node = "node 0 --data-dir node --no-rpc --no-mine --headless";
+    assert_eq!(folder.run(&format!("{node} --protocol 'sh test.sh'")).0, Some(1));
+    assert_eq!(runs_in_journal(&folder), ["started", "failed: protocol test: it has ended (exit status: 3)"]);
+
+    fs::write(folder.0.path().join("node/chain.redb"), "damaged").unwrap();
+    assert_eq!(folder.run(node).0, Some(1));
+    let runs = runs_in_journal(&folder);
+    assert!(runs.len() == 4 && runs[3].starts_with("failed: the stored chain is damaged"), "{runs:?}");
+}
+
+#[test]
+fn sigterm_for_a_node_and_its_program_together_is_a_clean_stop() {
+    for (processes, code, end) in [("$PPID $$", 0, "stopped"), ("$$", 1, "failed")] {
+        let timer = r#"echo '{"do":"timer","after":1,"name":"stop"}'"#;
+        let folder = Folder::new("", &format!("*'\"start\"'*) {timer} ;;\n*'\"timer\"'*) kill -TERM {processes} ;;"));
+        let (found, _, errors) = folder.run("node 0 --data-dir node --no-rpc --no-mine --headless --protocol 'sh test.sh'");
+        assert_eq!(found, Some(code), "{errors}");
+        assert!(runs_in_journal(&folder).last().unwrap().starts_with(end));
+    }
+}

@@ -37,6 +37,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recordin
     };
     let (text, max_text) = if recording.truncated {
         (format!("truncated: it ends in the middle of a line  {next_mark}"), MAX_MARK_TEXT + 16)
+    } else if recording.unknown_events > 0 {
+        let events = format::plural(recording.unknown_events, "event", "events");
+        (format!("{events} from a newer version skipped  {next_mark}"), MAX_MARK_TEXT + 16)
     } else {
         (next_mark, MAX_MARK_TEXT)
     };
@@ -67,5 +70,5 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recordin
         writer.skip(2);
     }
     writer.put(&times, theme.title).skip(2);
-    writer.put(&text, if recording.truncated { theme.warn } else { theme.label });
+    writer.put(&text, if recording.truncated || recording.unknown_events > 0 { theme.warn } else { theme.label });
 }

@@ -78,12 +78,13 @@ impl Player {
     }
 
     fn recording(&self) -> Recording {
-        let Index { length, marks, notes, truncated, end } = &self.index;
+        let Index { length, marks, notes, truncated, end, unknown_events } = &self.index;
         Recording {
             length: *length,
             marks: marks.clone(),
             notes: notes.clone(),
             truncated: *truncated || self.playhead.end != *end,
+            unknown_events: *unknown_events,
         }
     }
 
@@ -283,7 +284,9 @@ impl Playhead {
             let position = self.reader.position;
             match self.reader.next()? {
                 Some(line) => self.next = Some((position, line.at().since(self.reader.run.start).max(self.played), line)),
-                None => self.end = position,
+                None if self.reader.position.offset < self.end.offset => self.end = position,
+                // The last lines were skipped.
+                None => {}
             }
         }
         Ok(self.next.as_ref().map(|(_, at, _)| *at))

@@ -393,7 +393,7 @@ fn truncated_file_is_played_to_its_last_complete_line() {
     }
     // Lines after an invalid one are ignored.
     let mut broken = bytes[..ends[50]].to_vec();
-    broken.extend_from_slice(b"{\"t\":1,\"n\":0,\"e\":{\"event\":\"pulse\",\"peers\":7}}\n");
+    broken.extend_from_slice(b"{\"t\":1,\"n\":0,\"e\":{\"event\":\"traffic-stats\",\"peers\":7}}\n");
     broken.extend_from_slice(&bytes[ends[50]..]);
     std::fs::write(&run.path, &broken).unwrap();
     let mut player = open(&run.path);

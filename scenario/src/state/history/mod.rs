@@ -7,7 +7,7 @@
 use super::block_tree::TreeBlock;
 use super::connections::sum_traffic;
 use super::incidents::Incident;
-use super::limits::{CLOCK_TOLERANCE, HISTORY_TRANSFERS, REORGS};
+use super::limits::{CLOCK_TOLERANCE, HISTORY_BYTES, HISTORY_LOG_BYTES, HISTORY_TRANSFERS, REORGS};
 use super::model::{ChainBlock, LogLine, Payment, Reorg, RunKind, Totals};
 use super::node_view::NodeView;
 use super::relays::Relays;
@@ -75,11 +75,12 @@ impl RunState {
             reorgs,
             relays: self.relays.clone(),
             payments: self.payments.list(),
-            log: self.log.entries(),
+            log: self.log.newest(HISTORY_LOG_BYTES),
             totals: self.base.totals,
             messages: self.messages.clone(),
         };
-        serde_json::value::to_raw_value(&history).ok()
+        let json = serde_json::value::to_raw_value(&history).ok().filter(|json| json.get().len() <= HISTORY_BYTES);
+        Some(json.unwrap_or_else(|| RawValue::NULL.to_owned()))
     }
 
     /// Applies an event from before the subscription, which says how things are but is no news.

@@ -230,3 +230,18 @@ fn history_can_contain_anything() {
         }
     });
 }
+
+#[test]
+fn history_is_limited_in_bytes() {
+    let mut node = node();
+    for (letter, length) in [("a", HISTORY_LOG_BYTES / 2 + 1), ("b", HISTORY_LOG_BYTES / 2), ("c", HISTORY_LOG_BYTES + 1)] {
+        node.run_state.log(node.now(1_000), crate::state::model::LogLevel::Info, Some(0), "test", &letter.repeat(length));
+    }
+    let mut watcher = watcher(&["alice"], 2);
+    attach(&mut watcher, 2, 0, history(&mut node, 2));
+    let logs = watcher.snapshot(2_000).logs.clone();
+    assert_eq!(logs.iter().filter(|line| line.target == "test").map(|line| &line.text[..1]).collect::<String>(), "b");
+
+    node.event(3_000, 0, Event::Warning { text: "x".repeat(HISTORY_BYTES) });
+    assert!(history(&mut node, 3).is_null());
+}

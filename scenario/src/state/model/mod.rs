@@ -506,6 +506,8 @@ pub struct Recording {
     pub truncated: bool,
     /// The times of the notes of its story.
     pub notes: Vec<Duration>,
+    /// How many events are skipped, because only a newer version knows their kind.
+    pub unknown_events: u64,
 }
 
 /// Traffic a second. Like all rates of traffic, it is an average over about 5 seconds.

@@ -434,6 +434,7 @@ pub fn replay(tick: u64) -> Snapshot {
     let mut snapshot = snapshot(tick);
     snapshot.controls = Abilities { pause: true, speed: true, ..Abilities::default() };
     snapshot.recording = Some(Recording {
+        unknown_events: 0,
         notes: Vec::new(),
         length: seconds(600),
         marks: timeline(tick).into_iter().map(|line| (line.at, line.text)).collect(),

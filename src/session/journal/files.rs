@@ -1,0 +1,199 @@
+//! The journal on disk, and an empty file that exists only while the node runs.
+//!
+//! If a run finds that file, the previous one did not end cleanly, and was last alive when the file was modified. Neither setting that
+//! time nor removing the file needs free space.
+//!
+//! An incident is saved with the time that the system clock showed, and that never changes: nobody can tell whether the clock was wrong
+//! then, or is wrong now.
+
+use rumormill_node::proto::Time;
+use rumormill_node::store::directory::replace_file;
+use rumormill_node::store::text_file::TextReader;
+use rumormill_scenario::state::{Happening, Incident};
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{ErrorKind, Read};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+/// An [`Incident`] in each line.
+const JOURNAL_FILE: &str = "journal.jsonl";
+/// The last journal that could not be read to its end.
+const BROKEN_FILE: &str = "journal.jsonl.broken";
+const RUNNING_FILE: &str = "running";
+/// Largest journal that is read, in bytes: many times a full one.
+const MAX_FILE: usize = 1 << 20;
+
+/// If they cannot be written, the node runs all the same. Its store reports a full disk.
+pub(super) struct Files {
+    directory: PathBuf,
+    saved: Vec<Incident>,
+    /// The time of each incident in the file, by its time in this run.
+    times: BTreeMap<Time, Time>,
+    running: Option<File>,
+}
+
+impl Files {
+    pub(super) fn new(directory: &Path) -> Self {
+        Self { directory: directory.to_owned(), saved: Vec::new(), times: BTreeMap::new(), running: None }
+    }
+
+    /// The saved journal, and the crash with which it ends. All of its times are before `start`.
+    pub(super) fn earlier_runs(&mut self, start: Time) -> Vec<Incident> {
+        let mut incidents = self.read();
+        if let Ok(alive) = fs::metadata(self.directory.join(RUNNING_FILE)).and_then(|file| file.modified()) {
+            let alive = Time(0) + alive.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+            incidents.push(Incident { at: incidents.last().map_or(alive, |last| last.at.max(alive)), what: Happening::Crashed });
+        }
+
+        // An incident from the future is shown just before the one that followed it.
+        let mut next = start;
+        for incident in incidents.iter_mut().rev() {
+            let saved = incident.at;
+            if saved >= start {
+                incident.at = Time(next.0.saturating_sub(1));
+            }
+            self.times.insert(incident.at, saved);
+            next = incident.at;
+        }
+        incidents
+    }
+
+    /// Damaged lines are left out.
+    fn read(&self) -> Vec<Incident> {
+        let path = self.directory.join(JOURNAL_FILE);
+        let mut bytes = Vec::new();
+        let file = File::open(&path).and_then(TextReader::new);
+        let is_complete = match file.and_then(|file| file.take(MAX_FILE as u64 + 1).read_to_end(&mut bytes)) {
+            Ok(length) => length <= MAX_FILE,
+            Err(error) => error.kind() == ErrorKind::NotFound,
+        };
+        if !is_complete {
+            // The next save would overwrite the rest. If renaming fails, so does that.
+            let _ = fs::rename(&path, self.directory.join(BROKEN_FILE));
+        }
+        bytes.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect()
+    }
+
+    /// `lead` is how far the times of this run are ahead of the system clock.
+    pub(super) fn update(&mut self, journal: Vec<Incident>, lead: Duration) {
+        self.save(journal, lead);
+        self.running = self.running.take().or_else(|| File::create(self.directory.join(RUNNING_FILE)).ok());
+        self.running.take_if(|file| file.set_modified(SystemTime::now()).is_err());
+    }
+
+    /// Returns whether the file is up to date.
+    fn save(&mut self, journal: Vec<Incident>, lead: Duration) -> bool {
+        if journal == self.saved {
+            return true;
+        }
+        let known = std::mem::take(&mut self.times);
+        let mut text = String::new();
+        for incident in &journal {
+            let at = known.get(&incident.at).copied().unwrap_or(Time(0) + incident.at.since(Time(0) + lead));
+            self.times.insert(incident.at, at);
+            if let Ok(line) = serde_json::to_string(&Incident { at, ..incident.clone() }) {
+                text.extend([&line, "\n"]);
+            }
+        }
+
+        let is_saved = replace_file(&self.directory.join(JOURNAL_FILE), text.as_bytes()).is_ok();
+        if is_saved {
+            self.saved = journal;
+        }
+        is_saved
+    }
+
+    pub(super) fn finish(mut self, journal: Vec<Incident>, lead: Duration, is_clean: bool) {
+        // A failure that cannot be saved is at least reported as a crash.
+        if self.save(journal, lead) || is_clean {
+            // Windows removes no open files.
+            self.running = None;
+            let _ = fs::remove_file(self.directory.join(RUNNING_FILE));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use Happening::{Crashed, Started, Stopped};
+
+    const NO_LEAD: Duration = Duration::ZERO;
+
+    fn saved(directory: &Path) -> Vec<Incident> {
+        Files::new(directory).earlier_runs(Time::MAX)
+    }
+
+    fn happenings(directory: &Path) -> Vec<Happening> {
+        saved(directory).into_iter().map(|incident| incident.what).collect()
+    }
+
+    fn times(incidents: &[Incident]) -> Vec<u64> {
+        incidents.iter().map(|incident| incident.at.0).collect()
+    }
+
+    fn run_at(start: u64) -> Vec<Incident> {
+        vec![Incident { at: Time(start), what: Started }, Incident { at: Time(start + 10), what: Stopped }]
+    }
+
+    #[test]
+    fn only_a_run_without_a_saved_end_has_crashed() {
+        let directory = tempfile::tempdir().unwrap();
+        let directory = directory.path();
+        assert_eq!(happenings(directory), []);
+        let mut files = Files::new(directory);
+        files.update(run_at(1)[..1].to_vec(), NO_LEAD);
+        assert_eq!(happenings(directory), [Started, Crashed]);
+
+        let obstacle = directory.join("journal.jsonl.new");
+        fs::create_dir(&obstacle).unwrap();
+        Files::new(directory).finish(run_at(1), NO_LEAD, false);
+        assert_eq!(happenings(directory), [Started, Crashed]);
+
+        fs::remove_dir(obstacle).unwrap();
+        files.finish(run_at(1), NO_LEAD, true);
+        assert_eq!(happenings(directory), [Started, Stopped]);
+    }
+
+    #[test]
+    fn crash_has_the_time_of_the_last_beat() {
+        let directory = tempfile::tempdir().unwrap();
+        let alive = Duration::from_secs(1_700_000_000);
+        File::create(directory.path().join(RUNNING_FILE)).unwrap().set_modified(SystemTime::UNIX_EPOCH + alive).unwrap();
+        assert_eq!(saved(directory.path()), [Incident { at: Time(0) + alive, what: Crashed }]);
+    }
+
+    #[test]
+    fn damage_costs_only_its_line_and_an_oversized_file_is_kept() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut bytes = b"{\"at\":5,\"what\":\"started\"}\r\n\xff\0\n{\"at\":6,\"what\":\"stopped\"}\n{\"at\":7,\"wh".to_vec();
+        for length in [MAX_FILE, MAX_FILE + 1] {
+            bytes.resize(length, 0);
+            fs::write(directory.path().join(JOURNAL_FILE), &bytes).unwrap();
+            assert_eq!(times(&saved(directory.path())), [5, 6]);
+            assert_eq!(directory.path().join(BROKEN_FILE).exists(), length > MAX_FILE);
+        }
+    }
+
+    #[test]
+    fn run_with_a_clock_that_is_behind_changes_no_saved_time() {
+        let directory = tempfile::tempdir().unwrap();
+        Files::new(directory.path()).finish(run_at(900), NO_LEAD, true);
+
+        let mut files = Files::new(directory.path());
+        let earlier = files.earlier_runs(Time(100));
+        assert_eq!(times(&earlier), [98, 99]);
+        files.finish([earlier, run_at(100)].concat(), NO_LEAD, true);
+        assert_eq!(times(&saved(directory.path())), [900, 910, 100, 110]);
+    }
+
+    #[test]
+    fn clock_that_is_set_back_during_a_run_dates_only_later_incidents() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut files = Files::new(directory.path());
+        files.update(run_at(900)[..1].to_vec(), NO_LEAD);
+        files.finish(run_at(900), Duration::from_micros(500), true);
+        assert_eq!(times(&saved(directory.path())), [900, 410]);
+    }
+}

@@ -1,0 +1,124 @@
+//! Keeps the journal of a single node in its data directory, and notices when the node has not run.
+//!
+//! A thread wakes up every second, saves the journal if that has changed, and leaves a sign of life. [`files`] describes both.
+
+mod files;
+
+use super::LiveRun;
+use files::Files;
+use rumormill_node::proto::Time;
+use rumormill_scenario::state::{Happening, Incident, RunEvent};
+use rumormill_scenario::system_time;
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+const BEAT: Duration = Duration::from_secs(1);
+/// A beat that takes this long was not just delayed by a busy machine.
+const LATE_BEAT: Duration = Duration::from_secs(5);
+
+/// Ends cleanly when it is dropped.
+pub(super) struct Keeper {
+    /// Receives the error with which the run has ended, if any.
+    end: mpsc::Sender<Option<String>>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl Keeper {
+    /// Reports the earlier runs in a data directory, and follows this one. `report` adds a control to the run.
+    pub(super) fn start(
+        run: Arc<LiveRun>,
+        directory: Option<&Path>,
+        report: impl Fn(RunEvent) + Send + 'static,
+    ) -> io::Result<Self> {
+        let add = move |incidents: Vec<Incident>| {
+            if !incidents.is_empty() {
+                report(RunEvent::Incidents { node: 0, incidents });
+            }
+        };
+        let mut files = directory.map(Files::new);
+        if let Some(files) = &mut files {
+            add(files.earlier_runs(run.info().start));
+            files.update(with_start(&run), run.clock_lead());
+        }
+
+        let (end, ended) = mpsc::channel::<Option<String>>();
+        let keep = move || {
+            let failure = loop {
+                let began = system_time();
+                let waiting = Instant::now();
+                match ended.recv_timeout(BEAT) {
+                    Err(RecvTimeoutError::Timeout) => add(absence(began, waiting.elapsed(), system_time()).into_iter().collect()),
+                    end => break end.unwrap_or_default(),
+                }
+                if let Some(files) = &mut files {
+                    files.update(with_start(&run), run.clock_lead());
+                }
+            };
+            let is_clean = failure.is_none();
+            if let Some(reason) = failure {
+                let failed = Incident { at: system_time(), what: Happening::Failed { reason } };
+                add(missing_start(&run.journal(), &run).into_iter().chain([failed]).collect());
+            }
+            if let Some(files) = files {
+                files.finish(run.journal(), run.clock_lead(), is_clean);
+            }
+        };
+        Ok(Self { end, thread: Some(thread::Builder::new().name("journal".into()).spawn(keep)?) })
+    }
+
+    /// Records that the run has ended with an error.
+    pub(super) fn fail(self, cause: String) {
+        // The thread has ended only if it has panicked.
+        let _ = self.end.send(Some(cause));
+    }
+}
+
+impl Drop for Keeper {
+    fn drop(&mut self) {
+        // These fail if the thread has got its answer already, or has panicked.
+        let _ = self.end.send(None);
+        let _ = self.thread.take().map(JoinHandle::join);
+    }
+}
+
+/// The start of this run, unless the node has reported it. A node that crashes or fails before that has been started too.
+fn missing_start(journal: &[Incident], run: &LiveRun) -> Option<Incident> {
+    let at = run.info().start;
+    let has_started = journal.iter().any(|incident| incident.at >= at);
+    (!has_started).then_some(Incident { at, what: Happening::Started })
+}
+
+fn with_start(run: &LiveRun) -> Vec<Incident> {
+    let mut journal = run.journal();
+    journal.extend(missing_start(&journal, run));
+    journal
+}
+
+/// What has delayed a beat that began at a time, took as long as `waited`, and ended `now`. A computer that sleeps does not count the
+/// time that threads wait.
+fn absence(at: Time, waited: Duration, now: Time) -> Option<Incident> {
+    let time = now.since(at);
+    let what = if time.saturating_sub(waited) >= LATE_BEAT { Happening::Slept { time } } else { Happening::Frozen { time } };
+    (time >= LATE_BEAT).then_some(Incident { at, what })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn late_beat_is_a_freeze_or_a_sleep() {
+        let after = |waited, passed| {
+            absence(Time(0), Duration::from_secs(waited), Time(0) + Duration::from_secs(passed)).map(|incident| incident.what)
+        };
+        let time = Duration::from_secs(20);
+        assert_eq!(
+            [after(3, 3), after(20, 20), after(1, 20)],
+            [None, Some(Happening::Frozen { time }), Some(Happening::Slept { time })]
+        );
+    }
+}
