@@ -1,4 +1,7 @@
 use super::*;
+use crate::study::design::Study;
+use clap::ArgMatches;
+use rumormill_scenario::Preset;
 
 #[test]
 fn command_line_is_valid() {
@@ -22,4 +25,51 @@ fn short_help_of_a_node_fits_on_a_screen_and_begins_with_examples() {
     assert!(short.lines().count() < 24 && short.lines().all(|line| line.len() <= 80), "{short}");
     assert!(short.find("Examples").unwrap() < short.find("Arguments").unwrap(), "{short}");
     assert!(help("--help").contains("--max-inbound") && help("--help").contains("The node keeps trying"));
+}
+
+/// What a reader of the guide types in place of its placeholders and shell variables.
+fn filled(word: String) -> String {
+    match word.as_str() {
+        "$port" | "[PORT]" | "[PEER]..." => "8080".to_owned(),
+        "$members" | "ACCOUNT" => "ab".repeat(32),
+        "[PRESET]" => "hello".to_owned(),
+        _ => word,
+    }
+}
+
+fn values<T: Clone + Send + Sync + 'static>(matches: &ArgMatches, name: &str) -> Vec<T> {
+    matches.try_get_many(name).ok().flatten().into_iter().flatten().cloned().collect()
+}
+
+/// Parses a command line, and loads its preset with all changes unless that is a file of the reader. Returns whether it has loaded one.
+fn accept(line: &str) -> Result<bool, Box<dyn std::error::Error>> {
+    let words = shell_words::split(line)?.into_iter().map(filled);
+    let matches = match paths::expand_arguments(Arguments::command()).no_binary_name(true).try_get_matches_from(words) {
+        Err(help) if !help.use_stderr() => return Ok(false),
+        parsed => parsed?,
+    };
+    let (command, matches) = matches.subcommand().unwrap();
+    let matches = matches.subcommand().map_or(matches, |(_, inner)| inner);
+    let Some(preset) = values::<String>(matches, "preset").pop().filter(|name| !name.ends_with(".toml")) else {
+        return Ok(false);
+    };
+    if command == "sweep" {
+        Study::new(&preset, &values(matches, "set"), &values(matches, "vary"), None)?;
+    } else {
+        Preset::find_with(&preset, &values(matches, "set"))?;
+    }
+    Ok(true)
+}
+
+#[test]
+fn commands_in_the_guide_and_lessons_of_every_release_are_accepted() {
+    let read =
+        |path: &str| std::fs::read_to_string(format!("{}/tests/fixtures/released/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    for release in read("releases.txt").lines() {
+        let mut has_preset = false;
+        for line in read(&format!("{release}/guide-commands.txt")).lines() {
+            has_preset |= accept(line).unwrap_or_else(|error| panic!("{release}: rumormill {line}\n{error}"));
+        }
+        assert!(has_preset, "{release}");
+    }
 }

@@ -1,7 +1,7 @@
 //! Files of earlier releases work.
 
 use crate::common::background::wait_for;
-use crate::common::released::{RELEASES, released};
+use crate::common::released::{files_ending_with, released, releases};
 use crate::common::{TIMEOUT, TestNodes, rumormill, run};
 use flate2::read::GzDecoder;
 use rumormill::rpc::PaymentInfo;
@@ -44,8 +44,8 @@ struct Node {
     id: &'static str,
     height: u64,
     tip: &'static str,
-    /// The only entry of its address book, if it has one.
-    peer: Option<&'static str>,
+    /// The entries of its address book.
+    peers: &'static [&'static str],
     /// Whether the format of the chain changes with the next block.
     is_upgraded: bool,
 }
@@ -60,13 +60,18 @@ impl Node {
         unpack(&file("chain.redb.gz"), &directory.join("chain.redb"));
         copy_key(&file("identity.key"), &directory.join("identity.key"));
 
+        if file("journal.jsonl").exists() {
+            fs::copy(file("journal.jsonl"), directory.join("journal.jsonl")).unwrap();
+        }
+
         let keys = identity::load(&directory.join("identity.key")).unwrap().unwrap();
         assert_eq!(keys.node_id().to_string(), self.id);
-        if let Some(peer) = self.peer {
+        if !self.peers.is_empty() {
             fs::copy(file("addresses.json"), directory.join("addresses.json")).unwrap();
             let (addresses, warning) = AddressFile::in_directory(&directory).load();
             let addresses: Vec<_> = addresses.unwrap().addresses.iter().map(|entry| entry.address.to_string()).collect();
-            assert_eq!((addresses, warning), (vec![peer.to_owned()], None));
+            assert_eq!(addresses, self.peers);
+            assert_eq!(warning, None);
             // Nodes dial the addresses that they know, and another program may use this port today.
             fs::remove_file(directory.join("addresses.json")).unwrap();
         }
@@ -116,7 +121,7 @@ fn store_of_format_2_continues_and_its_coins_can_be_spent() {
         id: "7e550ca1320ffb98d31ec8973bba690644938510dd24af36599dff4e6ca7af38",
         height: 22,
         tip: "0004a2305914196b5624945518da204349405025a76ea549339c85eff6d90427",
-        peer: Some("127.0.0.1:28111"),
+        peers: &["127.0.0.1:28111"],
         is_upgraded: false,
     };
     node.check(|directory| {
@@ -144,7 +149,7 @@ fn store_of_format_1_is_migrated_and_continues() {
         id: "5c7d696a7d0656182322366d1b7b637df0d21bf4eee79e8600ff5239a1f5cd37",
         height: 16,
         tip: "000156cdf4c13d622889b14c91621a62df7e9d9380ce258a0b78dbdd7de18f88",
-        peer: Some("127.0.0.1:28121"),
+        peers: &["127.0.0.1:28121"],
         is_upgraded: true,
     };
     node.check(|_| {});
@@ -157,7 +162,7 @@ fn store_with_a_payment_continues() {
         id: "7af33dd483442b46d3da62edbc47e77125cba0423a35b9f3ba043f73be6dc55d",
         height: 10,
         tip: "0005710b55a40eb0265f9f81ebc25cfa5d8cc57914a44ba1309d2b8b145a1f25",
-        peer: Some("127.0.0.1:28112"),
+        peers: &["127.0.0.1:28112"],
         is_upgraded: false,
     };
     node.check(|_| {});
@@ -170,7 +175,7 @@ fn waiting_payments_of_a_store_reach_a_block() {
         id: "e9d815cf7637655492ca9717b7711600d7209db7ec30e401b3868eb50a65cedd",
         height: 6,
         tip: "00016de6e1a6d4ccb62fce0341408aebd937a6354023edb1cbb98319c28d9df2",
-        peer: None,
+        peers: &[],
         is_upgraded: false,
     };
     node.check(|directory| {
@@ -187,6 +192,48 @@ fn waiting_payments_of_a_store_reach_a_block() {
         let bump = "807b754756bb40cef082e881ee93b309652c690909adf0f8b54e8f1906e89373";
         assert_eq!((&*payment.state, payment.rival.as_deref()), ("replaced", Some(bump)));
     });
+}
+
+#[test]
+fn validator_keeps_its_final_block_and_journal_and_pays_a_new_node() {
+    let node = Node {
+        release: "0836bf16",
+        id: "f4e47c46bf980c82a90edbceb2ed1dbbc496273040620b0e0c1a4c3a3de0d7d8",
+        height: 15,
+        tip: "0002e12bf20b8c33cabf7164cee5e40d01d37906f01c0a56234f131ec8ae838c",
+        peers: &["127.0.0.1:27102", "127.0.0.1:27103", "127.0.0.1:27104"],
+        is_upgraded: false,
+    };
+    node.check(|directory| {
+        let old = directory.to_str().unwrap();
+        let status: serde_json::Value = wait_for(directory, &["status", old, "--json"], "final_height").parse().unwrap();
+        assert_eq!(status["final_height"], 14);
+        let journal = fs::read_to_string(directory.join("journal.jsonl")).unwrap();
+        assert!(journal.starts_with(&fs::read_to_string(released("0836bf16/node/journal.jsonl")).unwrap()), "{journal}");
+
+        let new = directory.with_file_name("new");
+        let new = new.to_str().unwrap();
+        let mut nodes = TestNodes::new();
+        nodes.start(&["0", status["address"].as_str().unwrap(), "--data-dir", new, "--rpc-port", "0", "--no-mine"]);
+        let wallet = directory.join("wallet");
+        copy_key(&released("0836bf16/wallet-plain"), &wallet);
+        let wallet = wallet.to_str().unwrap();
+        // The two pending payments have reached a block, and the new node has it.
+        wait_for(directory, &["balance", "--wallet", wallet, "--node", new], "85.97");
+
+        let receiver = &nodes.known[0].id;
+        succeed(rumormill(), &["pay", receiver, "12.50", "--wallet", wallet, "--node", old]);
+        wait_for(directory, &["balance", receiver, "--node", new], "12.50");
+    });
+}
+
+#[test]
+fn votes_of_a_validator_are_read() {
+    let directory = tempfile::tempdir().unwrap();
+    unpack(&released("0836bf16/node/chain.redb.gz"), &directory.path().join("chain.redb"));
+    let stored = DiskStore::open(directory.path(), &ChainSpec::lab()).unwrap().load().unwrap().unwrap();
+    let vote: serde_json::Value = serde_json::from_slice(&stored.protocols[&("chain".into(), "last_vote".into())]).unwrap();
+    assert_eq!((stored.protocols.len(), vote), (4, json!({ "epoch": 31_234_180, "height": 15 })));
 }
 
 #[test]
@@ -224,7 +271,7 @@ fn end_of(compressed: &Path) -> Snapshot {
     let mut player = Player::open(&path, LogLevel::Info).unwrap();
     player.seek(Duration::MAX).unwrap();
     let end = Snapshot::clone(&player.snapshot());
-    assert!(end.recording.as_ref().is_some_and(|recording| !recording.truncated));
+    assert!(end.recording.as_ref().is_some_and(|recording| !recording.truncated && recording.unknown_events == 0));
     end
 }
 
@@ -241,6 +288,51 @@ fn recordings_keep_their_payments_and_values() {
 }
 
 #[test]
+fn recordings_keep_their_stage_finality_and_failures() {
+    assert!(end_of(&released("0836bf16/double-spend.jsonl.gz")).stage.is_some());
+    let validators = end_of(&released("0836bf16/validators.jsonl.gz")).nodes;
+    assert_eq!(validators.iter().map(|node| (node.height, node.final_height)).collect::<Vec<_>>(), [(7, Some(6)); 4]);
+    let raft = end_of(&released("0836bf16/raft.jsonl.gz"));
+    assert!(raft.sequence.is_some() && raft.failures[0].text.contains("term 2"));
+}
+
+#[test]
+fn every_recording_plays_to_its_end() {
+    for path in files_ending_with(".jsonl.gz") {
+        assert!(!end_of(&path).nodes.is_empty(), "{}", path.display());
+    }
+}
+
+/// The reorg and the ban happened before `watch` began, so only the node's history has them.
+#[test]
+fn history_of_a_watched_node_is_read() {
+    let end = end_of(&released("0836bf16/watch.jsonl.gz"));
+    assert!(!end.nodes[0].lacks_history);
+    assert_eq!(end.nodes[0].reorgs.1, 2);
+    assert!(end.events.iter().any(|event| event.text.starts_with("dave was banned")), "{:?}", end.events);
+}
+
+#[test]
+fn replay_skips_and_counts_the_events_of_newer_versions() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("run.jsonl");
+    unpack(&released("113ffc67/hello.jsonl.gz"), &path);
+    let text = fs::read_to_string(&path).unwrap().replacen('\n', "\n{\"t\":0,\"n\":0,\"e\":{\"event\":\"teleported\"}}\n", 1);
+    fs::write(&path, text + "{\"c\":{\"control\":\"encore\"},\"t\":1}\n").unwrap();
+
+    let mut player = Player::open(&path, LogLevel::Info).unwrap();
+    player.seek(Duration::MAX).unwrap();
+    let end = player.snapshot();
+    let recording = end.recording.as_ref().unwrap();
+    assert_eq!((recording.unknown_events, recording.truncated, end.nodes[0].height), (2, false, 25));
+
+    let mut command = rumormill();
+    command.args(["replay", "--headless"]).arg(path);
+    let (_, output, errors) = run(command);
+    assert!(output.contains("n0 mined block 25") && errors.contains("skipped 2 events"), "{errors}");
+}
+
+#[test]
 fn reports_can_be_compared() {
     for (release, height) in HELLO_RUNS {
         let report = released(release).join("hello-report.json");
@@ -254,7 +346,7 @@ fn reports_can_be_compared() {
 #[test]
 fn presets_are_valid() {
     let mut read = 0;
-    for release in RELEASES {
+    for release in releases() {
         let presets = fs::read_dir(released(release).join("presets")).unwrap();
         for path in presets.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|it| it == "toml")) {
             let preset = Preset::find(path.to_str().unwrap()).unwrap_or_else(|error| panic!("{error}"));
@@ -270,7 +362,7 @@ fn presets_are_valid() {
 
 #[test]
 fn node_files_and_arguments_of_earlier_releases_are_accepted() {
-    for commit in RELEASES {
+    for commit in releases() {
         let mut command = rumormill();
         command.args(["node", "--print-config", "--config"]).arg(released(commit).join("node.toml"));
         let (code, _, errors) = run(command);

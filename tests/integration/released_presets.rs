@@ -1,6 +1,7 @@
 //! Commands that change a built-in preset of an earlier release with `--set` or `--vary` work.
 
 use crate::common::released::{released, since};
+use crate::common::{rumormill, run};
 use rumormill_scenario::Preset;
 use std::collections::BTreeSet;
 use toml::{Table, Value};
@@ -55,4 +56,100 @@ fn each_value_of_a_built_in_preset_can_still_be_set() {
             assert_eq!(preset.warnings, [""; 0], "{release}: {name} with {changes:?}");
         }
     });
+}
+
+/// A preset without its words, its stage and its scenes, which may change.
+fn scenario(mut preset: Value) -> Vec<(String, Value)> {
+    // A fault can wait for an entry that has a name.
+    if let Some(Value::Array(timeline)) = preset.get_mut("timeline") {
+        let mut awaited: Vec<Value> = Vec::new();
+        let matters = |entry: &Value, awaited: &[Value]| {
+            entry.get("fault").is_some() || entry.get("name").is_some_and(|name| awaited.contains(name))
+        };
+        for _ in 0..timeline.len() {
+            let entries = timeline.iter().filter(|entry| matters(entry, &awaited));
+            awaited = entries.flat_map(|entry| [entry.get("after"), entry.get("before")]).flatten().cloned().collect();
+        }
+        timeline.retain(|entry| matters(entry, &awaited));
+    }
+    let mut values = leaves(&preset, "");
+    values.retain(|(path, _)| {
+        !matches!(
+            path.split('.').collect::<Vec<_>>()[..],
+            ["title" | "about" | "headline" | "speed" | "stage" | "seed", ..]
+                | ["timeline"]
+                | ["timeline", _, "note" | "pause" | "view" | "select" | "stage" | "speed" | "name", ..]
+        )
+    });
+    values
+}
+
+#[test]
+fn released_presets_keep_their_nodes_faults_and_expectations() {
+    let read = |text: String| scenario(text.parse::<Table>().unwrap().into());
+    for (release, names) in since("0836bf16", "built-in.txt") {
+        for name in names.lines() {
+            let earlier = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml"))).unwrap();
+            assert_eq!(read(Preset::text(name).unwrap()), read(earlier), "{name}: a different scenario needs a new name");
+        }
+    }
+}
+
+#[test]
+fn changes_that_fit_the_preset_of_a_release_are_still_accepted() {
+    for (release, names) in since("2ce8f7ea", "built-in.txt") {
+        for name in names.lines() {
+            let earlier = std::fs::read_to_string(released(&format!("{release}/presets/{name}.toml"))).unwrap();
+            if earlier == Preset::text(name).unwrap() {
+                continue;
+            }
+            for change in [
+                "duration = '3s'",
+                "duration = '1m'",
+                "nodes.count = 2",
+                "nodes.count = 4",
+                "adversary = []",
+                "adversary.nodes = 'n1, n10'",
+                "nodes.group = [{ name = 'colluders', count = 10 }, { name = 'rest', count = 20 }]",
+            ] {
+                let changes = [change.to_owned(), "expect = []".to_owned()];
+                for changes in [&changes[..1], &changes] {
+                    if Preset::parse_with(name, &earlier, changes).is_ok() {
+                        Preset::find_with(name, changes).unwrap_or_else(|error| panic!("{release}, {changes:?}: {error}"));
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn starved_node_need_not_agree_at_the_end() {
+    for line in [
+        "sweep eclipse --set duration=10m --set expect=[]",
+        "cluster eclipse --seeds 1..1 --duration 4m --set adversary.behavior=sybil",
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        let mut command = rumormill();
+        command.current_dir(directory.path()).args(line.split(' '));
+        let (code, output, errors) = run(command);
+        assert_eq!(code, Some(0), "{line}: {output}{errors}");
+    }
+}
+
+#[test]
+fn skipped_expectations_are_in_the_reports() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut command = rumormill();
+    command
+        .current_dir(directory.path())
+        .args("cluster eclipse --headless --set duration=2m --report a.json --junit a.xml".split(' '));
+    let (_, output, errors) = run(command);
+    let read = |name| std::fs::read_to_string(directory.path().join(name)).unwrap();
+
+    let skipped = Preset::find("eclipse").unwrap().expectations[0].to_string();
+    assert!(errors.contains("this expectation is skipped"), "{errors}");
+    assert!((output + &errors).contains(&format!("skipped: {skipped}")));
+    assert_eq!(read("a.json").parse::<serde_json::Value>().unwrap()["skipped_expectations"][0], skipped);
+    assert!(read("a.xml").lines().any(|line| line.contains(&skipped) && line.contains("<skipped")));
 }

@@ -1,6 +1,6 @@
 //! The reports and studies of earlier releases can be read, and today's have all their fields and columns.
 
-use crate::common::released::{released, since};
+use crate::common::released::{files_ending_with, released, since};
 use crate::common::{rumormill, run};
 use rumormill_node::proto::Event;
 use rumormill_scenario::report::{RankedMember, from_json, sort_columns, to_csv};
@@ -10,12 +10,7 @@ use std::fs;
 use std::path::Path;
 use tempfile::TempDir;
 
-const REPORTS: [&str; 4] = [
-    "113ffc67/hello-report.json",
-    "4b1b7f4a/hello-report.json",
-    "2ce8f7ea/double-spend-report.json",
-    "2ce8f7ea/values-report.json",
-];
+const REPORT: &str = "-report.json";
 
 fn read(path: &Path) -> Value {
     serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap()
@@ -55,7 +50,8 @@ fn run_in_copy(line: &str) -> TempDir {
 fn reports_have_all_fields_of_earlier_releases() {
     let mut today = BTreeSet::new();
     let hello = "hello --engine simulation --duration 20s";
-    let with_fault = format!("{hello} --set traffic.messages_per_second=1 --set \"timeline=[{{at='9s', fault={{kill='n2'}}}}]\"");
+    let with_fault =
+        format!("{hello} --set traffic.messages_per_second=1 --set \"timeline=[{{at='9s', fault={{kill='n2', for='2s'}}}}]\"");
     for arguments in [hello, &with_fault, "double-spend --duration 2m"] {
         let directory = run_in_copy(&format!("cluster {arguments} --headless --report today.json"));
         today.extend(fields(&read(&directory.path().join("today.json")), ""));
@@ -63,10 +59,11 @@ fn reports_have_all_fields_of_earlier_releases() {
     // These are in the report of any run in which they occur.
     let counted = Event::NAMES.iter().filter(|name| !Event::READINGS.contains(name));
     today.extend(counted.map(|name| (format!("/figures/events/{name}"), "integer")));
-    for name in REPORTS {
-        let mut earlier = fields(&read(&released(name)), "");
+    for path in files_ending_with(REPORT) {
+        let name = path.display();
+        let mut earlier = fields(&read(&path), "");
         // These need a protocol. `csv_files_keep_their_columns` has them.
-        earlier.retain(|(path, _)| !path.starts_with("/figures/values/"));
+        earlier.retain(|(path, _)| !path.starts_with("/figures/values/") && path != "/failure");
         assert!(earlier.len() > 70, "{name}: {earlier:?}");
         assert_eq!(earlier.difference(&today).collect::<Vec<_>>(), Vec::<&(String, &str)>::new(), "{name}");
     }
@@ -74,16 +71,17 @@ fn reports_have_all_fields_of_earlier_releases() {
 
 #[test]
 fn reports_of_earlier_releases_are_read_whole() {
-    for name in REPORTS {
-        let runs = from_json(&fs::read_to_string(released(name)).unwrap()).unwrap();
-        let (file, again) = (read(&released(name)), json!(runs[0]));
+    for path in files_ending_with(REPORT) {
+        let name = path.display();
+        let runs = from_json(&fs::read_to_string(&path).unwrap()).unwrap();
+        let (file, again) = (read(&path), json!(runs[0]));
         assert!(fields(&file, "").is_subset(&fields(&again, "")), "{name}");
         for (field, value) in file.as_object().unwrap().iter().filter(|(field, _)| *field != "figures") {
             assert_eq!(again[field], *value, "{name}: {field}");
         }
     }
     let mut command = rumormill();
-    command.arg("compare").args(REPORTS[..2].iter().map(|name| released(name)));
+    command.arg("compare").args(&files_ending_with(REPORT)[..2]);
     let (code, table, errors) = run(command);
     assert_eq!(code, Some(0), "{errors}");
     let row = table.lines().find(|line| line.starts_with("lowest height of a node")).unwrap();
