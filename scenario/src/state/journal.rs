@@ -60,8 +60,18 @@ impl Journal {
 
         self.0.insert(position, incident);
         let of_kind: Vec<usize> = (0..self.0.len()).filter(|position| class(&self.0[*position].what) == kind).collect();
-        if of_kind.len() > JOURNAL[kind] {
-            self.0.remove(of_kind[0]);
+        if of_kind.len() <= JOURNAL[kind] {
+            return;
+        }
+
+        // A node that is restarted in a loop must not push out what led to the loop.
+        let repetition = of_kind.windows(4).find(|entries| {
+            let [failure, start, again] = [0, 1, 2].map(|entry| &self.0[entries[entry]].what);
+            matches!(failure, Happening::Failed { .. }) && *start == Happening::Started && again == failure
+        });
+        let removed = repetition.map_or(&of_kind[..1], |entries| &entries[1..3]);
+        for position in removed.iter().rev() {
+            self.0.remove(*position);
         }
     }
 
@@ -234,5 +244,14 @@ mod tests {
             [(5_000, 5_060, Severity::Critical), (5_500, 5_520, Severity::Warning), (5_990, 6_000, Severity::Warning)]
         );
         assert_eq!((record.since, record.restarts), (seconds(0), 1));
+    }
+
+    #[test]
+    fn restart_loop_displaces_no_crash() {
+        let failed = Happening::Failed { reason: "the port is taken".to_owned() };
+        let attempts = (1..100).flat_map(|attempt| [(attempt * 10, Started), (attempt * 10 + 1, failed.clone())]);
+        let journal = journal([(0, Started), (1, Crashed)].into_iter().chain(attempts));
+        assert_eq!(journal.incidents()[..4], incidents([(0, Started), (1, Crashed), (10, Started), (11, failed.clone())]));
+        assert!(journal.incidents().ends_with(&incidents([(990, Started), (991, failed)])));
     }
 }
