@@ -19,17 +19,21 @@ fn resolve(base: &Path, path: &Path, home: Option<&Path>) -> (PathBuf, Option<St
 
     let expanded = home.join(rest);
     let was_moved = expanded.exists() && !literal.exists();
-    if was_moved || !base.join("~").is_dir() {
+    let is_in_use = std::fs::read_dir(base.join("~")).is_ok_and(|mut entries| entries.next().is_some());
+    if was_moved || !is_in_use {
         return (expanded, None);
     }
 
     // In full, because a shell would take `~` in a command that moves or removes it for the home directory.
     let literal = absolute(&literal).unwrap_or(literal);
-    let warning = format!(
+    let mut warning = format!(
         "using {}, because a directory named ~ exists there. To use your home directory instead, stop rumormill and move it to {}",
         literal.display(),
         expanded.display()
     );
+    if expanded.exists() {
+        warning.push_str(". That path already exists and may hold other keys, so don't overwrite what is there");
+    }
     (literal, Some(warning))
 }
 
@@ -60,5 +64,16 @@ mod tests {
 
         std::fs::rename(old, &new).unwrap();
         assert_eq!(resolve(base.path(), Path::new("~/chain"), Some(home.path())), (new, None));
+        assert_eq!(resolve(base.path(), Path::new("~/other"), Some(home.path())), (home.path().join("other"), None));
+    }
+
+    #[test]
+    fn advice_warns_of_an_existing_destination() {
+        let base = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(base.path().join("~/chain")).unwrap();
+        std::fs::create_dir_all(base.path().join("home/chain")).unwrap();
+
+        let (_, warning) = resolve(base.path(), Path::new("~/chain"), Some(&base.path().join("home")));
+        assert!(warning.unwrap().contains("already exists"));
     }
 }
