@@ -99,10 +99,8 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
             write_stderr(format_args!("{warning}\n"));
         }
     }
-    for vary in arguments.vary.iter().filter(|vary| vary.is_param()) {
-        for value in &vary.repeated {
-            write_stderr(format_args!("warning: --vary {}: {value} is left out, because it equals an earlier value", vary.key));
-        }
+    for sentence in study.skipped_expectations() {
+        write_stderr(format_args!("{sentence}"));
     }
     #[cfg(feature = "export")]
     if let Some(Target::Kubernetes) = arguments.to {

@@ -1,7 +1,7 @@
 //! The runs of a study: each setting with each seed. A run has a number, which does not depend on what is done already.
 
 use super::seed_list::{MAX_RUNS, Seeds};
-use super::vary::{Vary, normalize};
+use super::vary::Vary;
 use crate::error::CliError;
 use crate::program::Protocols;
 use rumormill_node::proto::Event;
@@ -102,7 +102,7 @@ pub(crate) struct Study {
     pub columns: Vec<String>,
     /// Names of the columns with measured figures.
     pub figures: Vec<String>,
-    /// The settings by their values, which are [normalized](normalize).
+    /// The settings by their values, as [`Vary::identity`] spells them.
     keys: HashMap<Vec<String>, usize>,
 }
 
@@ -149,10 +149,33 @@ impl Study {
         for index in 0..vary.iter().map(|vary| vary.values.len()).product() {
             let values = study.values(index);
             let setting = read_setting(preset, set, vary, values)?;
-            study.keys.insert(setting.values.iter().map(|value| normalize(value)).collect(), index);
+            study.keys.insert(vary.iter().zip(&setting.values).map(|(vary, value)| vary.identity(value)).collect(), index);
             study.settings.push(setting);
         }
         Ok(study)
+    }
+
+    /// A sentence for each expectation that some settings skip, because it doesn't fit their values.
+    pub(crate) fn skipped_expectations(&self) -> Vec<String> {
+        let mut skipped_by = std::collections::BTreeMap::<&str, Vec<&Setting>>::new();
+        for setting in &self.settings {
+            for expectation in &setting.preset.skipped_expectations {
+                skipped_by.entry(expectation).or_default().push(setting);
+            }
+        }
+        skipped_by.iter().map(|(expectation, settings)| format!("Skipped for {}: {expectation}.", self.name(settings))).collect()
+    }
+
+    fn name(&self, settings: &[&Setting]) -> String {
+        if settings.len() == self.settings.len() {
+            return "all settings".to_owned();
+        }
+        let mut names = Vec::new();
+        for setting in settings {
+            let pairs = self.vary.iter().zip(&setting.values).map(|(vary, value)| format!("{}={value}", vary.key));
+            names.push(pairs.collect::<Vec<_>>().join(" "));
+        }
+        names.join(", ")
     }
 
     /// Makes the programs of protocols a part of the study's identity, and adds columns for the values that protocols set. The columns are
@@ -315,7 +338,7 @@ impl Study {
                 false => format!("it has results of the preset {preset}, and this is {name}"),
             });
         }
-        let values: Vec<_> = self.vary.iter().map(|vary| normalize(self.cell(row, &vary.key))).collect();
+        let values: Vec<_> = self.vary.iter().map(|vary| vary.identity(self.cell(row, &vary.key))).collect();
         let Some(&setting) = self.keys.get(&values) else { return Ok(None) };
         // The rows of version 0.1.0 do not have the hash of such a network. They are only shown, and never continued.
         if self.cell(row, HASH) != self.setting_hash(setting) && self.version(row) == THIS_VERSION {

@@ -106,9 +106,10 @@ pub(super) fn html(study: &Study, groups: &[Group], version: &str) -> String {
 
 fn about(study: &Study, groups: &[Group], version: &str) -> String {
     let runs: u64 = groups.iter().map(|group| group.runs).sum();
+    let skipped: String = study.skipped_expectations().iter().map(|sentence| format!("<br>{}", escape(sentence))).collect();
     format!(
         "{runs} of {} runs of the preset {} ({}), with the seeds {}. Curves show the mean, and bars its 95% confidence interval. \
-         Rumormill {}.",
+         Rumormill {}.{skipped}",
         study.len(),
         escape(&study.base.name),
         study.hash,
@@ -242,5 +243,12 @@ mod tests {
         assert!(page.contains("links.latency (logarithmic)") && page.contains("nodes.mining.block_time = 8s"), "{page}");
         assert!(page.contains("<title>10ms: 2.0 ±2.5</title>"), "{page}");
         assert!(!page.contains("<script") && page.contains("<h1>{table}&lt;/title&gt;&lt;script&gt;</h1>"), "{page}");
+    }
+
+    #[test]
+    fn skipped_expectations_are_listed_with_their_settings() {
+        let study = Study::new("eclipse", &[], &["duration=299s,300s".parse().unwrap()], None).unwrap();
+        let text = about(&study, &[], "0.1.0");
+        assert!(text.contains("Skipped for duration=299s: "), "{text}");
     }
 }

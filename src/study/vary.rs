@@ -21,14 +21,14 @@ pub(crate) struct Vary {
     /// The whole argument.
     #[cfg_attr(not(feature = "export"), allow(dead_code, reason = "for pods"))]
     pub text: String,
-    /// Other spellings of the values, which get no runs of their own.
-    pub repeated: Vec<String>,
+    /// The values are told apart by their spelling. To a protocol, the parameters `1.1` and `1.10` can be different strings.
+    is_literal: bool,
 }
 
 impl Vary {
-    /// Whether it varies a parameter of a protocol, for which the spelling of a value can matter.
-    pub(crate) fn is_param(&self) -> bool {
-        is_param(&self.key)
+    /// What identifies a value, whether it comes from the command line or from a cell of the results.
+    pub(crate) fn identity(&self, value: &str) -> String {
+        if self.is_literal { text_cell(value) } else { normalize(value) }
     }
 }
 
@@ -50,15 +50,18 @@ impl FromStr for Vary {
         if values.is_empty() || values.iter().any(|value| value.is_empty()) {
             return Err("a value is missing: write KEY=VALUES, as in links.latency=50ms,200ms".to_owned());
         }
-        let mut seen = HashSet::new();
-        let repeated = values.extract_if(.., |value| !seen.insert(normalize(value))).collect();
+        let mut distinct: HashSet<_> = values.iter().map(|value| normalize(value)).collect();
+        let is_literal = is_param(key) && distinct.len() < values.len();
+        if !is_literal {
+            values.retain(|value| distinct.remove(&normalize(value)));
+        }
         let (key, numbers) = (key.trim().to_owned(), numbers(&values));
-        Ok(Self { key, values, numbers, text: text.to_owned(), repeated })
+        Ok(Self { key, values, numbers, text: text.to_owned(), is_literal })
     }
 }
 
 /// A text that is the same for all spellings of a value, such as `1s` and `1000ms`, and for its cell in the results.
-pub(crate) fn normalize(value: &str) -> String {
+fn normalize(value: &str) -> String {
     match quantity(value) {
         // A share can also be written as a fraction.
         Some(("percent", percent)) => ((percent * 1e4).round() / 1e6).to_string(),
@@ -237,9 +240,9 @@ mod tests {
     }
 
     #[test]
-    fn parameter_keeps_the_spelling_of_its_numbers() {
-        let vary: Vary = "params.version=1.10, 1.20, 1.1".parse().unwrap();
-        assert_eq!(vary.values, ["1.10", "1.20"]);
-        assert_eq!(vary.repeated, ["1.1"]);
+    fn parameters_keep_their_spelling() {
+        let vary: Vary = "params.version=1.10,1.1,2".parse().unwrap();
+        assert_eq!(vary.values, ["1.10", "1.1", "2"]);
+        assert_ne!(vary.identity("1.10"), vary.identity("1.1"));
     }
 }
