@@ -95,8 +95,11 @@ impl Matrix {
         let has_fractions = ends.any(|cell| number(cell).is_some_and(|number| number.fract() != 0.0));
         let has_empty_diagonal = (0..count).all(|node| is_no_link(self.cell(node, node)));
         let is_symmetric = self.positions().all(|(from, to)| self.cell(from, to) == self.cell(to, from));
+        let is_closest_to_itself = self
+            .positions()
+            .all(|(from, to)| is_no_link(self.cell(from, to)) || number(self.cell(from, from)) <= number(self.cell(from, to)));
         // With two columns, `0 1` and `1 0` are the two directions of a link.
-        let has_shape = count > 2 && (has_empty_diagonal || is_symmetric) || count > EDGE_COLUMNS;
+        let has_shape = count > 2 && (has_empty_diagonal || is_symmetric && is_closest_to_itself) || count > EDGE_COLUMNS;
         // A single typo is reported, instead of turning the matrix into an edge list.
         let words = self.positions().filter(|(from, to)| !is_value(self.cell(*from, *to))).count();
         (has_fractions || has_shape) && words <= 1
@@ -104,9 +107,10 @@ impl Matrix {
 
     pub(super) fn read(&self, mut builder: Builder) -> Result<Builder, Mistake> {
         builder.numbers.has_decimal_commas = self.has_decimal_commas;
-        let (name, column) = match Column::of_links(&self.corner).filter(|column| column.field.quantity().is_some()) {
-            Some(column) => (self.corner.as_str(), column),
-            None => ("matrix", Column::plain(Field::Latency, true)),
+        let corner = Column::of_links(&self.corner).or_else(|| Column::of_links(&format!("latency_{}", self.corner)));
+        let (name, column) = match corner.filter(|column| column.field.quantity().is_some()) {
+            Some(column) if !self.corner.is_empty() => (self.corner.as_str(), column),
+            _ => ("matrix", Column::plain(Field::Latency, true)),
         };
         builder.name(name, Some(column));
 

@@ -446,6 +446,7 @@ fn square_matrix_is_a_network_with_any_labels() {
         ("sep=;\n;A;B;C;\na;0;12;80;\nb;12;0;71;\nc;80;71;0;\n", "a"),
         ("a 0 12 80\nb 12 0 71\nc 80 71 0\n", "a"),
         ("  a b c\na - 12 80\nb 12 - 71\nc 80 71 -\n", "a"),
+        ("us,a,b,c\na,,12000,80000\nb,,,71000\nc,,,\n", "a"),
         ("name;c;b;a\na;80;12,0;1\nb;71;1;12\nc;1;71;80\n", "a"),
         ("rtt_s,\"Rome, IT\",b,c\n\"Rome, IT\",,0.024,0.16\nb,,,0.142\nc,,,\n", "Rome, IT"),
     ] {
@@ -469,6 +470,7 @@ fn square_edge_list_is_not_a_matrix() {
         ("0 1\n1 2\n2 0\n", 3),
         ("0 1 5\n1 2 7.5\n", 2),
         ("0 1 5\n1 2 7\n2 3 9\n", 3),
+        ("0 1 2\n1 2 3\n2 3 4\n", 3),
         ("a b 5\nb c 7\nc a 9\n", 3),
         ("source,target,weight\n0,1,5\n2,0,7\n2,3,0\n", 3),
     ] {
