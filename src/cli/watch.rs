@@ -8,7 +8,8 @@ use crate::rpc::client;
 use crate::session::display::DisplayArguments;
 use crate::session::{start_runtime, thread_count};
 use crate::shutdown::Shutdown;
-use crate::watch::dashboard::{self, Watch};
+use crate::watch::dashboard::Watch;
+use crate::watch::{operator, teacher};
 use rumormill_scenario::state::model::ClassTopology;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -83,7 +84,6 @@ pub(super) fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<Exit
     let watch = Watch {
         nodes: &arguments.nodes,
         token,
-        listen: arguments.listen,
         name: &arguments.name.0,
         topology: arguments.topology,
         origins: &arguments.origin,
@@ -95,7 +95,10 @@ pub(super) fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<Exit
         display: &arguments.display,
     };
     let runtime = start_runtime(thread_count())?;
-    let result = runtime.block_on(dashboard::run(&watch, shutdown));
+    let result = match arguments.listen {
+        Some(port) => runtime.block_on(teacher::run(&watch, port, shutdown)),
+        None => runtime.block_on(operator::run(&watch, shutdown)),
+    };
     runtime.shutdown_background();
     result
 }

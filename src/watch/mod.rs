@@ -9,7 +9,11 @@ mod commands;
 pub(crate) mod dashboard;
 mod feed;
 #[cfg(feature = "rpc")]
+pub(crate) mod operator;
+#[cfg(feature = "rpc")]
 mod remote;
+#[cfg(feature = "rpc")]
+pub(crate) mod teacher;
 #[cfg(test)]
 mod tests;
 

@@ -1,0 +1,223 @@
+//! The session of a teacher, who runs the node that a class joins.
+
+use super::dashboard::{RemoteNodes, Watch, pass_on};
+use crate::error::CliError;
+use crate::output::{report, write_stderr};
+use crate::page;
+use crate::session::{Outputs, RunClock, Session, signals, thread_count};
+use crate::shutdown::Shutdown;
+use crate::timer;
+use rumormill_node::Node;
+use rumormill_node::chain::ChainSpec;
+use rumormill_node::net::Workers;
+use rumormill_node::proto::{Config, EventSink};
+use rumormill_scenario::class::{Aggregator, Class, ClassReport, Collector, Members};
+use rumormill_scenario::state::model::{Abilities, LogLevel, RunKind, UserCommand};
+use rumormill_scenario::state::{Record, RunEvent, RunInfo, tee};
+use rumormill_scenario::{node_command, system_time};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+use std::path::Path;
+use std::pin::pin;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+/// How often the class gets orders, and its ranking is updated.
+const CLASS_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Connections of the node that others join. A class may share one IP address, so that is not limited.
+const MAX_INBOUND: usize = 1_000;
+
+/// Runs a class on a port until the shutdown.
+pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Result<ExitCode, CliError> {
+    signals::listen(shutdown.clone())?;
+    let reports = watch.check_files()?;
+
+    let info = RunInfo {
+        title: watch.name.to_owned(),
+        start: system_time(),
+        speed_percent: 100,
+        // The times of a class, such as those of its faults, are counted from its start.
+        kind: RunKind::Experiment,
+        nodes: vec![watch.name.to_owned()],
+        ..RunInfo::default()
+    };
+    // A class follows its own state, even without a dashboard.
+    let mut session = Session::new(info, RunClock::default(), watch.display, watch.record, true, |_| {})?;
+    let mut teacher = Teacher::start(watch, port, &mut session).await?;
+
+    let abilities = Abilities { peers: true, joining: true, faults: true, ..Abilities::default() };
+    let (sender, mut commands) = mpsc::unbounded_channel();
+    // A command can arrive after the run has ended.
+    session.show(watch.display, abilities, move |command| drop(sender.send(command)), shutdown.clone())?;
+    teacher.remote.follow();
+
+    let mut shut_down = pin!(shutdown.wait());
+    let mut due = timer::every(CLASS_INTERVAL, Instant::now());
+    let reason = loop {
+        tokio::select! {
+            biased;
+            reason = &mut shut_down => break reason,
+            _ = due.tick() => teacher.tick().await,
+            Some(command) = commands.recv() => teacher.run(command, watch.name).await,
+        }
+    };
+
+    // Before the members are disconnected.
+    let last = session.outputs.state.as_ref().map(|run| run.snapshot());
+    let results = teacher.report.zip(last).map(|(report, last)| report.data(&last, system_time()));
+    teacher.node.stop().await.map_err(|error| CliError::Runtime(error.to_string()))?;
+
+    if let Some(last) = session.close(system_time()) {
+        report::print_summary(&last, None, watch.record);
+    }
+    if let Some(results) = results {
+        reports.write_run(&results)?;
+    }
+    Ok(reason.exit_code())
+}
+
+struct Teacher {
+    node: Node,
+    class: Class,
+    remote: RemoteNodes,
+    report: Option<Arc<ClassReport>>,
+    outputs: Arc<Outputs>,
+}
+
+impl Teacher {
+    async fn start(watch: &Watch<'_>, port: u16, session: &mut Session) -> Result<Self, CliError> {
+        let start = session.info.start;
+        let outputs = Arc::clone(&session.outputs);
+        let report = watch.report.is_some().then(|| Arc::new(ClassReport::new(start)));
+
+        let mut sinks = outputs.sinks();
+        if let Some(report) = report.clone() {
+            sinks.push(Arc::new(move |event| report.add(&Record::Event(event))));
+        }
+        let events = tee(sinks);
+        let aggregator = aggregate(Arc::clone(&events), Arc::clone(&outputs), report.clone());
+
+        let members = Members::default();
+        let collector = Collector::new(aggregator.clone(), members.clone(), watch.name.to_owned());
+        let node = start_node(port, watch.origins, events, collector).await?;
+        invite(watch, node.address().map_or(port, |address| address.port()), session).await?;
+        outputs.control(RunEvent::Ranking { places: Vec::new() });
+
+        let remote = RemoteNodes::new(watch.nodes.to_vec(), watch.token.clone(), aggregator);
+        Ok(Self { node, class: Class::new(members, watch.topology, start), remote, report, outputs })
+    }
+
+    async fn tick(&mut self) {
+        self.update_class().await;
+        if let Some(report) = &self.report {
+            report.sample(system_time());
+        }
+    }
+
+    /// Gives the members their orders, and shows what has changed.
+    async fn update_class(&mut self) {
+        let Some(run) = &self.outputs.state else { return };
+        let snapshot = run.snapshot();
+        for control in self.class.update(&snapshot, system_time()) {
+            self.outputs.control(control);
+        }
+
+        if let Some(places) = self.class.ranking(&snapshot, &self.node).await
+            && snapshot.ranking.as_ref() != Some(&places)
+        {
+            self.outputs.control(RunEvent::Ranking { places });
+        }
+    }
+
+    /// A command is for the class, for the teacher's own node, or for a node that is followed over RPC.
+    async fn run(&mut self, command: UserCommand, own_name: &str) {
+        if let Some(run) = &self.outputs.state
+            && let Some(Ok(text) | Err(text)) = self.class.run(&command, &run.snapshot(), system_time())
+        {
+            self.outputs.control(RunEvent::Notice { text });
+            self.update_class().await;
+        } else if let Some(Ok(own)) = node_command(&command, |_| None)
+            && own.node == 0
+        {
+            self.node.command(own.command);
+            self.outputs.control(RunEvent::Notice { text: format!("{own_name} {}", own.description) });
+        } else {
+            self.remote.send(command, Arc::clone(&self.outputs));
+        }
+    }
+}
+
+/// Merges the records of the members, who get the indices after the teacher's.
+fn aggregate(events: EventSink, outputs: Arc<Outputs>, report: Option<Arc<ClassReport>>) -> Aggregator {
+    let output = move |record| {
+        // The report gets the events through its sink.
+        if let Some(report) = &report
+            && matches!(record, Record::Control { .. })
+        {
+            report.add(&record);
+        }
+        pass_on(record, &events, &outputs);
+    };
+    Aggregator::new(output, 1, system_time)
+}
+
+/// Serves the page, and tells people how to join.
+async fn invite(watch: &Watch<'_>, port: u16, session: &mut Session) -> Result<(), CliError> {
+    let address = own_address();
+    let joined = address.map_or_else(|| format!("HOST:{port}"), |address| SocketAddr::new(address, port).to_string());
+    // After the name of the program, the header shows the whole command all the time.
+    session.info.title = format!("node --join {joined}");
+    let hint = if address.is_some() { "" } else { ", with the address of this machine as HOST" };
+    let mut text = format!("To join, run: rumormill {}{hint}", session.info.title);
+
+    match page::serve_class(port, watch.page.map(Path::to_owned), watch.origins).await {
+        Ok(page) => {
+            let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
+            let link = format!("http://{host}:{page}/#join={port}");
+            text.push_str(&format!("\nOr open {link} in a browser"));
+            let code = session.format.is_none().then(|| page::qr_code(&link));
+            session.info.about = [text.clone(), code.unwrap_or_default()].join("\n");
+        }
+        Err(error) if watch.page.is_some() => return Err(error),
+        // A program that was built without the page still runs a class.
+        Err(_) => session.info.about.clone_from(&text),
+    }
+
+    write_stderr(format_args!("{text}"));
+    session.outputs.control(RunEvent::Log { level: LogLevel::Info, node: None, target: "watch".to_owned(), text });
+    Ok(())
+}
+
+/// Starts the node that others join.
+async fn start_node(port: u16, origins: &[String], events: EventSink, collector: Collector) -> Result<Node, CliError> {
+    let config = Config { max_inbound: MAX_INBOUND, ..Config::default() };
+    let node = Node::builder(ChainSpec::lab())
+        .trusted_origins(origins.to_vec())
+        .config(config)
+        .listen((Ipv4Addr::UNSPECIFIED, port))
+        .event_sink(0, events)
+        .workers(Workers::new(thread_count()))
+        .protocol(collector);
+    node.spawn().await.map_err(|error| CliError::Runtime(format!("--listen: {error}")))
+}
+
+/// The address of this machine in its network; `None` if it has none.
+fn own_address() -> Option<IpAddr> {
+    // Without a route to the Internet, an address in any network that this machine is connected to.
+    let routes = std::fs::read_to_string("/proc/net/route").unwrap_or_default();
+    let networks = routes.lines().filter_map(|line| u32::from_str_radix(line.split_whitespace().nth(1)?, 16).ok());
+    let others = networks.map(|network| {
+        let [a, b, c, d] = network.to_ne_bytes();
+        Ipv4Addr::new(a, b, c, d | 1)
+    });
+    // Connecting a UDP socket sends nothing, but determines the interface.
+    let address_toward = |other: Ipv4Addr| {
+        let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
+        socket.connect((other, 9)).ok()?;
+        Some(socket.local_addr().ok()?.ip())
+    };
+    std::iter::once(Ipv4Addr::new(192, 0, 2, 1)).chain(others).find_map(address_toward)
+}
