@@ -23,6 +23,6 @@ pub use path::resolve_path;
 pub use peer_address::{PEER_FORMAT, PeerAddress};
 pub use rumormill_node::util::is_unprintable;
 pub(crate) use selection::NameTable;
-pub use selection::Selection;
 pub(crate) use selection::connects;
+pub use selection::{Selection, parse_node_range};
 pub use speed::Speed;

@@ -107,6 +107,20 @@ pub(crate) fn connects(from: &Selection, to: &Selection, one_way: bool, (sender,
     (from.contains(sender) && to.contains(receiver)) || (!one_way && from.contains(receiver) && to.contains(sender))
 }
 
+/// Reads a node, or an inclusive range of nodes such as `n3..n6`. `find` returns the position of the node with a name. The range is empty
+/// if its ends are swapped.
+///
+/// # Errors
+/// The name that `find` doesn't know.
+pub fn parse_node_range<T>(text: &str, find: impl Fn(&str) -> Option<T>) -> Result<RangeInclusive<T>, &str> {
+    let (first, last) = text.split_once("..").unwrap_or((text, text));
+    Ok(find(first.trim()).ok_or(first)?..=find(last.trim()).ok_or(last)?)
+}
+
+fn node_index(name: &str) -> Option<u32> {
+    name.strip_prefix('n').filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()))?.parse().ok()
+}
+
 impl FromStr for Selection {
     type Err = String;
 
@@ -117,15 +131,8 @@ impl FromStr for Selection {
         if text.trim() == "none" {
             return Ok(Self::Some(Vec::new()));
         }
-        let index = |name: &str| {
-            let digits = name.trim().strip_prefix('n')?;
-            digits.bytes().all(|byte| byte.is_ascii_digit()).then(|| digits.parse::<u32>().ok())?
-        };
-        let range = |name: &str| match name.split_once("..") {
-            Some((first, last)) => Some(index(first)?..=index(last)?).filter(|range| !range.is_empty()),
-            None => index(name).map(|only| only..=only),
-        };
-        let ranges: Option<Vec<_>> = text.split(',').map(range).collect();
+        let ranges = text.split(',').map(|part| parse_node_range(part, node_index).ok().filter(|range| !range.is_empty()));
+        let ranges: Option<Vec<_>> = ranges.collect();
         ranges.map(Self::of).ok_or_else(|| {
             format!(
                 "{text:?} names no nodes: write \"all\", \"n2\", \"n0..n3\" (inclusive), or several of these separated by commas"

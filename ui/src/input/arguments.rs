@@ -5,6 +5,7 @@ use crate::state::UiState;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::address_name;
 use rumormill_scenario::state::model::{Peer, UserCommand};
+use rumormill_scenario::values::parse_node_range;
 use rumormill_scenario::values::{self, LinkChange};
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -174,8 +175,7 @@ pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
 
 /// A node, or a range of nodes as in a preset: `n3..n6`
 fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
-    let (first, last) = text.split_once("..").unwrap_or((text, text));
-    let range = find_node(first, ui)?..=find_node(last, ui)?;
+    let range = parse_node_range(text, |name| find_node(name, ui)).ok()?;
     Some(ui.snapshot.nodes.iter().map(|node| node.index).filter(|index| range.contains(index)).collect())
 }
 

@@ -2,6 +2,7 @@
 
 use crate::input::popup::PopUp;
 use rumormill_scenario::state::model::{Sequence, Snapshot};
+use rumormill_scenario::values::parse_node_range;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -71,15 +72,11 @@ impl Choice {
     /// # Errors
     /// A message for the user, if a node is not among `all`.
     pub(super) fn apply(&mut self, popup: &PopUp, all: &[&String]) -> Result<(), String> {
-        let find = |name: &str| {
-            all.iter()
-                .position(|known| *known == name)
-                .ok_or_else(|| format!("there is no node {name}: write names with commas, or {ALL}"))
-        };
         let (text, mut names) = (popup.text(NODES), Vec::new());
         for part in text.split(',').filter(|part| !part.is_empty() && text != ALL) {
-            let (first, last) = part.split_once("..").unwrap_or((part, part));
-            let (first, last) = (find(first)?, find(last)?);
+            let (first, last) = parse_node_range(part, |name| all.iter().position(|known| *known == name))
+                .map_err(|name| format!("there is no node {name}: write names with commas, or {ALL}"))?
+                .into_inner();
             names.extend(all[first.min(last)..=first.max(last)].iter().copied().cloned());
         }
         (self.nodes, self.offset) = ((!names.is_empty()).then(|| (text.to_owned(), names)), 0);
