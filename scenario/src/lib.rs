@@ -1,5 +1,24 @@
 //! Runs a preset against a network of nodes, and follows what happens.
 //!
+//! ```
+//! use rumormill_scenario::state::model::UserCommand;
+//! use rumormill_scenario::{NodeFactory, Plan, Preset, RunSettings, ScenarioRunner, SimulationBackend};
+//! use std::sync::{Arc, atomic::AtomicBool, mpsc};
+//!
+//! let preset = Preset::find("hello")?;
+//! let plan = Plan::new(&preset);
+//! let mut simulation = SimulationBackend::new(&NodeFactory::new(&preset, None));
+//!
+//! // Nobody listens to this run, sends it commands, or saves it.
+//! let settings = RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
+//! let runner = ScenarioRunner::new(&mut simulation, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
+//! let (_, commands) = mpsc::channel::<UserCommand>();
+//! let (_, checker, _) = runner.run(&commands, &AtomicBool::new(false));
+//!
+//! assert!(checker.facts().chain_growth() >= 3);
+//! # Ok::<(), rumormill_scenario::PresetError>(())
+//! ```
+//!
 //! A [`Preset`] describes nodes, links, faults and expectations. The [`ScenarioRunner`] plays it on a [`Backend`]: the fault
 //! scheduler turns its [`Plan`] into actions, and the expectation checker follows the nodes' events.
 //!

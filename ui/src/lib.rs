@@ -1,6 +1,22 @@
 //! Rumormill's dashboard. It draws a [`Snapshot`](rumormill_scenario::state::model::Snapshot) of a run and turns keys into
 //! [`UserCommand`](rumormill_scenario::state::model::UserCommand)s.
 //!
+//! ```
+//! use ratatui::{buffer::Buffer, layout::Rect};
+//! use rumormill_scenario::state::{RunInfo, RunState};
+//! use rumormill_ui::{App, Options};
+//!
+//! let run = RunInfo { nodes: vec!["alice".into(), "bob".into()], ..RunInfo::default() };
+//! let mut app = App::new(Options::default());
+//! app.set_snapshot(RunState::new(&run).snapshot(run.start));
+//!
+//! let mut screen = Buffer::empty(Rect::new(0, 0, 80, 24));
+//! app.draw(screen.area, &mut screen);
+//!
+//! let text: String = screen.content.iter().map(|cell| cell.symbol()).collect();
+//! assert!(text.contains("alice"));
+//! ```
+//!
 //! Clusters, single nodes and replays share it. Without the feature `terminal` it does no I/O, and runs in a browser too.
 //!
 //! | Module | Contents |
