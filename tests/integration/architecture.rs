@@ -80,6 +80,57 @@ fn folders_use_only_those_below_them() {
     }
 }
 
+/// The layers of the state of a run.
+const STATE: [&str; 8] = ["limits", "model", "records", "topics", "fold", "diagnosis", "wording", "run_state"];
+
+/// Its topics, after the modules that they share.
+const TOPICS: [&str; 14] = [
+    "time",
+    "bounded",
+    "output",
+    "names",
+    "context",
+    "log",
+    "journal",
+    "lifecycle",
+    "condition",
+    "peers",
+    "sync",
+    "chain",
+    "payments",
+    "messages",
+];
+
+#[test]
+fn state_of_a_run_has_layers_without_cycles() {
+    for (folder, order) in [("state", &STATE[..]), ("state/topics", &TOPICS)] {
+        let source = root().join("scenario/src").join(folder);
+        let prefix = format!("crate::{}::", folder.replace('/', "::"));
+        let mut uses = 0;
+
+        for path in rust_files(&source) {
+            let inside = path.strip_prefix(&source).unwrap();
+            let module = inside.iter().next().unwrap().to_str().unwrap().trim_end_matches(".rs");
+            if matches!(module, "mod" | "tests") {
+                continue;
+            }
+            let own = order
+                .iter()
+                .position(|known| *known == module)
+                .unwrap_or_else(|| panic!("add {module} to the order of {folder}"));
+            let depth = inside.iter().count() - usize::from(path.ends_with("mod.rs"));
+
+            // A re-export would hide where an item comes from, so only the name of a module may follow the prefix.
+            for rest in production_code(&path).replace(&"super::".repeat(depth), &prefix).split(&prefix).skip(1) {
+                let used = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
+                assert!(order[..=own].contains(&used), "{} uses {prefix}{used}", path.display());
+                uses += 1;
+            }
+        }
+        assert!(uses > 50, "{uses}");
+    }
+}
+
 /// The modules of the state machine. Each uses the internals of those before it only.
 const PROTO: [&str; 29] = [
     "limits",

@@ -6,6 +6,7 @@ use super::protocol_values::ValueTotals;
 use super::run_facts::{NodeFacts, RunFacts, Traffic};
 use crate::preset::Plan;
 use crate::preset::expectation::{Expectation, What, format_measured};
+use crate::state::ReorgCount;
 use crate::values::Selection;
 use crate::values::units::Unit;
 use rumormill_node::chain::{BlockId, NodeId};
@@ -61,6 +62,7 @@ pub(super) struct Measurement {
     numbers: SortedValues<(u32, NodeId), i64>,
     /// A count or a maximum, which never falls.
     total: u64,
+    reorgs: ReorgCount,
     traffic: Traffic,
 }
 
@@ -97,6 +99,7 @@ impl Measurement {
             tips: SortedValues::default(),
             numbers: SortedValues::default(),
             total: 0,
+            reorgs: ReorgCount::default(),
             traffic: Traffic::default(),
         }
     }
@@ -104,7 +107,9 @@ impl Measurement {
     /// Forgets what `measure_from` leaves out.
     pub(super) fn restart(&mut self) {
         if self.expectation.what.has_warm_up() {
-            (self.total, self.traffic) = (0, Traffic::default());
+            self.total = 0;
+            self.reorgs = ReorgCount::default();
+            self.traffic = Traffic::default();
         }
     }
 
@@ -169,7 +174,10 @@ impl Measurement {
             (What::Bans, Event::Banned { .. }) if is_member => self.total += 1,
             (What::BansOf, Event::Banned { .. }) if is_about_member => self.total += 1,
             (What::Events { kind }, event) if is_member && event.name() == kind => self.total += 1,
-            (What::ReorgDepth, Event::Reorg { depth, .. }) if is_member => self.total = self.total.max(*depth),
+            (What::ReorgDepth, Event::Reorg { .. }) if is_member => {
+                self.reorgs.apply(&event.event);
+                self.total = self.reorgs.deepest;
+            }
             (What::DoubleSpends, Event::Payment { .. }) => self.total = facts.double_spends.successes,
             (What::HighFeeWait | What::LowFeeWait, Event::Payment { .. }) => {}
             (what, Event::Value { name, .. }) => return is_member && what.value_name() == Some(name),

@@ -12,12 +12,13 @@ use super::tallies::{RoundTrips, Tallies};
 use super::traversal::Traversal;
 use crate::preset::{Moment, Plan};
 use crate::state::model::{RunFailure, Sequence};
+use crate::state::{NodePayments, PaymentCount, ReorgCount};
 use rumormill_node::chain::limits::{POOL_ACCOUNT_CHAIN, POOL_TRANSACTIONS};
 use rumormill_node::chain::{BlockId, NodeId, PoolError};
 use rumormill_node::proto::{
     ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, ProtocolValue, SubmitError, SyncPhase, Time,
 };
-use rumormill_node::util::{RecentIds, sanitize};
+use rumormill_node::util::sanitize;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
@@ -48,8 +49,7 @@ pub(super) struct NodeFacts {
     pub(super) phase: SyncPhase,
     /// Hashes per second.
     tries: u64,
-    /// Transactions on its main chain.
-    pub(super) transactions: u64,
+    payments: NodePayments,
     connections: BTreeMap<ConnectionId, OpenConnection>,
     duplicates: u64,
     /// The latest counts, in the order of the node's reports.
@@ -100,13 +100,11 @@ pub struct RunFacts {
     /// The messages that were to be published, and those whose node was down.
     pub planned_messages: (u64, u64),
     pub published: Propagation,
-    submitted: u64,
+    payments: PaymentCount,
     /// What [`Self::transfers`] returned when the measures began.
     first_transfers: (u64, u64),
     /// For the last blocks that extended the longest chain: height, time, and the transfers submitted before.
     submitted_before: VecDeque<(u64, Time, u64)>,
-    /// The latest submitted transfers, because one that is submitted again counts once.
-    submitted_ids: RecentIds,
     /// Height of the chain when the run started.
     pub(super) first_height: Option<u64>,
     /// Height of the chain when the measures began.
@@ -115,6 +113,8 @@ pub struct RunFacts {
     pub(super) tallies: Arc<Tallies>,
     /// The number of events of each other kind.
     event_counts: BTreeMap<&'static str, u64>,
+    /// Those of honest nodes.
+    reorgs: ReorgCount,
     /// Blocks that the deepest reorg of an honest node replaced.
     pub reorg_depth: u64,
     /// Highest resident memory in bytes; 0 if unknown.
@@ -201,14 +201,22 @@ impl RunFacts {
 
     /// The numbers of submitted transfers and of transactions on the main chain. A preloaded chain has no transactions.
     pub fn transfers(&self) -> (u64, u64) {
-        let mined = self.nodes.iter().filter(|node| node.is_running).map(|node| node.transactions).max();
-        (self.submitted, mined.unwrap_or_default())
+        let mined = self.running_payments().map(NodePayments::confirmed).max();
+        (self.payments.submitted(), mined.unwrap_or_default())
     }
 
     /// The same since the measures began.
     pub fn measured_transfers(&self) -> (u64, u64) {
         let (submitted, mined) = self.transfers();
         (submitted - self.first_transfers.0, mined.saturating_sub(self.first_transfers.1))
+    }
+
+    pub(crate) fn waiting_payments(&self) -> u64 {
+        self.payments.waiting(self.running_payments())
+    }
+
+    fn running_payments(&self) -> impl Iterator<Item = &NodePayments> {
+        self.nodes.iter().filter(|node| node.is_running).map(|node| &node.payments)
     }
 
     /// The transfers that were submitted early enough to be on the main chain, since the measures began.
@@ -243,6 +251,7 @@ impl RunFacts {
         self.planned_transfers = PlannedTransfers::default();
         self.planned_messages = (0, 0);
         self.earlier_traffic.add(std::mem::take(&mut self.traffic));
+        self.reorgs = ReorgCount::default();
         self.reorg_depth = 0;
         self.messages.clear();
         self.event_counts.clear();
@@ -336,6 +345,8 @@ impl RunFacts {
         self.traversal.iter_mut().for_each(|traversal| traversal.on_event(index, &event.event));
         let is_honest = self.is_honest(index);
         let Some(node) = self.nodes.get_mut(index as usize) else { return Traffic::default() };
+        node.payments.apply(&event.event);
+        self.payments.apply(&event.event);
         let mut traffic = Traffic::default();
         match &event.event {
             Event::Started { id, height, tip, mining, .. } => {
@@ -370,11 +381,14 @@ impl RunFacts {
                 traffic = node.sent_since_last(&PeerTraffic { connection: connection.0, ..*last });
                 node.connections.remove(connection);
             }
-            Event::TipChanged { id, height, transactions, .. } => {
-                (node.tip, node.height, node.transactions) = (*id, *height, *transactions);
+            Event::TipChanged { id, height, .. } => {
+                node.tip = *id;
+                node.height = *height;
             }
-            Event::Reorg { depth, .. } if is_honest => self.reorg_depth = self.reorg_depth.max(*depth),
-            Event::Statistics { transactions, .. } => node.transactions = *transactions,
+            Event::Reorg { .. } if is_honest => {
+                self.reorgs.apply(&event.event);
+                self.reorg_depth = self.reorgs.deepest;
+            }
             Event::Sync { phase, .. } => node.phase = *phase,
             Event::TrafficStats { peers, duplicates, messages, .. } => {
                 peers.iter().for_each(|peer| traffic.add(node.sent_since_last(peer)));
@@ -398,7 +412,6 @@ impl RunFacts {
                 }
             }
             Event::TransactionAccepted { id, from: None } => {
-                self.submitted += u64::from(self.submitted_ids.insert(&id.0));
                 self.series.on_created(id.0, None, event.at, index);
                 if is_honest {
                     self.transactions.on_created(&id.0, event.at, index);
@@ -431,7 +444,7 @@ impl RunFacts {
         if before.back().is_some_and(|(highest, ..)| height <= *highest) {
             return;
         }
-        before.push_back((height, at, self.submitted));
+        before.push_back((height, at, self.payments.submitted()));
         while before.len() > LAST_BLOCKS + 1 && before.get(1).is_some_and(|(_, next, _)| at.since(*next) >= LAST_TIME) {
             before.pop_front();
         }

@@ -31,7 +31,7 @@ impl Index {
     /// Reads all lines after the header.
     pub(super) fn build(reader: &mut Reader) -> Result<Self, RecordingError> {
         let start = reader.run.start;
-        let is_single = reader.run.nodes.len() == 1;
+        let is_single = crate::state::RunState::new(&reader.run).is_single();
         let mut marks = Marks { names: Names::new(&reader.run.nodes), is_single, gap: MARK_GAP, ..Marks::default() };
         let (mut end, mut length) = (reader.position, Duration::ZERO);
         let mut has_invalid_line = false;

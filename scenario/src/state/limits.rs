@@ -62,6 +62,12 @@ pub const LOSS_WINDOW: Duration = Duration::from_secs(30);
 pub const LOSS_SAMPLES: usize = 32;
 /// Changes in the history of a peer's reputation.
 pub const REPUTATION_CHANGES: usize = 16;
+/// Reputation lost within this window is added up.
+pub(super) const REPUTATION_WINDOW: Duration = Duration::from_secs(60);
+/// Sums of a peer's further penalties within that window: one for each second and reason.
+pub(super) const PENALTY_SUMS: usize = 1_024;
+/// Bans or reversed payments that are counted although their list is full: twice the bans that a node keeps.
+pub(super) const UNLISTED: usize = 2 * rumormill_node::proto::limits::BANS;
 /// Disconnected peers of each node whose reputation is remembered.
 pub const REMEMBERED_PEERS: usize = 16;
 /// Blocks of each node's main chain.

@@ -1,55 +1,57 @@
 //! The state of a run, as the dashboard, RPC and metrics show it.
 //!
-//! Nodes and the runner put [`Record`]s into a bounded [`EventQueue`], from which an [`EventFold`] folds them into the [`RunState`].
-//! The state reads no clock, so a live run and its recording look the same. It gives immutable snapshots of the [`model`], in which
-//! [`diagnosis`] finds the problems. [`Lines`] prints the same records as text or JSON.
+//! Nodes and the runner put [`Record`]s into a bounded [`EventQueue`], from which an [`EventFold`] folds them into the [`RunState`]. That
+//! gives immutable [snapshots](model::Snapshot). It reads no clock, so a live run and its recording look the same.
 //!
-//! A single node also keeps a `journal` of what has happened to it, which outlasts its runs. Somebody who begins to watch it gets its
-//! `history`: a copy of its state.
+//! # Events, incidents and problems
+//!
+//! - An **event** is anything that a node reports, such as a block that has arrived. There are thousands a second. Each one changes the
+//!   state, and is then gone.
+//! - An **[incident](Incident)** is something that happened and is worth remembering: a peer left, or the node crashed. It belongs to a moment
+//!   in the past. A node keeps its incidents in a journal that outlasts its restarts, and the dashboard lists them as
+//!   [recent events](model::RecentEvent).
+//! - A **[problem](model::Problem)** is something that is wrong right now, such as a node without peers. It is never stored: [`diagnosis`]
+//!   finds it in each snapshot, for as long as its cause lasts.
+//!
+//! # Layers
+//!
+//! Each layer uses only those above it in this table.
+//!
+//! | Layer | Job |
+//! |---|---|
+//! | [`limits`] | The bounds of all lists |
+//! | [`model`] | What comes out: the public types of a snapshot |
+//! | `records` | What comes in, and its queue |
+//! | `topics` | The private core. Each topic owns its data, how events change it, and its saved form |
+//! | `fold` | Routes events to the topics, fills snapshots, and saves and restores the history for a watcher |
+//! | [`diagnosis`] | Finds and explains the problems in a snapshot |
+//! | `wording` | Puts events into words: log lines, incidents, notes and [`Lines`] |
+//! | `run_state` | [`RunState`], which calls the others in order |
+//!
+//! To show a new fact, keep it in its topic, add a field to the [`model`], and fill that in the same topic. The history carries it to a
+//! watcher without further code; a test asks you to approve the new saved field.
 
-mod absent_peers;
-mod apply_event;
-mod block_tree;
-mod connections;
-mod current_events;
 pub mod diagnosis;
-mod dials;
-mod event_lines;
-mod event_queue;
 mod fold;
-mod history;
-mod incidents;
-mod journal;
-pub(crate) mod labels;
 pub mod limits;
-mod log_buffer;
 pub mod model;
-mod names;
-mod node_view;
-mod payment_warnings;
-mod payments;
-mod recent_events;
 mod records;
-mod relays;
 mod run_state;
-mod sequence;
-mod sync_progress;
+mod topics;
+mod wording;
 
-pub(crate) use connections::push_bounded;
-pub use current_events::CurrentEvents;
-pub use event_lines::{Format, LineTime, Lines, affects_lines};
-pub use event_queue::{EventQueue, Queue, tee};
-pub use fold::EventFold;
-pub use incidents::{Happening, Incident, NamedPeer};
-pub use labels::{describe, level};
-pub use log_buffer::is_users_payment;
-pub use names::{MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name};
-pub(crate) use names::{replace_ids, with_short_ids};
-pub use payment_warnings::{fee_warning, lag_warning};
-pub use payments::{describe_payment, describe_status};
-pub use records::{LinkLine, Record, RunEvent, RunInfo};
-pub use run_state::RunState;
-pub use sync_progress::progress_bar;
+pub use diagnosis::payment_status::{describe_payment, describe_status};
+pub use diagnosis::payment_warnings::{fee_warning, lag_warning};
+pub use records::{CurrentEvents, EventQueue, Happening, Incident, LinkLine, NamedPeer, Queue, Record, RunEvent, RunInfo, tee};
+pub use run_state::{EventFold, RunState};
+pub use topics::log::is_users_payment;
+pub use topics::names::{MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name};
+pub use wording::{Format, LineTime, Lines, affects_lines, describe, level, progress_bar};
+
+pub(crate) use model::{replace_ids, with_short_ids};
+pub(crate) use topics::bounded::push_bounded;
+pub(crate) use topics::chain::ReorgCount;
+pub(crate) use topics::payments::{NodePayments, PaymentCount};
 
 #[cfg(test)]
 mod tests;

@@ -25,6 +25,7 @@ pub(super) fn number(figure: StageFigure, facts: &RunFacts) -> Option<u64> {
         PaymentP95 => micros(facts.transactions.median(95)?),
         Messages => facts.traffic.messages,
         Bytes => facts.traffic.bytes,
+        // Not from the mempools, which are read only while somebody watches: a story must be the same without an audience.
         Waiting => facts.transfers().0.saturating_sub(facts.transfers().1),
         AdversaryPower => parts(facts.adversary_power()?),
         AdversaryShare => parts(facts.adversary_share()?),

@@ -134,6 +134,7 @@ impl Story {
         let number = |figure: StageFigure| match figure {
             StageFigure::ExpectedBlocks => u64::try_from(now.as_micros().checked_div(self.block_time.as_micros())?).ok(),
             StageFigure::NodeHeight => run.facts.heights().nth(stage.subject.unwrap_or(0) as usize),
+            StageFigure::Waiting => Some(run.facts.waiting_payments()),
             _ => figures::number(figure, run.facts),
         };
         let numbers = self.figures.iter().filter_map(|figure| Some((*figure, number(*figure)?))).collect();

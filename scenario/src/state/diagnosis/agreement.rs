@@ -163,7 +163,7 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         return;
     }
     branches.sort_by_key(|branch| (Reverse(branch.nodes.len()), branch.nodes[0].index));
-    let depth = fork_depth(branches[0].nodes[0], branches[1].nodes[0], height);
+    let depth = fork_depth(snapshot, branches[0].nodes[0], branches[1].nodes[0], height);
     let since = branches.iter().map(|branch| branch.since).max().unwrap_or_default();
     // The same names as everywhere else.
     let name = |branch: &Branch<'_>| match branch.nodes[0].branch {
@@ -188,11 +188,27 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     report(problems, ProblemKind::TipsDisagree, severity, Subject::Cluster, text);
 }
 
-/// The number of blocks up to `height` in which two nodes differ, as far as their last blocks are known.
-fn fork_depth(a: &Node, b: &Node, height: u64) -> u64 {
-    let differs = |depth: u64| {
-        let height = height.saturating_sub(depth);
-        matches!((block_at(a, height), block_at(b, height)), (Some(a), Some(b)) if a.0 != b.0)
+/// The number of blocks up to `height` in which two nodes differ.
+fn fork_depth(snapshot: &Snapshot, a: &Node, b: &Node, height: u64) -> u64 {
+    for depth in 1..height {
+        match block_at(a, height - depth).zip(block_at(b, height - depth)) {
+            Some(((a, _), (b, _))) if a != b => {}
+            Some(_) => return depth,
+            // The fork is older than the blocks that the nodes list.
+            None => return last_common_height(snapshot, a, b).map_or(depth, |common| height.saturating_sub(common).max(depth)),
+        }
+    }
+    height.max(1)
+}
+
+fn last_common_height(snapshot: &Snapshot, a: &Node, b: &Node) -> Option<u64> {
+    let ancestry = |node: &Node| {
+        let tip = snapshot.chain.iter().position(|block| block.tip_of.contains(&node.index));
+        std::iter::successors(tip, |position| snapshot.chain.get(*position)?.parent)
     };
-    (1..height).take_while(|depth| differs(*depth)).last().unwrap_or(0) + 1
+    let of_a: Vec<usize> = ancestry(a).collect();
+    match ancestry(b).find(|position| of_a.contains(position)) {
+        Some(common) => snapshot.chain.get(common).map(|block| block.height),
+        None => snapshot.fork().map(|fork| fork.since),
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::{behind, report, time_since};
 use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncPhase};
-use crate::state::node_view::is_searching;
+use crate::state::topics::sync::is_searching;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

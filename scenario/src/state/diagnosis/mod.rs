@@ -3,8 +3,9 @@
 //! To avoid false alarms, changes within [`SETTLED`] do not count as disagreement, and two blocks found at the same time are a
 //! race until the next block, not a split.
 
-use super::model::{
-    Ban, ExpectationLine, FaultKind, FaultLine, Node, NodeState, Outbox, Peer, Problem, ProblemKind, ReputationChange, RunKind,
+use crate::state::limits::REPUTATION_WINDOW;
+use crate::state::model::{
+    Ban, ExpectationLine, FaultKind, FaultLine, Node, NodeState, Outbox, Peer, Penalties, Problem, ProblemKind, RunKind,
     Severity, Snapshot, Subject, Verdict,
 };
 use crate::values::format;
@@ -14,6 +15,9 @@ use std::time::Duration;
 
 mod agreement;
 mod condition;
+mod fork;
+pub(super) mod payment_status;
+pub(super) mod payment_warnings;
 mod payments;
 
 pub(crate) use agreement::partitions;
@@ -31,8 +35,6 @@ const STALLED: Duration = Duration::from_secs(10);
 const MIN_PROGRESS: f64 = 0.05;
 /// Time without a new tip after which a missing miner is reported.
 const NO_BLOCK: Duration = Duration::from_secs(30);
-/// Reputation lost within this window is added up.
-const REPUTATION_WINDOW: Duration = Duration::from_secs(60);
 /// Minimum loss of reputation to report.
 const REPUTATION_LOSS: f64 = 10.0;
 /// Minimum number of queued messages to report: far more than one block causes.
@@ -89,9 +91,11 @@ pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
     let fork = snapshot.fork();
     let disagrees =
         problems.iter().any(|problem| problem.kind == ProblemKind::TipsDisagree && problem.severity == Severity::Critical);
-    let (severity, word) = if down > 0 && down * 2 >= snapshot.nodes.len() {
+    let is_broken = down > 0 && down * 2 >= snapshot.nodes.len();
+    let is_split = partitions.len() > 1;
+    let (severity, word) = if is_broken {
         (Severity::Critical, "BROKEN")
-    } else if partitions.len() > 1 {
+    } else if is_split {
         (Severity::Warning, "SPLIT")
     } else if fork.is_some() || disagrees {
         (if disagrees { Severity::Critical } else { Severity::Warning }, "FORK")
@@ -114,10 +118,10 @@ pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
         [_, _, ..] => Some(format!("{} partitions", partitions.len())),
         _ => None,
     };
-    let branches = match (word, fork) {
-        ("FORK", Some(fork)) => Some(format!("{} branches since block {}", fork.branches, fork.since)),
-        (_, Some(fork)) => Some(format!("fork since block {}", fork.since)),
-        (_, None) => disagrees.then(|| "tips disagree".to_owned()),
+    let branches = match fork {
+        Some(fork) if is_broken || is_split => Some(format!("fork since block {}", fork.since)),
+        Some(fork) => Some(format!("{} branches since block {}", fork.branches, fork.since)),
+        None => disagrees.then(|| "tips disagree".to_owned()),
     };
     let count = |count: usize, what: &str| (count > 0).then(|| format!("{count} {what}"));
     let details = [split, branches, count(down, "down"), count(lagging, "lagging")];
@@ -381,10 +385,12 @@ fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     }
 }
 
-/// Recent losses of reputation.
-fn recent_losses<'a>(snapshot: &Snapshot, peer: &'a Peer) -> impl Iterator<Item = &'a ReputationChange> {
+/// The recent penalties of a peer, newest first.
+fn recent_penalties(snapshot: &Snapshot, peer: &Peer) -> impl Iterator<Item = Penalties> {
     let since = snapshot.clock.elapsed.saturating_sub(REPUTATION_WINDOW);
-    peer.reputation_history.iter().filter(move |change| change.at >= since && change.delta < 0.0)
+    let listed = peer.reputation_history.iter().filter(|change| change.delta < 0.0);
+    let listed = listed.map(|change| Penalties { at: change.at, reason: change.reason.clone(), count: 1, loss: -change.delta });
+    listed.chain(peer.unlisted_penalties.iter().cloned()).filter(move |penalties| penalties.at >= since)
 }
 
 /// Reports each peer with falling reputation once, regardless of the number of nodes that penalized it.
@@ -392,7 +398,7 @@ fn reputation(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let mut penalized: BTreeMap<&str, Vec<(&Node, &Peer, f64)>> = BTreeMap::new();
     for node in &snapshot.nodes {
         for peer in &node.peers {
-            let loss: f64 = recent_losses(snapshot, peer).map(|change| -change.delta).sum();
+            let loss: f64 = recent_penalties(snapshot, peer).map(|penalties| penalties.loss).sum();
             if loss >= REPUTATION_LOSS {
                 penalized.entry(&peer.id).or_default().push((node, peer, loss));
             }
@@ -401,15 +407,15 @@ fn reputation(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     for penalized_by in penalized.values() {
         let lowest = penalized_by.iter().min_by(|a, b| a.1.reputation.total_cmp(&b.1.reputation));
         let Some((node, peer, loss)) = lowest else { continue };
-        let mut reasons: Vec<(&str, usize)> = Vec::new();
-        for change in recent_losses(snapshot, peer) {
-            match reasons.iter_mut().find(|(reason, _)| *reason == change.reason) {
-                Some((_, count)) => *count += 1,
-                None => reasons.push((&change.reason, 1)),
+        let mut reasons: Vec<(String, u64)> = Vec::new();
+        for penalties in recent_penalties(snapshot, peer) {
+            match reasons.iter_mut().find(|(reason, _)| *reason == penalties.reason) {
+                Some((_, count)) => *count = count.saturating_add(penalties.count),
+                None => reasons.push((penalties.reason, penalties.count)),
             }
         }
-        let reason = |(reason, count): &(&str, usize)| match count {
-            1 => (*reason).to_owned(),
+        let reason = |(reason, count): &(String, u64)| match count {
+            1 => reason.clone(),
             count => format!("{reason} ({count} times)"),
         };
         let reasons = reasons.iter().take(2).map(reason).collect::<Vec<_>>().join(", ");

@@ -1,7 +1,7 @@
 //! Payments that a reorg has reversed.
 
+use super::payment_status::describe_payment;
 use super::{report, time_since};
-use crate::state::describe_payment;
 use crate::state::model::{PaymentStatus, Problem, ProblemKind, Severity, Snapshot, Subject};
 
 /// Reversals that are listed one by one. A deep reorg can cause hundreds.
@@ -12,7 +12,8 @@ pub(super) fn reversed(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let is_recent = |until| until > snapshot.clock.elapsed;
     let mut payments: Vec<_> = snapshot.payments.iter().filter(|payment| payment.warns_until.is_some_and(is_recent)).collect();
     payments.sort_by_key(|payment| !(payment.is_received || payment.is_kept));
-    let unlisted = payments.len().saturating_sub(LISTED);
+    let unlisted = snapshot.unlisted_reversals.saturating_add(payments.len().saturating_sub(LISTED) as u64);
+    let listed = payments.len().min(LISTED);
     for (position, payment) in payments.into_iter().take(LISTED).enumerate() {
         // It may wait for a block again by now.
         let reversal = payment.steps.iter().rfind(|step| matches!(step.status, PaymentStatus::Reversed { .. }));
@@ -20,7 +21,7 @@ pub(super) fn reversed(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let name = |account: &_| snapshot.account_name(account).into_owned();
         let what = describe_payment(&payment.id, &payment.transfer, &reversal.status, &name);
         let more =
-            if position + 1 == LISTED && unlisted > 0 { format!("; {unlisted} more were reversed") } else { String::new() };
+            if position + 1 == listed && unlisted > 0 { format!("; {unlisted} more were reversed") } else { String::new() };
         let text = format!("{what} ({} ago){more}", time_since(snapshot, reversal.at));
         let severity = if payment.is_received || payment.is_kept { Severity::Warning } else { Severity::Notice };
         report(problems, ProblemKind::PaymentReversed(payment.id), severity, Subject::Node(payment.node), text);

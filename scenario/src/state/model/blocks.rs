@@ -77,6 +77,20 @@ pub struct ChainBlock {
     pub header: Option<HeaderDetails>,
     /// The first copy with changed transactions that a node has refused.
     pub refused: Option<Arc<RefusedCopy>>,
+    /// If it is the lowest listed block of a longer branch, the rest of that branch.
+    pub earlier: Option<EarlierBlocks>,
+}
+
+/// The totals of blocks that are too old to be listed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct EarlierBlocks {
+    pub count: u64,
+    /// `None` if it is unknown, like the following fields.
+    pub work: Option<u64>,
+    pub transactions: Option<u64>,
+    /// When the first node had the lowest of them.
+    pub at: Option<Duration>,
 }
 
 /// A copy of a block whose transactions are not those of its header.
@@ -90,6 +104,11 @@ pub struct RefusedCopy {
 }
 
 impl ChainBlock {
+    /// The number of blocks that it stands for: itself and the [`earlier`](Self::earlier) ones.
+    pub(crate) fn span(&self) -> u64 {
+        self.earlier.map_or(0, |earlier| earlier.count).saturating_add(1)
+    }
+
     /// The highest id that has the work of its difficulty, if that is known.
     pub fn target(&self) -> Option<BlockId> {
         (self.difficulty > 0).then(|| Header::target(self.difficulty))

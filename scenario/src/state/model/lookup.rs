@@ -1,22 +1,19 @@
 //! Lookups in a snapshot.
 
 use super::{
-    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, NodeState, Payment, PaymentStatus, Peer, Relay, RelayKind,
-    Reorg, Snapshot, SyncPhase, Totals,
+    BlockPlace, ChainBlock, FaultKind, FaultLine, LinkEnd, Node, Payment, PaymentStatus, Peer, Relay, RelayKind, Reorg, Snapshot,
+    SyncPhase, Totals,
 };
 use crate::preset::AttackKind;
-use crate::state::diagnosis::{SETTLED, partitions};
+use crate::state::limits::PAYMENTS;
 use crate::values::format;
 use rumormill_node::chain::{AccountId, Mempool, NodeId};
-use rumormill_node::proto::{DropReason, Failure};
+use rumormill_node::proto::Failure;
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::iter::successors;
 use std::sync::Arc;
 use std::time::Duration;
-
-/// Blocks of the second longest branch from which on a fork does not resolve by itself.
-const FORK_BLOCKS: u64 = 2;
 
 /// Nodes follow different branches of the chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,46 +24,6 @@ pub struct Fork {
 }
 
 impl Snapshot {
-    /// The current fork. Two blocks that were found at the same time are none yet, because the next block decides between them,
-    /// unless it cannot reach both sides of a split network.
-    pub fn fork(&self) -> Option<Fork> {
-        let mut ends: BTreeMap<u8, u64> = BTreeMap::new();
-        // The others do not know of a secret branch.
-        for node in self.nodes.iter().filter(|node| !node.hides_blocks()) {
-            if let Some(branch) = node.branch {
-                let end = ends.entry(branch).or_default();
-                *end = node.height.max(*end);
-            }
-        }
-        let first = self.chain.iter().find(|block| matches!(block.place, BlockPlace::Branch(_)))?;
-        let since = first.height.saturating_sub(1);
-        let mut lengths: Vec<u64> = ends.values().map(|end| end.saturating_sub(since)).collect();
-        lengths.sort_unstable();
-        let second = lengths.iter().rev().nth(1)?;
-        let is_old = first.at.saturating_add(SETTLED) <= self.clock.elapsed;
-        (*second >= FORK_BLOCKS || is_old || self.has_sides_without_common_branch())
-            .then_some(Fork { branches: ends.len(), since })
-    }
-
-    fn has_sides_without_common_branch(&self) -> bool {
-        let branches = |side: &Vec<&Node>| side.iter().filter_map(|node| node.branch).collect();
-        let mut sides: Vec<BTreeSet<u8>> = partitions(self).iter().map(branches).collect();
-        sides.retain(|side| !side.is_empty());
-        sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
-    }
-
-    /// The number of parts of the network that cannot reach each other, whether a fault separates them or not.
-    pub fn parts(&self) -> usize {
-        partitions(self).len()
-    }
-
-    /// The nodes of each side while faults split the network; empty otherwise.
-    pub fn sides(&self) -> Vec<Vec<u32>> {
-        let sides = if self.links.iter().any(|link| link.cut) { partitions(self) } else { Vec::new() };
-        let indices = |side: &Vec<&Node>| side.iter().map(|node| node.index).collect();
-        sides.iter().filter(|_| sides.len() > 1).map(indices).collect()
-    }
-
     /// The work in a block and those below it, down to the last one that all nodes have; `None` if it is unknown.
     pub fn branch_work(&self, tip: &ChainBlock) -> Option<u64> {
         let blocks =
@@ -76,7 +33,12 @@ impl Snapshot {
 
     /// Whether the run is one node in a network of others, and not a cluster or a class.
     pub fn is_single(&self) -> bool {
-        self.nodes.len() == 1 && self.seed.is_none() && self.ranking.is_none() && !self.controls.faults && !self.controls.joining
+        self.is_single_with(self.nodes.len())
+    }
+
+    /// The same for a snapshot whose nodes are not filled in yet.
+    pub(crate) const fn is_single_with(&self, nodes: usize) -> bool {
+        nodes == 1 && self.seed.is_none() && self.ranking.is_none() && !self.controls.faults && !self.controls.joining
     }
 
     /// The index after the highest one.
@@ -135,6 +97,16 @@ impl Snapshot {
         self.payments.iter().rev().map(|other| &**other).filter(has_nonce).collect()
     }
 
+    /// The number of waiting payments that [`payments`](Self::payments) has no room for.
+    pub fn unlisted_waiting(&self) -> u64 {
+        // A list that was never full has dropped none, and is more recent than a total that comes from a mempool.
+        if self.payments.len() < PAYMENTS {
+            return 0;
+        }
+        let listed = self.payments.iter().filter(|payment| payment.status.is_waiting()).count();
+        self.waiting_payments.unwrap_or(0).saturating_sub(listed as u64)
+    }
+
     /// The lowest fee that replaces all versions of a payment.
     pub fn replacement_fee(&self, payment: &Payment) -> u64 {
         Mempool::replacement_fee(self.versions(payment).iter().map(|version| version.transfer.fee).fold(0, u64::max))
@@ -189,17 +161,28 @@ impl Snapshot {
     }
 }
 
-/// The work in some blocks; `None` if it is unknown.
+/// The number of some blocks and their [`earlier`](ChainBlock::earlier) ones.
+pub fn total_blocks<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> u64 {
+    blocks.into_iter().map(ChainBlock::span).fold(0, u64::saturating_add)
+}
+
+/// The work in some blocks and their [`earlier`](ChainBlock::earlier) ones; `None` if it is unknown.
 pub fn total_work<'a>(blocks: impl IntoIterator<Item = &'a ChainBlock>) -> Option<u64> {
-    let known = |block: &ChainBlock| (block.difficulty > 0).then_some(block.difficulty);
-    blocks.into_iter().map(known).try_fold(0_u64, |sum, work| Some(sum.saturating_add(work?)))
+    let mut sum = 0_u64;
+    for block in blocks {
+        if block.difficulty == 0 {
+            return None;
+        }
+        let earlier = block.earlier.map_or(Some(0), |earlier| earlier.work)?;
+        sum = sum.saturating_add(block.difficulty).saturating_add(earlier);
+    }
+    Some(sum)
 }
 
 impl Relay {
     /// The copies that arrived after the first one.
     pub fn duplicates(&self) -> u64 {
-        let duplicate = DropReason::Duplicate.to_string();
-        self.drops.iter().find(|(reason, _)| *reason == duplicate).map_or(0, |(_, count)| *count)
+        self.duplicates
     }
 }
 
@@ -222,8 +205,12 @@ impl Node {
 
     /// What programs call it: its name, or else its [default name](crate::state::default_name), because a port can change.
     pub fn stable_name(&self) -> &str {
-        let is_unnamed = self.name.starts_with(':') || self.name == format::id_prefix(&self.id);
-        if is_unnamed { format::short_id(&self.id) } else { &self.name }
+        if self.is_unnamed { format::short_id(&self.id) } else { &self.name }
+    }
+
+    /// The number of its bans, listed or not.
+    pub fn ban_count(&self) -> u64 {
+        self.unlisted_bans.saturating_add(self.bans.len() as u64)
     }
 
     /// Whether it is an adversary that keeps blocks secret.
@@ -232,7 +219,7 @@ impl Node {
     }
 
     pub fn is_running(&self) -> bool {
-        !matches!(self.state, NodeState::Down | NodeState::Starting)
+        self.state.is_running()
     }
 
     /// Why its synchronization cannot continue, and what helps, if its peers have dropped the blocks that it needs.

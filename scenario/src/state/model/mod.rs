@@ -18,6 +18,7 @@ mod command;
 mod curve;
 mod discovery;
 mod failure;
+mod ids;
 mod link;
 mod lookup;
 mod payment;
@@ -27,14 +28,15 @@ mod sequence;
 
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer};
-pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, RefusedCopy, Reorg, branch_letter};
+pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter};
 pub use class::{ClassTopology, Standing};
 pub use command::{Abilities, UserCommand};
 pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
+pub(crate) use ids::{replace_ids, with_short_ids};
 pub use link::{Link, LinkEnd};
-pub use lookup::{Fork, total_work};
+pub use lookup::{Fork, total_blocks, total_work};
 pub use payment::{Payment, PaymentStep};
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
 pub use recent_event::{RecentEvent, TrackRecord, Trouble};
@@ -110,6 +112,12 @@ pub struct Snapshot {
     pub stage: Option<Arc<Stage>>,
     /// The numbers of the stage over time.
     pub curves: BTreeMap<StageFigure, Arc<Curve>>,
+    /// The number of payments that wait for a block, whether [`payments`](Self::payments) lists them or not; `None` if it is unknown.
+    pub waiting_payments: Option<u64>,
+    /// Recently reversed payments that [`payments`](Self::payments) has no room for.
+    pub unlisted_reversals: u64,
+    /// Earlier scenes that [`story`](Self::story) has no room for.
+    pub unlisted_scenes: usize,
 }
 
 /// What a run observes.
@@ -260,6 +268,10 @@ pub struct Node {
     /// Height of the last block that a protocol has made final.
     #[serde(default)]
     pub final_height: Option<u64>,
+    /// It has no name of its own, so [`name`](Self::name) is its port or its short id.
+    pub is_unnamed: bool,
+    /// Further bans that [`bans`](Self::bans) has no room for.
+    pub unlisted_bans: u64,
 }
 
 /// Ordered from good to bad.
@@ -275,6 +287,12 @@ pub enum NodeState {
     /// Behind, and not downloading.
     Lagging,
     Down,
+}
+
+impl NodeState {
+    pub(crate) const fn is_running(self) -> bool {
+        !matches!(self, Self::Down | Self::Starting)
+    }
 }
 
 /// Chain synchronization of a node.
@@ -396,6 +414,8 @@ pub struct Peer {
     pub is_punched: bool,
     /// Bytes per second in both directions together: a sample for each five seconds of the last minute, oldest first.
     pub rate_history: Vec<u64>,
+    /// Penalties of about the last minute that [`reputation_history`](Self::reputation_history) has no room for, newest first.
+    pub unlisted_penalties: Vec<Penalties>,
 }
 
 /// Messages that wait for a peer.
@@ -418,6 +438,17 @@ pub struct ReputationChange {
     /// The reputation after the change.
     pub value: f64,
     pub reason: String,
+}
+
+/// The sum of a peer's penalties for one reason within a second.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Penalties {
+    pub at: Duration,
+    pub reason: String,
+    pub count: u64,
+    /// The reputation that they have cost together.
+    pub loss: f64,
 }
 
 /// A ban of a peer or of an IP address.
@@ -536,14 +567,6 @@ pub struct Totals {
     pub drops: u64,
 }
 
-impl Totals {
-    /// Adds received traffic.
-    pub(crate) fn add(&mut self, traffic: &TrafficSample) {
-        self.bytes_in = self.bytes_in.saturating_add(traffic.bytes_in);
-        self.messages_in = self.messages_in.saturating_add(traffic.messages_in);
-    }
-}
-
 /// An active fault.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FaultLine {
@@ -655,6 +678,10 @@ pub struct Relay {
     pub note: String,
     /// Its times are not counted from its creation: it came from a node that is not observed, or was not when it sent it.
     pub has_unknown_start: bool,
+    /// The copies that arrived after the first one.
+    pub duplicates: u64,
+    /// Further peers that [`sent_to`](Self::sent_to) has no room for.
+    pub unlisted_receivers: u64,
 }
 
 impl Relay {

@@ -1,7 +1,7 @@
 //! The sequence diagram of custom protocols, and the texts that the dashboard and reports show for it.
 
+use super::ids::with_short_ids;
 use super::{ProtocolValue, RunFailure};
-use crate::state::with_short_ids;
 use crate::values::format;
 use std::collections::BTreeMap;
 use std::sync::Arc;

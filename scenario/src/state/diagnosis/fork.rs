@@ -1,0 +1,51 @@
+//! Decides when branches are a fork, and when the network is split.
+
+use super::SETTLED;
+use super::agreement::partitions;
+use crate::state::model::{BlockPlace, Fork, Node, Snapshot};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Blocks of the second longest branch from which on a fork does not resolve by itself.
+const FORK_BLOCKS: u64 = 2;
+
+impl Snapshot {
+    /// The current fork. Two blocks that were found at the same time are none yet, because the next block decides between them,
+    /// unless it cannot reach both sides of a split network.
+    pub fn fork(&self) -> Option<Fork> {
+        let mut ends: BTreeMap<u8, u64> = BTreeMap::new();
+        // The others do not know of a secret branch.
+        for node in self.nodes.iter().filter(|node| !node.hides_blocks()) {
+            if let Some(branch) = node.branch {
+                let end = ends.entry(branch).or_default();
+                *end = node.height.max(*end);
+            }
+        }
+        let first = self.chain.iter().find(|block| matches!(block.place, BlockPlace::Branch(_)))?;
+        let since = first.height.saturating_sub(first.span());
+        let mut lengths: Vec<u64> = ends.values().map(|end| end.saturating_sub(since)).collect();
+        lengths.sort_unstable();
+        let second = lengths.iter().rev().nth(1)?;
+        let is_old = first.at.saturating_add(SETTLED) <= self.clock.elapsed;
+        (*second >= FORK_BLOCKS || is_old || self.has_sides_without_common_branch())
+            .then_some(Fork { branches: ends.len(), since })
+    }
+
+    fn has_sides_without_common_branch(&self) -> bool {
+        let branches = |side: &Vec<&Node>| side.iter().filter_map(|node| node.branch).collect();
+        let mut sides: Vec<BTreeSet<u8>> = partitions(self).iter().map(branches).collect();
+        sides.retain(|side| !side.is_empty());
+        sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
+    }
+
+    /// The number of parts of the network that cannot reach each other, whether a fault separates them or not.
+    pub fn parts(&self) -> usize {
+        partitions(self).len()
+    }
+
+    /// The nodes of each side while faults split the network; empty otherwise.
+    pub fn sides(&self) -> Vec<Vec<u32>> {
+        let sides = if self.links.iter().any(|link| link.cut) { partitions(self) } else { Vec::new() };
+        let indices = |side: &Vec<&Node>| side.iter().map(|node| node.index).collect();
+        sides.iter().filter(|_| sides.len() > 1).map(indices).collect()
+    }
+}

@@ -1,0 +1,48 @@
+//! Routes an event to every topic. A topic's further arguments are the other topics that it reads or adds to.
+
+use super::{Fold, Novelty};
+use crate::state::topics::context::Context;
+use crate::state::topics::messages::TrafficTotals;
+use crate::state::topics::time::RunTime;
+use rumormill_node::proto::Event;
+
+impl Fold {
+    pub(crate) fn apply_event(&mut self, at: RunTime, index: u32, event: &Event) {
+        let novelty = self.novelty(index);
+        let Some(node) = self.nodes.get_mut(&index) else { return };
+        let context = &Context { at, node: index, id: node.lifecycle.id().unwrap_or_default(), names: &self.names };
+
+        // These need a connection that the event may close.
+        node.absent_peers.apply(context, event, &node.connections);
+        node.discovery.apply(context, event, &node.connections);
+
+        node.lifecycle.apply(context, event);
+        node.condition.apply(context, event);
+        node.connections.apply(context, event);
+        node.bans.apply(context, event);
+        node.chain.apply(context, event);
+        node.sync.apply(context, event, &node.connections, &node.condition);
+        node.payments.apply(event);
+        node.values.apply(context, event, &mut self.sequence);
+
+        self.sequence.apply(context, event);
+        self.tree.apply(context, event, &node.lifecycle);
+        if novelty == Novelty::Repeated {
+            node.traffic.apply(context, event, &mut TrafficTotals::default());
+        } else {
+            node.traffic.apply(context, event, &mut self.traffic_totals);
+            self.reorgs.apply(context, event, &self.tree);
+        }
+        if novelty == Novelty::Live {
+            self.relays.apply(context, event, &node.connections, &node.sync, self.running);
+        }
+        self.payment_count.apply(event);
+        self.payments.apply(at, index, event, |other| self.nodes.get(&other).is_some_and(|node| node.lifecycle.is_running()));
+
+        match event {
+            Event::Started { .. } => self.count_running(),
+            Event::Stopped => self.stop(at, index, "stopped"),
+            _ => {}
+        }
+    }
+}

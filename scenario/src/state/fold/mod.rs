@@ -1,0 +1,306 @@
+//! Folds events into the topics, and fills snapshots from them.
+//!
+//! The fold routes each event to every topic, and does what involves several of them: starting and stopping
+//! nodes, renaming them, advancing the time, and saving and restoring a history.
+
+mod apply_event;
+mod history;
+mod links;
+mod node;
+mod snapshot;
+
+pub(crate) use history::History;
+pub(crate) use node::NodeTopics;
+
+use crate::state::limits::{CLOCK_TOLERANCE, MAX_TICKS, NODES, TICK, TRAFFIC_SAMPLES};
+use crate::state::model::{RunKind, TrafficSample};
+use crate::state::records::{Incident, RunInfo};
+use crate::state::topics::bounded::{push_bounded, saturating_u32};
+use crate::state::topics::chain::{BlockTree, BranchEnd, Reorgs};
+use crate::state::topics::journal::Journal;
+use crate::state::topics::log::LogBuffer;
+use crate::state::topics::messages::{Relays, SequenceFold, TrafficTotals, sum_traffic};
+use crate::state::topics::names::Names;
+use crate::state::topics::payments::{PaymentCount, RecentPayments};
+use crate::state::topics::peers::Connection;
+use crate::state::topics::time::RunTime;
+use links::Links;
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{Event, Time};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+#[derive(Clone, Default)]
+pub(crate) struct Fold {
+    pub nodes: BTreeMap<u32, NodeTopics>,
+    pub names: Names,
+    pub links: Links,
+    pub reorgs: Reorgs,
+    pub relays: Relays,
+    pub sequence: SequenceFold,
+    pub log: LogBuffer,
+    tree: BlockTree,
+    payments: RecentPayments,
+    payment_count: PaymentCount,
+    traffic_totals: TrafficTotals,
+    /// The traffic of all nodes together, one sample a second.
+    traffic: Vec<TrafficSample>,
+    /// By node; empty in an experiment.
+    journals: BTreeMap<u32, Journal>,
+    /// Rises whenever a journal or a name changes.
+    revision: u64,
+
+    kind: RunKind,
+    /// The run time zero.
+    start: Time,
+    /// When the dashboard or the recording began.
+    began: RunTime,
+    /// The number of [`TICK`]s so far.
+    ticks: u64,
+    /// The number of running nodes.
+    running: u32,
+    /// As of the last tick.
+    branch_ends: BTreeMap<u32, BranchEnd>,
+    /// The watched nodes that are still sending their past.
+    attaching: BTreeMap<u32, Novelty>,
+}
+
+/// How new the events of a node are to its observer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Novelty {
+    Live,
+    /// From before the subscription. They say how things are, but not when a message got where.
+    Past,
+    /// The same, and the watcher has already seen and counted this run of the node.
+    Repeated,
+}
+
+impl Fold {
+    pub(crate) fn new(run: &RunInfo) -> Self {
+        // Watched nodes have started before their dashboard.
+        let start = if run.kind == RunKind::Watch { Time(0) } else { run.start };
+        let began = RunTime::new(run.start.since(start));
+        let mut fold =
+            Self { kind: run.kind, start, began, ticks: ticks_until(began), names: Names::of_run(run), ..Self::default() };
+
+        for index in 0..saturating_u32(run.nodes.len().min(NODES)) {
+            fold.nodes.insert(index, NodeTopics::default());
+        }
+        for role in &run.roles {
+            if let Some(node) = fold.nodes.get_mut(&role.node) {
+                node.lifecycle.set_role(role);
+            }
+        }
+        // Only a cluster has a seed, and only a cluster is the whole network.
+        if run.seed.is_none() {
+            fold.payment_count.set_incomplete();
+        }
+        fold
+    }
+
+    pub(crate) const fn start(&self) -> Time {
+        self.start
+    }
+
+    pub(crate) const fn run_time(&self, time: Time) -> RunTime {
+        RunTime::new(time.since(self.start))
+    }
+
+    /// The topics of a node, which is added if necessary; `None` if there are too many.
+    pub(crate) fn node_mut(&mut self, index: u32) -> Option<&mut NodeTopics> {
+        if self.nodes.len() >= NODES && !self.nodes.contains_key(&index) {
+            return None;
+        }
+        Some(self.nodes.entry(index).or_default())
+    }
+
+    pub(crate) fn novelty(&self, index: u32) -> Novelty {
+        self.attaching.get(&index).copied().unwrap_or(Novelty::Live)
+    }
+
+    /// Learns who is who from an event, so that its description already has the right names.
+    pub(crate) fn identify(&mut self, at: RunTime, index: u32, event: &Event, can_others_join: bool) {
+        match event {
+            Event::Started { id, .. } => {
+                self.recognize_run(at, index, *id);
+                if self.names.set_id(index, *id) {
+                    self.names.name_by_id(index, *id);
+                    self.rename([*id]);
+                }
+            }
+            Event::Listening { address } => {
+                if let Some(id) = self.names.name_by_port(index, *address, !can_others_join) {
+                    self.rename([id]);
+                }
+            }
+            Event::NewPeer { peer, agent, address, .. } => {
+                let has_new_name = self.names.learn(*peer, agent, *address);
+                if has_new_name {
+                    self.rename([*peer]);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Notes whether a node that is being attached reports a start that the watcher already knows.
+    fn recognize_run(&mut self, at: RunTime, index: u32, id: NodeId) {
+        let Some((novelty, node)) = self.attaching.get_mut(&index).zip(self.nodes.get(&index)) else { return };
+        let difference = node.lifecycle.started_at().output().abs_diff(at.output());
+        *novelty =
+            if node.lifecycle.id() == Some(id) && difference < CLOCK_TOLERANCE { Novelty::Repeated } else { Novelty::Past };
+    }
+
+    pub(crate) fn set_name(&mut self, index: u32, name: &str) {
+        self.names.set_name(index, name);
+        self.revision += 1;
+        if let Some(id) = self.node_mut(index).and_then(|node| node.lifecycle.id()) {
+            self.names.name_by_id(index, id);
+            self.rename([id]);
+        }
+    }
+
+    pub(crate) fn set_peer_names(&mut self, names: &[(NodeId, String)]) {
+        self.names.set_peers(names);
+        self.rename(names.iter().map(|(id, _)| *id));
+    }
+
+    /// Shows the current names of these nodes wherever they are peers or miners. Topics keep a name beside each id, because [`Names`]
+    /// forgets old peers.
+    fn rename(&mut self, ids: impl IntoIterator<Item = NodeId>) {
+        let ids: BTreeSet<NodeId> = ids.into_iter().collect();
+        for node in self.nodes.values_mut() {
+            node.connections.rename(&ids, &self.names);
+            node.chain.rename(&ids, &self.names);
+        }
+        self.tree.rename(&ids, &self.names);
+        self.revision += 1;
+    }
+
+    pub(crate) fn stop(&mut self, at: RunTime, index: u32, reason: &str) {
+        let Some(node) = self.node_mut(index) else { return };
+        let was_running = node.lifecycle.is_running();
+        let last_values = node.stop(at, reason);
+
+        if was_running {
+            self.sequence.stop(at.output(), &self.names.node(index), last_values, reason);
+        }
+        self.tree.remove_tip(index);
+        self.count_running();
+    }
+
+    fn count_running(&mut self) {
+        self.running = saturating_u32(self.running_nodes().count());
+    }
+
+    fn running_nodes(&self) -> impl Iterator<Item = &NodeTopics> {
+        self.nodes.values().filter(|node| node.lifecycle.is_running())
+    }
+
+    /// The queue has dropped events.
+    pub(crate) fn note_loss(&mut self, at: RunTime, warning: &str) {
+        self.payment_count.set_incomplete();
+        for node in self.nodes.values_mut() {
+            node.condition.warn(at, warning);
+        }
+    }
+
+    /// Both ends report the end of a connection. It is news when the first one does.
+    pub(crate) fn is_first_to_disconnect(&self, index: u32, closed: &Connection) -> bool {
+        let Some(other) = closed.node().and_then(|other| self.nodes.get(&other)) else { return true };
+        !other.lifecycle.is_running() || other.connections.iter().any(|(_, open)| open.node() == Some(index))
+    }
+
+    pub(crate) fn has_journals(&self) -> bool {
+        self.kind != RunKind::Experiment
+    }
+
+    pub(crate) const fn journals(&self) -> &BTreeMap<u32, Journal> {
+        &self.journals
+    }
+
+    pub(crate) const fn revision(&self) -> u64 {
+        self.revision
+    }
+
+    pub(crate) fn journal_mut(&mut self, index: u32) -> Option<&mut Journal> {
+        if !self.has_journals() || !self.nodes.contains_key(&index) {
+            return None;
+        }
+        self.revision += 1;
+        Some(self.journals.entry(index).or_default())
+    }
+
+    pub(crate) fn add_to_journal(&mut self, index: u32, incident: Incident) {
+        let is_live = self.novelty(index) == Novelty::Live;
+        let began = self.began.output();
+        if let Some(journal) = self.journal_mut(index)
+            && (is_live || !journal.contains(&incident))
+        {
+            journal.observe(incident, began);
+        }
+    }
+
+    pub(crate) const fn last_tick(&self) -> RunTime {
+        RunTime::new(Duration::from_millis(self.ticks.saturating_mul(TICK.as_millis() as u64)))
+    }
+
+    /// Updates what depends on the time, in steps counted from the start of the run. A replay then shows the same as the dashboard did,
+    /// although its snapshots are taken at other moments.
+    pub(crate) fn advance(&mut self, to: RunTime) {
+        let due = ticks_until(to);
+        self.ticks = self.ticks.max(due.saturating_sub(MAX_TICKS));
+        while self.ticks < due {
+            self.ticks += 1;
+            self.tick(self.last_tick());
+        }
+    }
+
+    fn tick(&mut self, now: RunTime) {
+        if self.tree.tick() && self.can_compare_nodes() {
+            self.branch_ends = self.tree.branch_ends();
+            self.reorgs.forget_reused_letters(&self.tree);
+        }
+
+        let best = self.best_height();
+        for (index, node) in &mut self.nodes {
+            let end = self.branch_ends.get(index);
+            node.tick(now, end.map_or(best, |end| end.height), goal(end, best));
+        }
+
+        if now.output().subsec_nanos() == 0 {
+            let rate = self.rate();
+            push_bounded(&mut self.traffic, rate, TRAFFIC_SAMPLES);
+        }
+    }
+
+    fn can_compare_nodes(&self) -> bool {
+        self.nodes.len() > 1
+    }
+
+    /// The height of the best tip that is not secret. Without other nodes to compare, the height that the peers report counts.
+    fn best_height(&self) -> u64 {
+        let public = self.running_nodes().filter(|node| !node.lifecycle.hides_blocks());
+        let heights = public.map(|node| {
+            let own = node.chain.height();
+            if self.can_compare_nodes() { own } else { own.max(node.sync.target()) }
+        });
+        heights.max().unwrap_or(0)
+    }
+
+    fn rate(&self) -> TrafficSample {
+        sum_traffic(self.nodes.values().map(|node| node.traffic.rate()))
+    }
+}
+
+/// The height that a node's lag is counted up to. A node that is alone on its branch misses the blocks of the others.
+fn goal(end: Option<&BranchEnd>, best: u64) -> u64 {
+    end.filter(|end| end.is_shared).map_or(best, |end| end.height)
+}
+
+fn ticks_until(at: RunTime) -> u64 {
+    u64::try_from(at.output().as_micros() / TICK.as_micros()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests;

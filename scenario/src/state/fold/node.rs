@@ -1,0 +1,68 @@
+//! The topics that each node has for itself.
+
+use crate::state::model::{Node, NodeState, NodeValues};
+use crate::state::topics::chain::NodeChain;
+use crate::state::topics::condition::Condition;
+use crate::state::topics::lifecycle::Lifecycle;
+use crate::state::topics::messages::{Traffic, Values};
+use crate::state::topics::payments::NodePayments;
+use crate::state::topics::peers::{AbsentPeers, Bans, Connections, Discovery};
+use crate::state::topics::sync::SyncState;
+use crate::state::topics::time::RunTime;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct NodeTopics {
+    pub lifecycle: Lifecycle,
+    pub condition: Condition,
+    pub connections: Connections,
+    pub absent_peers: AbsentPeers,
+    pub discovery: Discovery,
+    pub bans: Bans,
+    pub chain: NodeChain,
+    pub sync: SyncState,
+    pub payments: NodePayments,
+    pub traffic: Traffic,
+    pub values: Values,
+}
+
+impl NodeTopics {
+    /// Returns the last values of its protocols.
+    pub(super) fn stop(&mut self, at: RunTime, reason: &str) -> NodeValues {
+        self.lifecycle.stop(at, reason);
+        self.connections.stop();
+        self.absent_peers.stop();
+        self.discovery.stop();
+        self.sync.stop();
+        self.payments.stop();
+        self.traffic.stop();
+        self.values.stop()
+    }
+
+    /// The node's branch ends at the height `branch_end`, and its lag is counted up to `goal`.
+    pub(super) fn tick(&mut self, now: RunTime, branch_end: u64, goal: u64) {
+        self.traffic.tick(now);
+        self.bans.tick(now);
+        self.sync.tick(now, branch_end.saturating_sub(self.chain.height()));
+        self.lifecycle.set_state(now, self.state(now, goal));
+    }
+
+    fn state(&self, now: RunTime, goal: u64) -> NodeState {
+        if self.lifecycle.is_running() { self.sync.node_state(now, self.chain.height(), goal) } else { self.lifecycle.state() }
+    }
+
+    /// The order matters: `sync` and `traffic` add to the peers that `connections` lists.
+    pub(super) fn fill(&self, node: &mut Node, now: RunTime, goal: u64) {
+        self.lifecycle.fill(node, now, self.state(now, goal));
+        self.condition.fill(node);
+        self.connections.fill(node, now);
+        self.absent_peers.fill(node);
+        self.discovery.fill(node);
+        self.bans.fill(node, now);
+        self.chain.fill(node);
+        self.sync.fill(node, now, goal);
+        self.payments.fill(node);
+        self.traffic.fill(node);
+        self.values.fill(node);
+    }
+}

@@ -1,0 +1,70 @@
+//! Fills a snapshot from the topics.
+
+use super::{Fold, goal};
+use crate::state::limits::TRAFFIC_SAMPLES;
+use crate::state::model::{BlockPlace, Node, RunKind, Snapshot};
+use crate::state::topics::bounded::push_bounded;
+use crate::state::topics::time::RunTime;
+use std::collections::BTreeMap;
+
+impl Fold {
+    /// Fills in what the run has accumulated.
+    pub(crate) fn fill_base(&self, base: &mut Snapshot) {
+        self.traffic_totals.fill(&mut base.totals);
+        self.reorgs.fill(&mut base.totals);
+        base.reorgs = self.reorgs.output();
+        base.traffic.clone_from(&self.traffic);
+        base.is_chainless &= self.nodes.values().all(|node| node.chain.is_unused());
+    }
+
+    /// Adds how things are at a moment to a copy of that base.
+    pub(crate) fn fill(&self, snapshot: &mut Snapshot, now: RunTime) {
+        snapshot.nodes = self.output_nodes(now);
+        snapshot.chain = self.tree.output();
+        assign_branches(snapshot);
+        self.links.fill(snapshot, &self.nodes);
+
+        push_bounded(&mut snapshot.traffic, self.rate(), TRAFFIC_SAMPLES);
+        snapshot.messages =
+            self.traffic_totals.message_counts(self.nodes.values().flat_map(|node| node.traffic.received_rates()));
+
+        snapshot.payments = self.payments.output();
+        snapshot.waiting_payments = Some(self.payment_count.waiting(self.running_nodes().map(|node| &node.payments)));
+        snapshot.unlisted_reversals = self.payments.unlisted_reversals(now);
+
+        snapshot.logs = self.log.output();
+        // The protocol of a class is not what its teacher watches.
+        if snapshot.ranking.is_none() {
+            snapshot.sequence = self.sequence.snapshot(&snapshot.failures, &self.names);
+        }
+    }
+
+    fn output_nodes(&self, now: RunTime) -> Vec<Node> {
+        let best = self.best_height();
+        let ends = if self.can_compare_nodes() { self.tree.branch_ends() } else { BTreeMap::new() };
+
+        let mut nodes = Vec::with_capacity(self.nodes.len());
+        for (&index, topics) in self.nodes.iter().filter(|(_, topics)| !topics.lifecycle.is_removed()) {
+            let name = self.names.node(index).into_owned();
+            let mut node = Node { index, name, is_unnamed: self.names.is_unnamed(index), ..Node::default() };
+            topics.fill(&mut node, now, goal(ends.get(&index), best));
+            if self.kind == RunKind::Watch {
+                node.record = self.journals.get(&index).map(|journal| journal.record(self.began.output(), now.output()));
+            }
+            nodes.push(node);
+        }
+        nodes
+    }
+}
+
+/// Puts each node on the branch of its tip.
+fn assign_branches(snapshot: &mut Snapshot) {
+    for block in &snapshot.chain {
+        let BlockPlace::Branch(number) = block.place else { continue };
+        for index in &block.tip_of {
+            if let Some(position) = snapshot.position(*index) {
+                snapshot.nodes[position].branch = Some(number);
+            }
+        }
+    }
+}

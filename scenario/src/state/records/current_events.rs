@@ -1,0 +1,235 @@
+//! The events that describe the current state of nodes, for a subscriber that starts later than the nodes.
+
+use super::{Record, RunEvent};
+use crate::state::limits::PAYMENTS;
+use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, TxId};
+use rumormill_node::proto::{ConnectionId, Event};
+use std::collections::{HashMap, VecDeque};
+use std::mem::{Discriminant, discriminant};
+use std::net::IpAddr;
+
+/// Blocks that are kept for each node.
+const BLOCKS: usize = 50;
+/// Names of values that are kept, of all nodes together.
+const VALUE_NAMES: usize = 64;
+
+/// What an event is about.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Subject {
+    Node,
+    Connection(ConnectionId),
+    Peer(NodeId),
+    Address(IpAddr),
+    /// The value of a protocol, by the position of its name.
+    Value(usize),
+}
+
+/// A line replaces the previous one with the same key.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Key {
+    Event(u32, Subject, Discriminant<Event>),
+    /// A control about one node, or the whole run.
+    RunEvent(Option<u32>, Discriminant<RunEvent>),
+}
+
+impl Key {
+    fn node(&self) -> Option<u32> {
+        match self {
+            Self::Event(node, ..) => Some(*node),
+            Self::RunEvent(node, _) => *node,
+        }
+    }
+}
+
+/// A block, the number of its line, and the line.
+type BlockEntry = (BlockId, u64, Record);
+
+/// Keeps the latest events and controls of each kind.
+#[derive(Default)]
+pub struct CurrentEvents {
+    lines: HashMap<Key, (u64, Record)>,
+    /// By node, and whether they are the transfers in the blocks.
+    blocks: HashMap<(u32, bool), VecDeque<BlockEntry>>,
+    /// The last status of recent payments: of those that need attention, and of the others, which are frequent.
+    payments: [VecDeque<(u32, TxId, u64, Record)>; 2],
+    /// The names of the values of protocols, in the order in which they appeared.
+    value_names: Vec<String>,
+    /// Number of lines so far.
+    count: u64,
+}
+
+impl CurrentEvents {
+    pub fn add(&mut self, line: &Record) {
+        self.count += 1;
+        let key = match line {
+            Record::Event(event) => {
+                let node = event.node;
+                let subject = match &event.event {
+                    Event::Started { .. } => {
+                        self.lines.retain(|key, _| key.node() != Some(node));
+                        self.blocks.retain(|(of, _), _| *of != node);
+                        Subject::Node
+                    }
+                    Event::Disconnected { connection, .. } => return self.remove(node, Subject::Connection(*connection)),
+                    Event::Unbanned { peer } => return self.remove(node, Subject::Peer(*peer)),
+                    Event::AddressUnbanned { address } => return self.remove(node, Subject::Address(*address)),
+                    Event::BlockMined { id, .. } | Event::BlockReceived { id, .. } => {
+                        return self.add_block((node, false), *id, line);
+                    }
+                    Event::Transfers { id, .. } => return self.add_block((node, true), *id, line),
+                    Event::Payment { id, status, is_kept, .. } => {
+                        let is_rare = *is_kept && status.is_open() || matches!(status, PaymentStatus::Reversed { .. });
+                        return self.add_payment(node, *id, is_rare, line);
+                    }
+                    Event::Connected { connection, .. }
+                    | Event::Punched { connection, .. }
+                    | Event::NewPeer { connection, .. }
+                    | Event::RoundTrip { connection, .. }
+                    | Event::PeerHeight { connection, .. }
+                    | Event::Reputation { connection, .. }
+                    | Event::Outbox { connection, .. }
+                    | Event::Loss { connection, .. } => Subject::Connection(*connection),
+                    Event::Value { name, .. } => {
+                        if self.value_names.len() < VALUE_NAMES && !self.value_names.contains(name) {
+                            self.value_names.push(name.clone());
+                        }
+                        let Some(position) = self.value_names.iter().position(|known| known == name) else { return };
+                        Subject::Value(position)
+                    }
+                    Event::Banned { peer, .. } => Subject::Peer(*peer),
+                    Event::AddressBanned { address, .. } => Subject::Address(*address),
+                    Event::StoredBlocks { .. }
+                    | Event::Listening { .. }
+                    | Event::Reachability { .. }
+                    | Event::Health { .. }
+                    | Event::Connectivity { .. }
+                    | Event::TipChanged { .. }
+                    | Event::Finalized { .. }
+                    | Event::Balances { .. }
+                    | Event::Mining { .. }
+                    | Event::MiningChanged { .. }
+                    | Event::ChainStalled { .. }
+                    | Event::Sync { .. }
+                    | Event::Downloads { .. }
+                    | Event::TrafficStats { .. }
+                    | Event::Statistics { .. }
+                    | Event::AddressBook { .. }
+                    | Event::Stopped => Subject::Node,
+                    _ => return,
+                };
+                Key::Event(node, subject, discriminant(&event.event))
+            }
+            Record::Control { control, .. } => match control {
+                RunEvent::Log { .. } | RunEvent::Notice { .. } | RunEvent::Lost { .. } | RunEvent::End => return,
+                RunEvent::Incidents { .. } | RunEvent::Attached { .. } | RunEvent::History { .. } => return,
+                _ => Key::RunEvent(control.node(), discriminant(control)),
+            },
+        };
+        self.lines.insert(key, (self.count, line.clone()));
+    }
+
+    fn remove(&mut self, node: u32, subject: Subject) {
+        self.lines.retain(|key, _| !matches!(key, Key::Event(of, about, _) if *of == node && *about == subject));
+    }
+
+    fn add_block(&mut self, list: (u32, bool), id: BlockId, line: &Record) {
+        let blocks = self.blocks.entry(list).or_default();
+        if blocks.iter().all(|(known, ..)| *known != id) {
+            blocks.push_back((id, self.count, line.clone()));
+        }
+        if blocks.len() > BLOCKS {
+            blocks.pop_front();
+        }
+    }
+
+    fn add_payment(&mut self, node: u32, id: TxId, is_rare: bool, line: &Record) {
+        self.payments.iter_mut().for_each(|payments| payments.retain(|(of, known, ..)| (*of, *known) != (node, id)));
+        let payments = &mut self.payments[usize::from(!is_rare)];
+        payments.push_back((node, id, self.count, line.clone()));
+        if payments.len() > PAYMENTS {
+            payments.pop_front();
+        }
+    }
+
+    /// All lines in the order in which they were added.
+    pub fn lines(&self) -> Vec<&Record> {
+        let blocks = self.blocks.values().flatten().map(|(_, number, line)| (*number, line));
+        let payments = self.payments.iter().flatten().map(|(.., number, line)| (*number, line));
+        let mut lines: Vec<_> = self.lines.values().map(|(number, line)| (*number, line)).chain(blocks).chain(payments).collect();
+        lines.sort_unstable_by_key(|(number, _)| *number);
+        lines.into_iter().map(|(_, line)| line).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_node::proto::{Direction, NodeEvent, PeerTraffic, Time};
+
+    fn add(events: &mut CurrentEvents, at: u64, event: Event) {
+        events.add(&Record::Event(NodeEvent { at: Time(at), node: 0, event }));
+    }
+
+    fn started() -> Event {
+        Event::Started { id: NodeId::default(), height: 0, tip: BlockId::default(), balance: 0, max_peers: 1, mining: None }
+    }
+
+    fn connected(number: u64) -> Event {
+        let (connection, peer) = (ConnectionId(number), NodeId([number as u8; 32]));
+        Event::Connected { connection, address: ([127, 0, 0, 1], 1).into(), direction: Direction::Inbound, peer }
+    }
+
+    fn tip(height: u64) -> Event {
+        Event::TipChanged { id: BlockId::default(), height, balance: 0, transactions: 0 }
+    }
+
+    fn times(events: &CurrentEvents) -> Vec<u64> {
+        events.lines().iter().map(|line| line.at().0).collect()
+    }
+
+    #[test]
+    fn only_the_present_state_is_kept_in_order() {
+        let mut events = CurrentEvents::default();
+        add(&mut events, 1, started());
+        add(&mut events, 2, connected(1));
+        add(&mut events, 3, connected(2));
+        add(&mut events, 4, tip(1));
+        add(&mut events, 5, Event::PeerHeight { connection: ConnectionId(1), height: 3 });
+        add(&mut events, 6, tip(2));
+        add(&mut events, 7, Event::Warning { text: "no state".to_owned() });
+        assert_eq!(times(&events), [1, 2, 3, 5, 6]);
+        let (connection, peer, address) = (ConnectionId(1), NodeId::default(), ([127, 0, 0, 1], 1).into());
+        let reason = rumormill_node::proto::DisconnectReason::ClosedByPeer;
+        add(
+            &mut events,
+            8,
+            Event::Disconnected { connection, peer, address, reason, query: false, traffic: PeerTraffic::default() },
+        );
+        assert_eq!(times(&events), [1, 3, 6]);
+        add(&mut events, 9, started());
+        assert_eq!(times(&events), [9], "a node that starts again has no peers");
+    }
+
+    #[test]
+    fn the_last_blocks_are_kept_once() {
+        let mut events = CurrentEvents::default();
+        for number in 0..BLOCKS as u64 + 10 {
+            let id = BlockId([number as u8; 32]);
+            for _ in 0..2 {
+                let mined = Event::BlockMined {
+                    id,
+                    parent: id,
+                    height: number,
+                    transactions: 0,
+                    size: 0,
+                    difficulty: 100,
+                    reward: 0,
+                    stream: 0,
+                    header: None,
+                };
+                add(&mut events, number, mined);
+            }
+        }
+        assert_eq!(times(&events), (10..BLOCKS as u64 + 10).collect::<Vec<_>>());
+    }
+}

@@ -1,0 +1,102 @@
+//! The entries of a journal.
+
+use rumormill_node::chain::{NodeId, TxId};
+use rumormill_node::proto::Time;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// An entry of a node's journal. Data directories and recordings contain it as JSON.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Incident {
+    pub at: Time,
+    #[serde(flatten)]
+    pub what: Happening,
+}
+
+impl Incident {
+    /// Changes its time from a clock that shows `theirs` to one that shows `ours`.
+    pub(crate) fn move_clock(&mut self, theirs: Time, ours: Time) {
+        self.at = Time(ours.0.saturating_sub(theirs.0.saturating_sub(self.at.0)));
+    }
+}
+
+/// A peer, and what it was called at the time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NamedPeer {
+    pub id: NodeId,
+    pub name: String,
+}
+
+/// What has happened to a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "what", rename_all = "kebab-case")]
+pub enum Happening {
+    Started,
+    Stopped,
+    /// Its run did not end cleanly. This is the last moment at which it was alive.
+    Crashed,
+    /// Its process got no time to run.
+    Frozen {
+        time: Duration,
+    },
+    /// The clock went on without it, as in a computer that sleeps.
+    Slept {
+        time: Duration,
+    },
+    /// Somebody else has found that it does not run.
+    Down {
+        reason: String,
+    },
+    /// It did not answer a watcher; `None` unless it has answered again.
+    Silent {
+        time: Option<Duration>,
+    },
+    Joined {
+        peer: NamedPeer,
+    },
+    Left {
+        peer: NamedPeer,
+        reason: String,
+    },
+    Penalized {
+        peer: NamedPeer,
+        reason: String,
+    },
+    Banned {
+        peer: NamedPeer,
+        reason: String,
+        is_by_user: bool,
+    },
+    AddressBanned {
+        address: String,
+        reason: String,
+        is_by_user: bool,
+    },
+    Unbanned {
+        peer: NamedPeer,
+    },
+    /// A download has ended.
+    Downloaded {
+        blocks: u64,
+        time: Duration,
+    },
+    Reorg {
+        depth: u64,
+    },
+    /// A payment from or to it has lost its block for good.
+    Reversed {
+        payment: TxId,
+        text: String,
+    },
+    /// It has reached a stage of a double spend.
+    Attacked {
+        text: String,
+    },
+    /// Its run ended with an error.
+    Failed {
+        reason: String,
+    },
+    /// Of a later version.
+    #[serde(other)]
+    Unknown,
+}

@@ -1,0 +1,240 @@
+//! What the state of a run is built from: a description of the run, and then a stream of records.
+
+mod current_events;
+mod incident;
+mod queue;
+
+pub use current_events::CurrentEvents;
+pub use incident::{Happening, Incident, NamedPeer};
+pub use queue::{EventQueue, Queue, tee};
+
+use crate::preset::{NodeRole, Preset, Scene, Stage};
+use crate::state::model::{
+    ClockMode, ExpectationLine, FaultLine, LinkConditions, LogLevel, RunFailure, RunKind, Standing, TimelineLine,
+};
+use crate::topology::Layout;
+use crate::values::Speed;
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{NodeEvent, Time};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// The target of [`RunEvent::fault`].
+pub(super) const FAULTS: &str = "faults";
+
+/// What is known of a run before its first event. The first line of a recording contains it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunInfo {
+    /// The title of the preset, or the name of the node.
+    pub title: String,
+    /// The description of the preset.
+    #[serde(default)]
+    pub about: String,
+    /// The name of the preset.
+    pub preset: Option<String>,
+    pub seed: Option<u64>,
+    /// `simulation` or `sockets`.
+    #[serde(default)]
+    pub engine: String,
+    /// Run times are relative to this.
+    pub start: Time,
+    /// Target speed in percent of real time.
+    #[serde(rename = "speed", default = "real_time")]
+    pub speed_percent: u32,
+    /// Names of the nodes, by index.
+    #[serde(default)]
+    pub nodes: Vec<String>,
+    /// Nodes that are in a group or misbehave.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<NodeRole>,
+    /// Where to draw the nodes.
+    #[serde(default, skip_serializing_if = "Layout::is_empty")]
+    pub layout: Layout,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub kind: RunKind,
+    /// Whether the chain has several streams of blocks.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub has_streams: bool,
+    /// The transport of a single node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub transport: Option<String>,
+    /// The name of its chain, unless it has joined a cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chain: Option<String>,
+    /// The name of its network, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network: Option<String>,
+    /// The preset has neither miners nor blocks.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_chainless: bool,
+    /// The stage at the start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage: Option<Stage>,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+fn real_time() -> u32 {
+    100
+}
+
+impl RunInfo {
+    /// The run of a preset with this many nodes.
+    pub fn new(preset: &Preset, nodes: u32, start: Time, speed: Speed) -> Self {
+        Self {
+            title: preset.title.clone(),
+            about: preset.about.clone(),
+            preset: Some(preset.name.clone()),
+            seed: Some(preset.seed),
+            engine: preset.engine.into_str().to_owned(),
+            start,
+            speed_percent: speed.percent(),
+            nodes: (0..nodes).map(|index| preset.node_name(index)).collect(),
+            roles: preset.roles(),
+            layout: preset.layout(),
+            has_streams: !preset.chain.streams.is_empty(),
+            is_chainless: preset.chain.blocks == 0 && (0..nodes).all(|node| preset.hash_rate(node).is_none()),
+            stage: Stage::new(preset),
+            ..Self::default()
+        }
+    }
+}
+
+/// Configured conditions of a link in both directions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkLine {
+    pub from: u32,
+    pub to: u32,
+    /// `from` to `to`.
+    pub there: LinkConditions,
+    /// `to` to `from`.
+    pub back: LinkConditions,
+}
+
+/// An event of the run itself, which no node reports. One that describes a state replaces the previous one of its kind. Recordings and
+/// RPC call it a control.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, strum::VariantNames)]
+#[serde(tag = "control", rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+pub enum RunEvent {
+    /// All active faults.
+    Faults { faults: Vec<FaultLine> },
+    /// All pairs of nodes whose link is cut by a fault.
+    Cuts { pairs: Vec<(u32, u32)> },
+    /// The timeline of the scenario: all of it at the start and the end, and in between what is near the present.
+    Timeline { lines: Vec<TimelineLine> },
+    /// All expectations of the scenario.
+    Expectations { lines: Vec<ExpectationLine> },
+    Clock {
+        mode: ClockMode,
+        /// Target speed in percent of real time.
+        speed_percent: u32,
+    },
+    /// The configured conditions of all links.
+    Links { links: Vec<LinkLine> },
+    /// The members of a class, the best first.
+    Ranking { places: Vec<Standing> },
+    /// The names of nodes that are not observed themselves.
+    PeerNames { names: Vec<(NodeId, String)> },
+    /// A node has ended without reporting it.
+    Down { node: u32, reason: String },
+    /// A node joined the run, or has another name than before.
+    Named { node: u32, name: String },
+    /// A node is no longer a part of the run, until it starts again.
+    Removed { node: u32 },
+    /// The line that the preset shows during the whole run, with its current values.
+    Headline { text: String },
+    /// A node was paused or resumed.
+    Paused { node: u32, paused: bool },
+    /// A log line that does not come from an event.
+    Log { level: LogLevel, node: Option<u32>, target: String, text: String },
+    /// The story goes on.
+    Scene(Scene),
+    /// The result of a command.
+    Notice { text: String },
+    /// Events are missing because they arrived faster than they could be written.
+    Lost { count: u64 },
+    /// The last line of a complete recording.
+    End,
+    /// A watched node does not answer, so nobody knows whether it runs.
+    Silent { node: u32, reason: String },
+    /// What a node has to add to its journal: its earlier runs, or a time in which it did not run.
+    Incidents { node: u32, incidents: Vec<Incident> },
+    /// A watcher has subscribed. The events of the node up to its next [`RunEvent::History`] happened before that.
+    Attached { node: u32 },
+    /// What the dashboard of a node knows at this moment; null if the node does not tell. It has no fixed format, and a program that
+    /// cannot read it takes it as null.
+    History { node: u32, history: serde_json::Value },
+    /// The run has failed, at this moment or a little earlier.
+    Failure { failure: RunFailure },
+    /// The stage of the preset, with its current figures.
+    Stage { stage: Stage },
+}
+
+impl RunEvent {
+    /// The log line about a fault that begins or ends, or about a lasting change of a cluster.
+    pub(crate) fn fault(text: String) -> Self {
+        Self::Log { level: LogLevel::Warn, node: None, target: FAULTS.to_owned(), text }
+    }
+
+    /// Whether it describes a state rather than an event.
+    pub fn is_state(&self) -> bool {
+        match self {
+            Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => true,
+            Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::Headline { .. } => true,
+            Self::Down { .. } | Self::Named { .. } | Self::Paused { .. } | Self::Log { .. } | Self::Scene(_) => false,
+            Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::Removed { .. } | Self::End => false,
+            Self::Silent { .. } | Self::Incidents { .. } | Self::Attached { .. } | Self::Failure { .. } => false,
+            Self::History { .. } | Self::Stage { .. } => true,
+        }
+    }
+
+    /// The node that it is about.
+    pub fn node(&self) -> Option<u32> {
+        match self {
+            Self::Down { node, .. } | Self::Named { node, .. } | Self::Paused { node, .. } | Self::Removed { node } => {
+                Some(*node)
+            }
+            Self::Silent { node, .. } | Self::Incidents { node, .. } | Self::Attached { node } | Self::History { node, .. } => {
+                Some(*node)
+            }
+            Self::Log { node, .. } => *node,
+            Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => None,
+            Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::PeerNames { .. } | Self::Scene(_) => None,
+            Self::Notice { .. } | Self::Lost { .. } | Self::Headline { .. } | Self::Failure { .. } | Self::End => None,
+            Self::Stage { .. } => None,
+        }
+    }
+}
+
+/// One item in the stream of a run: an event of a node, or one of the run itself. A recording has a line for each.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Record {
+    Event(NodeEvent),
+    Control { at: Time, control: RunEvent },
+}
+
+impl Record {
+    /// Makes its time earlier.
+    pub fn set_back(&mut self, by: Duration) {
+        let (Self::Event(NodeEvent { at, .. }) | Self::Control { at, .. }) = self;
+        *at = Time::default() + at.since(Time::default() + by);
+    }
+
+    /// The name of the event or control.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Event(event) => event.event.name(),
+            Self::Control { control, .. } => control.into(),
+        }
+    }
+
+    pub fn at(&self) -> Time {
+        match self {
+            Self::Event(event) => event.at,
+            Self::Control { at, .. } => *at,
+        }
+    }
+}

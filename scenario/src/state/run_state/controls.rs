@@ -1,0 +1,145 @@
+//! Handles the records that come from the runner or the watcher, rather than from a node.
+
+use super::{RunState, opened};
+use crate::preset::{Moment, Stage};
+use crate::state::fold::History;
+use crate::state::limits::{FAILURES, MOMENTS};
+use crate::state::model::{LogLevel, RunKind};
+use crate::state::records::{FAULTS, Happening, Incident, RunEvent};
+use crate::state::topics::bounded::push_bounded;
+use crate::state::topics::names::shown_name;
+use crate::state::topics::time::RunTime;
+use crate::values::format::plural;
+use rumormill_node::proto::Time;
+use std::sync::Arc;
+
+impl RunState {
+    /// Handles a change that no event reports.
+    pub fn apply(&mut self, now: Time, control: &RunEvent) {
+        let at = self.fold.run_time(now);
+        match control {
+            RunEvent::Faults { faults } => self.base.faults.clone_from(faults),
+            RunEvent::Timeline { lines } => self.base.timeline.clone_from(lines),
+            RunEvent::Expectations { lines } => self.base.expectations.clone_from(lines),
+            RunEvent::Ranking { places } => self.base.ranking = Some(places.clone()),
+            RunEvent::Headline { text } => self.base.headline.clone_from(text),
+            RunEvent::Notice { text } => self.base.notice = Some((at.output(), text.clone())),
+            RunEvent::Scene(scene) => {
+                self.base.unlisted_scenes += usize::from(self.base.story.len() >= MOMENTS);
+                push_bounded(&mut self.base.story, Moment { at: at.output(), scene: scene.clone() }, MOMENTS);
+            }
+            RunEvent::Stage { stage } => self.set_stage(at, stage),
+            RunEvent::Clock { mode, speed_percent } => {
+                self.base.clock.mode = *mode;
+                self.base.clock.speed_percent = *speed_percent;
+            }
+
+            RunEvent::Cuts { pairs } => self.fold.links.set_cuts(pairs),
+            RunEvent::Links { links } => self.fold.links.set_conditions(links),
+            RunEvent::Named { node, name } => self.fold.set_name(*node, name),
+            RunEvent::PeerNames { names } => {
+                self.base.others = names.iter().map(|(id, name)| (shown_name(id, name), id.to_string())).collect();
+                self.fold.set_peer_names(names);
+            }
+
+            RunEvent::Down { node, reason } => self.set_down(now, *node, reason),
+            RunEvent::Silent { node, reason } => self.set_silent(now, *node, reason),
+            RunEvent::Paused { node, paused } => self.set_paused(now, *node, *paused),
+            RunEvent::Removed { node } => self.remove(at, *node),
+
+            RunEvent::Incidents { node, incidents } => {
+                let Some(journal) = self.fold.journal_mut(*node) else { return };
+                for incident in incidents {
+                    journal.add(incident.clone());
+                }
+            }
+            RunEvent::Attached { node } => self.fold.begin_attaching(*node),
+            RunEvent::History { node, history } => {
+                self.fold.finish_attaching(now, *node, History::read(history, at, self.log_level), self.is_single());
+            }
+
+            RunEvent::Log { level, node, target, text } => {
+                if target == FAULTS {
+                    self.events.add_fault(at, now, text);
+                    self.fold.sequence.add_fault(at.output(), text);
+                }
+                self.log(now, *level, *node, target, text);
+            }
+            RunEvent::Lost { count } => {
+                let text = format!("{} arrived too fast to be processed, and are missing", plural(*count, "event", "events"));
+                self.log(now, LogLevel::Warn, None, "telemetry", &text);
+                self.fold.note_loss(at, &text);
+            }
+            RunEvent::Failure { failure } => {
+                self.log(now, LogLevel::Error, None, "verdict", &failure.text);
+                if self.base.failures.len() < FAILURES {
+                    self.base.failures.push(Arc::new(failure.clone()));
+                }
+            }
+            RunEvent::End => {}
+        }
+    }
+
+    fn set_stage(&mut self, at: RunTime, stage: &Stage) {
+        self.base.stage = opened(stage);
+        for (figure, value) in &stage.numbers {
+            let curve = self.base.curves.entry(*figure).or_default();
+            if curve.points().last().is_none_or(|(_, last)| last != value) {
+                Arc::make_mut(curve).add(at.output(), *value);
+            }
+        }
+    }
+
+    fn set_down(&mut self, now: Time, index: u32, reason: &str) {
+        // A watcher also notices the end of a node that has already reported it.
+        if self.base.kind == RunKind::Watch
+            && let Some(node) = self.fold.nodes.get(&index)
+            && node.lifecycle.is_down()
+            && node.lifecycle.silent_since().is_none()
+        {
+            return;
+        }
+
+        let at = self.fold.run_time(now);
+        self.fold.advance(at);
+        self.fold.stop(at, index, reason);
+        self.add_incident(index, Incident { at: now, what: Happening::Down { reason: reason.to_owned() } });
+        self.log(now, LogLevel::Warn, Some(index), "node", &format!("down: {reason}"));
+    }
+
+    /// A watched node doesn't answer. Its silence began with its last report.
+    fn set_silent(&mut self, now: Time, index: u32, reason: &str) {
+        let at = self.fold.run_time(now);
+        self.fold.advance(at);
+        let Some(node) = self.fold.node_mut(index) else { return };
+        let was_running = node.lifecycle.is_running();
+        let since = if was_running { node.traffic.last_report() } else { node.lifecycle.silent_since() };
+        let since = since.unwrap_or(at);
+
+        self.fold.stop(at, index, reason);
+        if let Some(node) = self.fold.node_mut(index) {
+            node.lifecycle.set_silent(since);
+        }
+
+        if was_running {
+            self.add_incident(index, Incident { at: self.fold.start() + since.output(), what: Happening::Silent { time: None } });
+        }
+        self.log(now, LogLevel::Warn, Some(index), "node", &format!("no answer: {reason}"));
+    }
+
+    fn set_paused(&mut self, now: Time, index: u32, is_paused: bool) {
+        self.fold.advance(self.fold.run_time(now));
+        if let Some(node) = self.fold.node_mut(index) {
+            node.lifecycle.set_paused(is_paused);
+        }
+        self.log(now, LogLevel::Warn, Some(index), "node", if is_paused { "paused" } else { "resumed" });
+    }
+
+    fn remove(&mut self, at: RunTime, index: u32) {
+        self.fold.advance(at);
+        self.fold.stop(at, index, "removed");
+        if let Some(node) = self.fold.node_mut(index) {
+            node.lifecycle.remove();
+        }
+    }
+}

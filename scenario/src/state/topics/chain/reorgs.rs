@@ -1,0 +1,215 @@
+//! Counts reorgs, and groups the nodes that switch between the same two branches.
+
+use super::block::{Stretch, TreeBlock};
+use super::tree::BlockTree;
+use crate::state::limits::{REORG_GAP, REORGS};
+use crate::state::model::{self, EarlierBlocks, Totals};
+use crate::state::topics::bounded::increase;
+use crate::state::topics::context::Context;
+use crate::state::topics::output::Shared;
+use crate::state::topics::time::RunTime;
+use rumormill_node::chain::BlockId;
+use rumormill_node::proto::Event;
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+/// The reorgs of one node or several. The dashboard and the measurements both count with it.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct ReorgCount {
+    pub count: u64,
+    /// The most blocks that one of them dropped.
+    pub deepest: u64,
+}
+
+impl ReorgCount {
+    pub(crate) fn apply(&mut self, event: &Event) {
+        if let Event::Reorg { depth, .. } = event {
+            increase(&mut self.count, 1);
+            self.deepest = self.deepest.max(*depth);
+        }
+    }
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Reorgs {
+    /// Each node that switches counts.
+    total: ReorgCount,
+    /// Nodes that switch together count as one.
+    combined: u64,
+    /// The latest ones, newest first.
+    recent: Vec<Shared<Reorg, model::Reorg>>,
+}
+
+/// [`model::Reorg`] describes the fields.
+#[derive(Clone, Serialize, Deserialize)]
+struct Reorg {
+    first_at: RunTime,
+    last_at: RunTime,
+    fork: u64,
+    nodes: Vec<u32>,
+    deepest: u64,
+    old: Branch,
+    new: Branch,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Branch {
+    number: Option<u8>,
+    /// Its lowest known block, or else its tip.
+    id: BlockId,
+    /// Its blocks below `blocks`.
+    earlier: Option<Stretch>,
+    /// Lowest first.
+    blocks: Vec<TreeBlock>,
+}
+
+impl Reorgs {
+    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, tree: &BlockTree) {
+        self.total.apply(event);
+        if let Event::Reorg { depth, fork_height, old_tip, new_tip } = event {
+            self.add(Reorg {
+                first_at: context.at,
+                last_at: context.at,
+                fork: *fork_height,
+                nodes: vec![context.node],
+                deepest: *depth,
+                old: Branch::new(tree, old_tip, *fork_height),
+                new: Branch::new(tree, new_tip, *fork_height),
+            });
+        }
+    }
+
+    /// A node's switch belongs to the last reorg between the same branches, unless that was long ago or in the other direction.
+    fn add(&mut self, switch: Reorg) {
+        let last = self.recent.iter_mut().find(|known| known.is_like(&switch) || known.is_reverse_of(&switch));
+        let Some(known) = last.filter(|known| known.is_like(&switch) && switch.first_at.since(known.last_at) < REORG_GAP) else {
+            increase(&mut self.combined, 1);
+            self.recent.insert(0, Shared::new(switch));
+            self.recent.truncate(REORGS);
+            return;
+        };
+
+        let known = known.edit();
+        known.last_at = switch.last_at;
+        known.add_nodes(&switch.nodes);
+        if switch.deepest > known.deepest {
+            known.deepest = switch.deepest;
+            known.old = switch.old;
+            known.new = switch.new;
+        }
+    }
+
+    /// Removes the letters of each reorg if another branch has got one of them. The reorg then names its branches by their ids.
+    pub(crate) fn forget_reused_letters(&mut self, tree: &BlockTree) {
+        for reorg in &mut self.recent {
+            if reorg.old.has_lost_number(tree) || reorg.new.has_lost_number(tree) {
+                let reorg = reorg.edit();
+                reorg.old.number = None;
+                reorg.new.number = None;
+            }
+        }
+    }
+
+    /// A copy for a history. The newest reorgs keep the transfers of their blocks, as long as there is `room`.
+    pub(crate) fn save(&self, room: &mut usize) -> Self {
+        let mut saved = self.clone();
+        for Reorg { old, new, .. } in saved.recent.iter_mut().map(Shared::edit) {
+            for block in old.blocks.iter_mut().chain(&mut new.blocks) {
+                block.limit_transfers(room);
+            }
+        }
+        saved
+    }
+
+    /// Adds the reorgs from the history of a watched node. Its totals are those of the run if it is the only node.
+    pub(crate) fn restore(&mut self, saved: Self, node: u32, is_single: bool) {
+        if is_single {
+            self.total = saved.total;
+            self.combined = saved.combined;
+        }
+
+        for mut reorg in saved.recent {
+            reorg.edit().nodes = vec![node];
+            match self.recent.iter_mut().find(|known| known.is_like(&reorg)) {
+                Some(known) => known.edit().add_nodes(&reorg.nodes),
+                None => self.recent.push(reorg),
+            }
+        }
+        self.recent.sort_by_key(|reorg| Reverse(reorg.first_at));
+        self.recent.truncate(REORGS);
+    }
+
+    pub(crate) const fn fill(&self, totals: &mut Totals) {
+        totals.reorgs = self.total.count;
+        totals.combined_reorgs = self.combined;
+    }
+
+    /// Newest first.
+    pub(crate) fn output(&self) -> Vec<Arc<model::Reorg>> {
+        self.recent.iter().map(|reorg| reorg.share(Reorg::output)).collect()
+    }
+}
+
+impl Reorg {
+    fn is_like(&self, other: &Self) -> bool {
+        self.fork == other.fork && self.old.id == other.old.id && self.new.id == other.new.id
+    }
+
+    fn is_reverse_of(&self, other: &Self) -> bool {
+        self.fork == other.fork && self.old.id == other.new.id && self.new.id == other.old.id
+    }
+
+    fn add_nodes(&mut self, nodes: &[u32]) {
+        for node in nodes {
+            if !self.nodes.contains(node) {
+                self.nodes.push(*node);
+            }
+        }
+    }
+
+    fn output(&self) -> model::Reorg {
+        model::Reorg {
+            at: (self.first_at.output(), self.last_at.output()),
+            fork: self.fork,
+            nodes: self.nodes.clone(),
+            deepest: self.deepest,
+            old: self.old.output(self.fork),
+            new: self.new.output(self.fork),
+        }
+    }
+}
+
+impl Branch {
+    /// The part of a chain above the height `fork`, as the tree has it now.
+    fn new(tree: &BlockTree, tip: &BlockId, fork: u64) -> Self {
+        let mut blocks: Vec<TreeBlock> = tree.ancestry(tip).take_while(|block| block.height() > fork).cloned().collect();
+        let number = blocks.iter().find_map(|block| block.branch);
+        blocks.reverse();
+        let Some(lowest) = blocks.first() else {
+            return Self { number, id: *tip, earlier: None, blocks };
+        };
+
+        let dropped = &lowest.dropped[lowest.dropped.partition_point(|stretch| stretch.height <= fork)..];
+        let id = dropped.first().map_or(lowest.block.id, |stretch| stretch.first);
+        Self { number, id, earlier: Stretch::sum(dropped.iter()), blocks }
+    }
+
+    fn has_lost_number(&self, tree: &BlockTree) -> bool {
+        self.number.is_some_and(|number| tree.has_reused(number, self.id))
+    }
+
+    fn output(&self, fork: u64) -> model::Branch {
+        let mut blocks: Vec<_> = self.blocks.iter().map(TreeBlock::output).collect();
+        if let Some(lowest) = blocks.first_mut() {
+            // The heights tell how many blocks are missing, even if the tree never had them on a branch.
+            let known = self.earlier.map(Stretch::output);
+            lowest.earlier = match lowest.height.saturating_sub(fork).saturating_sub(1) {
+                0 => None,
+                count if known.is_some_and(|known| known.count == count) => known,
+                count => Some(EarlierBlocks { count, work: None, transactions: None, at: None }),
+            };
+        }
+        model::Branch { number: self.number, id: self.id.short(), blocks }
+    }
+}

@@ -1,0 +1,14 @@
+//! What every topic is told along with an event.
+
+use super::names::Names;
+use super::time::RunTime;
+use rumormill_node::chain::NodeId;
+
+pub(crate) struct Context<'a> {
+    pub at: RunTime,
+    /// The index of the node that reports the event.
+    pub node: u32,
+    /// Its id; zero until it has started.
+    pub id: NodeId,
+    pub names: &'a Names,
+}

@@ -1,0 +1,138 @@
+//! Who a node is, and whether it runs.
+
+use super::context::Context;
+use super::output::Formatted;
+use super::time::RunTime;
+use crate::preset::{AttackKind, NodeRole};
+use crate::state::model::{Node, NodeState};
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::Event;
+use serde::{Deserialize, Serialize};
+use std::net::SocketAddr;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Lifecycle {
+    id: Option<Formatted<NodeId>>,
+    address: Option<Formatted<SocketAddr>>,
+    group: Option<String>,
+    /// The key of its attack in a preset.
+    adversary: Option<String>,
+    state: NodeState,
+    state_since: RunTime,
+    started_at: RunTime,
+    /// Why it is down.
+    reason: Option<String>,
+    is_silent: bool,
+    is_paused: bool,
+    is_removed: bool,
+    lacks_history: bool,
+}
+
+impl Lifecycle {
+    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event) {
+        match event {
+            Event::Started { id, .. } => {
+                *self = Self {
+                    id: Some(Formatted::new(*id)),
+                    address: self.address.take(),
+                    group: self.group.take(),
+                    adversary: self.adversary.take(),
+                    state: NodeState::Ok,
+                    state_since: context.at,
+                    started_at: context.at,
+                    is_paused: self.is_paused,
+                    ..Self::default()
+                };
+            }
+            Event::Listening { address } => self.address = Some(Formatted::new(*address)),
+            // Any miner can begin one.
+            Event::DoubleSpend { .. } if self.adversary.is_none() => self.adversary = Some(AttackKind::DOUBLE_SPEND.to_owned()),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn set_role(&mut self, role: &NodeRole) {
+        self.group.clone_from(&role.group);
+        self.adversary.clone_from(&role.adversary);
+    }
+
+    pub(crate) fn set_state(&mut self, at: RunTime, state: NodeState) {
+        if self.state != state {
+            self.state = state;
+            self.state_since = at;
+        }
+    }
+
+    pub(crate) fn stop(&mut self, at: RunTime, reason: &str) {
+        self.set_state(at, NodeState::Down);
+        self.reason = Some(reason.to_owned());
+        self.is_silent = false;
+    }
+
+    /// The node is down only as far as its watcher can tell.
+    pub(crate) const fn set_silent(&mut self, since: RunTime) {
+        self.is_silent = true;
+        self.state_since = since;
+    }
+
+    pub(crate) const fn set_paused(&mut self, is_paused: bool) {
+        self.is_paused = is_paused;
+    }
+
+    /// Leaves the node out of snapshots.
+    pub(crate) const fn remove(&mut self) {
+        self.is_removed = true;
+    }
+
+    pub(crate) const fn forget_past(&mut self) {
+        self.lacks_history = true;
+    }
+
+    /// `None` until the node has started.
+    pub(crate) fn id(&self) -> Option<NodeId> {
+        self.id.as_ref().map(Formatted::get)
+    }
+
+    pub(crate) const fn state(&self) -> NodeState {
+        self.state
+    }
+
+    pub(crate) const fn started_at(&self) -> RunTime {
+        self.started_at
+    }
+
+    pub(crate) fn silent_since(&self) -> Option<RunTime> {
+        self.is_silent.then_some(self.state_since)
+    }
+
+    pub(crate) const fn is_running(&self) -> bool {
+        self.state.is_running()
+    }
+
+    pub(crate) fn is_down(&self) -> bool {
+        self.state == NodeState::Down
+    }
+
+    pub(crate) const fn is_removed(&self) -> bool {
+        self.is_removed
+    }
+
+    pub(crate) fn hides_blocks(&self) -> bool {
+        self.adversary.as_deref().is_some_and(AttackKind::hides_blocks)
+    }
+
+    /// `state` is the node's state at `now`, which may have changed since the last tick.
+    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, state: NodeState) {
+        node.id = self.id.as_ref().map(Formatted::output).unwrap_or_default();
+        node.address = self.address.as_ref().map(Formatted::output).unwrap_or_default();
+        node.group.clone_from(&self.group);
+        node.adversary.clone_from(&self.adversary);
+        node.state = state;
+        node.state_since = if state == self.state { self.state_since.output() } else { now.output() };
+        node.started_at = self.started_at.output();
+        node.reason.clone_from(&self.reason);
+        node.is_silent = self.is_silent;
+        node.is_paused = self.is_paused;
+        node.lacks_history = self.lacks_history;
+    }
+}

@@ -1,0 +1,144 @@
+//! The feed of relayed messages: a trace of each block, transaction and published message, and notes about other events in between.
+
+mod trace;
+
+use crate::state::limits::RELAYS;
+use crate::state::model::{Relay, RelayKind};
+use crate::state::topics::bounded::push_bounded;
+use crate::state::topics::context::Context;
+use crate::state::topics::names::Names;
+use crate::state::topics::output::Shared;
+use crate::state::topics::peers::Connections;
+use crate::state::topics::sync::{SyncState, is_history};
+use crate::state::topics::time::RunTime;
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{ConnectionId, DropReason, Event};
+use rumormill_node::util::RecentIds;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use trace::{Arrival, Item, Source, Trace};
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Relays {
+    /// Oldest first. Each list has its own limit, so that frequent entries don't displace rare ones; see [`list_of`].
+    lists: [Vec<Entry>; 4],
+    #[serde(skip)]
+    seen: RecentIds,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+enum Entry {
+    Trace(Box<Trace>),
+    Note(Shared<Note, Relay>),
+}
+
+/// An entry that is not traced, such as a ban.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Note {
+    pub at: RunTime,
+    pub kind: RelayKind,
+    /// The names of the nodes that took part.
+    pub path: Vec<String>,
+    pub text: String,
+}
+
+/// The position in [`Relays::lists`] and [`RELAYS`].
+const fn list_of(kind: RelayKind) -> usize {
+    match kind {
+        RelayKind::Block | RelayKind::Ban | RelayKind::Reorg | RelayKind::Attack => 0,
+        RelayKind::Transaction => 1,
+        RelayKind::Peers | RelayKind::Connect | RelayKind::Disconnect => 2,
+        RelayKind::Message => 3,
+    }
+}
+
+impl Relays {
+    /// `running` is the number of running nodes.
+    pub(crate) fn apply(
+        &mut self,
+        context: &Context<'_>,
+        event: &Event,
+        connections: &Connections,
+        sync: &SyncState,
+        running: u32,
+    ) {
+        let arrival = |source| Arrival { at: context.at, node: context.node, source, running };
+        match event {
+            // The node had them before it started, so their way to others is no news.
+            Event::StoredBlocks { blocks } => {
+                for block in blocks {
+                    self.seen.insert(&block.id.0);
+                }
+            }
+            Event::BlockMined { id, height, .. } => {
+                self.add_arrival(Item::Block { id: *id, height: *height, miner: context.id }, arrival(Source::Local));
+            }
+            Event::BlockReceived { id, height, miner, peer, .. } => {
+                // A block that a node downloads to catch up starts no trace either.
+                if is_history(*height, sync.target()) {
+                    self.seen.insert(&id.0);
+                }
+                let block = Item::Block { id: *id, height: *height, miner: NodeId(miner.0) };
+                self.add_arrival(block, arrival(Source::of_peer(*peer, context.names)));
+            }
+            Event::TransactionAccepted { id, from } => {
+                self.add_arrival(Item::Transaction(*id), arrival(source(*from, connections, context.names)));
+            }
+            Event::Published { id, topic, kind, from, .. } => {
+                self.add_arrival(Item::Message { id: *id, topic, kind }, arrival(source(*from, connections, context.names)));
+            }
+            Event::Relayed { id, to } if let Some(trace) = find(&mut self.lists, &id.0) => trace.add_receivers(to, connections),
+            Event::Dropped { id, reason, .. } if let Some(trace) = find(&mut self.lists, &id.0) => trace.add_drop(*reason),
+            Event::BlockInvalid { id, .. } if let Some(trace) = find(&mut self.lists, &id.0) => {
+                trace.add_drop(DropReason::Invalid);
+            }
+            _ => {}
+        }
+    }
+
+    fn add_arrival(&mut self, item: Item<'_>, arrival: Arrival) {
+        let list = list_of(item.kind());
+        if let Some(trace) = find(&mut self.lists[list..=list], &item.id()) {
+            return trace.add_arrival(arrival);
+        }
+
+        // If the item was seen before, its trace has been displaced, and a late arrival doesn't start a new one.
+        if self.seen.insert(&item.id()) {
+            push_bounded(&mut self.lists[list], Entry::Trace(Box::new(Trace::new(item, arrival))), RELAYS[list]);
+        }
+    }
+
+    pub(crate) fn add_note(&mut self, note: Note) {
+        let list = list_of(note.kind);
+        push_bounded(&mut self.lists[list], Entry::Note(Shared::new(note)), RELAYS[list]);
+    }
+
+    /// All entries, list by list. `with_miners`: the path of a block begins with its miner, even if that is not observed.
+    pub(crate) fn output(&mut self, names: &Names, with_miners: bool) -> Vec<Arc<Relay>> {
+        let rows = self.lists.iter_mut().flatten().map(|entry| match entry {
+            Entry::Trace(trace) => trace.output(names, with_miners),
+            Entry::Note(note) => note.share(Note::output),
+        });
+        rows.collect()
+    }
+}
+
+impl Note {
+    fn output(&self) -> Relay {
+        Relay { at: self.at.output(), kind: self.kind, path: self.path.clone(), note: self.text.clone(), ..Relay::default() }
+    }
+}
+
+fn find<'a>(lists: &'a mut [Vec<Entry>], id: &[u8; 32]) -> Option<&'a mut Trace> {
+    lists.iter_mut().flat_map(|list| list.iter_mut().rev()).find_map(|entry| match entry {
+        Entry::Trace(trace) if trace.is_of(id) => Some(&mut **trace),
+        _ => None,
+    })
+}
+
+fn source(from: Option<ConnectionId>, connections: &Connections, names: &Names) -> Source {
+    from.and_then(|from| connections.get(from)).map_or(Source::Local, |open| Source::of_peer(open.id(), names))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,258 @@
+//! Follows one block, transaction or published message from node to node.
+
+use crate::state::limits::{BLOCK_HOPS, MAX_HOPS, MAX_PATH};
+use crate::state::model::{Hop, Relay, RelayKind};
+use crate::state::records::NamedPeer;
+use crate::state::topics::bounded::saturating_u32;
+use crate::state::topics::names::Names;
+use crate::state::topics::peers::{Connections, Drops};
+use crate::state::topics::time::RunTime;
+use crate::values::format::percentile;
+use rumormill_node::chain::{BlockId, Hash256, NodeId, TxId};
+use rumormill_node::proto::{ConnectionId, DropReason};
+use rumormill_node::util::{id_prefix, sanitize};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+#[derive(Clone, Copy)]
+pub(super) enum Item<'a> {
+    Block { id: BlockId, height: u64, miner: NodeId },
+    Transaction(TxId),
+    Message { id: Hash256, topic: &'a str, kind: &'a str },
+}
+
+impl Item<'_> {
+    pub(super) const fn id(self) -> [u8; 32] {
+        match self {
+            Self::Block { id, .. } => id.0,
+            Self::Transaction(id) => id.0,
+            Self::Message { id, .. } => id.0,
+        }
+    }
+
+    pub(super) const fn kind(self) -> RelayKind {
+        match self {
+            Self::Block { .. } => RelayKind::Block,
+            Self::Transaction(_) => RelayKind::Transaction,
+            Self::Message { .. } => RelayKind::Message,
+        }
+    }
+}
+
+/// Where a node got an item from.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Source {
+    /// The node created it, or the connection is no longer known.
+    Local,
+    /// The node sent it to another one. Its own event is lost, or arrives later, as in a class.
+    Unreported,
+    /// Index of an observed node.
+    Node(u32),
+    /// A peer that is not observed.
+    ExternalPeer(NodeId),
+}
+
+impl Source {
+    pub(super) fn of_peer(peer: NodeId, names: &Names) -> Self {
+        names.index_of(&peer).map_or(Self::ExternalPeer(peer), Self::Node)
+    }
+}
+
+/// The arrival of an item at a node.
+#[derive(Clone, Copy)]
+pub(super) struct Arrival {
+    pub at: RunTime,
+    pub node: u32,
+    pub source: Source,
+    /// The number of running nodes.
+    pub running: u32,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Trace {
+    /// The [`id_prefix`] of the item.
+    key: u64,
+    kind: RelayKind,
+    short_id: String,
+    height: Option<u64>,
+    miner: Option<NodeId>,
+    note: String,
+    /// The time of the first arrival.
+    at: RunTime,
+    /// All nodes that have the item, each with its source.
+    arrivals: BTreeMap<u32, Source>,
+    /// The time of each arrival since the first one, sorted.
+    times: Vec<Duration>,
+    took: Duration,
+    /// The first arrivals, in order.
+    hops: Vec<Hop>,
+    /// The node where the item arrived last.
+    last: u32,
+    /// The number of running nodes at the last arrival.
+    running: u32,
+    /// All running nodes have the item. The times of nodes that join or restart later say nothing about its spread.
+    is_complete: bool,
+    /// The first peers that it was passed on to.
+    sent_to: Vec<NamedPeer>,
+    unlisted_receivers: BTreeSet<NodeId>,
+    drops: Drops,
+    /// The row in the last snapshot. The next one shares it if nothing has changed, to save memory.
+    #[serde(skip)]
+    listed: Arc<Relay>,
+}
+
+impl Trace {
+    pub(super) fn new(item: Item<'_>, first: Arrival) -> Self {
+        let mut trace = Self { key: id_prefix(&item.id()), kind: item.kind(), at: first.at, ..Self::default() };
+        match item {
+            Item::Block { id, height, miner } => {
+                trace.short_id = id.short();
+                trace.height = Some(height);
+                trace.miner = Some(miner);
+            }
+            Item::Transaction(id) => trace.short_id = id.short(),
+            Item::Message { id, topic, kind } => {
+                trace.short_id = id.short();
+                trace.note = sanitize(&format!("{topic} {kind}"));
+            }
+        }
+
+        if let Source::Node(sender) = first.source {
+            trace.add_arrival(Arrival { node: sender, source: Source::Unreported, ..first });
+        }
+        trace.add_arrival(first);
+        trace
+    }
+
+    pub(super) fn is_of(&self, id: &[u8; 32]) -> bool {
+        self.key == id_prefix(id)
+    }
+
+    /// Only the first arrival at each node counts.
+    pub(super) fn add_arrival(&mut self, Arrival { at, node, source, running }: Arrival) {
+        if self.arrivals.get(&node).is_some_and(|known| *known != Source::Unreported) {
+            return;
+        }
+        // The connection of a block is always known, so this is its miner.
+        let is_late_origin = self.kind == RelayKind::Block && source == Source::Local && !self.arrivals.is_empty();
+
+        self.begin_by(at);
+        let from = if let Source::Node(from) = source { Some(from) } else { None };
+        let hop = Hop { node, from, after: at.since(self.at) };
+        if self.arrivals.insert(node, source).is_some() {
+            return self.correct(hop);
+        }
+
+        if !self.is_complete {
+            self.took = self.took.max(hop.after);
+            self.times.insert(self.times.partition_point(|time| *time <= hop.after), hop.after);
+            if !is_late_origin {
+                self.last = node;
+            }
+        }
+        let max_hops = if self.kind == RelayKind::Block { BLOCK_HOPS } else { MAX_HOPS };
+        if self.hops.len() < max_hops {
+            self.hops.push(hop);
+        }
+        self.running = running;
+        self.is_complete |= saturating_u32(self.arrivals.len()) >= running;
+    }
+
+    /// Replaces the hop of an unreported sender, which was added with the time of the first receiver.
+    fn correct(&mut self, hop: Hop) {
+        let Some(assumed) = self.hops.iter_mut().find(|known| known.node == hop.node) else { return };
+        if let Ok(position) = self.times.binary_search(&assumed.after) {
+            self.times[position] = hop.after;
+            self.times.sort_unstable();
+        }
+        *assumed = hop;
+    }
+
+    /// Counts the times from an arrival before the first one. The events of several processes do not come in order.
+    fn begin_by(&mut self, at: RunTime) {
+        let earlier = self.at.since(at);
+        if earlier.is_zero() {
+            return;
+        }
+
+        self.at = at;
+        for time in self.hops.iter_mut().map(|hop| &mut hop.after).chain(&mut self.times).chain([&mut self.took]) {
+            *time = time.saturating_add(earlier);
+        }
+    }
+
+    pub(super) fn add_receivers(&mut self, receivers: &[ConnectionId], connections: &Connections) {
+        for connection in receivers {
+            let Some(open) = connections.get(*connection) else { continue };
+            if self.sent_to.iter().any(|known| known.id == open.id()) {
+                continue;
+            }
+
+            if self.sent_to.len() < MAX_HOPS {
+                self.sent_to.push(open.named());
+            } else {
+                self.unlisted_receivers.insert(open.id());
+            }
+        }
+    }
+
+    pub(super) fn add_drop(&mut self, reason: DropReason) {
+        self.drops.add(reason);
+    }
+
+    pub(super) fn output(&mut self, names: &Names, with_miner: bool) -> Arc<Relay> {
+        let seen = saturating_u32(self.arrivals.len());
+        let relay = Relay {
+            at: self.at.output(),
+            kind: self.kind,
+            id: self.short_id.clone(),
+            height: self.height,
+            path: self.path(names, with_miner),
+            p50: percentile(&self.times, 50).unwrap_or_default(),
+            p95: percentile(&self.times, 95).unwrap_or_default(),
+            took: self.took,
+            seen: (seen, self.running.max(seen)),
+            hops: self.hops.clone(),
+            sent_to: self.sent_to.iter().map(|peer| peer.name.clone()).collect(),
+            drops: self.drops.output(),
+            note: self.note.clone(),
+            has_unknown_start: !self.arrivals.values().any(|source| *source == Source::Local),
+            duplicates: self.drops.count(DropReason::Duplicate),
+            unlisted_receivers: self.unlisted_receivers.len() as u64,
+        };
+
+        if *self.listed != relay {
+            self.listed = Arc::new(relay);
+        }
+        Arc::clone(&self.listed)
+    }
+
+    /// The names of the nodes from the origin to the last receiver.
+    fn path(&self, names: &Names, with_miner: bool) -> Vec<String> {
+        let sources = std::iter::successors(Some(Source::Node(self.last)), |source| match source {
+            Source::Node(node) => self.arrivals.get(node).copied(),
+            _ => None,
+        });
+        // After lost events, sources can form a cycle.
+        let sources: Vec<Source> = sources.take(MAX_PATH).collect();
+
+        let mut path = Vec::new();
+        if with_miner
+            && let Some(miner) = self.miner
+            && !sources.contains(&Source::of_peer(miner, names))
+            && !sources.contains(&Source::ExternalPeer(miner))
+        {
+            path.extend([names.peer(&miner), Relay::GAP.to_owned()]);
+        }
+        for source in sources.iter().rev() {
+            match source {
+                Source::Node(node) => path.push(names.node(*node).into_owned()),
+                Source::ExternalPeer(peer) => path.push(names.peer(peer)),
+                Source::Local | Source::Unreported => {}
+            }
+        }
+        path
+    }
+}

@@ -1,0 +1,310 @@
+//! Keeps the last rows of the [`Sequence`] diagram, and finds out what has become of each message.
+//!
+//! A message to a peer has no number on the wire. So an arrival belongs to the oldest message with the same nodes and content that is
+//! still expected. The sender's driver tells which datagrams its link has lost or duplicated, and the end of a connection loses the rest.
+//!
+//! The diagram is not part of a history, so it keeps its rows in their public form.
+
+use crate::state::limits::{LATE_MESSAGE, SEQUENCE_BYTES, SEQUENCE_NAMES, SEQUENCE_REPORTS, SEQUENCE_ROWS};
+use crate::state::model::{Mark, NodeValues, ProtocolValue, RunFailure, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
+use crate::state::topics::context::Context;
+use crate::state::topics::names::Names;
+use rumormill_node::proto::{DisconnectReason, Event, MessageCause, MessageContent, MessageStep};
+use rumormill_node::util::sanitize;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A sender and a receiver; `None` for published messages.
+type Route = (String, Option<String>);
+
+/// A message that may still arrive.
+#[derive(Clone)]
+struct Expected {
+    row: u64,
+    /// What its sender calls it.
+    number: u64,
+    copies: usize,
+}
+
+#[derive(Clone, Default)]
+struct Traffic {
+    /// Oldest first.
+    expected: VecDeque<Expected>,
+    /// The highest row of a message that has arrived.
+    last_arrived: u64,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct SequenceFold {
+    protocols: Vec<String>,
+    value_names: Vec<String>,
+    /// Their numbers have no gaps.
+    rows: VecDeque<Arc<SequenceRow>>,
+    next_number: u64,
+    /// Of the texts and data in `rows`.
+    bytes: usize,
+    reports: VecDeque<Arc<SequenceRow>>,
+    earlier: Arc<BTreeMap<String, NodeValues>>,
+    routes: BTreeMap<Route, Traffic>,
+    /// The last values of the nodes that are down.
+    stopped: BTreeMap<String, NodeValues>,
+    /// The pairs of nodes between which a message has arrived, and whether they are still connected.
+    links: BTreeMap<[String; 2], bool>,
+}
+
+impl SequenceFold {
+    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event) {
+        let Context { node: index, names, .. } = *context;
+        let at = context.at.output();
+        let node = || names.node(index).into_owned();
+        match event {
+            Event::ProtocolMessage(step) => self.follow(at, node(), step, names),
+            Event::Custom { protocol, text } => {
+                learn(&mut self.protocols, protocol);
+                self.mark(at, node(), Mark::Report(sanitize(&names.replace_known_ids(text))));
+                self.reports.extend(self.rows.back().cloned());
+                self.reports.drain(..self.reports.len().saturating_sub(SEQUENCE_REPORTS));
+            }
+            Event::Started { .. } if let Some((node, values)) = self.stopped.remove_entry(&*names.node(index)) => {
+                // A restart ends the node at the same moment.
+                if matches!(self.last_mark(at, &node), Some(Mark::Down(_))) {
+                    self.bytes -= self.rows.pop_back().map_or(0, |row| size(&row));
+                    self.next_number -= 1;
+                }
+                self.mark(at, node, Mark::Values { values: Vec::new(), before_restart: Some(values) });
+            }
+            Event::Disconnected { peer, reason, query: false, .. } if !self.routes.is_empty() || !self.links.is_empty() => {
+                let (node, peer) = (node(), names.peer(peer));
+                for route in [(node.clone(), Some(peer.clone())), (peer.clone(), Some(node.clone()))] {
+                    self.lose(&route, "the connection ended");
+                }
+                if *reason != DisconnectReason::Duplicate {
+                    self.change_link(at, node, peer, false);
+                }
+            }
+            Event::NewPeer { peer, .. } if !self.links.is_empty() => self.change_link(at, node(), names.peer(peer), true),
+            _ => {}
+        }
+    }
+
+    /// A protocol has set a value. Those of one event share a row.
+    pub(crate) fn set_value(&mut self, at: Duration, node: &str, name: &str, value: ProtocolValue) {
+        learn(&mut self.value_names, name);
+        match self.last_mark(at, node) {
+            Some(Mark::Values { values, .. }) => match values.iter_mut().find(|(known, _)| known == name) {
+                Some((_, old)) => *old = value,
+                None => values.push((name.to_owned(), value)),
+            },
+            _ => self.mark(at, node.to_owned(), Mark::Values { values: vec![(name.to_owned(), value)], before_restart: None }),
+        }
+    }
+
+    pub(crate) fn stop(&mut self, at: Duration, node: &str, values: NodeValues, reason: &str) {
+        self.stopped.insert(node.to_owned(), values);
+        let routes: Vec<_> = self.routes.keys().filter(|(_, to)| to.as_deref() == Some(node)).cloned().collect();
+        routes.iter().for_each(|route| self.lose(route, &format!("{node} went down")));
+        // Its own row explains why it loses its peers, but not when they are back.
+        self.links.iter_mut().filter(|(ends, _)| ends.iter().any(|end| end == node)).for_each(|(_, is_up)| *is_up = false);
+        self.mark(at, node.to_owned(), Mark::Down(sanitize(reason)));
+    }
+
+    /// Without these rows, nodes that cannot send to each other would look as if they had nothing to say.
+    fn change_link(&mut self, at: Duration, node: String, peer: String, is_up: bool) {
+        if self.links.get_mut(&link(&node, &peer)).is_some_and(|was_up| std::mem::replace(was_up, is_up) != is_up) {
+            self.mark(at, node, Mark::Link { peer, is_up });
+        }
+    }
+
+    pub(crate) fn add_fault(&mut self, at: Duration, text: &str) {
+        self.push(at, SequenceEntry::Fault(sanitize(text)));
+    }
+
+    fn follow(&mut self, at: Duration, node: String, step: &MessageStep, names: &Names) {
+        let mut message = |from, to, MessageContent { protocol, kind, data, .. }: &MessageContent| {
+            learn(&mut self.protocols, protocol);
+            let (kind, data) = (sanitize(kind), sanitize(&names.replace_known_ids(data)));
+            SequenceMessage { from, to, kind, data, ..SequenceMessage::default() }
+        };
+        match step {
+            MessageStep::Sent { number, to, content, cause } => {
+                let cause = cause.as_ref().and_then(|cause| match cause {
+                    MessageCause::Message { from, kind } => Some(sanitize(&format!("{kind} from {}", names.peer(from)))),
+                    MessageCause::Timer(name) => Some(sanitize(&format!("the timer {name}"))),
+                    _ => None,
+                });
+                let is_followed = to.map_or(names.count() > 1, |to| names.index_of(&to).is_some());
+                let message = message(node.clone(), to.map(|to| names.peer(&to)), content);
+                let expected = Expected { row: self.next_number, number: *number, copies: 1 };
+                self.routes.entry((node, message.to.clone())).or_default().expected.push_back(expected);
+                self.push(at, SequenceEntry::Message(SequenceMessage { cause, sent: Some(at), is_followed, ..message }));
+            }
+            MessageStep::Received { from, publication, content } => {
+                let message = message(names.peer(from), publication.is_none().then(|| node.clone()), content);
+                self.receive(at, node, *publication, message);
+            }
+            MessageStep::Lost { number, reason } => self.set_copies(&node, *number, 0, Some(reason.to_string())),
+            MessageStep::Duplicated { number } => self.set_copies(&node, *number, 2, None),
+            _ => {}
+        }
+    }
+
+    /// The driver of a node has decided about the message that it has just sent.
+    fn set_copies(&mut self, node: &str, number: u64, copies: usize, loss: Option<String>) {
+        let own = self.routes.range_mut((node.to_owned(), None)..).take_while(|((from, _), _)| from == node);
+        let Some(expected) = own.filter_map(|(_, traffic)| traffic.expected.back_mut()).find(|it| it.number == number) else {
+            return;
+        };
+        expected.copies = copies;
+        message_mut(&mut self.rows, expected.row).into_iter().for_each(|message| message.loss.clone_from(&loss));
+    }
+
+    fn receive(&mut self, at: Duration, node: String, publication: Option<u64>, mut message: SequenceMessage) {
+        if publication.is_none() && !self.stopped.contains_key(&message.from) && message.from != node {
+            self.links.entry(link(&node, &message.from)).or_insert(true);
+        }
+        let rows = &mut self.rows;
+        let traffic = self.routes.get_mut(&(message.from.clone(), message.to.clone()));
+        let found = traffic.and_then(|traffic| {
+            let rank = |(position, expected): (usize, &Expected)| {
+                let sent = rows.get(position_of(rows, expected.row)?)?.entry.message()?;
+                let is_same = publication.map_or_else(
+                    || sent.arrivals.len() < expected.copies && (&sent.kind, &sent.data) == (&message.kind, &message.data),
+                    |number| number == expected.number,
+                );
+                // One that was taken as lost may have been under way when its sender saw the connection end.
+                is_same.then(|| (sent.loss.as_ref().map(|_| usize::MAX - position), position))
+            };
+            Some((traffic.expected.iter().enumerate().filter_map(rank).min()?.1, traffic))
+        });
+        let Some((position, traffic)) = found else {
+            message.arrivals.push((node, at));
+            return self.push(at, SequenceEntry::Message(message));
+        };
+        let Expected { row, copies, .. } = traffic.expected[position];
+        let Some(sent) = message_mut(rows, row) else { return };
+        sent.arrivals.push((node, at));
+        sent.loss = None;
+        if publication.is_some() {
+            return;
+        }
+        if sent.arrivals.len() == copies {
+            traffic.expected.remove(position);
+        }
+        let is_slow = sent.sent.is_some_and(|sent| at.saturating_sub(sent) >= LATE_MESSAGE);
+        let late = (is_slow || sent.arrivals.len() > 1 || row < traffic.last_arrived).then(|| sent.clone());
+        traffic.last_arrived = traffic.last_arrived.max(row);
+        late.into_iter().for_each(|message| self.push(at, SequenceEntry::Arrival(message)));
+    }
+
+    /// The messages that are under way on a route are lost.
+    fn lose(&mut self, route: &Route, reason: &str) {
+        for expected in self.routes.get(route).into_iter().flat_map(|traffic| &traffic.expected) {
+            if let Some(message) = message_mut(&mut self.rows, expected.row).filter(|message| message.is_under_way()) {
+                message.loss = Some(reason.to_owned());
+            }
+        }
+    }
+
+    /// The last row, if it is a mark of this node and moment.
+    fn last_mark(&mut self, at: Duration, node: &str) -> Option<&mut Mark> {
+        match &mut Arc::make_mut(self.rows.back_mut().filter(|row| row.at == at)?).entry {
+            SequenceEntry::Mark { node: own, mark } if own == node => Some(mark),
+            _ => None,
+        }
+    }
+
+    fn mark(&mut self, at: Duration, node: String, mark: Mark) {
+        self.push(at, SequenceEntry::Mark { node, mark });
+    }
+
+    fn push(&mut self, at: Duration, entry: SequenceEntry) {
+        let row = SequenceRow { number: self.next_number, at, entry };
+        (self.next_number, self.bytes) = (self.next_number + 1, self.bytes + size(&row));
+        self.rows.push_back(Arc::new(row));
+        while self.rows.len() > SEQUENCE_ROWS || self.bytes > SEQUENCE_BYTES && self.rows.len() > 1 {
+            self.forget_oldest();
+        }
+    }
+
+    fn forget_oldest(&mut self) {
+        let Some(row) = self.rows.pop_front() else { return };
+        self.bytes -= size(&row);
+        match &row.entry {
+            SequenceEntry::Mark { node, mark: Mark::Link { peer, .. } } => _ = self.links.remove(&link(node, peer)),
+            SequenceEntry::Mark { node, mark } => {
+                let earlier = Arc::make_mut(&mut self.earlier);
+                let mut values = earlier.remove(node);
+                mark.apply(&mut values);
+                earlier.extend(values.map(|values| (node.clone(), values)));
+            }
+            SequenceEntry::Message(SequenceMessage { from, to, .. }) => {
+                let route = (from.clone(), to.clone());
+                let Some(traffic) = self.routes.get_mut(&route) else { return };
+                traffic.expected.pop_front_if(|expected| expected.row == row.number);
+                if traffic.expected.is_empty() {
+                    self.routes.remove(&route);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// The diagram, with the failures of the run at their times; `None` if no protocol has done anything.
+    pub(crate) fn snapshot(&self, failures: &[Arc<RunFailure>], names: &Names) -> Option<Sequence> {
+        if self.protocols.is_empty() && self.value_names.is_empty() && !failures.iter().any(|failure| failure.is_of_protocol()) {
+            return None;
+        }
+        let mut rows = Vec::from(self.rows.clone());
+        let entries = failures.iter().flat_map(|failure| {
+            let marks = failure.marks.iter().map(|mark| {
+                (
+                    mark.at,
+                    SequenceEntry::Mark { node: names.node(mark.node).into_owned(), mark: Mark::Evidence(mark.text.clone()) },
+                )
+            });
+            marks.chain([(failure.at, SequenceEntry::Failure(Arc::clone(failure)))])
+        });
+        // The runner learns of a failure after the events around it, so these rows have numbers of their own.
+        for (number, (at, entry)) in (0..=u64::MAX).rev().zip(entries) {
+            // A part of a failure follows the other marks of its event, and not its messages.
+            let is_beside =
+                |row: &Arc<SequenceRow>| row.at == at && row.entry.message().is_none() && row.entry.nodes().eq(entry.nodes());
+            let beside = rows.iter().rposition(is_beside).filter(|_| entry.nodes().next().is_some());
+            let position = beside.or_else(|| rows.iter().rposition(|row| row.at <= at)).map_or(0, |before| before + 1);
+            rows.insert(position, Arc::new(SequenceRow { number, at, entry }));
+        }
+        let (protocols, value_names, earlier) = (self.protocols.clone(), self.value_names.clone(), Arc::clone(&self.earlier));
+        Some(Sequence { protocols, value_names, rows, reports: self.reports.clone().into(), earlier })
+    }
+}
+
+fn link(first: &str, second: &str) -> [String; 2] {
+    [first.min(second).to_owned(), first.max(second).to_owned()]
+}
+
+fn learn(names: &mut Vec<String>, name: &str) {
+    if names.len() < SEQUENCE_NAMES && names.iter().all(|known| known != name) {
+        names.push(name.to_owned());
+    }
+}
+
+/// The bytes of the parts of a row that can be long, and that never change.
+fn size(row: &SequenceRow) -> usize {
+    match &row.entry {
+        SequenceEntry::Mark { mark: Mark::Report(text), .. } => text.len(),
+        entry => entry.message().map_or(0, |message| message.kind.len() + message.data.len()),
+    }
+}
+
+fn position_of(rows: &VecDeque<Arc<SequenceRow>>, number: u64) -> Option<usize> {
+    usize::try_from(number.checked_sub(rows.front()?.number)?).ok()
+}
+
+fn message_mut(rows: &mut VecDeque<Arc<SequenceRow>>, number: u64) -> Option<&mut SequenceMessage> {
+    let position = position_of(rows, number)?;
+    if let SequenceEntry::Message(message) = &mut Arc::make_mut(rows.get_mut(position)?).entry { Some(message) } else { None }
+}
+
+#[cfg(test)]
+mod tests;

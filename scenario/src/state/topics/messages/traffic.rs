@@ -1,0 +1,262 @@
+//! The traffic of one node, from the counters that it reports every second.
+
+use super::rates::{Losses, Packets, RecentCounts, sum_traffic};
+use super::totals::TrafficTotals;
+use crate::state::limits::{KINDS, PEER_TRAFFIC_SAMPLES, RATE_SECONDS, STATS_GAP, TRAFFIC_SAMPLES};
+use crate::state::model::{Node, Outbox, Peer, TrafficSample};
+use crate::state::topics::bounded::{increase, push_bounded};
+use crate::state::topics::context::Context;
+use crate::state::topics::time::RunTime;
+use rumormill_node::proto::{ConnectionId, Event, KindCount, PeerTraffic};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Traffic {
+    links: BTreeMap<ConnectionId, LinkTraffic>,
+    /// One a second, oldest first. They outlast a restart.
+    samples: Vec<TrafficSample>,
+    peer_bandwidth: Option<u64>,
+    /// Received duplicates since the node started.
+    duplicates: u64,
+    /// Received messages by kind since the node started.
+    received: Vec<(KindCount, RecentCounts)>,
+    /// The end of the last second whose traffic is known; `None` before the node started.
+    measured_until: Option<RunTime>,
+    last_report: Option<RunTime>,
+    /// Measured seconds since the node started, at most [`RATE_SECONDS`].
+    seconds: u32,
+    /// Seconds since the last sample of [`Peer::rate_history`] began.
+    sampled_seconds: usize,
+}
+
+/// The traffic of one connection.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct LinkTraffic {
+    /// Since the connection was made.
+    total: TrafficSample,
+    /// In the order of the fields of [`TrafficSample`].
+    recent: [RecentCounts; 4],
+    rate: TrafficSample,
+    rate_history: Vec<u64>,
+    rate_used: u8,
+    receipt: Option<Duration>,
+    outbox: Outbox,
+    losses: Losses,
+}
+
+impl Traffic {
+    /// Also adds what is new to `totals`.
+    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, totals: &mut TrafficTotals) {
+        let at = context.at;
+        match event {
+            Event::Started { .. } => {
+                self.skip_seconds(self.unmeasured(at).as_secs());
+                *self = Self { samples: std::mem::take(&mut self.samples), measured_until: Some(at), ..Self::default() };
+            }
+            Event::Connected { connection, .. } => {
+                self.links.insert(*connection, LinkTraffic::default());
+            }
+            Event::Disconnected { connection, traffic, .. } => {
+                if let Some(mut link) = self.links.remove(connection) {
+                    link.count(traffic, totals);
+                }
+            }
+            Event::TrafficStats { peers, duplicates, messages, peer_bandwidth, .. } => {
+                self.count_bytes(at, peers, totals);
+                self.count_messages(messages, totals);
+                increase(&mut totals.duplicates, duplicates.saturating_sub(self.duplicates));
+                self.duplicates = *duplicates;
+                self.peer_bandwidth = *peer_bandwidth;
+            }
+            Event::Outbox { connection, stats } if let Some(link) = self.links.get_mut(connection) => {
+                increase(&mut totals.drops, stats.dropped.saturating_sub(link.outbox.dropped));
+                link.outbox =
+                    Outbox { messages: stats.messages as u64, bytes: stats.bytes as u64, age: stats.age, dropped: stats.dropped };
+            }
+            Event::Loss { connection, sent, lost } if let Some(link) = self.links.get_mut(connection) => {
+                increase(&mut totals.drops, link.losses.update(at, Packets { sent: *sent, lost: *lost }));
+            }
+            _ => {}
+        }
+    }
+
+    fn count_bytes(&mut self, at: RunTime, peers: &[PeerTraffic], totals: &mut TrafficTotals) {
+        // A report that is late or follows a lost one contains the traffic of several seconds.
+        let seconds = self.unmeasured(at).saturating_add(Duration::from_millis(500)).as_secs();
+        self.skip_seconds(seconds.saturating_sub(1));
+
+        self.begin_second();
+        for counters in peers {
+            if let Some(link) = self.links.get_mut(&ConnectionId(counters.connection)) {
+                link.count(counters, totals);
+            }
+        }
+        self.end_second();
+
+        self.measured_until = Some(at);
+        self.last_report = Some(at);
+    }
+
+    fn count_messages(&mut self, kinds: &[KindCount], totals: &mut TrafficTotals) {
+        // New kinds appear between the known ones.
+        let mut known = std::mem::take(&mut self.received).into_iter().peekable();
+        for kind in kinds.iter().take(KINDS) {
+            let (before, mut recent) = known.next_if(|(before, _)| before.kind == kind.kind).unwrap_or_default();
+            recent.add(kind.count.saturating_sub(before.count));
+            if before != *kind {
+                totals.add_messages(&before, kind);
+            }
+            self.received.push((kind.clone(), recent));
+        }
+    }
+
+    /// The time since the last second whose traffic is known.
+    fn unmeasured(&self, now: RunTime) -> Duration {
+        self.measured_until.map_or(Duration::ZERO, |until| now.since(until))
+    }
+
+    fn begin_second(&mut self) {
+        self.seconds = self.seconds.saturating_add(1).min(RATE_SECONDS as u32);
+        for recent in self.links.values_mut().flat_map(|link| &mut link.recent) {
+            recent.begin_second();
+        }
+        for (_, recent) in &mut self.received {
+            recent.begin_second();
+        }
+    }
+
+    fn end_second(&mut self) {
+        for link in self.links.values_mut() {
+            let [bytes_in, bytes_out, messages_in, messages_out] =
+                link.recent.map(|recent| recent.rate(self.seconds).round() as u64);
+            link.rate = TrafficSample { bytes_in, bytes_out, messages_in, messages_out };
+            if self.sampled_seconds > 0 {
+                link.rate_history.pop();
+            }
+            push_bounded(&mut link.rate_history, bytes_in.saturating_add(bytes_out), PEER_TRAFFIC_SAMPLES);
+        }
+        self.sampled_seconds = self.sampled_seconds.wrapping_add(1) % RATE_SECONDS;
+
+        let rate = self.rate();
+        push_bounded(&mut self.samples, rate, TRAFFIC_SAMPLES);
+    }
+
+    /// Adds seconds without traffic, so that a node that is down does not keep its last rates.
+    fn skip_seconds(&mut self, seconds: u64) {
+        for _ in 0..seconds.min(TRAFFIC_SAMPLES as u64) {
+            self.begin_second();
+            self.end_second();
+        }
+        self.measured_until = self.measured_until.map(|until| until + Duration::from_secs(seconds));
+    }
+
+    pub(crate) fn tick(&mut self, now: RunTime) {
+        let unmeasured = self.unmeasured(now);
+        if unmeasured >= STATS_GAP {
+            self.skip_seconds(unmeasured.as_secs() - 1);
+        }
+        for link in self.links.values_mut() {
+            link.losses.expire(now);
+        }
+    }
+
+    pub(crate) fn stop(&mut self) {
+        self.links.clear();
+        self.received.clear();
+    }
+
+    /// The first counters that a watcher sees have grown since the node started, and say nothing about the last seconds.
+    pub(crate) fn forget_past(&mut self, now: RunTime) {
+        self.samples.clear();
+        for link in self.links.values_mut() {
+            link.recent = Default::default();
+            link.rate = TrafficSample::default();
+            link.rate_history.clear();
+        }
+        for (_, recent) in &mut self.received {
+            *recent = RecentCounts::default();
+        }
+        self.measured_until = Some(self.last_report.unwrap_or(now));
+        self.seconds = 0;
+    }
+
+    /// The rate of all connections together.
+    pub(crate) fn rate(&self) -> TrafficSample {
+        sum_traffic(self.links.values().map(|link| link.rate))
+    }
+
+    /// The received messages per second, by kind.
+    pub(crate) fn received_rates(&self) -> impl Iterator<Item = (&str, f64)> {
+        self.received.iter().map(|(kind, recent)| (&*kind.kind, recent.rate(self.seconds)))
+    }
+
+    pub(crate) fn samples(&self) -> &[TrafficSample] {
+        &self.samples
+    }
+
+    pub(crate) const fn last_report(&self) -> Option<RunTime> {
+        self.last_report
+    }
+
+    pub(crate) fn link(&self, connection: ConnectionId) -> Option<&LinkTraffic> {
+        self.links.get(&connection)
+    }
+
+    /// `node` already has its peers.
+    pub(crate) fn fill(&self, node: &mut Node) {
+        node.peer_bandwidth = self.peer_bandwidth;
+        node.traffic.clone_from(&self.samples);
+        // Without the traffic of peers that have disconnected since.
+        if let Some(last) = node.traffic.last_mut() {
+            *last = self.rate();
+        }
+
+        for peer in &mut node.peers {
+            if let Some(link) = self.link(ConnectionId(peer.connection)) {
+                link.fill(peer);
+            }
+        }
+    }
+}
+
+impl LinkTraffic {
+    fn count(&mut self, counters: &PeerTraffic, totals: &mut TrafficTotals) {
+        let PeerTraffic { bytes_in, bytes_out, messages_in, messages_out, rate_used, receipt, .. } = *counters;
+        let before = std::mem::replace(&mut self.total, TrafficSample { bytes_in, bytes_out, messages_in, messages_out });
+        self.rate_used = rate_used;
+        self.receipt = receipt;
+
+        let new = TrafficSample {
+            bytes_in: bytes_in.saturating_sub(before.bytes_in),
+            bytes_out: bytes_out.saturating_sub(before.bytes_out),
+            messages_in: messages_in.saturating_sub(before.messages_in),
+            messages_out: messages_out.saturating_sub(before.messages_out),
+        };
+        for (recent, count) in self.recent.iter_mut().zip([new.bytes_in, new.bytes_out, new.messages_in, new.messages_out]) {
+            recent.add(count);
+        }
+        increase(&mut totals.bytes_in, new.bytes_in);
+        increase(&mut totals.messages_in, new.messages_in);
+    }
+
+    /// In both directions together.
+    pub(crate) const fn bytes_per_second(&self) -> u64 {
+        self.rate.bytes_in.saturating_add(self.rate.bytes_out)
+    }
+
+    pub(crate) fn recent_packets(&self) -> Option<Packets> {
+        self.losses.recent()
+    }
+
+    fn fill(&self, peer: &mut Peer) {
+        peer.bytes = (self.total.bytes_in, self.total.bytes_out);
+        peer.messages = (self.total.messages_in, self.total.messages_out);
+        peer.rate = (self.rate.bytes_in, self.rate.bytes_out);
+        peer.rate_history.clone_from(&self.rate_history);
+        peer.rate_used = self.rate_used;
+        peer.receipt = self.receipt;
+        peer.outbox = self.outbox;
+    }
+}

@@ -1,0 +1,266 @@
+//! What nodes, peers and accounts are called.
+
+use crate::state::limits::{LEARNED_NAMES, NODES};
+use crate::state::model::replace_ids;
+use crate::state::records::{NamedPeer, RunInfo};
+use crate::values::format::short_id;
+use rumormill_node::chain::{AccountId, NodeId};
+use std::borrow::Cow;
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::net::SocketAddr;
+
+/// Longest name of a node, in characters: what a table's column holds.
+pub const MAX_NAME: usize = crate::limits::MAX_NODE_NAME;
+
+/// Whether the name of a node can contain a character. Its letters are Latin, because other scripts have letters that look the same.
+pub fn is_in_name(character: char) -> bool {
+    let has_accent = matches!(character, 'À'..='ž' | 'Ș'..='ț') && character.is_alphabetic();
+    character.is_ascii_alphanumeric() || has_accent || matches!(character, '-' | '_' | '.')
+}
+
+/// What JSON and metrics call a node without a name: eight digits of its id, without leading zeros. People see its port or its
+/// [short id](NodeId::short).
+pub fn default_name(id: &NodeId) -> String {
+    short_id(&id.to_string()).to_owned()
+}
+
+/// A name as people see it.
+pub(crate) fn shown_name(id: &NodeId, name: &str) -> String {
+    if name == default_name(id) { id.short() } else { name.to_owned() }
+}
+
+/// The user agent of a node with a name: `rumormill/0.1.1 (alice)`. Older nodes show it as it is.
+pub fn agent_with_name(agent: &str, name: &str) -> String {
+    format!("{agent} ({name})")
+}
+
+/// The program in a user agent, and the name if it has a valid one.
+pub(crate) fn split_agent(agent: &str) -> (&str, Option<&str>) {
+    let parts = agent.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
+    let valid = parts.filter(|(_, name)| (1..=MAX_NAME).contains(&name.chars().count()) && name.chars().all(is_in_name));
+    valid.map_or((agent, None), |(program, name)| (program, Some(name)))
+}
+
+/// `:8081` on this machine, and the whole address elsewhere.
+pub fn address_name(address: SocketAddr) -> String {
+    if address.ip().is_loopback() { format!(":{}", address.port()) } else { address.to_string() }
+}
+
+/// What stands in for the name of a node.
+#[derive(Clone, Copy, Debug)]
+enum CalledBy {
+    Id(NodeId),
+    Port,
+}
+
+/// The names of the observed nodes, and of their peers.
+#[derive(Clone, Debug, Default)]
+pub struct Names {
+    nodes: Vec<String>,
+    /// The observed nodes that have no name of their own, by index.
+    unnamed: BTreeMap<u32, CalledBy>,
+    // The random order of the maps has no effect on any result.
+    ids: HashMap<NodeId, u32>,
+    /// Names of other nodes.
+    peers: HashMap<NodeId, String>,
+    /// What peers are called after their handshakes, the oldest first.
+    learned: VecDeque<(NodeId, String)>,
+    /// Whether a block is named together with its stream.
+    pub(crate) has_streams: bool,
+}
+
+impl Names {
+    /// Takes the names of the nodes, by index.
+    pub fn new(nodes: &[String]) -> Self {
+        Self { nodes: nodes.to_vec(), ..Self::default() }
+    }
+
+    /// Takes the names in the description of a run.
+    pub fn of_run(run: &RunInfo) -> Self {
+        Self { has_streams: run.has_streams, ..Self::new(&run.nodes) }
+    }
+
+    /// Sets the name of a node that is unknown so far, or has another name.
+    pub fn set_name(&mut self, index: u32, name: &str) {
+        while self.nodes.len() <= index as usize && self.nodes.len() < NODES {
+            self.nodes.push(format!("n{}", self.nodes.len()));
+        }
+        if let Some(known) = self.nodes.get_mut(index as usize) {
+            name.clone_into(known);
+            self.unnamed.remove(&index);
+        }
+    }
+
+    /// Sets the names of nodes that are not observed, in place of the ones before.
+    pub fn set_peers(&mut self, names: &[(NodeId, String)]) {
+        self.peers = names.iter().map(|(id, name)| (*id, shown_name(id, name))).collect();
+    }
+
+    /// Sets the id of a node. Returns whether it is new.
+    pub fn set_id(&mut self, index: u32, id: NodeId) -> bool {
+        self.ids.insert(id, index) != Some(index)
+    }
+
+    /// Calls an observed node by its short id, if it has its [`default_name`].
+    pub(crate) fn name_by_id(&mut self, index: u32, id: NodeId) {
+        // Records have no other way to say that a node has no name.
+        if let Some(name) = self.nodes.get_mut(index as usize)
+            && [default_name(&id), id.short()].contains(name)
+        {
+            *name = id.short();
+            self.unnamed.insert(index, CalledBy::Id(id));
+        }
+    }
+
+    /// Calls an observed node by its port, if its name is just its short id. Returns its id if so. `is_alone`: no other nodes will be
+    /// observed. Otherwise a port identifies only a node on loopback.
+    pub(crate) fn name_by_port(&mut self, index: u32, address: SocketAddr, is_alone: bool) -> Option<NodeId> {
+        let port = format!(":{}", address.port());
+        if !((is_alone && self.nodes.len() == 1) || (address.ip().is_loopback() && !self.nodes.contains(&port))) {
+            return None;
+        }
+        let CalledBy::Id(id) = *self.unnamed.get(&index)? else { return None };
+        *self.nodes.get_mut(index as usize)? = port;
+        self.unnamed.insert(index, CalledBy::Port);
+        Some(id)
+    }
+
+    pub(crate) fn is_unnamed(&self, index: u32) -> bool {
+        self.unnamed.contains_key(&index)
+    }
+
+    /// Calls a peer by the name in its user agent, or else by its address, which is only the port on this machine. A name is a
+    /// claim: if another node has it, the start of the id is added. Returns whether the peer is neither observed nor in a class.
+    pub fn learn(&mut self, id: NodeId, agent: &str, address: SocketAddr) -> bool {
+        if self.ids.contains_key(&id) || self.peers.contains_key(&id) {
+            return false;
+        }
+        self.learned.retain(|(known, _)| *known != id);
+        let name = match split_agent(agent) {
+            (_, Some(name)) if self.is_taken(name) => format!("{name}#{}", &id.to_string()[..4]),
+            (_, Some(name)) => name.to_owned(),
+            (_, None) => address_name(address),
+        };
+        self.remember(id, name);
+        true
+    }
+
+    fn remember(&mut self, id: NodeId, name: String) {
+        if self.learned.len() >= LEARNED_NAMES {
+            self.learned.pop_front();
+        }
+        self.learned.push_back((id, name));
+    }
+
+    /// The nodes that are not observed, with their names.
+    pub(crate) fn others(&self) -> Vec<(NodeId, String)> {
+        let given: BTreeMap<_, _> = self.peers.clone().into_iter().collect();
+        self.learned.iter().cloned().chain(given).collect()
+    }
+
+    /// Calls a peer as a watched node does, unless it is observed itself or another one has that name.
+    pub(crate) fn adopt(&mut self, id: NodeId, name: String) {
+        if !self.ids.contains_key(&id) {
+            self.learned.retain(|(known, _)| *known != id);
+            let name = if self.is_taken(&name) { format!("{name}#{}", &id.to_string()[..4]) } else { name };
+            self.remember(id, name);
+        }
+    }
+
+    /// The name of the known node whose id begins with these bytes.
+    pub(crate) fn starting_with(&self, start: &[u8]) -> Option<String> {
+        let ids = self.ids.keys().chain(self.peers.keys()).chain(self.learned.iter().map(|(id, _)| id));
+        ids.filter(|id| id.0.starts_with(start)).min().map(|id| self.peer(id))
+    }
+
+    fn is_taken(&self, name: &str) -> bool {
+        let learned = self.learned.iter().map(|(_, name)| name);
+        let known = self.nodes.iter().chain(self.peers.values()).chain(learned).map(String::as_str);
+        // The dashboard of a node calls it `you`.
+        known.chain(["you"]).any(|known| known.eq_ignore_ascii_case(name))
+    }
+
+    /// The name of an observed node, or `n` and its index.
+    pub fn node(&self, index: u32) -> Cow<'_, str> {
+        self.nodes.get(index as usize).map_or_else(|| format!("n{index}").into(), |name| name.as_str().into())
+    }
+
+    /// The number of observed nodes.
+    pub(crate) fn count(&self) -> usize {
+        self.nodes.len()
+    }
+
+    pub fn index_of(&self, id: &NodeId) -> Option<u32> {
+        self.ids.get(id).copied()
+    }
+
+    /// The name of a node if it is known, or else the short id.
+    pub fn peer(&self, id: &NodeId) -> String {
+        let learned = || self.learned.iter().rev().find(|(known, _)| known == id).map(|(_, name)| name);
+        let other = || self.peers.get(id).or_else(learned).cloned().unwrap_or_else(|| id.short());
+        self.index_of(id).map_or_else(other, |index| self.node(index).into_owned())
+    }
+
+    pub(crate) fn named(&self, id: NodeId) -> NamedPeer {
+        NamedPeer { id, name: self.peer(&id) }
+    }
+
+    /// A text with each word of 64 hexadecimal digits replaced by the name of that node, or else shortened.
+    pub fn replace_ids(&self, text: &str) -> String {
+        replace_ids(text, |id| Some(self.peer(id)))
+    }
+
+    /// The same for the ids of known nodes alone. Other such words, like a hash that a program prints, stay whole.
+    pub(crate) fn replace_known_ids(&self, text: &str) -> String {
+        let is_known = |id: &NodeId| {
+            self.index_of(id).is_some() || self.peers.contains_key(id) || self.learned.iter().any(|(known, _)| known == id)
+        };
+        replace_ids(text, |id| is_known(id).then(|| self.peer(id)))
+    }
+
+    /// The name of the node that an account belongs to.
+    pub fn account(&self, account: &AccountId) -> String {
+        self.peer(&NodeId(account.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn learn(names: &mut Names, number: u8, agent: &str, address: &str) -> String {
+        let id = NodeId([number; 32]);
+        names.learn(id, agent, address.parse().unwrap());
+        names.peer(&id)
+    }
+
+    #[test]
+    fn peer_is_called_by_its_name_or_its_address() {
+        let mut names = Names::default();
+        assert_eq!(learn(&mut names, 1, &agent_with_name("rumormill/1", "alice"), "127.0.0.1:8081"), "alice");
+        assert_eq!(learn(&mut names, 2, "rumormill/1", "127.0.0.1:8082"), ":8082");
+        assert_eq!(learn(&mut names, 3, "other/1 (not a name)", "192.0.2.1:8080"), "192.0.2.1:8080");
+    }
+
+    #[test]
+    fn several_nodes_are_called_by_their_ports_only_where_these_tell_them_apart() {
+        let ids = [1, 2, 3, 4].map(|number| NodeId([number * 17; 32]));
+        let mut names = Names::new(&ids.map(|id| id.short()));
+        for (index, (id, address)) in (0..).zip(ids.iter().zip(["127.0.0.1:1", "127.0.0.1:2", "127.0.0.2:2", "0.0.0.0:3"])) {
+            names.set_id(index, *id);
+            names.name_by_id(index, *id);
+            names.name_by_port(index, address.parse().unwrap(), false);
+        }
+        assert_eq!(ids.map(|id| names.peer(&id)), [":1", ":2", "33333333", "44444444"]);
+    }
+
+    #[test]
+    fn peer_cannot_take_the_name_of_another() {
+        let mut names = Names::new(&["alice".to_owned()]);
+        assert_eq!(learn(&mut names, 1, "x (Alice)", "127.0.0.1:1"), "Alice#0101");
+        assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob");
+        assert_eq!(learn(&mut names, 3, "x (bob)", "127.0.0.1:3"), "bob#0303");
+        assert_eq!(learn(&mut names, 2, "x (bob)", "127.0.0.1:2"), "bob", "it keeps its name when it returns");
+        assert_eq!(learn(&mut names, 4, "x (You)", "127.0.0.1:4"), "You#0404");
+    }
+}

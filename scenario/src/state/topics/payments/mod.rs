@@ -1,0 +1,7 @@
+//! Payments: how many there are, and the life of each recent one.
+
+mod counts;
+mod recent;
+
+pub(crate) use counts::{NodePayments, PaymentCount};
+pub(crate) use recent::RecentPayments;

@@ -1,0 +1,232 @@
+//! Combines the reports of all nodes into one life for each recent payment.
+
+use crate::state::limits::{PAYMENT_STEPS, PAYMENTS};
+use crate::state::model::{self, PaymentStatus, PaymentStep, Transfer, TxId};
+use crate::state::topics::bounded::{Unlisted, increase, push_bounded};
+use crate::state::topics::output::Shared;
+use crate::state::topics::time::RunTime;
+use rumormill_node::proto::Event;
+use rumormill_node::proto::limits::REVERSAL_WARNING;
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct RecentPayments {
+    listed: BTreeMap<TxId, Shared<Payment, model::Payment>>,
+    last_number: u64,
+    unlisted_reversals: Unlisted<TxId>,
+}
+
+/// [`model::Payment`] describes the fields.
+#[derive(Clone, Serialize, Deserialize)]
+struct Payment {
+    /// Its place in the order of first reports.
+    number: u64,
+    id: TxId,
+    transfer: Transfer,
+    at: RunTime,
+    sent_by: Option<u32>,
+    is_kept: bool,
+    is_received: bool,
+    reached: (u32, Duration),
+    status: PaymentStatus,
+    node: u32,
+    steps: Vec<Step>,
+    warns_until: Option<RunTime>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Step {
+    at: RunTime,
+    status: PaymentStatus,
+}
+
+impl RecentPayments {
+    /// `is_running` tells whether another node can still report.
+    pub(crate) fn apply(&mut self, now: RunTime, node: u32, event: &Event, is_running: impl Fn(u32) -> bool) {
+        match *event {
+            Event::Payment { id, transfer, status, is_kept, is_received, age } => {
+                let payment = self.find_or_add(id, transfer, now - age, node);
+                payment.is_kept |= is_kept;
+                payment.is_received |= is_received;
+
+                // A payment reaches the receiver's mempool later than the sender's, perhaps when it is in a block elsewhere. And only the
+                // sender knows whether it has replaced the payment on purpose.
+                let knows_best = is_received && !matches!(status, PaymentStatus::Pending | PaymentStatus::Replaced { .. });
+                if knows_best || !is_running(payment.node) {
+                    payment.node = node;
+                }
+                if payment.node == node {
+                    payment.set_status(status, now, age);
+                }
+
+                // Many at once, because choosing them takes a pass over all.
+                if self.listed.len() >= 2 * PAYMENTS {
+                    self.shrink(now);
+                }
+            }
+            Event::TransactionAccepted { id, from } => {
+                let Some(payment) = self.listed.get_mut(&id).filter(|payment| payment.steps.len() == 1) else { return };
+                let payment = payment.edit();
+                payment.reached = (payment.reached.0.saturating_add(1), now.since(payment.at));
+                if from.is_none() {
+                    payment.sent_by = Some(node);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn find_or_add(&mut self, id: TxId, transfer: Transfer, at: RunTime, node: u32) -> &mut Payment {
+        let payment = self.listed.entry(id).or_insert_with(|| {
+            increase(&mut self.last_number, 1);
+            self.unlisted_reversals.remove(&id);
+            Shared::new(Payment {
+                number: self.last_number,
+                id,
+                transfer,
+                at,
+                sent_by: None,
+                is_kept: false,
+                is_received: false,
+                reached: (0, Duration::ZERO),
+                status: PaymentStatus::Pending,
+                node,
+                steps: Vec::new(),
+                warns_until: None,
+            })
+        });
+        payment.edit()
+    }
+
+    /// Drops the least important payments.
+    fn shrink(&mut self, now: RunTime) {
+        let mut ranked: Vec<_> = self.listed.values().cloned().collect();
+        ranked.sort_by_cached_key(|payment| {
+            (payment.share(Payment::output).needs_attention(now.output()), payment.is_kept, payment.number)
+        });
+
+        self.unlisted_reversals.expire(now);
+        for payment in &ranked[..PAYMENTS] {
+            self.listed.remove(&payment.id);
+            if let Some(until) = payment.warns_until {
+                self.unlisted_reversals.insert(payment.id, until);
+            }
+        }
+    }
+
+    /// Takes the payments from the history of the only watched node.
+    pub(crate) fn restore(&mut self, saved: Self, node: u32) {
+        *self = saved;
+        for payment in self.listed.values_mut().map(Shared::edit) {
+            payment.node = node;
+            payment.sent_by = payment.sent_by.and(Some(node));
+        }
+    }
+
+    pub(crate) fn unlisted_reversals(&self, now: RunTime) -> u64 {
+        self.unlisted_reversals.count(now)
+    }
+
+    /// Newest first.
+    pub(crate) fn output(&self) -> Vec<Arc<model::Payment>> {
+        let mut payments: Vec<_> = self.listed.values().collect();
+        payments.sort_unstable_by_key(|payment| Reverse(payment.number));
+        payments.into_iter().map(|payment| payment.share(Payment::output)).collect()
+    }
+}
+
+impl Payment {
+    /// `age` is how long ago it got the status.
+    fn set_status(&mut self, status: PaymentStatus, now: RunTime, age: Duration) {
+        if self.steps.last().is_some_and(|last| last.status == status) {
+            return;
+        }
+
+        self.status = status;
+        push_bounded(&mut self.steps, Step { at: now - age, status }, PAYMENT_STEPS);
+        match status {
+            PaymentStatus::Reversed { .. } => self.warns_until = Some(now + REVERSAL_WARNING.saturating_sub(age)),
+            // After a reversal, only a bump or the payer's own decision replaces a payment.
+            PaymentStatus::Confirmed { .. } | PaymentStatus::Replaced { .. } => self.warns_until = None,
+            _ => {}
+        }
+    }
+
+    fn output(&self) -> model::Payment {
+        model::Payment {
+            id: self.id,
+            transfer: self.transfer,
+            at: self.at.output(),
+            sent_by: self.sent_by,
+            is_kept: self.is_kept,
+            is_received: self.is_received,
+            reached: self.reached,
+            status: self.status,
+            node: self.node,
+            steps: self.steps.iter().map(|step| PaymentStep { at: step.at.output(), status: step.status }).collect(),
+            warns_until: self.warns_until.map(RunTime::output),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_node::chain::{AccountId, BlockId, ChainId, Rival};
+
+    const SENDER: u32 = 0;
+    const RECEIVER: u32 = 1;
+    const CONFIRMED: PaymentStatus = PaymentStatus::Confirmed { block: BlockId([1; 32]), height: 8 };
+    const REVERSED: PaymentStatus = PaymentStatus::Reversed { by: None };
+
+    fn report(payments: &mut RecentPayments, second: u64, node: u32, number: u16, status: PaymentStatus) {
+        let mut id = TxId::default();
+        id.0[..2].copy_from_slice(&number.to_be_bytes());
+        let transfer =
+            Transfer { chain: ChainId(1), from: AccountId([1; 32]), to: AccountId([2; 32]), amount: 5, fee: 1, nonce: 0 };
+        let event =
+            Event::Payment { id, transfer, status, is_kept: number == 0, is_received: node == RECEIVER, age: Duration::ZERO };
+        payments.apply(RunTime::new(Duration::from_secs(second)), node, &event, |_| true);
+    }
+
+    #[test]
+    fn reports_of_sender_and_receiver_are_one_life() {
+        let mut payments = RecentPayments::default();
+        report(&mut payments, 1, SENDER, 0, PaymentStatus::Pending);
+        report(&mut payments, 2, SENDER, 0, CONFIRMED);
+        report(&mut payments, 3, RECEIVER, 0, PaymentStatus::Pending);
+        report(&mut payments, 4, RECEIVER, 0, CONFIRMED);
+        report(&mut payments, 5, SENDER, 0, PaymentStatus::Returned);
+        report(&mut payments, 6, RECEIVER, 0, REVERSED);
+        let [payment] = &payments.output()[..] else { panic!("not one payment") };
+        let life: Vec<_> = payment.steps.iter().map(|step| (step.at.as_secs(), step.status)).collect();
+        assert_eq!(life, [(1, PaymentStatus::Pending), (2, CONFIRMED), (6, REVERSED)]);
+        assert_eq!(payment.warns_until, Some(Duration::from_secs(3_606)));
+        report(&mut payments, 7, RECEIVER, 0, CONFIRMED);
+        assert_eq!(payments.output()[0].warns_until, None);
+        report(&mut payments, 8, RECEIVER, 0, REVERSED);
+        report(
+            &mut payments,
+            9,
+            RECEIVER,
+            0,
+            PaymentStatus::Replaced { by: Rival { id: TxId([9; 32]), to: AccountId([2; 32]) } },
+        );
+        assert_eq!(payments.output()[0].warns_until, None, "a bump pays the receiver after all");
+    }
+
+    #[test]
+    fn traffic_displaces_neither_a_payment_of_a_user_nor_a_reversed_one() {
+        let mut payments = RecentPayments::default();
+        report(&mut payments, 1, SENDER, 0, PaymentStatus::Pending);
+        report(&mut payments, 1, RECEIVER, 1, REVERSED);
+        report(&mut payments, 2, SENDER, 0, CONFIRMED);
+        (2..5_000).for_each(|number| report(&mut payments, 2, SENDER, number, PaymentStatus::Pending));
+        let list = payments.output();
+        assert!(list.len() < 2 * PAYMENTS && list[list.len() - 1].is_kept && list[list.len() - 2].status == REVERSED);
+    }
+}

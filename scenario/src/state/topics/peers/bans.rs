@@ -1,0 +1,98 @@
+//! The peers and addresses that a node has banned.
+
+use crate::state::limits::BANS;
+use crate::state::model::{self, Node};
+use crate::state::topics::bounded::Unlisted;
+use crate::state::topics::context::Context;
+use crate::state::topics::time::RunTime;
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{BanReason, Event, host_name};
+use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Bans {
+    /// Those that last the longest, oldest first.
+    listed: Vec<Ban>,
+    unlisted: Unlisted<Target>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Target {
+    Peer(NodeId),
+    Address(IpAddr),
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Ban {
+    id: Target,
+    name: String,
+    reason: String,
+    until: RunTime,
+    is_by_user: bool,
+}
+
+impl Bans {
+    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event) {
+        match event {
+            Event::Started { .. } => *self = Self::default(),
+            Event::Banned { peer, reason, time } => {
+                self.add(Target::Peer(*peer), context.names.peer(peer), reason, context.at + *time);
+            }
+            Event::AddressBanned { address, reason, time } => {
+                self.add(Target::Address(*address), host_name(*address), reason, context.at + *time);
+            }
+            Event::Unbanned { peer } => self.remove(Target::Peer(*peer)),
+            Event::AddressUnbanned { address } => self.remove(Target::Address(*address)),
+            _ => {}
+        }
+    }
+
+    fn add(&mut self, id: Target, name: String, reason: &BanReason, until: RunTime) {
+        self.remove(id);
+
+        if self.listed.len() >= BANS
+            && let Some(shortest) = (0..self.listed.len()).min_by_key(|position| self.listed[*position].until)
+        {
+            let displaced = self.listed.remove(shortest);
+            self.unlisted.insert(displaced.id, displaced.until);
+        }
+        self.listed.push(Ban { id, name, reason: reason.to_string(), until, is_by_user: *reason == BanReason::UserRequest });
+    }
+
+    fn remove(&mut self, id: Target) {
+        self.listed.retain(|ban| ban.id != id);
+        self.unlisted.remove(&id);
+    }
+
+    pub(crate) fn tick(&mut self, now: RunTime) {
+        self.listed.retain(|ban| ban.until > now);
+        self.unlisted.expire(now);
+    }
+
+    pub(crate) fn lists(&self, peer: NodeId) -> bool {
+        self.listed.iter().any(|ban| ban.id == Target::Peer(peer))
+    }
+
+    pub(crate) fn fill(&self, node: &mut Node, now: RunTime) {
+        node.bans = self.listed.iter().filter(|ban| ban.until > now).map(Ban::output).collect();
+        node.unlisted_bans = self.unlisted.count(now);
+    }
+}
+
+impl Ban {
+    fn output(&self) -> model::Ban {
+        let id = match self.id {
+            Target::Peer(peer) => peer.to_string(),
+            Target::Address(address) => address.to_string(),
+        };
+        model::Ban {
+            name: self.name.clone(),
+            id,
+            reason: self.reason.clone(),
+            until: self.until.output(),
+            is_by_user: self.is_by_user,
+        }
+    }
+}

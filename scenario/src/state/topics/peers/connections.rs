@@ -1,0 +1,274 @@
+//! The open connections of a node, and what it knows about the peer of each.
+
+use super::drops::Drops;
+use super::reputation::{Change, Reputation};
+use crate::state::limits::{REMEMBERED_PEERS, RTT_SAMPLES};
+use crate::state::model::{Direction, Node, Peer};
+use crate::state::records::NamedPeer;
+use crate::state::topics::bounded::{push_bounded, saturating_u32};
+use crate::state::topics::context::Context;
+use crate::state::topics::names::{Names, split_agent};
+use crate::state::topics::output::Formatted;
+use crate::state::topics::time::RunTime;
+use crate::values::format::plural;
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{ConnectionId, Event};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Connections {
+    /// By connection rather than by peer, so that a late event of an old connection can't affect a newer one.
+    open: BTreeMap<ConnectionId, Connection>,
+    /// The reputations of disconnected peers, oldest first. The node remembers them too.
+    remembered: Vec<(NodeId, Reputation)>,
+    max_peers: u32,
+    alone_since: RunTime,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Connection {
+    id: Formatted<NodeId>,
+    name: String,
+    /// The index of the peer, if it is observed. Each watcher has its own indices.
+    #[serde(skip)]
+    node: Option<u32>,
+    address: Formatted<SocketAddr>,
+    direction: Direction,
+    connected_at: RunTime,
+    facts: PeerFacts,
+    reputation: Reputation,
+}
+
+/// What the node has learned since the connection was made. [`Peer`] describes the fields.
+///
+/// Make a new field an `Option`, so that the histories of earlier releases stay readable.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct PeerFacts {
+    is_ready: bool,
+    is_punched: bool,
+    agent: String,
+    version: u32,
+    balance: Option<u64>,
+    height: u64,
+    /// The height of the highest block that the peer has mined. The node doesn't count it if another peer sent it first.
+    mined: u64,
+    rtt: Option<Duration>,
+    rtt_history: Vec<u64>,
+    health: Option<u8>,
+    last_request: Option<String>,
+    last_received: Option<String>,
+    drops: Drops,
+}
+
+impl Connections {
+    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event) {
+        match event {
+            Event::Started { max_peers, .. } => *self = Self { max_peers: saturating_u32(*max_peers), ..Self::default() },
+            Event::Connected { connection, address, direction, peer } => {
+                let opened = Connection {
+                    id: Formatted::new(*peer),
+                    name: context.names.peer(peer),
+                    node: context.names.index_of(peer),
+                    address: Formatted::new(*address),
+                    direction: *direction,
+                    connected_at: context.at,
+                    facts: PeerFacts::default(),
+                    reputation: self.recall_reputation(*peer),
+                };
+                self.open.insert(*connection, opened);
+            }
+            Event::NewPeer { connection, address, agent, version, height, .. }
+                if let Some(open) = self.open.get_mut(connection) =>
+            {
+                open.address = Formatted::new(*address);
+                open.facts.is_ready = true;
+                split_agent(agent).0.clone_into(&mut open.facts.agent);
+                open.facts.version = u32::from(*version);
+                open.facts.height = *height;
+            }
+            Event::Disconnected { connection, .. } => self.close(context.at, *connection),
+            Event::Reputation { connection, delta, value, reason, .. } if let Some(open) = self.open.get_mut(connection) => {
+                open.reputation.add(Change { at: context.at, delta: *delta, value: *value, reason: reason.to_string() });
+            }
+            // The node forgets the reputation too.
+            Event::Unbanned { peer } => self.remembered.retain(|(id, _)| id != peer),
+
+            Event::Punched { connection, .. } if let Some(facts) = self.facts(*connection) => facts.is_punched = true,
+            Event::PeerHeight { connection, height } if let Some(facts) = self.facts(*connection) => {
+                facts.height = facts.mined.max(*height);
+            }
+            Event::RoundTrip { connection, time } if let Some(facts) = self.facts(*connection) => {
+                facts.rtt = Some(*time);
+                push_bounded(&mut facts.rtt_history, u64::try_from(time.as_micros()).unwrap_or(u64::MAX), RTT_SAMPLES);
+            }
+            Event::RequestSent { connection, request } if let Some(facts) = self.facts(*connection) => {
+                facts.last_request = Some(request.to_string());
+            }
+            Event::AddressesReceived { connection, count, .. } if let Some(facts) = self.facts(*connection) => {
+                facts.last_received = Some(plural(*count as u64, "address", "addresses"));
+            }
+            Event::TransactionAccepted { id, from: Some(connection) } if let Some(facts) = self.facts(*connection) => {
+                facts.last_received = Some(format!("transaction {}", id.short()));
+            }
+            Event::BlockReceived { connection, height, miner, .. } => {
+                if let Some(facts) = self.facts(*connection) {
+                    facts.last_received = Some(format!("block {height}"));
+                }
+                // A miner has its own block, whoever relayed it first.
+                for open in self.open.values_mut().filter(|open| open.id().account() == *miner) {
+                    open.facts.mined = open.facts.mined.max(*height);
+                    open.facts.height = open.facts.height.max(*height);
+                }
+            }
+            Event::Dropped { connection, reason, .. } if let Some(facts) = self.facts(*connection) => facts.drops.add(*reason),
+            Event::Health { scores } => {
+                for (connection, score) in scores {
+                    if let Some(facts) = self.facts(*connection) {
+                        facts.health = Some((*score).min(100));
+                    }
+                }
+            }
+            Event::Balances { peers } => {
+                for open in self.open.values_mut() {
+                    open.facts.balance = peers.iter().find(|(id, _)| *id == open.id()).map(|(_, balance)| *balance);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn facts(&mut self, connection: ConnectionId) -> Option<&mut PeerFacts> {
+        self.open.get_mut(&connection).map(|open| &mut open.facts)
+    }
+
+    /// A known peer keeps its reputation on a new connection.
+    fn recall_reputation(&mut self, peer: NodeId) -> Reputation {
+        match self.remembered.iter().position(|(id, _)| *id == peer) {
+            Some(position) => self.remembered.remove(position).1,
+            None => self.with_peer(peer).map(|other| other.reputation.clone()).unwrap_or_default(),
+        }
+    }
+
+    fn close(&mut self, at: RunTime, connection: ConnectionId) {
+        let Some(closed) = self.open.remove(&connection) else { return };
+        if closed.is_ready() && !self.open.values().any(Connection::is_ready) {
+            self.alone_since = at;
+        }
+        if closed.reputation.last_change().is_some() && self.with_peer(closed.id()).is_none() {
+            push_bounded(&mut self.remembered, (closed.id(), closed.reputation), REMEMBERED_PEERS);
+        }
+    }
+
+    pub(crate) fn stop(&mut self) {
+        self.open.clear();
+        self.remembered.clear();
+    }
+
+    pub(crate) fn rename(&mut self, ids: &BTreeSet<NodeId>, names: &Names) {
+        for open in self.open.values_mut().filter(|open| ids.contains(&open.id())) {
+            open.name = names.peer(&open.id());
+            open.node = names.index_of(&open.id());
+        }
+    }
+
+    pub(crate) fn get(&self, connection: ConnectionId) -> Option<&Connection> {
+        self.open.get(&connection)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (ConnectionId, &Connection)> {
+        self.open.iter().map(|(connection, open)| (*connection, open))
+    }
+
+    pub(crate) fn with_peer(&self, peer: NodeId) -> Option<&Connection> {
+        self.open.values().find(|open| open.id() == peer)
+    }
+
+    /// Whether the node has another ready connection to the same peer. One of the two is then closed, and no peer has come or gone.
+    pub(crate) fn is_duplicate(&self, connection: ConnectionId) -> bool {
+        let Some(this) = self.get(connection) else { return false };
+        self.iter().any(|(other, open)| other != connection && open.id() == this.id() && open.is_ready())
+    }
+
+    pub(crate) fn fill(&self, node: &mut Node, now: RunTime) {
+        node.peers = self.iter().map(|(connection, open)| open.output(connection, now)).collect();
+        node.max_peers = self.max_peers;
+        node.alone_since = self.alone_since.output();
+    }
+}
+
+impl Connection {
+    pub(crate) const fn id(&self) -> NodeId {
+        self.id.get()
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub(crate) fn named(&self) -> NamedPeer {
+        NamedPeer { id: self.id(), name: self.name.clone() }
+    }
+
+    pub(crate) const fn node(&self) -> Option<u32> {
+        self.node
+    }
+
+    pub(super) const fn address(&self) -> SocketAddr {
+        self.address.get()
+    }
+
+    pub(crate) fn is_outbound(&self) -> bool {
+        self.direction == Direction::Outbound
+    }
+
+    pub(crate) const fn is_ready(&self) -> bool {
+        self.facts.is_ready
+    }
+
+    pub(crate) const fn is_punched(&self) -> bool {
+        self.facts.is_punched
+    }
+
+    pub(crate) const fn height(&self) -> u64 {
+        self.facts.height
+    }
+
+    pub(crate) const fn rtt(&self) -> Option<Duration> {
+        self.facts.rtt
+    }
+
+    pub(crate) fn last_reputation_change(&self) -> Option<&Change> {
+        self.reputation.last_change()
+    }
+
+    fn output(&self, connection: ConnectionId, now: RunTime) -> Peer {
+        let facts = &self.facts;
+        let mut peer = Peer {
+            connection: connection.0,
+            node: self.node,
+            id: self.id.output(),
+            name: self.name.clone(),
+            address: self.address.output(),
+            direction: self.direction,
+            connected_at: self.connected_at.output(),
+            is_ready: facts.is_ready,
+            is_punched: facts.is_punched,
+            agent: facts.agent.clone(),
+            version: facts.version,
+            balance: facts.balance,
+            height: facts.height,
+            rtt: facts.rtt,
+            rtt_history: facts.rtt_history.clone(),
+            health: facts.health,
+            last_request: facts.last_request.clone(),
+            last_received: facts.last_received.clone(),
+            drops: facts.drops.output(),
+            ..Peer::default()
+        };
+        self.reputation.fill(&mut peer, now);
+        peer
+    }
+}

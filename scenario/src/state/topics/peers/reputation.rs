@@ -1,0 +1,108 @@
+//! The reputation of a peer, and how it came about.
+
+use crate::state::limits::{PENALTY_SUMS, REPUTATION_CHANGES, REPUTATION_WINDOW};
+use crate::state::model::{self, Peer, ReputationChange};
+use crate::state::topics::bounded::{increase, push_bounded};
+use crate::state::topics::time::RunTime;
+use rumormill_node::proto::decayed;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Reputation {
+    /// The latest ones, newest first.
+    changes: Vec<Change>,
+    /// Recent penalties that `changes` has no room for, oldest first.
+    unlisted: Vec<Penalties>,
+}
+
+/// The numbers are in hundredths.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Change {
+    pub at: RunTime,
+    pub delta: i32,
+    pub value: i32,
+    pub reason: String,
+}
+
+/// The sum of the penalties for one reason within a second.
+#[derive(Clone, Serialize, Deserialize)]
+struct Penalties {
+    at: RunTime,
+    reason: String,
+    count: u64,
+    /// In hundredths.
+    loss: u64,
+}
+
+impl Reputation {
+    pub(super) fn add(&mut self, change: Change) {
+        let now = change.at;
+        if self.changes.len() >= REPUTATION_CHANGES
+            && let Some(oldest) = self.changes.pop()
+            && oldest.delta < 0
+        {
+            self.sum_up(oldest);
+        }
+        self.changes.insert(0, change);
+        self.unlisted.retain(|penalties| now.since(penalties.at) <= REPUTATION_WINDOW);
+    }
+
+    fn sum_up(&mut self, Change { at, delta, reason, .. }: Change) {
+        let loss = u64::from(delta.unsigned_abs());
+        match self.unlisted.iter_mut().rfind(|sum| sum.reason == reason && at.since(sum.at) < Duration::from_secs(1)) {
+            Some(sum) => {
+                increase(&mut sum.count, 1);
+                increase(&mut sum.loss, loss);
+            }
+            None => push_bounded(&mut self.unlisted, Penalties { at, reason, count: 1, loss }, PENALTY_SUMS),
+        }
+    }
+
+    pub(super) fn last_change(&self) -> Option<&Change> {
+        self.changes.first()
+    }
+
+    pub(super) fn fill(&self, peer: &mut Peer, now: RunTime) {
+        let Some(last) = self.last_change() else { return };
+        // Nodes report a reputation when it changes, and it decays in between.
+        peer.reputation = points(decayed(last.value, now.since(last.at)));
+        peer.reputation_history = self.changes.iter().map(Change::output).collect();
+        peer.unlisted_penalties = self.unlisted.iter().rev().map(Penalties::output).collect();
+    }
+}
+
+impl Change {
+    fn output(&self) -> ReputationChange {
+        ReputationChange {
+            at: self.at.output(),
+            delta: points(self.delta),
+            value: points(self.value),
+            reason: self.reason.clone(),
+        }
+    }
+}
+
+impl Penalties {
+    fn output(&self) -> model::Penalties {
+        model::Penalties { at: self.at.output(), reason: self.reason.clone(), count: self.count, loss: self.loss as f64 / 100.0 }
+    }
+}
+
+fn points(hundredths: i32) -> f64 {
+    f64::from(hundredths) / 100.0
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sums_of_penalties_are_bounded() {
+        let mut reputation = Reputation::default();
+        for reason in 0..=REPUTATION_CHANGES + PENALTY_SUMS {
+            reputation.add(Change { at: RunTime::default(), delta: -1, value: -1, reason: reason.to_string() });
+        }
+        assert_eq!(reputation.unlisted.len(), PENALTY_SUMS);
+    }
+}

@@ -1,0 +1,244 @@
+//! How far a node has synchronized, what it downloads from whom, and whether it lags behind the others.
+
+mod progress;
+
+pub(crate) use progress::Progress;
+
+use crate::state::limits::{DOWNLOAD_RANGES, HISTORY_BLOCKS, LAG_BLOCKS, LAG_GRACE};
+use crate::state::model::{self, BlockRange, DownloadState, Node, NodeState, SyncPhase};
+use crate::state::topics::bounded::{increase, saturating_u32};
+use crate::state::topics::condition::Condition;
+use crate::state::topics::context::Context;
+use crate::state::topics::peers::Connections;
+use crate::state::topics::time::RunTime;
+use rumormill_node::proto::{ConnectionId, Event};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// [`model::Sync`] describes most of the fields.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct SyncState {
+    phase: SyncPhase,
+    was_complete: bool,
+    since: RunTime,
+    target: u64,
+    headers: u64,
+    downloaded: u64,
+    validated: u64,
+    from: Option<String>,
+    state: Option<u8>,
+    history: u64,
+    start: u64,
+    /// The synchronization that began at `start` isn't finished. It continues after a time without peers.
+    is_under_way: bool,
+    ranges: Vec<BlockRange>,
+    progress: Progress,
+    downloads: BTreeMap<ConnectionId, Download>,
+    /// Since when the node has been at least [`LAG_BLOCKS`] behind.
+    behind_since: Option<RunTime>,
+}
+
+/// The blocks from one connection.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Download {
+    requested: u32,
+    /// How many may be requested at a time.
+    window: u32,
+    received: u64,
+    progress: Option<Progress>,
+}
+
+impl SyncState {
+    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, connections: &Connections, condition: &Condition) {
+        let at = context.at;
+        match event {
+            Event::Started { height, .. } => {
+                *self = Self { since: at, ..Self::default() };
+                self.follow_tip(*height);
+            }
+            Event::TipChanged { height, .. } => self.follow_tip(*height),
+            Event::Sync { phase, height, headers, target, downloaded, from, state, history } => {
+                self.was_complete =
+                    *phase == SyncPhase::Synced || is_searching(*phase) && (self.was_complete || condition.is_first());
+                self.enter(at, *phase, *height);
+                self.target = *target;
+                self.headers = *headers;
+                self.downloaded = *downloaded;
+                self.from = from.and_then(|from| connections.get(from)).map(|open| open.name().to_owned());
+                self.state = *state;
+                self.history = *history;
+            }
+            Event::Downloads { peers, requested, downloaded } => {
+                self.clear_requests();
+                self.add_ranges(requested, DownloadState::Requested);
+                self.add_ranges(downloaded, DownloadState::Downloaded);
+                for peer in peers.iter().filter(|peer| connections.get(peer.connection).is_some()) {
+                    let download = self.downloads.entry(peer.connection).or_default();
+                    download.requested = saturating_u32(peer.requested);
+                    download.window = saturating_u32(peer.window);
+                }
+            }
+            Event::BlockReceived { connection, .. } if connections.get(*connection).is_some() => {
+                self.count_block(at, *connection);
+            }
+            // A target until the node's own synchronization reports one.
+            Event::PeerHeight { connection, height } if connections.get(*connection).is_some() => {
+                self.target = self.target.max(*height);
+            }
+            Event::Connected { connection, .. } | Event::Disconnected { connection, .. } => {
+                self.downloads.remove(connection);
+            }
+            _ => {}
+        }
+    }
+
+    fn follow_tip(&mut self, height: u64) {
+        if matches!(self.phase, SyncPhase::Idle | SyncPhase::Synced) {
+            self.headers = height;
+            self.target = height;
+        } else {
+            self.headers = self.headers.max(height);
+            self.target = self.target.max(height);
+        }
+    }
+
+    fn enter(&mut self, at: RunTime, phase: SyncPhase, height: u64) {
+        let previous = std::mem::replace(&mut self.phase, phase);
+        // The steps of a synchronization are timed as one.
+        if phase != previous && !(is_step(phase) && is_step(previous)) {
+            self.since = at;
+        }
+
+        if !self.is_under_way {
+            self.start = height;
+        }
+        self.is_under_way = phase != SyncPhase::Synced;
+        self.validated = height.saturating_sub(self.start);
+
+        match (is_downloading(previous), is_downloading(phase)) {
+            (false, true) => self.progress = Progress::new(at, height),
+            (true, true) => self.progress.update(at, height),
+            (true, false) => {
+                self.clear_requests();
+                for download in self.downloads.values_mut() {
+                    download.progress = None;
+                }
+            }
+            (false, false) => {}
+        }
+    }
+
+    fn clear_requests(&mut self) {
+        self.ranges.clear();
+        for download in self.downloads.values_mut() {
+            download.requested = 0;
+            download.window = 0;
+        }
+    }
+
+    fn add_ranges(&mut self, ranges: &[(u64, u64)], state: DownloadState) {
+        let valid = ranges.iter().filter(|(first, last)| first <= last).take(DOWNLOAD_RANGES);
+        self.ranges.extend(valid.map(|&(first, last)| BlockRange { first, last, state }));
+        self.ranges.sort_by_key(|range| range.first);
+    }
+
+    fn count_block(&mut self, at: RunTime, connection: ConnectionId) {
+        let Download { received, progress, .. } = self.downloads.entry(connection).or_default();
+        increase(received, 1);
+        if is_downloading(self.phase) {
+            progress.get_or_insert_with(|| Progress::new(at, *received)).update(at, *received);
+        }
+    }
+
+    /// `behind` is the number of blocks that the node lacks of its own branch.
+    pub(crate) fn tick(&mut self, now: RunTime, behind: u64) {
+        if behind < LAG_BLOCKS {
+            self.behind_since = None;
+        } else {
+            self.behind_since.get_or_insert(now);
+        }
+    }
+
+    pub(crate) fn stop(&mut self) {
+        *self = Self::default();
+    }
+
+    /// The state of a running node whose tip is at `height` and should be at `goal`.
+    pub(crate) fn node_state(&self, now: RunTime, height: u64, goal: u64) -> NodeState {
+        let lag = goal.saturating_sub(height);
+        let missing = self.target.saturating_sub(height).max(lag);
+        let is_syncing = matches!(self.phase, SyncPhase::Headers | SyncPhase::State) || is_downloading(self.phase);
+        let is_overdue = self.behind_since.is_some_and(|since| now.since(since) >= LAG_GRACE);
+
+        if is_syncing && missing >= LAG_BLOCKS {
+            NodeState::Syncing
+        } else if is_overdue && lag >= LAG_BLOCKS {
+            NodeState::Lagging
+        } else {
+            NodeState::Ok
+        }
+    }
+
+    pub(crate) const fn target(&self) -> u64 {
+        self.target
+    }
+
+    pub(crate) const fn since(&self) -> RunTime {
+        self.since
+    }
+
+    /// The blocks that the current synchronization has added when the tip is at a height; `None` without one.
+    pub(crate) const fn added_blocks(&self, height: u64) -> Option<u64> {
+        if self.is_under_way { height.checked_sub(self.start) } else { None }
+    }
+
+    /// `node` already has its height, its failures and its peers.
+    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, goal: u64) {
+        node.lag = goal.saturating_sub(node.height);
+        node.sync = model::Sync {
+            phase: self.phase,
+            was_complete: self.was_complete,
+            since: self.since.output(),
+            target: self.target,
+            headers: self.headers,
+            downloaded: self.downloaded,
+            validated: self.validated,
+            blocks_per_second: 0.0,
+            eta: None,
+            from: self.from.clone(),
+            state: self.state,
+            history: self.history,
+            start: self.start,
+            ranges: self.ranges.clone(),
+        };
+        if is_downloading(self.phase) && node.sync_failure().is_none() {
+            node.sync.blocks_per_second = self.progress.rate(now);
+            node.sync.eta = self.progress.eta(now, self.target.saturating_sub(node.height));
+        }
+
+        for peer in &mut node.peers {
+            let Some(download) = self.downloads.get(&ConnectionId(peer.connection)) else { continue };
+            peer.requested_blocks = (download.requested, download.window);
+            peer.received_blocks = download.received;
+            peer.blocks_per_second = download.progress.as_ref().map_or(0.0, |progress| progress.rate(now));
+        }
+    }
+}
+
+/// Whether a node that synchronizes up to the height `target` downloads this block to catch up, and not because it is new.
+pub(crate) fn is_history(height: u64, target: u64) -> bool {
+    height.saturating_add(HISTORY_BLOCKS) < target
+}
+
+/// Whether the node asks for the headers of a better chain in this phase.
+pub(crate) const fn is_searching(phase: SyncPhase) -> bool {
+    matches!(phase, SyncPhase::Discovering | SyncPhase::Headers)
+}
+
+const fn is_downloading(phase: SyncPhase) -> bool {
+    matches!(phase, SyncPhase::Blocks | SyncPhase::Validating)
+}
+
+const fn is_step(phase: SyncPhase) -> bool {
+    !matches!(phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
+}

@@ -1,0 +1,78 @@
+//! Picks out the events that an operator wants to know about later, and gives their reasons in words.
+
+use super::Setting;
+use super::labels::describe;
+use crate::state::limits::{HISTORY_BLOCKS, SAME_MOMENT};
+use crate::state::model::{PaymentStatus, SyncPhase};
+use crate::state::records::Happening;
+use crate::state::topics::peers::why_left;
+use crate::state::topics::time::RunTime;
+use crate::values::format::coins;
+use rumormill_node::proto::{BanReason, DisconnectReason, Event, host_name};
+
+/// What an event of a node means, before it changes the fold.
+pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &Event) -> Option<Happening> {
+    let Setting { fold, is_single, is_cluster } = setting;
+    let node = fold.nodes.get(&index)?;
+    let names = &fold.names;
+    // Each node has its journal, but a cluster lists a link once, and its reorgs with all nodes that take part.
+    let has_journal = fold.has_journals();
+
+    match event {
+        Event::Started { .. } => {
+            // The nodes of a preset start at once, and the members of a class may have run for long.
+            let is_late = is_cluster && at.output() >= SAME_MOMENT;
+            (has_journal || is_late || node.lifecycle.is_down()).then_some(Happening::Started)
+        }
+        Event::Stopped => Some(Happening::Stopped),
+        Event::NewPeer { connection, .. } | Event::Disconnected { connection, .. }
+            if node.connections.is_duplicate(*connection) =>
+        {
+            None
+        }
+        Event::NewPeer { connection, peer, .. } => {
+            let open = node.connections.get(*connection)?;
+            let is_news = has_journal || open.is_outbound() || open.node().is_none();
+            is_news.then(|| Happening::Joined { peer: names.named(*peer) })
+        }
+        Event::Disconnected { reason: DisconnectReason::ShuttingDown, .. } if has_journal => None,
+        Event::Disconnected { connection, peer, reason, .. } => {
+            let closed = node.connections.get(*connection).filter(|closed| closed.is_ready())?;
+            let is_news =
+                if has_journal || is_single { !node.bans.lists(closed.id()) } else { fold.is_first_to_disconnect(index, closed) };
+            is_news.then(|| Happening::Left { peer: names.named(*peer), reason: why_left(reason) })
+        }
+        // A good peer can afford a mistake.
+        Event::Reputation { connection, delta: ..0, value: ..0, reason, .. } => {
+            Some(Happening::Penalized { peer: names.named(node.connections.get(*connection)?.id()), reason: reason.to_string() })
+        }
+        Event::Banned { peer, reason, .. } => {
+            let is_by_user = *reason == BanReason::UserRequest;
+            Some(Happening::Banned { peer: names.named(*peer), reason: reason.to_string(), is_by_user })
+        }
+        Event::AddressBanned { address, reason, .. } => {
+            let is_by_user = *reason == BanReason::UserRequest;
+            Some(Happening::AddressBanned { address: host_name(*address), reason: reason.to_string(), is_by_user })
+        }
+        Event::Unbanned { peer } => Some(Happening::Unbanned { peer: names.named(*peer) }),
+        Event::Sync { phase: SyncPhase::Synced, height, .. } => {
+            let blocks = node.sync.added_blocks(*height).filter(|blocks| *blocks > HISTORY_BLOCKS)?;
+            Some(Happening::Downloaded { blocks, time: at.since(node.sync.since()) })
+        }
+        // Two miners often find a block at the same time.
+        Event::Reorg { depth: depth @ 2.., .. } if has_journal => Some(Happening::Reorg { depth: *depth }),
+        // After a start, a node repeats earlier reversals with their age.
+        Event::Payment { id, transfer, status: PaymentStatus::Reversed { .. }, is_kept, is_received, age }
+            if (*is_kept || *is_received) && age.is_zero() =>
+        {
+            let from = names.account(&transfer.from);
+            let to = names.account(&transfer.to);
+            Some(Happening::Reversed {
+                payment: *id,
+                text: format!("a payment of {} from {from} to {to}", coins(transfer.amount)),
+            })
+        }
+        Event::DoubleSpend { .. } => Some(Happening::Attacked { text: describe(event, names, &|_| String::new()) }),
+        _ => None,
+    }
+}

@@ -1,0 +1,27 @@
+//! Puts events into words: log lines, incidents and their sentences, notes in the feed, and the output of a run without a dashboard.
+//!
+//! It reads the fold, and never changes it. What it writes is for people, and no code parses it back.
+
+mod event_lines;
+pub(super) mod feed;
+pub(super) mod incidents;
+mod labels;
+mod recent_events;
+mod sync_status;
+
+pub use event_lines::{Format, LineTime, Lines, affects_lines};
+pub use labels::{describe, level};
+pub(super) use recent_events::RecentEvents;
+pub use sync_status::progress_bar;
+
+use crate::state::fold::Fold;
+
+/// The run that is described.
+#[derive(Clone, Copy)]
+pub(crate) struct Setting<'a> {
+    pub fold: &'a Fold,
+    /// Sentences about a single node leave out its name.
+    pub is_single: bool,
+    /// Its nodes come from a preset.
+    pub is_cluster: bool,
+}
