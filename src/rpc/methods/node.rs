@@ -200,7 +200,7 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
         peers: ready_peers(node),
         peer_labels: node.peers.iter().filter(|peer| peer.is_ready).map(|peer| peer.name.clone()).collect(),
         max_peers: node.max_peers,
-        bans: node.bans.len(),
+        bans: node.ban_count() as usize,
         mempool: node.mempool.0,
         balance: node.balance,
         mining: node.mining.map(|mining| mining.tries_per_second),

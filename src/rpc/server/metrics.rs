@@ -64,7 +64,7 @@ pub(crate) fn text(snapshot: &Snapshot) -> String {
         ("rumormill_mempool_transactions", "Transactions in the mempool.", |node| node.mempool.0 as f64),
         ("rumormill_mempool_bytes", "Size of the mempool.", |node| node.mempool.1 as f64),
         ("rumormill_known_addresses", "Addresses in the address book.", |node| f64::from(node.known_addresses)),
-        ("rumormill_bans", "Banned peers and IP addresses.", |node| node.bans.len() as f64),
+        ("rumormill_bans", "Banned peers and IP addresses.", |node| node.ban_count() as f64),
         ("rumormill_unstored_blocks", "Blocks that wait because they cannot be stored.", |node| node.unstored_blocks as f64),
         ("rumormill_warnings_total", "Warnings in the log.", |node| node.warning_count as f64),
         ("rumormill_punched_peers", "Connected peers that were reached by hole punching.", |node| {

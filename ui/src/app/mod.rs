@@ -156,8 +156,8 @@ impl App {
         // Whoever runs a protocol on a demo's cluster wants to see that, which only the views show.
         self.ui.has_left_stage |= snapshot.sequence.is_some() && self.ui.snapshot.sequence.is_none();
         self.ui.show(snapshot);
-        let is_single = self.ui.snapshot.nodes.len() == 1 && !self.ui.snapshot.controls.joining;
-        if is_first && is_single && self.ui.stage().is_none() && self.current == ViewId::Cluster {
+        let can_compare_nodes = self.ui.snapshot.nodes.len() != 1 || self.ui.snapshot.controls.joining;
+        if is_first && !can_compare_nodes && self.ui.stage().is_none() && self.current == ViewId::Cluster {
             // A cluster of one node has nothing to compare.
             self.open(ViewId::Node, true);
             self.history.clear();

@@ -10,9 +10,9 @@ impl App {
     /// Does what the new scenes of the story ask for.
     pub(super) fn follow_story(&mut self) {
         let snapshot = Arc::clone(&self.ui.snapshot);
-        let seen = std::mem::replace(&mut self.scenes, snapshot.story.len());
+        let seen = std::mem::replace(&mut self.scenes, snapshot.unlisted_scenes + snapshot.story.len());
         if !self.has_own_view {
-            for Moment { scene, .. } in snapshot.story.iter().skip(seen) {
+            for Moment { scene, .. } in snapshot.story.iter().skip(seen.saturating_sub(snapshot.unlisted_scenes)) {
                 scene.select.into_iter().for_each(|node| self.ui.select_node(node));
                 if let Some(view) = scene.view.as_deref().and_then(ViewId::find) {
                     self.returns_to_stage |= self.ui.stage().is_some();

@@ -44,16 +44,19 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
         BlockPlace::Shared => String::new(),
         _ => format!("; the branch up to here has {}", work(snapshot.branch_work(block))),
     };
-    let rows: [(&str, String, Style); 7] = [
+    let mut rows: Vec<(&str, String, Style)> = vec![
         ("place", place, marker(theme, ctx.glyphs.set, block.place).1),
         ("miner", ctx.name(&block.miner).0.to_owned(), ctx.name_style(&block.miner)),
         ("parent", format!("{parent}, next {}", or_none(children.join(", "))), theme.text),
-        ("tip of", or_none(names(snapshot, &block.tip_of, columns)), theme.text),
+    ];
+    if !snapshot.is_single() {
+        rows.push(("tip of", or_none(names(snapshot, &block.tip_of, columns)), theme.text));
+    }
+    rows.extend([
         ("work", format!("{}{branch_work}", known(block.difficulty, || work(Some(block.difficulty)))), theme.text),
         ("size", known(block.size, || format::bytes(block.size)), theme.text),
         ("age", format!("{age}, first seen at {}", ctx.ui.moment(block.at)), theme.text),
-    ];
-    let rows: Vec<_> = rows.into_iter().filter(|(label, ..)| *label != "tip of" || !snapshot.is_single()).collect();
+    ]);
     for (row, (label, value, style)) in rows.iter().enumerate() {
         ctx.line(layout::row(inside, row)).skip(1).left(LABEL, label, theme.label).put(value, *style);
     }

@@ -118,7 +118,7 @@ fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
         _ if !ctx.snapshot.is_single() => {}
         [] => {}
         [name] => stops.push(named(ctx, name)),
-        names => stops.push((format!("{} peers", names.len()), label)),
+        names => stops.push((format!("{} peers", names.len() as u64 + relay.unlisted_receivers), label)),
     }
     if stops.len() < 2 {
         let is_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && block.id == relay.id);

@@ -78,7 +78,12 @@ impl Payments {
         let (theme, snapshot) = (ctx.theme, ctx.snapshot);
         let payments = self.matching(ctx.ui);
         let waiting = payments.iter().filter(|payment| payment.status.is_waiting()).count();
-        let note = ctx.join([Some(format!("{waiting} waiting")), filter_note(&self.filter)]);
+        let count = match snapshot.unlisted_waiting() {
+            0 => format!("{waiting} waiting"),
+            _ if !self.filter.is_empty() => format!("at least {waiting} waiting"),
+            unlisted => format!("{} waiting, {waiting} of them listed", format::exact(waiting as u64 + unlisted)),
+        };
+        let note = ctx.join([Some(count), filter_note(&self.filter)]);
         let inside = ctx.frame(area, "Payments", &note);
         if payments.is_empty() {
             let text = match self.filter.is_empty() {

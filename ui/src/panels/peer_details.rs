@@ -126,7 +126,7 @@ pub(crate) fn bans(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, selecte
     let theme = ctx.theme;
     let note = if Requires::Peers.is_met(ctx.snapshot) && !node.bans.is_empty() { "n unbans" } else { "" };
     let title = if ctx.snapshot.is_single() { "Bans".to_owned() } else { format!("Banned by {}", node.name) };
-    let title = ctx.join([Some(title), (!node.bans.is_empty()).then(|| node.bans.len().to_string())]);
+    let title = ctx.join([Some(title), (!node.bans.is_empty()).then(|| node.ban_count().to_string())]);
     let inside = ctx.frame(area, &title, note);
     if node.bans.is_empty() {
         return ctx.placeholder(inside, "none");
@@ -157,7 +157,7 @@ pub(crate) fn bans(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, selecte
         ctx.finish_row(at, selected == Some(position), Hit::Row(position));
     }
     if is_cut {
-        let text = format!("{} and {} more", ctx.glyphs.ellipsis, node.bans.len() - visible);
+        let text = format!("{} and {} more", ctx.glyphs.ellipsis, node.ban_count() - visible as u64);
         ctx.placeholder(layout::row(inside, visible), &text);
     }
 }

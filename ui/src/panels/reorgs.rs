@@ -9,7 +9,9 @@ use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::describe_payment;
-use rumormill_scenario::state::model::{AccountId, Branch, ChainBlock, PaymentStatus, Reorg, Snapshot, Transfer, total_work};
+use rumormill_scenario::state::model::{
+    AccountId, Branch, ChainBlock, PaymentStatus, Reorg, Snapshot, Transfer, total_blocks, total_work,
+};
 use rumormill_scenario::values::format;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -141,7 +143,7 @@ fn draw_branch(ctx: &mut RenderContext<'_>, area: Rect, branch: &Branch, (word, 
     if branch.blocks.is_empty() {
         return ctx.placeholder(list, "its blocks are unknown");
     }
-    let blocks = format::plural(branch.blocks.len() as u64, "block", "blocks");
+    let blocks = format::plural(total_blocks(&branch.blocks), "block", "blocks");
     writer.put(&format!(", {blocks}, work {}", work(total_work(&branch.blocks))), theme.label);
     let heights = branch.blocks.last().map_or(0, |block| block.height.to_string().len());
     let miners = branch.blocks.iter().map(|block| width(&block.miner)).max().unwrap_or(0).clamp(3, 9) + 2;
@@ -158,7 +160,12 @@ fn draw_branch(ctx: &mut RenderContext<'_>, area: Rect, branch: &Branch, (word, 
 
 /// What became of the transactions in the dropped blocks: a summary, and a sentence for each one that was reversed.
 fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
-    let count: u64 = reorg.old.blocks.iter().map(|block| u64::from(block.transactions)).sum();
+    let listed: u64 = reorg.old.blocks.iter().map(|block| u64::from(block.transactions)).sum();
+    let earlier = reorg.old.blocks.first().and_then(|lowest| lowest.earlier);
+    let Some(earlier) = earlier.map_or(Some(0), |earlier| earlier.transactions) else {
+        return (format!("at least {} dropped; the oldest blocks are unknown", format::exact(listed)), Vec::new());
+    };
+    let count = listed.saturating_add(earlier);
     let dropped = transfers(reorg.old.blocks.iter());
     let unknown = match count {
         _ if reorg.old.blocks.is_empty() => Some("unknown, like the dropped blocks".to_owned()),
@@ -175,8 +182,12 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
         reorg.nodes.iter().find_map(|node| snapshot.node(*node)).map(|node| main_chain(snapshot, node)).unwrap_or_default();
     let later = transfers(snapshot.chain.iter().zip(chain).filter(|(_, is_main)| *is_main).map(|(block, _)| block));
     let name = |account: &AccountId| snapshot.account_name(account).into_owned();
-    let mut parts =
-        ["in the adopted blocks too", "in later blocks", "waiting for a block", "replaced", "reversed"].map(|text| (0, text));
+    // A payment that is in none of the known blocks is only sure to wait if no block since the fork is missing.
+    let adopted_until = reorg.fork.saturating_add(reorg.new.blocks.len() as u64);
+    let has_gap = snapshot.chain.first().is_some_and(|lowest| lowest.height.saturating_sub(1) > adopted_until)
+        || reorg.new.blocks.iter().any(|block| block.earlier.is_some());
+    let not_found = if has_gap { "no longer tracked" } else { "waiting for a block" };
+    let mut parts = ["in the adopted blocks too", "in later blocks", not_found, "replaced", "reversed"].map(|text| (0, text));
     let mut reversed = Vec::new();
     for (slot, transfer) in &dropped {
         let payment = snapshot.payments.iter().find(|payment| payment.transfer == **transfer);

@@ -515,7 +515,9 @@ impl RenderContext<'_> {
         // It is on a branch since the first block there.
         let is_on_branch = |block: &&ChainBlock| node.branch.is_some_and(|branch| block.place == BlockPlace::Branch(branch));
         let first = self.snapshot.chain.iter().find(is_on_branch).filter(|_| node.state == NodeState::Ok);
-        first.map_or(node.state_since, |block| block.at.max(node.state_since))
+        first.map_or(node.state_since, |block| {
+            block.earlier.and_then(|earlier| earlier.at).unwrap_or(block.at).max(node.state_since)
+        })
     }
 
     /// Symbol and style of a severity.

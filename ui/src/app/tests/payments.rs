@@ -164,6 +164,23 @@ fn reorg_names_a_reversed_payment_and_its_rival() {
     }
 }
 
+#[test]
+fn old_reorg_does_not_claim_that_its_payments_still_wait() {
+    for (missing_blocks, expected) in [(0, "1 dropped: 1 waiting for a block"), (1, "1 dropped: 1 no longer tracked")] {
+        let mut snapshot = snapshots::cluster(8, snapshots::TICK);
+        let reorg = Arc::make_mut(&mut snapshot.reorgs[0]);
+        reorg.fork = snapshot.chain[0].height - 1 - reorg.new.blocks.len() as u64 - missing_blocks;
+        reorg.old.blocks.truncate(1);
+        reorg.old.blocks[0].transactions = 1;
+        reorg.old.blocks[0].transfers = Some([payment(0x11, 1, PaymentStatus::Pending).transfer].into());
+
+        let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, snapshot);
+        press(&mut app, "6ww\n");
+        let page = text(&drawn(&mut app, 200, 40));
+        assert!(page.contains(expected), "{page}");
+    }
+}
+
 /// A payment of the node that was bumped and then cancelled, between two payments of others.
 pub(super) fn node_with_versions() -> Snapshot {
     let mut snapshot = node_with_alice();

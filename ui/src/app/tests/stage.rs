@@ -104,3 +104,34 @@ fn custom_protocol_opens_the_views_once() {
     app.set_snapshot(with_protocol);
     assert!(is_on_stage(&mut app));
 }
+
+#[test]
+fn panels_count_the_waiting_payments_that_are_not_listed() {
+    let mut snapshot = super::payments::node_with_versions();
+    let waiting = snapshot.payments.iter().find(|payment| payment.status.is_waiting()).unwrap();
+    snapshot.payments = vec![Arc::clone(waiting); 317];
+    snapshot.waiting_payments = Some(651);
+
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, with_stage(snapshot, vec![StagePanel::Mempool]));
+    let shown = page(&mut app);
+    assert!(shown.contains("317 of the waiting payments") && shown.contains("651 waiting"), "{shown}");
+
+    press(&mut app, "9");
+    let shown = page(&mut app);
+    assert!(shown.contains("651 waiting, 317 of them listed"), "{shown}");
+}
+
+#[test]
+fn story_goes_on_beyond_its_listed_scenes() {
+    use rumormill_scenario::state::{RunEvent, limits::MOMENTS};
+
+    let mut run = rumormill_scenario::testing::run::Run::new(2);
+    for _ in 0..MOMENTS {
+        run.apply(0, RunEvent::Scene(Scene::default()));
+    }
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, Snapshot::clone(&run.snapshot(0)));
+
+    run.apply(1, RunEvent::Scene(Scene { select: Some(1), ..Scene::default() }));
+    app.set_snapshot(run.snapshot(1));
+    assert_eq!(app.ui.node, 1);
+}

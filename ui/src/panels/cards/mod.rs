@@ -191,9 +191,11 @@ fn block_time(snapshot: &Snapshot) -> Option<Duration> {
 fn note(ctx: &RenderContext<'_>, rows: u16, columns: u16) -> String {
     let (snapshot, mark) = (ctx.snapshot, if rows > 1 { "dashed" } else { "in parentheses" });
     let secret = snapshot.chain.iter().filter(|block| block.is_secret && block.place != BlockPlace::Stale).count() as u64;
+    let has_earlier = snapshot.chain.iter().any(|block| block.is_secret && block.earlier.is_some());
+    let at_least = if has_earlier { "at least " } else { "" };
     let heaviest = heaviest_branch(snapshot).map(|branch| format!("{} has more work", ctx.theme.branch(branch).0));
     let notes = [
-        (secret > 0).then(|| format!("{mark}: {}", format::plural(secret, "secret block", "secret blocks"))),
+        (secret > 0).then(|| format!("{mark}: {at_least}{}", format::plural(secret, "secret block", "secret blocks"))),
         ctx.ui.selected_node().and_then(|node| Some((node, node.final_height?))).map(|(node, height)| {
             let whose = if snapshot.is_single() { String::new() } else { format!(" for {}", node.name) };
             format!("{} final{whose} up to {height}", final_mark(ctx))

@@ -17,9 +17,16 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let waiting = ctx.snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting());
     let mut waiting: Vec<_> = waiting.map(|payment| payment.transfer).collect();
     waiting.sort_by_key(|transfer| Reverse(transfer.fee));
-    let inside = frame(ctx, area, "Waiting payments, by fee", &format!("{} waiting", format::exact(waiting.len() as u64)));
+
+    let listed = waiting.len() as u64;
+    let unlisted = ctx.snapshot.unlisted_waiting();
+    let title = match unlisted {
+        0 => "Waiting payments, by fee".to_owned(),
+        _ => format!("{} of the waiting payments, by fee", format::exact(listed)),
+    };
+    let inside = frame(ctx, area, &title, &format!("{} waiting", format::exact(listed + unlisted)));
     let Some(highest) = waiting.first().map(|transfer| transfer.fee.max(1)) else {
-        return ctx.placeholder(inside, "none waits");
+        return ctx.placeholder(inside, if unlisted == 0 { "none waits" } else { "only older ones wait" });
     };
     let ((head, rest), room) = (layout::top(inside, 1), usize::from(inside.width.saturating_sub(DIVIDER)));
     let (plot, axis) = layout::bottom(rest, 1);

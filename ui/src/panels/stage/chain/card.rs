@@ -9,7 +9,7 @@ use crate::state::RenderContext;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 use rumormill_scenario::preset::{Stage, StagePanel};
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Snapshot, Transfer};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 
 /// Blocks with more room are hardly ever full.
@@ -49,9 +49,14 @@ pub(super) fn is_slow(stage: &Stage, block: &ChainBlock) -> bool {
     stage.streams.get(usize::from(block.stream)) > stage.streams.iter().min()
 }
 
+fn miner<'a>(snapshot: &'a Snapshot, block: &ChainBlock) -> Option<&'a Node> {
+    let id = block.miner_id.to_string();
+    snapshot.nodes.iter().find(|node| node.id == id)
+}
+
 /// The color of its branch, unless an adversary has mined it.
 pub(super) fn style(ctx: &RenderContext<'_>, stage: &Stage, block: &ChainBlock) -> Style {
-    let is_hostile = ctx.snapshot.nodes.iter().any(|node| node.adversary.is_some() && node.name == block.miner);
+    let is_hostile = miner(ctx.snapshot, block).is_some_and(|node| node.adversary.is_some());
     match block.place {
         BlockPlace::Stale => ctx.theme.label,
         _ if is_hostile => ctx.theme.bad,
@@ -78,7 +83,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, block
         ctx.line(layout::row(inside, 2)).put(&format::plural(count, "payment", "payments"), theme.label);
         return;
     }
-    let region = ctx.snapshot.nodes.iter().find(|node| node.name == block.miner).and_then(|node| node.group.as_deref());
+    let region = miner(ctx.snapshot, block).and_then(|node| node.group.as_deref());
     let mut lines = vec![(block.miner.clone(), style.bold())];
     let payments = story_payments(ctx, block);
     match detail {

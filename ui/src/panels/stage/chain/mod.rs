@@ -11,7 +11,7 @@ use card::Detail;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::preset::Stage;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, total_work};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, total_blocks, total_work};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::iter::successors;
@@ -138,7 +138,8 @@ fn describe(ctx: &RenderContext<'_>, stage: &Stage, window: &Window, tip: usize)
         }
         BlockPlace::Shared => ("main chain".to_owned(), theme.text),
     };
-    let length = (branch.len() > usize::from(is_stale)).then(|| format::plural(branch.len() as u64, "block", "blocks"));
+    let length =
+        (branch.len() > usize::from(is_stale)).then(|| format::plural(total_blocks(branch.iter().copied()), "block", "blocks"));
     let work = total_work(branch)
         .filter(|work| *work > 0 && !stage.streams.is_empty())
         .map(|work| format!("work {}", format::count(work)));
