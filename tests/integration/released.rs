@@ -310,6 +310,13 @@ fn history_of_a_watched_node_is_read() {
     assert!(!end.nodes[0].lacks_history);
     assert_eq!(end.nodes[0].reorgs.1, 2);
     assert!(end.events.iter().any(|event| event.text.starts_with("dave was banned")), "{:?}", end.events);
+
+    // What that release shows for the same recording.
+    let node = &end.nodes[0];
+    assert_eq!([end.relays.len(), end.payments.len(), node.peers[0].reputation_history.len(), node.bans.len()], [53, 20, 10, 1]);
+    assert_eq!([node.blocks_mined, end.totals.bytes_in, end.totals.duplicates], [12, 14_397, 12]);
+    assert_eq!([node.started_at, node.peers[0].connected_at].map(|at| (end.clock.elapsed - at).as_secs()), [22, 21]);
+    assert_eq!(node.address_book.as_ref().unwrap().entries.len(), 3);
 }
 
 #[test]
