@@ -3,7 +3,8 @@
 use super::node::NodeTopics;
 use crate::state::model::{ExternalPeer, Link, LinkEnd, Snapshot};
 use crate::state::records::LinkLine;
-use crate::state::topics::messages::Packets;
+use crate::state::topics::messages::{LinkTraffic, Packets};
+use crate::state::topics::peers::Connection;
 use rumormill_node::chain::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,17 +16,12 @@ pub(crate) struct Links {
     conditions: Vec<LinkLine>,
 }
 
-struct MeasuredLink {
-    link: Link,
-    /// The end whose traffic counters are used.
-    counted_by: u32,
-    packets: Packets,
-}
-
-impl MeasuredLink {
-    fn new((from, to): (u32, LinkEnd), counted_by: u32) -> Self {
-        Self { link: Link { from, to, ..Link::default() }, counted_by, packets: Packets::default() }
-    }
+/// What one node reports about a link.
+struct Report<'a> {
+    ends: (u32, LinkEnd),
+    node: u32,
+    connection: &'a Connection,
+    traffic: Option<&'a LinkTraffic>,
 }
 
 impl Links {
@@ -39,21 +35,32 @@ impl Links {
 
     pub(super) fn fill(&self, snapshot: &mut Snapshot, nodes: &BTreeMap<u32, NodeTopics>) {
         let external_peers = external_peers(nodes);
-        let mut links = measure(nodes, &external_peers.keys().copied().zip(0..).collect());
+        let reports = sorted_reports(nodes, &external_peers.keys().copied().zip(0..).collect());
+        let mut links: Vec<Link> = reports.chunk_by(|one, next| one.ends == next.ends).map(combine).collect();
 
+        // A cut link is listed even after its connection has ended.
+        let connected = links.len();
         for &(from, to) in &self.cuts {
-            let ends = between(from, to);
-            links.entry(ends).or_insert_with(|| MeasuredLink::new(ends, from)).link.cut = true;
+            match links[..connected].binary_search_by_key(&between(from, to), ends_of) {
+                Ok(position) => links[position].cut = true,
+                Err(_) => links.push(Link { from, to: LinkEnd::Node(to), cut: true, ..Link::default() }),
+            }
         }
+        links.sort_unstable_by_key(ends_of);
+
         for &LinkLine { from, to, there, back } in &self.conditions {
-            if let Some(measured) = links.get_mut(&between(from, to)) {
-                measured.link.configured = Some(if from <= to { (there, back) } else { (back, there) });
+            if let Ok(position) = links.binary_search_by_key(&between(from, to), ends_of) {
+                links[position].configured = Some(if from <= to { (there, back) } else { (back, there) });
             }
         }
 
-        snapshot.links = links.into_values().map(|measured| measured.link).collect();
+        snapshot.links = links;
         snapshot.external_peers = external_peers.into_values().collect();
     }
+}
+
+const fn ends_of(link: &Link) -> (u32, LinkEnd) {
+    (link.from, link.to)
 }
 
 fn between(one: u32, other: u32) -> (u32, LinkEnd) {
@@ -73,30 +80,42 @@ fn external_peers(nodes: &BTreeMap<u32, NodeTopics>) -> BTreeMap<NodeId, Externa
 }
 
 /// `positions` has the position of each external peer in the snapshot.
-fn measure(nodes: &BTreeMap<u32, NodeTopics>, positions: &BTreeMap<NodeId, u32>) -> BTreeMap<(u32, LinkEnd), MeasuredLink> {
-    let mut links = BTreeMap::new();
-    for (&index, node) in nodes {
-        for (connection, open) in node.connections.iter() {
-            let ends = match open.node() {
-                Some(other) => between(index, other),
-                None => (index, LinkEnd::ExternalPeer(positions[&open.id()])),
+fn sorted_reports<'a>(nodes: &'a BTreeMap<u32, NodeTopics>, positions: &BTreeMap<NodeId, u32>) -> Vec<Report<'a>> {
+    let mut reports = Vec::new();
+    for (&node, topics) in nodes {
+        for (id, connection) in topics.connections.iter() {
+            let ends = match connection.node() {
+                Some(other) => between(node, other),
+                None => (node, LinkEnd::ExternalPeer(positions[&connection.id()])),
             };
-            let MeasuredLink { link, counted_by, packets } = links.entry(ends).or_insert_with(|| MeasuredLink::new(ends, index));
-            link.rtt = link.rtt.or(open.rtt());
-            link.is_punched |= open.is_punched();
-
-            let Some(traffic) = node.traffic.link(connection) else { continue };
-            if *counted_by == index {
-                link.rate = link.rate.saturating_add(traffic.bytes_per_second());
-            }
-            // Losses are counted by the sender, so both ends are added.
-            if let Some(recent) = traffic.recent_packets() {
-                *packets = packets.plus(recent);
-                link.lost = Some(parts_per_million(packets.lost, packets.sent));
-            }
+            reports.push(Report { ends, node, connection, traffic: topics.traffic.link(id) });
         }
     }
-    links
+    reports.sort_by_key(|report| report.ends);
+    reports
+}
+
+/// Combines the reports about one link, of which there is at least one.
+fn combine(reports: &[Report<'_>]) -> Link {
+    let Report { ends: (from, to), node: first, .. } = reports[0];
+    let mut link = Link { from, to, ..Link::default() };
+    let mut packets = Packets::default();
+
+    for report in reports {
+        link.rtt = link.rtt.or(report.connection.rtt());
+        link.is_punched |= report.connection.is_punched();
+
+        // Each end counts the bytes of both directions, but only the packets that it sends.
+        let Some(traffic) = report.traffic else { continue };
+        if report.node == first {
+            link.rate = link.rate.saturating_add(traffic.bytes_per_second());
+        }
+        if let Some(recent) = traffic.recent_packets() {
+            packets = packets.plus(recent);
+            link.lost = Some(parts_per_million(packets.lost, packets.sent));
+        }
+    }
+    link
 }
 
 fn parts_per_million(part: u64, whole: u64) -> u32 {

@@ -145,7 +145,8 @@ impl NodeChain {
         node.blocks_mined = self.blocks_mined;
         node.blocks_received = self.blocks_received;
         node.reorgs = (self.reorgs.count, self.reorgs.deepest);
-        node.blocks = self.main_chain().map(OwnBlock::output).collect();
+        node.blocks.reserve_exact(self.blocks.len().min(MAIN_BLOCKS));
+        node.blocks.extend(self.main_chain().map(OwnBlock::output));
     }
 }
 

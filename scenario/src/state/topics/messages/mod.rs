@@ -11,5 +11,5 @@ pub(crate) use rates::{Packets, sum_traffic};
 pub(crate) use relays::{Note, Relays};
 pub(crate) use sequence::SequenceFold;
 pub(crate) use totals::TrafficTotals;
-pub(crate) use traffic::Traffic;
+pub(crate) use traffic::{LinkTraffic, Traffic};
 pub(crate) use values::Values;
