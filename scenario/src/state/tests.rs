@@ -198,6 +198,36 @@ fn fork_keeps_its_start_depth_and_work_beyond_the_listed_blocks() {
 }
 
 #[test]
+fn fork_lasts_while_a_node_is_on_a_branch_far_below_the_listed_blocks() {
+    let top = 8 + 2 * TREE_HEIGHTS;
+    let mut run = fork(2, 3);
+    for height in 9..=top {
+        run.mined(height * 1_000, 0, 1_000 + height, height);
+    }
+    assert_eq!(run.snapshot(top * 1_000).fork().map(|fork| fork.since), Some(5));
+
+    // The short branch still grows.
+    run.mined(top * 1_000, 1, 2_009, 9);
+    run.mined((top + 1) * 1_000, 0, 1_001 + top, top + 1);
+    let snapshot = run.snapshot((top + 1) * 1_000);
+    assert_eq!(snapshot.fork().map(|fork| fork.since), Some(5));
+    assert_eq!(snapshot.branch_work(&snapshot.chain[0]), Some(400));
+
+    run.tip((top + 2) * 1_000, 1, 1_001 + top, top + 1);
+    assert_eq!(run.snapshot((top + 3) * 1_000).fork(), None);
+}
+
+#[test]
+fn blocks_with_the_same_short_id_are_told_apart() {
+    let mut twin = block(1);
+    twin.0[31] = 1;
+    let mut run = Run::new(2);
+    run.tip(0, 0, 1, 1);
+    run.event(0, 1, Event::TipChanged { id: twin, height: 1, balance: 0, transactions: 0 });
+    assert_problem(&run.snapshot(20_000), "fork since block 0");
+}
+
+#[test]
 fn reorg_keeps_its_totals_beyond_the_listed_blocks() {
     let depth = TREE_HEIGHTS + 1;
     let reorg = Event::Reorg { depth, fork_height: 5, old_tip: block(1_005 + depth), new_tip: block(2_005 + depth) };

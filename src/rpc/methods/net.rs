@@ -8,7 +8,7 @@ use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
 use rumormill_node::wire::limits::MAX_DATA;
 use rumormill_scenario::state::model::{Ban, KnownAddress, Peer};
 use rumormill_scenario::values::format;
-use rumormill_scenario::values::format::{id_prefix, short_id};
+use rumormill_scenario::values::format::short_id;
 use rumormill_scenario::{PeerAddress, system_time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -71,10 +71,9 @@ struct PeerInfo {
 
 async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
     let snapshot = call.server.run.snapshot();
-    let is_known = |peer: &Peer| peer.node.is_some() || snapshot.others.iter().any(|(_, id)| *id == peer.id);
     let info = |peer: &Peer| PeerInfo {
         id: peer.id.clone(),
-        name: if is_known(peer) && peer.name != id_prefix(&peer.id) { &peer.name } else { short_id(&peer.id) }.to_owned(),
+        name: if peer.has_given_name { &peer.name } else { short_id(&peer.id) }.to_owned(),
         label: peer.name.clone(),
         address: peer.address.clone(),
         direction: format::direction(peer.direction),

@@ -26,7 +26,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, 
     let title = format!("Block {} {}", block.height, block.id);
     let inside = ctx.frame(area, &title, &format!("{arrows} other blocks {separator} Esc goes back"));
     let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
-    let position = snapshot.chain.iter().position(|other| other.id == block.id);
+    let position = snapshot.chain.iter().position(|other| other.hashes.0 == block.hashes.0);
     let label = |block: &ChainBlock| format!("{} {}", block.height, block.id);
     let parent = block.parent.and_then(|parent| snapshot.chain.get(parent)).map_or_else(|| "not listed".to_owned(), label);
     let children: Vec<_> =

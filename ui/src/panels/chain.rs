@@ -13,8 +13,8 @@ use crate::widgets::list::{Cursor, Scroll};
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Relay, RelayKind, Snapshot};
-use rumormill_scenario::values::format::{self, short_id};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Relay, Snapshot};
+use rumormill_scenario::values::format;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// As many names as fit into `columns`, and the number of the others: `n0 n1 n4 +12`
@@ -55,8 +55,8 @@ fn id((_, block): &(usize, &ChainBlock)) -> String {
 
 /// For each block, whether it is on the main chain of a node.
 pub(crate) fn main_chain(snapshot: &Snapshot, node: &Node) -> Vec<bool> {
-    let tip = short_id(&node.tip);
-    let mut next = snapshot.chain.iter().position(|block| block.height == node.height && block.id == tip);
+    let tip = node.tip.parse().ok();
+    let mut next = snapshot.chain.iter().position(|block| Some(block.hashes.0) == tip);
     let mut main_chain = vec![false; snapshot.chain.len()];
     while let Some(position) = next {
         main_chain[position] = true;
@@ -208,7 +208,7 @@ fn cells<'a>(blocks: &'a [ChainBlock]) -> impl Fn(&RenderContext<'_>, &'a ChainB
 
 /// The relay of a block, if it is still in the snapshot.
 pub(crate) fn relay<'a>(snapshot: &'a Snapshot, block: &ChainBlock) -> Option<&'a Relay> {
-    snapshot.relays.iter().map(|relay| &**relay).find(|relay| relay.kind == RelayKind::Block && relay.id == block.id)
+    snapshot.relays.iter().map(|relay| &**relay).find(|relay| relay.is_of(block))
 }
 
 /// `5,120`; `--` if it is unknown.

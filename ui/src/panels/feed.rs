@@ -55,7 +55,7 @@ pub(super) fn is_traced(kind: RelayKind) -> bool {
 }
 
 pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payment> {
-    ui.summary.payments.get(&relay.id).filter(|_| relay.kind == RelayKind::Transaction).map(|payment| &**payment)
+    ui.summary.payments.get(&relay.key?).filter(|_| relay.kind == RelayKind::Transaction).map(|payment| &**payment)
 }
 
 /// `is_short`: the list is a summary, whose times need no tenths of a second.
@@ -121,7 +121,7 @@ fn path_of(ctx: &RenderContext<'_>, relay: &Relay, room: usize) -> Words {
         names => stops.push((format!("{} peers", names.len() as u64 + relay.unlisted_receivers), label)),
     }
     if stops.len() < 2 {
-        let is_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && block.id == relay.id);
+        let is_secret = ctx.snapshot.chain.iter().any(|block| block.is_secret && relay.is_of(block));
         stops.extend(is_secret.then(|| (" keeps it secret".to_owned(), label)));
         return if ctx.snapshot.is_single() { Words::new() } else { stops };
     }
@@ -169,7 +169,7 @@ fn sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
 /// `block 214 by carol, 6 payments`
 fn block_sentence(ctx: &RenderContext<'_>, relay: &Relay) -> Sentence {
     let theme = ctx.theme;
-    let block = ctx.snapshot.chain.iter().rev().find(|block| block.id == relay.id);
+    let block = ctx.snapshot.chain.iter().rev().find(|block| relay.is_of(block));
     let is_stale = block.is_some_and(|block| block.place == BlockPlace::Stale);
     let mut words =
         vec![(format!("block {}", relay.height.unwrap_or_default()), if is_stale { theme.label } else { theme.title })];

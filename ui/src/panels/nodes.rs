@@ -103,6 +103,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
         let chain = usize::from(!ctx.snapshot.is_chainless);
         let uptime = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(node.started_at));
         let restarts = node.record.as_ref().map_or(0, |record| record.restarts);
+        let more = if node.record.as_ref().is_some_and(|record| record.has_more_restarts) { "+" } else { "" };
         let unless_zero = |count: u64, text: String| if count > 0 { text } else { String::new() };
         let started =
             |text: String| if node.state == NodeState::Starting || is_watch && node.id.is_empty() { String::new() } else { text };
@@ -115,7 +116,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
             state.cell(word, state_style),
             Column::number(0, "up", 8 * watched).cell(running(uptime), numbers),
             Column::number(0, "restarts", 10 * watched)
-                .cell(started(restarts.to_string()), if restarts > 0 { theme.warn } else { theme.label }),
+                .cell(started(format!("{restarts}{more}")), if restarts > 0 { theme.warn } else { theme.label }),
             Column::number(0, "height", (heights + watched) * chain).cell(started(format::exact(node.height)), numbers),
             Column::number(11, "behind", 8 * chain).cell(started(unless_zero(node.lag, format::count(node.lag))), numbers),
             Column::number(2, "peers", 7).cell(running(node.peers.len().to_string()), numbers),

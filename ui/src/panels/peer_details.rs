@@ -79,7 +79,7 @@ pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer:
         ("last request", or_none(&peer.last_request)),
         ("last message", or_none(&peer.last_received)),
         ("height", format!("{}, as far as this node knows", peer.height)),
-        ("ping", round_trips(peer)),
+        ("recent pings", round_trips(peer)),
         ("health", peer.health.map_or_else(|| "--".to_owned(), |health| format!("{health}%"))),
         ("connected", format!("for {connected}, {}", format::direction(peer.direction))),
         ("version", format!("{} protocol {}", if peer.agent.is_empty() { "--" } else { &peer.agent }, peer.version)),

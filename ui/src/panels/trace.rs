@@ -108,7 +108,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
     let (left, below) = layout::top(left, height.min(left.height - note_height));
     let visible = usize::from(left.height.saturating_sub(1));
     let first = scroll.visible(visible, branches.len()).start;
-    draw_tree(ctx, left, &branches, first);
+    draw_tree(ctx, left, &branches, first, relay.hops.len() >= relay.seen.0 as usize);
     if note_height > 0 {
         ctx.line(below).skip(1).put(label, label_style).put(&nodes, theme.text);
     }
@@ -159,7 +159,8 @@ fn measured(time: Duration) -> String {
     if time < Relay::SHORTEST_TIME { "?".to_owned() } else { format::millis(time) }
 }
 
-fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first: usize) {
+/// Without `has_all_hops`, the slowest one may not be listed.
+fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first: usize, has_all_hops: bool) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let [branch_line, last_line, continued, blank] =
         ctx.glyphs.set.choose(["├─ ", "└─ ", "│  ", "   "], ["|- ", "`- ", "|  ", "   "]);
@@ -195,7 +196,7 @@ fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first
         writer.skip(1).left(line_columns, &lines, theme.link).left(columns - line_columns, &name(branch), color.bold());
         writer.right(TIME, &text, style);
         let time = hop_time(branch);
-        let is_slowest = time.is_some() && time == slowest;
+        let is_slowest = has_all_hops && time.is_some() && time == slowest;
         let style = if is_slowest { theme.title } else { theme.label };
         writer.right(TIME, &time.map_or_else(|| "--".to_owned(), measured), style).skip(2);
         let bar = writer.room().saturating_sub(SLOWEST.len() + 1).min(24);

@@ -73,7 +73,7 @@ mod tests {
         let minutes = |count: u64| Duration::from_secs(count * 60);
         let trouble = |from, until, severity| Trouble { from: minutes(from), until: minutes(until), severity };
         let troubles = vec![trouble(16, 21, Severity::Warning), trouble(22, 22, Severity::Critical)];
-        let record = TrackRecord { since: minutes(12), restarts: 0, troubles };
+        let record = TrackRecord { since: minutes(12), troubles, ..TrackRecord::default() };
         let (unknown, [well, warning, critical]) =
             (Period::Unknown, [None, Some(Severity::Warning), Some(Severity::Critical)].map(Period::Known));
         assert_eq!(periods(&record, minutes(29), 6).collect::<Vec<_>>(), [unknown, unknown, well, warning, critical, well]);

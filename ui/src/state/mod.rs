@@ -87,8 +87,8 @@ pub(crate) struct Summary {
     /// For each node, the mean reputation that it has with its peers.
     pub reputation: Vec<Option<f64>>,
     pub status: Status,
-    /// By their short ids.
-    pub payments: BTreeMap<String, Arc<Payment>>,
+    /// By the [key](Relay::key) of their relays.
+    pub payments: BTreeMap<u64, Arc<Payment>>,
     /// Branches that the next block does not end.
     pub has_fork: bool,
     /// Nodes whose links are all cut.
@@ -109,7 +109,7 @@ impl Summary {
         Self {
             reputation: sums.into_iter().map(|(sum, count)| (count > 0).then(|| sum / f64::from(count))).collect(),
             status: Status::new(snapshot),
-            payments: snapshot.payments.iter().map(|payment| (payment.id.short(), Arc::clone(payment))).collect(),
+            payments: snapshot.payments.iter().map(|payment| (payment.key(), Arc::clone(payment))).collect(),
             has_fork: snapshot.fork().is_some(),
             cut_off: snapshot.cut_off_nodes(),
             sides: snapshot.sides(),

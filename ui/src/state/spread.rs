@@ -28,7 +28,7 @@ impl Spread {
         if let Some(block) = &mut self.block {
             self.shown += by;
             // It may still be spreading.
-            if let Some(newer) = snapshot.relays.iter().find(|relay| relay.id == block.id && relay.kind == RelayKind::Block) {
+            if let Some(newer) = snapshot.relays.iter().find(|relay| relay.key == block.key && relay.kind == RelayKind::Block) {
                 block.clone_from(newer);
             }
             self.arrivals = arrivals(block);
@@ -42,7 +42,7 @@ impl Spread {
             .relays
             .iter()
             .find(has_spread)
-            .filter(|block| self.last.as_ref().is_none_or(|last| last.id != block.id))
+            .filter(|block| self.last.as_ref().is_none_or(|last| last.key != block.key))
             .cloned();
         if let Some(block) = &self.block {
             self.arrivals = arrivals(block);
@@ -143,8 +143,16 @@ mod tests {
     fn snapshot(id: &str) -> Snapshot {
         let hops = vec![hop(0, None, 0), hop(1, Some(0), 10), hop(3, Some(0), 20), hop(2, Some(1), 30)];
         let took = Duration::from_millis(30);
-        let block =
-            Relay { id: id.to_owned(), height: Some(7), kind: RelayKind::Block, hops, took, seen: (4, 4), ..Relay::default() };
+        let block = Relay {
+            id: id.to_owned(),
+            key: id.bytes().next().map(u64::from),
+            height: Some(7),
+            kind: RelayKind::Block,
+            hops,
+            took,
+            seen: (4, 4),
+            ..Relay::default()
+        };
         let other = Relay { kind: RelayKind::Transaction, ..block.clone() };
         Snapshot { relays: vec![other.into(), block.into()], ..Snapshot::default() }
     }

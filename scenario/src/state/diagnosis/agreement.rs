@@ -4,7 +4,8 @@ use super::{WARM_UP, behind, fault_label, has_no_peers, is_settled, report, repo
 use crate::state::model::{
     FaultKind, FaultLine, Link, LinkEnd, Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, branch_letter,
 };
-use crate::values::format::{self, short_id};
+use crate::values::format;
+use rumormill_node::chain::BlockId;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -66,11 +67,11 @@ pub(super) fn node_set(nodes: &[&Node]) -> String {
 
 /// `n0, n1, n7` or `n3..n6`. Other names than these have no order, so they are not abbreviated.
 pub(super) fn names(nodes: &[&Node]) -> String {
-    let is_numbered = |node: &Node| node.name.strip_prefix('n').and_then(|number| number.parse().ok()) == Some(node.index);
-    let names = nodes.chunk_by(|a, b| a.index + 1 == b.index && is_numbered(a) && is_numbered(b)).flat_map(|range| match range {
-        [first, .., last] if range.len() > 2 => vec![(format!("{}..{}", first.name, last.name), range.len())],
-        _ => range.iter().map(|node| (node.name.clone(), 1)).collect(),
-    });
+    let names =
+        nodes.chunk_by(|a, b| a.index + 1 == b.index && a.is_numbered() && b.is_numbered()).flat_map(|range| match range {
+            [first, .., last] if range.len() > 2 => vec![(format!("{}..{}", first.name, last.name), range.len())],
+            _ => range.iter().map(|node| (node.name.clone(), 1)).collect(),
+        });
     let (names, counts): (Vec<String>, Vec<usize>) = names.take(MAX_NAMES).unzip();
     let listed: usize = counts.iter().sum();
     let more = if listed < nodes.len() { format!(" and {} more", nodes.len() - listed) } else { String::new() };
@@ -122,17 +123,17 @@ pub(super) fn partitioned(snapshot: &Snapshot, partitions: &[Vec<&Node>], proble
     report_with_keys(problems, ProblemKind::Partition, Severity::Warning, Subject::Cluster, text, keys);
 }
 
-/// The short id of a node's block at a height, and when the node received it.
-fn block_at(node: &Node, height: u64) -> Option<(&str, Duration)> {
+/// A node's block at a height, and when the node received it.
+fn block_at(node: &Node, height: u64) -> Option<(BlockId, Duration)> {
     if node.height == height {
-        return Some((short_id(&node.tip), node.tip_since));
+        return Some((node.tip.parse().ok()?, node.tip_since));
     }
-    node.blocks.iter().find(|block| block.height == height).map(|block| (short_id(&block.id), block.at))
+    node.blocks.iter().find(|block| block.height == height).map(|block| (block.hash, block.at))
 }
 
 /// Nodes with the same block at the compared height.
 struct Branch<'a> {
-    id: &'a str,
+    id: BlockId,
     nodes: Vec<&'a Node>,
     /// When the first of them received the block.
     since: Duration,
@@ -147,8 +148,7 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let Some(height) = nodes.iter().map(|node| node.height).min() else { return };
     let mut branches: Vec<Branch<'_>> = Vec::new();
     for node in nodes {
-        let Some((id, since)) = block_at(node, height).filter(|(id, since)| !id.is_empty() && is_settled(snapshot, *since))
-        else {
+        let Some((id, since)) = block_at(node, height).filter(|(_, since)| is_settled(snapshot, *since)) else {
             continue;
         };
         match branches.iter_mut().find(|branch| branch.id == id) {
@@ -168,7 +168,7 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     // The same names as everywhere else.
     let name = |branch: &Branch<'_>| match branch.nodes[0].branch {
         Some(number) => branch_letter(number).to_owned(),
-        None => branch.id.get(..4).unwrap_or(branch.id).to_owned(),
+        None => branch.id.short().chars().take(4).collect(),
     };
     // The work decides which one stays.
     let work = |branch: &Branch<'_>| {

@@ -43,6 +43,7 @@ fn healthy() -> Snapshot {
                 .map(|back| BlockLine {
                     height: 100 - back,
                     id: format!("{:08}", 100 - back),
+                    hash: format!("{:064}", 100 - back).parse().unwrap(),
                     at: seconds(NOW - 20 - back * 10),
                     ..BlockLine::default()
                 })
@@ -211,6 +212,7 @@ fn fork(snapshot: &mut Snapshot, position: usize, from: u64) {
     let node = &mut snapshot.nodes[position];
     for block in node.blocks.iter_mut().filter(|block| block.height >= from) {
         block.id = format!("ff{:06}", block.height);
+        block.hash = format!("ff{:06}{:056}", block.height, 0).parse().unwrap();
     }
     node.tip = format!("ff{:06}{:056}", node.height, 0);
 }

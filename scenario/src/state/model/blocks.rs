@@ -32,6 +32,8 @@ pub struct BlockLine {
     pub from: Option<String>,
     /// Peers that reported that they added the block to their main chain. They report only blocks of this node.
     pub accepted: u32,
+    /// Its whole id.
+    pub hash: BlockId,
 }
 
 impl BlockLine {

@@ -9,6 +9,7 @@ use crate::state::limits::PAYMENTS;
 use crate::values::format;
 use rumormill_node::chain::{AccountId, Mempool, NodeId};
 use rumormill_node::proto::Failure;
+use rumormill_node::util::id_prefix;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::iter::successors;
@@ -184,6 +185,11 @@ impl Relay {
     pub fn duplicates(&self) -> u64 {
         self.duplicates
     }
+
+    /// Whether it traces this block.
+    pub fn is_of(&self, block: &ChainBlock) -> bool {
+        self.key == Some(id_prefix(&block.hashes.0.0))
+    }
 }
 
 impl Totals {
@@ -211,6 +217,16 @@ impl Node {
     /// The number of its bans, listed or not.
     pub fn ban_count(&self) -> u64 {
         self.unlisted_bans.saturating_add(self.bans.len() as u64)
+    }
+
+    /// Whether it is only known by its number in the cluster, like `n3`.
+    pub fn is_numbered(&self) -> bool {
+        self.name == format!("n{}", self.index)
+    }
+
+    /// Whether it tries to spend coins twice.
+    pub fn spends_twice(&self) -> bool {
+        self.adversary.as_deref() == Some(AttackKind::DOUBLE_SPEND)
     }
 
     /// Whether it is an adversary that keeps blocks secret.

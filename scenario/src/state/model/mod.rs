@@ -416,6 +416,8 @@ pub struct Peer {
     pub rate_history: Vec<u64>,
     /// Penalties of about the last minute that [`reputation_history`](Self::reputation_history) has no room for, newest first.
     pub unlisted_penalties: Vec<Penalties>,
+    /// Its [`name`](Self::name) comes from the cluster or class. Otherwise it is the peer's own claim, its address or its short id.
+    pub has_given_name: bool,
 }
 
 /// Messages that wait for a peer.
@@ -682,6 +684,8 @@ pub struct Relay {
     pub duplicates: u64,
     /// Further peers that [`sent_to`](Self::sent_to) has no room for.
     pub unlisted_receivers: u64,
+    /// The [`id_prefix`](rumormill_node::util::id_prefix) of the block, transaction or message; `None` for other entries.
+    pub key: Option<u64>,
 }
 
 impl Relay {

@@ -1,6 +1,7 @@
 //! Recent payments and their lives.
 
 use super::{PaymentStatus, Transfer, TxId};
+use rumormill_node::util::id_prefix;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -36,6 +37,11 @@ pub struct PaymentStep {
 }
 
 impl Payment {
+    /// The [key](super::Relay::key) of its relay.
+    pub fn key(&self) -> u64 {
+        id_prefix(&self.id.0)
+    }
+
     /// When it got its status.
     pub fn since(&self) -> Duration {
         self.steps.last().map_or(self.at, |step| step.at)

@@ -44,6 +44,8 @@ pub struct TrackRecord {
     pub restarts: u64,
     /// Those of the last [`TrackRecord::LENGTH`]. They can overlap.
     pub troubles: Vec<Trouble>,
+    /// The node had restarted more often than its journal holds, so [`restarts`](Self::restarts) is a lower bound.
+    pub has_more_restarts: bool,
 }
 
 impl TrackRecord {

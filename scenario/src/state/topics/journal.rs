@@ -34,6 +34,8 @@ pub(crate) struct Journal {
     incidents: Vec<Incident>,
     /// The number of restarts, once `incidents` may no longer have them all.
     counted_restarts: u64,
+    /// The start of the node's own journal, if that was full when the watcher got it. Earlier restarts are unknown.
+    cut_at: Option<Time>,
 }
 
 impl Journal {
@@ -104,6 +106,12 @@ impl Journal {
         let Some(first) = own.iter().map(|incident| incident.at).min() else { return };
         if self.counted_restarts > 0 {
             self.counted_restarts += self.missed_starts(&own);
+        }
+
+        let own_runs: Vec<Time> = own.iter().filter(|own| class(&own.what) == RUNS).map(|own| own.at).collect();
+        // A restart loop gives up two entries at a time.
+        if own_runs.len() + 1 >= JOURNAL[RUNS] && self.counted_restarts == 0 {
+            self.cut_at = own_runs.first().copied();
         }
 
         let outages: Vec<Time> =
@@ -199,6 +207,7 @@ impl Journal {
             since: runs.first().map_or(now, |first| time_of(first)),
             restarts: self.restarts(began),
             troubles: self.incidents.iter().filter_map(trouble).collect(),
+            has_more_restarts: self.cut_at.is_some_and(|at| at + TrackRecord::LENGTH >= Time(0) + began),
         }
     }
 }
@@ -280,6 +289,24 @@ mod tests {
             [(5_000, 5_060, Severity::Critical), (5_500, 5_520, Severity::Warning), (5_990, 6_000, Severity::Warning)]
         );
         assert_eq!((record.since, record.restarts), (seconds(0), 1));
+    }
+
+    #[test]
+    fn restarts_are_a_lower_bound_if_the_node_has_forgotten_recent_ones() {
+        let record = |runs: u64, began| {
+            let mut own = Journal::default();
+            for run in 0..runs {
+                own.add(Incident { at: Time(0) + seconds(run * 10), what: Happening::Started });
+                own.add(Incident { at: Time(0) + seconds(run * 10 + 5), what: Happening::Crashed });
+            }
+            let mut seen = Journal::default();
+            seen.adopt(own.incidents);
+            seen.record(began, began)
+        };
+        let fitting = JOURNAL[RUNS] as u64 / 2;
+        assert!(!record(fitting - 1, seconds(300)).has_more_restarts);
+        assert!(record(fitting + 1, seconds(300)).has_more_restarts);
+        assert!(!record(fitting + 1, TrackRecord::LENGTH + seconds(300)).has_more_restarts);
     }
 
     #[test]

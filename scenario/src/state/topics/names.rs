@@ -26,7 +26,12 @@ pub fn default_name(id: &NodeId) -> String {
 
 /// A name as people see it.
 pub(crate) fn shown_name(id: &NodeId, name: &str) -> String {
-    if name == default_name(id) { id.short() } else { name.to_owned() }
+    own_name(id, name).unwrap_or_else(|| id.short())
+}
+
+/// Records give a node without a name its [`default_name`].
+fn own_name(id: &NodeId, name: &str) -> Option<String> {
+    (name != default_name(id)).then(|| name.to_owned())
 }
 
 /// The user agent of a node with a name: `rumormill/0.1.1 (alice)`. Older nodes show it as it is.
@@ -61,8 +66,8 @@ pub struct Names {
     unnamed: BTreeMap<u32, CalledBy>,
     // The random order of the maps has no effect on any result.
     ids: HashMap<NodeId, u32>,
-    /// Names of other nodes.
-    peers: HashMap<NodeId, String>,
+    /// Names of other nodes; `None` for those that have none.
+    peers: HashMap<NodeId, Option<String>>,
     /// What peers are called after their handshakes, the oldest first.
     learned: VecDeque<(NodeId, String)>,
     /// Whether a block is named together with its stream.
@@ -93,7 +98,7 @@ impl Names {
 
     /// Sets the names of nodes that are not observed, in place of the ones before.
     pub fn set_peers(&mut self, names: &[(NodeId, String)]) {
-        self.peers = names.iter().map(|(id, name)| (*id, shown_name(id, name))).collect();
+        self.peers = names.iter().map(|(id, name)| (*id, own_name(id, name))).collect();
     }
 
     /// Sets the id of a node. Returns whether it is new.
@@ -154,7 +159,8 @@ impl Names {
 
     /// The nodes that are not observed, with their names.
     pub(crate) fn others(&self) -> Vec<(NodeId, String)> {
-        let given: BTreeMap<_, _> = self.peers.clone().into_iter().collect();
+        let given: BTreeMap<_, _> =
+            self.peers.iter().map(|(id, name)| (*id, name.clone().unwrap_or_else(|| id.short()))).collect();
         self.learned.iter().cloned().chain(given).collect()
     }
 
@@ -175,7 +181,7 @@ impl Names {
 
     fn is_taken(&self, name: &str) -> bool {
         let learned = self.learned.iter().map(|(_, name)| name);
-        let known = self.nodes.iter().chain(self.peers.values()).chain(learned).map(String::as_str);
+        let known = self.nodes.iter().chain(self.peers.values().flatten()).chain(learned).map(String::as_str);
         // The dashboard of a node calls it `you`.
         known.chain(["you"]).any(|known| known.eq_ignore_ascii_case(name))
     }
@@ -197,8 +203,16 @@ impl Names {
     /// The name of a node if it is known, or else the short id.
     pub fn peer(&self, id: &NodeId) -> String {
         let learned = || self.learned.iter().rev().find(|(known, _)| known == id).map(|(_, name)| name);
-        let other = || self.peers.get(id).or_else(learned).cloned().unwrap_or_else(|| id.short());
+        let other = || self.peers.get(id).map_or_else(learned, Option::as_ref).cloned().unwrap_or_else(|| id.short());
         self.index_of(id).map_or_else(other, |index| self.node(index).into_owned())
+    }
+
+    /// Whether the run has given a node its name, rather than the node claiming one or having none.
+    pub(crate) fn is_given(&self, id: &NodeId) -> bool {
+        match self.index_of(id) {
+            Some(index) => !matches!(self.unnamed.get(&index), Some(CalledBy::Id(_))),
+            None => self.peers.get(id).is_some_and(Option::is_some),
+        }
     }
 
     pub(crate) fn named(&self, id: NodeId) -> NamedPeer {

@@ -3,6 +3,8 @@
 
 use crate::state::diagnosis::diagnose;
 use crate::state::model::*;
+use rumormill_node::chain::BlockId;
+use rumormill_node::util::id_prefix;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,6 +45,10 @@ fn id(seed: u64) -> String {
 
 fn short_id(id: &str) -> String {
     id.trim_start_matches('0')[..8].into()
+}
+
+fn hash(seed: u64) -> BlockId {
+    id(seed).parse().unwrap_or_default()
 }
 
 const DOWN: u32 = 2;
@@ -222,6 +228,7 @@ pub fn cluster(count: u32, tick: u64) -> Snapshot {
                             at: seconds((tick - tick % 5).saturating_sub(back * 5)),
                             from: (miner != seed).then(|| format!("n{}", (seed + 1) % u64::from(count))),
                             accepted: 0,
+                            hash: hash(at),
                         }
                     })
                     .collect(),
@@ -320,6 +327,7 @@ pub fn partitioned(tick: u64) -> Snapshot {
             node.blocks.remove(0);
             for block in node.blocks.iter_mut().filter(|block| block.height > fork) {
                 block.id = short_id(&id(block.height + BRANCH));
+                block.hash = hash(block.height + BRANCH);
             }
         }
     }
@@ -327,6 +335,7 @@ pub fn partitioned(tick: u64) -> Snapshot {
     for relay in snapshot.relays.iter_mut().map(Arc::make_mut) {
         if let (RelayKind::Block, Some(height)) = (relay.kind, relay.height) {
             relay.id = short_id(&id(height));
+            relay.key = Some(id_prefix(&hash(height).0));
         }
     }
     chain::add_reorgs(&mut snapshot);
@@ -556,6 +565,7 @@ fn relays(tick: u64, best: u64, count: u32) -> Vec<Arc<Relay>> {
             let base = Relay {
                 at: Duration::from_millis(at * 1000 + back * 37 % 1000),
                 id: short_id(&id(at * 3)),
+                key: Some(id_prefix(&hash(at * 3).0)),
                 seen: (running, running),
                 ..Relay::default()
             };

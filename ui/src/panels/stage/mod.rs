@@ -92,7 +92,7 @@ fn subject<'a>(ctx: &RenderContext<'a>, stage: &Stage) -> Option<&'a Node> {
 
 /// Whether the preset has given a node a name, or it spends coins twice. Its payments are a part of the story.
 fn is_named(node: &Node) -> bool {
-    node.adversary.as_deref() == Some("double-spend") || node.name.strip_prefix('n') != Some(&node.index.to_string())
+    node.spends_twice() || !node.is_numbered()
 }
 
 /// The node of an account, if it [`is_named`].

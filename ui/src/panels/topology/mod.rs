@@ -106,15 +106,18 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, planned: usize, metric:
     // A large drawing does not touch its frame.
     let drawing = drawing.inner(Margin::new(drawing.width / 24, drawing.height / 14));
     let is_grouped = snapshot.layout.is_grouped;
-    let names = snapshot.nodes.iter().map(|node| &node.name).chain(snapshot.external_peers.iter().map(|peer| &peer.name));
     // In a group, only the group has a name, in the row above it.
-    let subject = ctx.ui.stage().and_then(|stage| snapshot.node(stage.subject?));
-    let has_name = |name: &String| match subject.filter(|node| node.name == *name) {
-        Some(node) => node.group.as_ref() != Some(name) || !is_grouped,
-        None => !is_grouped && (ctx.ui.stage().is_none() || planned <= Layout::MAX_NODES),
+    let subject = ctx.ui.stage().and_then(|stage| stage.subject);
+    let shows_names = !is_grouped && (ctx.ui.stage().is_none() || planned <= Layout::MAX_NODES);
+    let has_name = |node: &Node| {
+        if subject == Some(node.index) { node.group.as_ref() != Some(&node.name) || !is_grouped } else { shows_names }
     };
-    let columns = |name: &String| if !has_name(name) { 0 } else { width(name).min(usize::from(drawing.width) / 4) as u16 + 1 };
-    let columns: Vec<u16> = names.map(columns).collect();
+    let name_columns = |name: &str, is_shown: bool| {
+        if is_shown { width(name).min(usize::from(drawing.width) / 4) as u16 + 1 } else { 0 }
+    };
+    let of_nodes = snapshot.nodes.iter().map(|node| name_columns(&node.name, has_name(node)));
+    let of_peers = snapshot.external_peers.iter().map(|peer| name_columns(&peer.name, shows_names));
+    let columns: Vec<u16> = of_nodes.chain(of_peers).collect();
     let Places { places, dividers } =
         Places::new(snapshot, planned, &ctx.ui.summary.sides, layout::top(drawing, is_grouped.into()).1, &columns);
 

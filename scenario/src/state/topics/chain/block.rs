@@ -91,6 +91,7 @@ impl Block {
             stream: self.stream,
             at: self.at.output(),
             age: self.age,
+            hash: self.id,
             ..BlockLine::default()
         }
     }

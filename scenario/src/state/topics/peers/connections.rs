@@ -35,6 +35,8 @@ pub(crate) struct Connection {
     /// The index of the peer, if it is observed. Each watcher has its own indices.
     #[serde(skip)]
     node: Option<u32>,
+    #[serde(skip)]
+    has_given_name: bool,
     address: Formatted<SocketAddr>,
     direction: Direction,
     connected_at: RunTime,
@@ -72,6 +74,7 @@ impl Connections {
                     id: Formatted::new(*peer),
                     name: context.names.peer(peer),
                     node: context.names.index_of(peer),
+                    has_given_name: context.names.is_given(peer),
                     address: Formatted::new(*address),
                     direction: *direction,
                     connected_at: context.at,
@@ -171,6 +174,7 @@ impl Connections {
         for open in self.open.values_mut().filter(|open| ids.contains(&open.id())) {
             open.name = names.peer(&open.id());
             open.node = names.index_of(&open.id());
+            open.has_given_name = names.is_given(&open.id());
         }
     }
 
@@ -251,6 +255,7 @@ impl Connection {
             node: self.node,
             id: self.id.output(),
             name: self.name.clone(),
+            has_given_name: self.has_given_name,
             address: self.address.output(),
             direction: self.direction,
             connected_at: self.connected_at.output(),

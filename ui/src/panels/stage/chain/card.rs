@@ -96,7 +96,9 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, block
                 if count >= stage.block_capacity { "full".to_owned() } else { format!("{count}/{}", stage.block_capacity) };
             let cells = bars::filled(ctx, count, stage.block_capacity, columns.saturating_sub(6));
             lines.push((format!("{cells} {amount}").trim_start().to_owned(), style));
-            let lowest = block.transfers.iter().flat_map(|all| all.iter()).map(|transfer| transfer.fee).min();
+            // A large block lists only its first transfers, which have the highest fees.
+            let all = block.transfers.iter().filter(|listed| listed.len() as u64 == count);
+            let lowest = all.flat_map(|all| all.iter()).map(|transfer| transfer.fee).min();
             lines.extend(lowest.map(|fee| (format!("fees from {}", format::coins(fee)), theme.label)));
         }
         _ => {

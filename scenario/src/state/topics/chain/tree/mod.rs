@@ -1,7 +1,7 @@
 //! The recent blocks of all nodes, and the branches that the nodes are on.
 //!
 //! The tree keeps the last [`TREE_HEIGHTS`] heights. A fork can be older, so a block that is dropped from a branch leaves its totals with
-//! its children.
+//! its children. The tip of a branch that has fallen further behind stays, because the fork lasts as long as a node follows it.
 
 use super::block::{Block, Stretch, TreeBlock};
 use crate::state::limits::{TREE_BLOCKS, TREE_HEIGHTS};
@@ -74,7 +74,7 @@ impl BlockTree {
     }
 
     /// Adds a recent block, or what is new about a known one.
-    fn merge(&mut self, new: TreeBlock) {
+    fn merge(&mut self, mut new: TreeBlock) {
         if let Some(position) = self.position(new.height(), &new.block.id) {
             let known = &mut self.blocks[position];
             known.transfers = known.transfers.take().or(new.transfers);
@@ -82,7 +82,9 @@ impl BlockTree {
             return;
         }
         if self.is_too_old(&new) {
-            return;
+            let parent = new.height().checked_sub(1).and_then(|height| self.position(height, &new.block.parent));
+            let Some(parent) = parent else { return };
+            new.branch = self.blocks[parent].branch;
         }
 
         let position = self.blocks.partition_point(|known| known.height() <= new.height());
@@ -122,13 +124,24 @@ impl BlockTree {
     }
 
     fn drop_lowest(&mut self, count: usize) {
+        let mut kept = Vec::new();
         for position in 0..count {
-            // While the nodes of one side are down, no block is on a branch. The fork is back when they are.
-            if self.blocks[position].branch.is_some() || self.has_rival(position) {
+            if self.ends_followed_branch(position) {
+                kept.push(self.blocks[position].clone());
+            } else if self.blocks[position].branch.is_some() || self.has_rival(position) {
+                // While the nodes of one side are down, no block is on a branch. The fork is back when they are.
                 self.pass_totals_on(position);
             }
         }
-        self.blocks.drain(..count);
+        self.blocks.splice(..count, kept);
+    }
+
+    /// Whether a block is the last one of a branch, and is a node's tip or about to be.
+    fn ends_followed_branch(&self, position: usize) -> bool {
+        let TreeBlock { block, branch, .. } = &self.blocks[position];
+        branch.is_some()
+            && self.tips.values().any(|(_, tip)| *tip == block.id || *tip == block.parent)
+            && self.blocks[position..].iter().all(|higher| higher.block.parent != block.id)
     }
 
     /// Whether another block has the same height.
@@ -283,7 +296,9 @@ impl BlockTree {
         // Below this height the chains are unknown, since a parent is missing.
         let mut known = u64::MAX;
         for tip in tips.into_iter().rev() {
-            if descendants[tip] > 0 || !heads.is_empty() && self.blocks[tip].height() < known {
+            let block = &self.blocks[tip];
+            let is_unplaced = !heads.is_empty() && block.height() < known && !(self.is_too_old(block) && block.branch.is_some());
+            if descendants[tip] > 0 || is_unplaced {
                 continue;
             }
             heads.push(tip);

@@ -221,6 +221,7 @@ impl Trace {
             has_unknown_start: !self.arrivals.values().any(|source| *source == Source::Local),
             duplicates: self.drops.count(DropReason::Duplicate),
             unlisted_receivers: self.unlisted_receivers.len() as u64,
+            key: Some(self.key),
         };
 
         if *self.listed != relay {
