@@ -4,7 +4,7 @@ use super::remote::{TokenArguments, with_client};
 use crate::error::CliError;
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::Client;
-use crate::rpc::{Endpoint, MissingPeer, NodeStatus, Overview};
+use crate::rpc::{Endpoint, MissingPeer, NodeStatus, Overview, SyncStatus};
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
@@ -55,6 +55,9 @@ struct Peer {
     reputation: f64,
     rate_in: Option<u64>,
     rate_out: Option<u64>,
+    #[serde(default)]
+    height_is_lower_bound: bool,
+    silent: Option<u64>,
 }
 
 pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
@@ -103,8 +106,8 @@ fn peer_table(peers: &[Peer]) -> String {
             sanitize(peer.label.as_ref().unwrap_or(&peer.name)),
             sanitize(&peer.address),
             seconds(peer.connected),
-            format::exact(peer.height),
-            ping.map_or_else(unknown, format::millis),
+            format!("{}{}", if peer.height_is_lower_bound { ">=" } else { "" }, format::exact(peer.height)),
+            peer.silent.map_or_else(|| ping.map_or_else(unknown, format::millis), |time| format!("silent {}", seconds(time))),
             format!("{:+}", peer.reputation.round() as i32),
             peer.rate_in.map_or_else(unknown, format::bytes),
             peer.rate_out.map_or_else(unknown, format::bytes),
@@ -150,6 +153,22 @@ fn seconds(count: u64) -> String {
     format::duration(Duration::from_secs(count))
 }
 
+fn sync_line(sync: &SyncStatus) -> String {
+    let left = sync.seconds_left.map(|left| format!(", {} left", seconds(left))).unwrap_or_default();
+    if let Some(summary) = &sync.summary {
+        return format!("{summary}{left}");
+    }
+
+    // Nodes of earlier versions only tell the phase.
+    match sync.phase.as_str() {
+        "synced" => "complete".to_owned(),
+        "idle" => "waiting for peers".to_owned(),
+        _ if sync.stalled => format!("stalled at {} of {}: no peer has the next block", sync.height, sync.target),
+        phase if sync.target <= sync.height => phase.to_owned(),
+        phase => format!("{phase}: {}% of {}{left}", sync.percent, sync.target),
+    }
+}
+
 /// `rpc` is the address of the server that answered.
 fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> String {
     let name = status.label.as_ref().unwrap_or(&status.name);
@@ -158,7 +177,6 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
         // Writing to a string cannot fail.
         let _ = writeln!(text, "{label:<10} {}", sanitize(&value));
     };
-    let sync = &status.sync;
     line("up", overview.and_then(|overview| overview.uptime).map_or_else(|| "unknown".to_owned(), seconds));
     line("address", status.address.clone());
     for (label, value) in overview.into_iter().flat_map(|it| [("transport", &it.transport), ("network", &it.network)]) {
@@ -184,19 +202,7 @@ fn describe(status: &NodeStatus, overview: Option<&Overview>, rpc: &str) -> Stri
     let age = status.block_age.map(|age| format!(", mined {} ago", seconds(age)));
     line("tip", format!("block {} {tip}{}", status.height, age.unwrap_or_default()));
     status.final_height.into_iter().for_each(|height| line("final", format!("block {height}")));
-    line(
-        "sync",
-        match sync.phase.as_str() {
-            "synced" => "complete".to_owned(),
-            "idle" => "waiting for peers".to_owned(),
-            _ if sync.stalled => format!("stalled at {} of {}: no peer has the next block", sync.height, sync.target),
-            phase if sync.target <= sync.height => phase.to_owned(),
-            phase => {
-                let left = sync.seconds_left.map(|left| format!(", {} left", seconds(left)));
-                format!("{phase}: {}% of {}{}", sync.percent, sync.target, left.unwrap_or_default())
-            }
-        },
-    );
+    line("sync", sync_line(&status.sync));
     let punched = if status.punched_peers > 0 { format!(", {} by hole punching", status.punched_peers) } else { String::new() };
     line("peers", format!("{} of {}{punched}", status.peers, status.max_peers));
     line("bans", status.bans.to_string());

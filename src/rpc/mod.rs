@@ -25,14 +25,17 @@ pub use limits::PORT_OFFSET;
 #[cfg(feature = "wallet")]
 pub(crate) use methods::RpcError;
 #[cfg(feature = "rpc")]
-pub(crate) use methods::overview::{MissingPeer, Overview};
-#[cfg(feature = "rpc")]
 pub use methods::{
     Methods,
     chain::{AccountInfo, History, HistoryEntry, TransactionInfo, TransferInfo},
     documentation,
     node::NodeStatus,
     payments::{Matches, PaymentInfo},
+};
+#[cfg(feature = "rpc")]
+pub(crate) use methods::{
+    node::SyncStatus,
+    overview::{MissingPeer, Overview},
 };
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};

@@ -48,6 +48,7 @@ const LEFT_OUT: &[&str] = &[
     "events_block_fetched",
     "events_agreed",
     "events_protocol_failed",
+    "events_peer_tip",
 ];
 
 /// The version in new rows.

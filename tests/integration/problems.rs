@@ -46,7 +46,11 @@ fn next(kind: Option<ProblemKind>) -> Option<ProblemKind> {
         Some(Overload) => SlowLinks,
         Some(SlowLinks) => ExpectationMissed(0),
         Some(ExpectationMissed(_)) => PaymentReversed(Default::default()),
-        Some(PaymentReversed(_)) => return None,
+        Some(PaymentReversed(_)) => CannotFollow,
+        Some(CannotFollow) => PeerNotFollowed,
+        Some(PeerNotFollowed) => ClockDiffers,
+        // No preset can make a node lie about its height, so the oracle checks `UnprovenHeight`.
+        Some(ClockDiffers | UnprovenHeight) => return None,
     })
 }
 
@@ -155,7 +159,21 @@ fn case(kind: &ProblemKind) -> Case {
             timeline = [{ at = "20s", fault = { partition = ["n0"], for = "30s" } }, { at = "20s", fault = { kill = "n1", for = "15s" } }]"#,
             ends: false,
         },
-        ProblemKind::Unstored => unreachable!("`next` omits it"),
+        ProblemKind::CannotFollow | ProblemKind::ClockDiffers => ends(
+            r#"
+            duration = "1m"
+            nodes = { count = 2, mining = { nodes = "n0", block_time = "2s" } }
+            topology = { kind = "line" }
+            timeline = [{ at = "10s", fault = { clock_skew = "-5m", nodes = "n1", for = "20s" } }]"#,
+        ),
+        ProblemKind::PeerNotFollowed => ends(
+            r#"
+            duration = "5m"
+            nodes = { count = 3, mining = { nodes = "n0", block_time = "2s" } }
+            topology = { kind = "ring" }
+            timeline = [{ at = "10s", fault = { clock_skew = "3m", nodes = "n0", for = "20s" } }]"#,
+        ),
+        ProblemKind::Unstored | ProblemKind::UnprovenHeight => unreachable!("`next` omits it"),
         ProblemKind::Failure(_) => ends(
             r#"
             duration = "40s"

@@ -113,6 +113,8 @@ impl MessageCounts {
     }
 
     fn kind(&mut self, kind: MessageKind) -> &mut KindCount {
+        // Which of the two a peer gets depends only on its version, so metrics and reports have one row for both.
+        let kind = if kind == MessageKind::TipPong { MessageKind::Pong } else { kind };
         let new = || KindCount { kind: Cow::Borrowed(kind.name()), ..KindCount::default() };
         self.kinds.get_or_insert_with(kind, new)
     }

@@ -114,7 +114,7 @@ pub enum Event {
         /// The measured round-trip time.
         time: Duration,
     },
-    /// A peer's chain is higher than known before.
+    /// The height that a peer has proved with headers or blocks has changed. [`Event::PeerTip`] has the height to show.
     PeerHeight {
         /// The connection.
         connection: ConnectionId,
@@ -423,7 +423,7 @@ pub enum Event {
         headers: u64,
         /// Height to reach.
         target: u64,
-        /// Bodies downloaded since it began.
+        /// Bodies received from peers since it began.
         downloaded: u64,
         /// The connection that headers come from.
         from: Option<ConnectionId>,
@@ -463,6 +463,9 @@ pub enum Event {
         /// What the node knows of its own condition.
         #[serde(default, skip_serializing_if = "Condition::is_default")]
         condition: Condition,
+        /// How many transactions of the mempool the node would put into its next block; `None` in old recordings.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        next_block: Option<usize>,
     },
     /// Packets lost on a simulated link, if the counts changed. Emitted by the driver after [`Event::TrafficStats`].
     Loss {
@@ -601,6 +604,21 @@ pub enum Event {
     },
     /// A message of a custom protocol was sent, received or lost. Emitted only for those that are [traced](super::ProtocolFactories::traced).
     ProtocolMessage(Box<super::MessageStep>),
+    /// A peer has told or shown the node where its tip is, which may be lower than before. This is a claim, so it is only for display.
+    PeerTip {
+        /// The connection.
+        connection: ConnectionId,
+        /// The height of the tip.
+        height: u64,
+        /// The peer doesn't report its tip, so it may have got further without telling.
+        #[serde(default, skip_serializing_if = "is_zero")]
+        is_lower_bound: bool,
+    },
+    /// What the node would put into its next block. Emitted as [`Counters::NextBlock`](super::Counters).
+    NextBlock {
+        /// The transactions in the order of the block; of a very large one, the first ones.
+        transactions: Vec<TxId>,
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {
@@ -613,7 +631,7 @@ impl Event {
 
     /// The names of those that [`Event::is_reading`].
     pub const READINGS: &'static [&'static str] =
-        &["traffic-stats", "loss", "outbox", "statistics", "health", "connectivity", "address-book", Self::TRACE];
+        &["traffic-stats", "loss", "outbox", "statistics", "health", "connectivity", "address-book", "next-block", Self::TRACE];
 
     /// The name of [`Event::ProtocolMessage`].
     pub const TRACE: &'static str = "protocol-message";

@@ -53,6 +53,10 @@ pub const DUPLICATE_KEY_RETRY: Duration = Duration::from_secs(600);
 pub const DUPLICATE_KEY_PONGS: u32 = 3;
 /// How long a connection may stay silent after a ping if its peer has connected again. A lost packet is sent twice more in this time.
 pub(super) const SIGN_OF_LIFE: Duration = Duration::from_secs(5);
+/// A peer is reported as silent once it has sent nothing after a ping for this long, plus [`SILENT_TRIPS`] round trips.
+pub(super) const SILENCE: Duration = Duration::from_secs(1);
+/// Enough for a lost packet in each direction.
+pub(super) const SILENT_TRIPS: u32 = 3;
 /// A node that is refused as a duplicate dials again after at most this time, by which a dead connection has failed that test.
 pub(super) const DUPLICATE_REDIAL: Duration = Duration::from_secs(6);
 /// After a connection with slow answers, refusals as a duplicate do not count for this long.
@@ -197,13 +201,13 @@ pub const FIND_NODE_PAUSE: Duration = Duration::from_secs(1);
 pub const RECORD_RENEWAL: Duration = Duration::from_secs(3_600);
 /// A record of this age is expired.
 pub const RECORD_STALE: Duration = Duration::from_secs(24 * 3_600);
-/// How far from the future a record may be: the difference of clocks at which the user is warned.
-pub const RECORD_AHEAD: Duration = Duration::from_millis(CLOCK_WARNING);
+/// How far from the future a record may be. A node with a wrong clock must still find peers, from whom it learns of that.
+pub const RECORD_AHEAD: Duration = Duration::from_secs(600);
 /// Limit of remembered verified records. One takes about 200 bytes.
 pub const VERIFIED_RECORDS: usize = 512;
 
-/// A difference of clocks above this is reported, in milliseconds. Blocks more than 2 minutes from the future are rejected.
-pub const CLOCK_WARNING: u64 = 600_000;
+/// A difference of clocks above this is reported, in milliseconds: from there on, the slower node refuses the other's new blocks.
+pub const CLOCK_WARNING: u64 = crate::chain::limits::MAX_FUTURE_MS;
 
 /// Limit of messages of unknown types on a connection. A newer peer may send a few.
 pub const UNKNOWN_MESSAGES: u32 = 100;
@@ -378,6 +382,12 @@ pub const TEMPLATE_RENEWAL: Duration = Duration::from_secs(1);
 pub const STORE_RETRY: Duration = Duration::from_secs(5);
 /// A synchronized node counts as such until it is more blocks behind than this. Short delays and forks are common.
 pub const STEADY_LAG: u64 = 2;
+/// Interval at which a peer on a rival branch is asked whether it still is. One header answers that.
+pub(super) const RIVAL_PROBE: Duration = Duration::from_secs(5);
+/// Interval at which such a branch is weighed again while it is the lighter one. That takes all its headers.
+pub(super) const RIVAL_WEIGHING: Duration = Duration::from_secs(30);
+/// Time that a peer gets to leave a rival branch before that is reported. It usually learns of the final block a moment later.
+pub(super) const RIVAL_GRACE: Duration = Duration::from_secs(10);
 /// Least time between two reports of the same phase.
 pub const SYNC_REPORT: Duration = Duration::from_millis(250);
 /// Blocks of the stored chain that a node reports when it starts.

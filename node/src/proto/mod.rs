@@ -64,7 +64,9 @@ pub use protocols::{
     ChainReorg, MessageCause, MessageContent, MessageLoss, MessageStep, Protocol, ProtocolContext, ProtocolFactories, Situation,
     StorageError,
 };
-pub use readings::{BookEntry, Condition, Counters, DialState, Failure, KindCount, NamedCount, PeerTraffic, Reachability};
+pub use readings::{
+    BookEntry, Condition, Counters, DialState, Failure, KindCount, NamedCount, Obstacle, PeerCondition, PeerTraffic, Reachability,
+};
 pub use reason::{
     BanReason, ChainTag, Contribution, Decision, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, Refusal,
     ReputationReason, Requested, SubmitError,

@@ -1,6 +1,6 @@
 //! What nodes count, and the condition that they report with it.
 
-use super::DropReason;
+use super::{ConnectionId, DropReason};
 use crate::chain::NodeId;
 use crate::store::AddressSource;
 use std::borrow::Cow;
@@ -17,6 +17,8 @@ pub enum Counters {
     Traffic,
     /// A summary ([`Event::Statistics`](super::Event::Statistics)), and what has changed in [`Event::Health`](super::Event::Health) and [`Event::Connectivity`](super::Event::Connectivity).
     Statistics,
+    /// What the miner would put into its next block: [`Event::NextBlock`](super::Event::NextBlock).
+    NextBlock,
 }
 
 /// What a node knows of its own condition.
@@ -28,6 +30,58 @@ pub struct Condition {
     /// What fails at the moment.
     #[serde(default)]
     pub failures: Vec<Failure>,
+    /// The peers that something is wrong with.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub peers: Vec<PeerCondition>,
+    /// Whether a part of a long message, such as a large block, has arrived since the last report.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_receiving: bool,
+}
+
+/// What is wrong with a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[non_exhaustive]
+pub struct PeerCondition {
+    /// The connection.
+    pub connection: ConnectionId,
+    /// How long the peer has sent nothing, if a pong is overdue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub silence: Option<Duration>,
+    /// How many seconds its clock is ahead by its own account, if the clocks differ enough for one side to refuse the other's blocks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub clock_offset: Option<i64>,
+    /// Why the node cannot follow the chain that the peer has proved.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<Obstacle>,
+}
+
+impl PeerCondition {
+    /// The condition of a peer that nothing is wrong with.
+    pub const fn new(connection: ConnectionId) -> Self {
+        Self { connection, silence: None, clock_offset: None, obstacle: None }
+    }
+}
+
+/// Why a node cannot follow a chain whose headers it has verified.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, strum::IntoStaticStr)]
+#[serde(tag = "cause", rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Obstacle {
+    /// The chain has more work, but its blocks are too far ahead of the node's clock.
+    Clock {
+        /// Height of its last verified header.
+        height: u64,
+        /// How far its latest header is ahead of the clock.
+        ahead: Duration,
+    },
+    /// The chain lacks the node's final block.
+    FinalBlock {
+        /// Height of the last block that it shares with the node's chain.
+        fork: u64,
+        /// Whether it was shown to have more work than the node's chain.
+        has_more_work: bool,
+    },
 }
 
 impl Condition {
@@ -65,7 +119,7 @@ pub enum DialState {
     Idle(Duration),
     /// An attempt has no result yet.
     Dialing,
-    /// The node has dialed it, and the connection is open.
+    /// The node there is a peer, whichever side has dialed.
     Connected,
 }
 
@@ -197,6 +251,9 @@ pub struct PeerTraffic {
     /// How long the peer took to confirm the last message that was sent with a receipt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub receipt: Option<Duration>,
+    /// The peer's reputation, in hundredths. Only in [`Event::TrafficStats`](super::Event::TrafficStats), and not in old recordings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reputation: Option<i32>,
 }
 
 /// A named counter.

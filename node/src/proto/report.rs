@@ -3,12 +3,13 @@
 use super::context::Context;
 use super::discovery::Discovery;
 use super::limits::{REPORTED_ADDRESSES, REPORTED_BLOCKS, REPORTED_TRANSFERS, STALLED, STALLED_BLOCK_TIMES};
-use super::peers::Peers;
+use super::peers::{Peer, Peers};
 use super::storage::Storage;
 use super::timers::Timer;
-use super::{Condition, Counters, Event, Failure, StoredBlock, Time};
+use super::{BookEntry, Condition, ConnectionId, Counters, DialState, Event, Failure, PeerCondition, StoredBlock, Time};
 use crate::chain::limits::MAX_FUTURE_MS;
 use crate::chain::{Block, Ledger, Mempool, NodeId, SealKind};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,8 +24,10 @@ pub(super) struct Report {
     unstored: u64,
     /// The last [`Event::Connectivity`].
     connectivity: Option<Event>,
-    /// The revision of the address book in the last [`Event::AddressBook`].
-    book_revision: Option<u64>,
+    /// The revision of the address book in the last [`Event::AddressBook`], and the peers at that time.
+    listed_book: Option<(u64, Vec<ConnectionId>)>,
+    /// When the last [`Event::TrafficStats`] was emitted.
+    last_traffic: Time,
     /// Whether the node was given an address, or had another node of the network as a peer.
     pub(super) knows_others: bool,
 }
@@ -38,7 +41,8 @@ impl Report {
             stall: None,
             unstored: 0,
             connectivity: None,
-            book_revision: None,
+            listed_book: None,
+            last_traffic: now,
             knows_others: false,
         }
     }
@@ -103,9 +107,22 @@ impl Report {
         self.on_new_tip(cx, ledger, &[], &[]);
     }
 
-    pub(super) fn report_traffic(&self, cx: &mut Context, peers: &Peers, mempool: &Mempool) {
+    pub(super) fn report_traffic(&mut self, cx: &mut Context, peers: &Peers, ledger: &Ledger, mempool: &Mempool) {
         let failures = cx.failures.iter().map(|(part, error)| Failure { part: part.clone(), error: error.clone() });
-        let condition = Condition { is_first: !self.knows_others, failures: failures.collect() };
+        let of_peer = |(connection, peer): (&ConnectionId, &Peer)| PeerCondition {
+            connection: *connection,
+            silence: peer.silence(cx.now),
+            clock_offset: peer.clock_offset(),
+            obstacle: peer.sync.obstacle(cx, ledger),
+        };
+        let condition = Condition {
+            is_first: !self.knows_others,
+            failures: failures.collect(),
+            peers: peers.ready().map(of_peer).filter(|peer| *peer != PeerCondition::new(peer.connection)).collect(),
+            is_receiving: peers.ready().any(|(_, peer)| peer.has_sent_long(self.last_traffic)),
+        };
+
+        self.last_traffic = cx.now;
         cx.event(Event::TrafficStats {
             peers: peers.traffic(cx.now),
             duplicates: cx.metrics.duplicates,
@@ -114,12 +131,19 @@ impl Report {
             messages: cx.metrics.messages.counts(),
             peer_bandwidth: cx.config.bandwidth.peer,
             condition,
+            next_block: Some(mempool.best_len(ledger.spec().most_transactions())),
         });
     }
 
-    pub(super) fn report_address_book(&mut self, cx: &mut Context, Discovery { book, .. }: &Discovery) {
-        if cx.config.reports_transfers && self.book_revision.replace(book.revision) != Some(book.revision) {
-            cx.event(Event::AddressBook { entries: book.list(cx.now, REPORTED_ADDRESSES) });
+    pub(super) fn report_address_book(&mut self, cx: &mut Context, discovery: &Discovery, peers: &Peers) {
+        if !cx.config.reports_transfers {
+            return;
+        }
+
+        let listed = Some((discovery.book.revision, peers.ready().map(|(connection, _)| *connection).collect()));
+        if self.listed_book != listed {
+            self.listed_book = listed;
+            cx.event(Event::AddressBook { entries: list_addresses(discovery, peers, cx.now, REPORTED_ADDRESSES) });
         }
     }
 
@@ -175,6 +199,28 @@ impl Report {
         }
         cx.set_timer(STALLED, Timer::Stall);
     }
+}
+
+/// The entries of the address book. The book only follows the connections that the node has dialed, so the peers decide which
+/// addresses are connected.
+pub(super) fn list_addresses(discovery: &Discovery, peers: &Peers, now: Time, limit: usize) -> Vec<BookEntry> {
+    let connected: BTreeSet<_> = peers.ready().filter_map(|(_, peer)| peer.listens).collect();
+    let mut entries = discovery.book.list(now, limit);
+    for entry in &mut entries {
+        if connected.contains(&entry.address) {
+            entry.state = DialState::Connected;
+        } else if entry.state == DialState::Connected {
+            // The handshake is under way.
+            entry.state = DialState::Dialing;
+        }
+    }
+    entries
+}
+
+/// Reports what the miner would select now.
+pub(super) fn report_next_block(cx: &mut Context, ledger: &Ledger, mempool: &mut Mempool) {
+    let transactions = mempool.best_ids(ledger.spec().most_transactions().min(REPORTED_TRANSFERS));
+    cx.event(Event::NextBlock { transactions });
 }
 
 /// Reports the transfers in a block.

@@ -37,6 +37,8 @@ impl Capabilities {
     pub const PUNCHING: Self = Self(1 << 14);
     /// Exchanges local addresses through a common peer, and introduces peers that it sees at one IP address.
     pub const LOCAL_ADDRESSES: Self = Self(1 << 15);
+    /// Accepts a `TipPong` in place of a `Pong`.
+    pub const TIP_PONGS: Self = Self(1 << 16);
     /// What every peer of this version supports.
     pub const PEER: Self = Self(
         Self::RELAY.0

@@ -515,6 +515,14 @@ messages! {
         port: u16,
     } = 0x5d { name: "local-address", max_payload: 50, priority: Normal, unrequested: Always, request: false }
 
+    /// Answers a [`Ping`](Message::Ping), and reports the sender's tip. It is as long as a [`Pong`](Message::Pong), and counted as one.
+    TipPong {
+        /// Nonce of the ping.
+        nonce: u64,
+        /// Height of the sender's tip.
+        height: u64,
+    } = 0x5e { name: "tip-pong", max_payload: 16, priority: Critical, unrequested: Never, request: false }
+
     /// The last message before the sender closes a connection that has no error.
     Goodbye {
         /// Why it closes.

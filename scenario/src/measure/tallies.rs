@@ -35,7 +35,7 @@ impl RoundTrips {
 }
 
 /// The kinds of events that are only counted, unless an expectation is about them.
-const KINDS: [&str; 4] = ["round-trip", "dropped", "peer-height", "reputation"];
+const KINDS: [&str; 5] = ["round-trip", "dropped", "peer-height", "peer-tip", "reputation"];
 
 #[derive(Default)]
 struct Tally {

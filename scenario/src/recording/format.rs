@@ -362,6 +362,7 @@ mod tests {
                     messages_out: 5,
                     rate_used: 0,
                     receipt: None,
+                    reputation: None,
                 }],
                 duplicates: 1,
                 mempool: 2,
@@ -375,7 +376,12 @@ mod tests {
                     dropped: [(DropReason::RateLimited, 1)].into(),
                 }],
                 peer_bandwidth: None,
-                condition: Condition { is_first: true, failures: vec![Failure { part: "store".into(), error: text.clone() }] },
+                next_block: None,
+                condition: Condition {
+                    is_first: true,
+                    failures: vec![Failure { part: "store".into(), error: text.clone() }],
+                    ..Condition::default()
+                },
             },
             Event::Statistics { blocks: 1, transactions: 2, balance: 3, peers: 4, mempool: 5, unstored: 0 },
             Event::Outbox { connection, stats: OutboxStats { messages: 3, bytes: 4, age: Duration::from_millis(5), dropped: 6 } },

@@ -166,7 +166,12 @@ pub struct NodeFactory {
     preferred_miners: BTreeMap<u32, Arc<[AccountId]>>,
     /// The preloaded chain. Mined when the first node needs it; all stores share its blocks.
     preloaded: OnceLock<Batch>,
+    #[cfg(feature = "testing")]
+    adjustment: Option<Adjustment>,
 }
+
+#[cfg(feature = "testing")]
+type Adjustment = Arc<dyn Fn(u32, &mut NodePlan) + Send + Sync>;
 
 /// How to start one node.
 pub struct NodePlan {
@@ -216,7 +221,16 @@ impl NodeFactory {
             preset,
             protocols,
             preloaded,
+            #[cfg(feature = "testing")]
+            adjustment: None,
         }
+    }
+
+    /// Lets a test change the plan of each node in ways that a preset can't.
+    #[cfg(feature = "testing")]
+    #[doc(hidden)]
+    pub fn adjust(&mut self, adjustment: impl Fn(u32, &mut NodePlan) + Send + Sync + 'static) {
+        self.adjustment = Some(Arc::new(adjustment));
     }
 
     /// Writes the preloaded chain to a node's new store, if the node starts with it.
@@ -273,13 +287,19 @@ impl NodeFactory {
             }
             Some(attack) => adversary::wrapper(attack.clone(), seed, self.colluders(attack), Arc::clone(&self.ids)),
         };
-        NodePlan {
+        #[cfg_attr(not(feature = "testing"), expect(unused_mut))]
+        let mut plan = NodePlan {
             config: self.config(node, bootstrap),
             keys,
             behavior: self.protocols.behavior(Some(wrapper)),
             slow_writes: attack == Some(&AttackKind::SlowLoris),
             seed,
+        };
+        #[cfg(feature = "testing")]
+        if let Some(adjust) = &self.adjustment {
+            adjust(node, &mut plan);
         }
+        plan
     }
 
     /// The ids of all nodes with this attack.

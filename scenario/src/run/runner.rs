@@ -13,7 +13,7 @@ use super::pace::Pace;
 use super::settings::{Readers, RunSettings};
 use super::story::{RunView, Story};
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
-use crate::preset::{EngineKind, Plan, Scene, TimelineEntry};
+use crate::preset::{EngineKind, Plan, Scene, StagePanel, TimelineEntry};
 use crate::state::{RunEvent, tee};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
@@ -77,7 +77,6 @@ pub struct ScenarioRunner<'a> {
     pub(super) story: Story,
     pub(super) checker: ExpectationChecker,
     pub(super) min_height: u64,
-    /// Mines a block at the start, so that users see one soon. In simulation, which measures, all blocks take their time.
     first_miner: Option<u32>,
     pub(super) settings: RunSettings,
     pub(super) pace: Pace,
@@ -151,7 +150,7 @@ impl<'a> ScenarioRunner<'a> {
             story: Story::new(plan),
             checker,
             min_height: u64::from(plan.mines),
-            first_miner: plan.first_miner.filter(|_| backend.kind() == EngineKind::Sockets),
+            first_miner: plan.first_miner,
             pace: Pace::new(settings.speed, now),
             goal: None,
             end: settings.duration,
@@ -215,7 +214,10 @@ impl<'a> ScenarioRunner<'a> {
     pub fn start(&mut self) {
         self.faults.start();
         self.apply_scheduled();
-        if let Some(node) = self.first_miner {
+        // Users should see a block soon. In a simulation, which measures, all blocks take their time.
+        if self.backend.kind() == EngineKind::Sockets
+            && let Some(node) = self.first_miner
+        {
             // Only a start can fail.
             let _ = self.backend.control(node, NodeAction::Command(Command::MineBlock));
         }
@@ -426,9 +428,16 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     fn publish_stage(&mut self, elapsed: Duration) {
-        if self.listener.follows_expectations()
-            && let Some(stage) = self.story.new_stage(elapsed, view(&self.checker, &self.faults))
+        if !self.listener.follows_expectations() {
+            return;
+        }
+
+        if self.story.shows(&StagePanel::Mempool)
+            && let Some(miner) = self.first_miner.into_iter().chain(0..self.count).find(|node| self.faults.is_responsive(*node))
         {
+            self.backend.read(miner, Counters::NextBlock);
+        }
+        if let Some(stage) = self.story.new_stage(elapsed, view(&self.checker, &self.faults)) {
             self.listener.control(self.now(), RunEvent::Stage { stage });
         }
     }

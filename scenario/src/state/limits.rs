@@ -104,10 +104,12 @@ pub const TICK: Duration = Duration::from_millis(250);
 pub const MAX_TICKS: u64 = 2_400;
 /// Time constant for smoothing the rate of a synchronization.
 pub const SYNC_SMOOTHING: Duration = Duration::from_secs(5);
-/// A synchronization has stalled after the time that this many blocks took before.
+/// A synchronization has no speed and no ETA once nothing has arrived for the time that this many blocks took before.
 pub const SYNC_STALL_BLOCKS: f64 = 4.0;
 /// The least such time: a late block is requested from another peer sooner.
 pub const SYNC_STALL: Duration = Duration::from_secs(2);
+/// Time without progress after which a download is reported as stalled.
+pub(super) const STALLED: Duration = Duration::from_secs(10);
 /// Minimum time between two measurements of the rate.
 pub const SYNC_SAMPLE: Duration = Duration::from_millis(250);
 /// Ranges of requested blocks, and of downloaded ones. Reports of nodes seldom have more than a few dozen.

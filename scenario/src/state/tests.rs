@@ -53,6 +53,7 @@ fn report_mempool(run: &mut Run, mempool: usize) {
         mempool_bytes: 0,
         messages: Vec::new(),
         peer_bandwidth: None,
+        next_block: None,
         condition: Condition::default(),
     };
     run.event(100, 0, stats);

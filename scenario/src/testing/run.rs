@@ -237,9 +237,15 @@ impl Run {
                 mempool_bytes: 624,
                 messages: Vec::new(),
                 peer_bandwidth: None,
+                next_block: None,
                 condition: Condition::default(),
             },
         );
+    }
+
+    /// The peer on a connection reports the height of its tip.
+    pub fn peer_tip(&mut self, millis: u64, node: u32, connection: u64, height: u64) {
+        self.event(millis, node, Event::PeerTip { connection: ConnectionId(connection), height, is_lower_bound: false });
     }
 
     pub fn sync(&mut self, millis: u64, node: u32, phase: SyncPhase, height: u64, target: u64) {

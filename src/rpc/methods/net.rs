@@ -45,9 +45,9 @@ struct PeerInfo {
     ready: bool,
     /// The program and its version.
     agent: String,
-    /// Height of its tip.
+    /// Height of its tip, as the peer has last told or shown it.
     height: u64,
-    /// Round-trip time in milliseconds.
+    /// Round-trip time in milliseconds; `null` before the first pong, and while the peer is silent.
     rtt_ms: Option<f64>,
     /// From -100 to 100.
     reputation: f64,
@@ -67,6 +67,12 @@ struct PeerInfo {
     rate_in: u64,
     /// The same to the peer.
     rate_out: u64,
+    /// Whether the peer is too old to report its tip, so that it may be above `height`.
+    height_is_lower_bound: bool,
+    /// Seconds for which the peer has sent nothing, if a pong is overdue.
+    silent: Option<u64>,
+    /// Seconds by which the peer's clock is ahead, if the clocks differ by more than two minutes.
+    clock_offset: Option<i64>,
 }
 
 async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
@@ -92,6 +98,9 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         connected: snapshot.clock.elapsed.saturating_sub(peer.connected_at).as_secs(),
         rate_in: peer.rate.0,
         rate_out: peer.rate.1,
+        height_is_lower_bound: peer.is_height_lower_bound,
+        silent: peer.silent_since.map(|since| snapshot.clock.elapsed.saturating_sub(since).as_secs()),
+        clock_offset: peer.clock_offset,
     };
     Ok(call.find_node(&snapshot)?.peers.iter().map(info).collect())
 }

@@ -145,10 +145,22 @@ pub struct SyncStatus {
     /// Whether the peers have dropped the blocks that the node needs next. `problems` says what helps.
     #[serde(default)]
     pub stalled: bool,
+    /// `in-sync`, `downloading`, `stalled`, `behind`, `alone`, `cannot-follow`, `paused` or `not-running`.
+    #[serde(default)]
+    pub status: Option<String>,
+    /// The status in words, as in the dashboard's header.
+    #[serde(default)]
+    pub summary: Option<String>,
+    /// Blocks that the node is known to lack.
+    #[serde(default)]
+    pub missing: Option<u64>,
+    /// Why the node cannot follow its peers: `clock` or `final-block`. `problems` says what helps.
+    #[serde(default)]
+    pub cause: Option<String>,
 }
 
 impl SyncStatus {
-    fn of(node: &Node) -> Self {
+    fn of(snapshot: &Snapshot, node: &Node) -> Self {
         let (sync, phase) = (&node.sync, node.sync.phase);
         let target = if phase == SyncPhase::Synced { node.height } else { sync.target.max(node.height) };
         // While the node waits for the first headers, the target is unknown.
@@ -167,6 +179,10 @@ impl SyncStatus {
             blocks_per_second: sync.blocks_per_second,
             seconds_left: sync.eta.map(|eta| eta.as_secs()),
             stalled: node.sync_failure().is_some(),
+            status: Some(node.sync_status().into_str().to_owned()),
+            summary: Some(diagnosis::describe_sync(snapshot, node)),
+            missing: Some(node.missing_blocks()),
+            cause: sync.obstacle.map(|obstacle| <&str>::from(obstacle).to_owned()),
         }
     }
 }
@@ -196,7 +212,7 @@ fn node_status(snapshot: &Snapshot, node: &Node) -> NodeStatus {
         block_age: node.blocks.first().map(|block| block.age_at(snapshot.clock.elapsed).as_secs()),
         label: Some(node.name.clone()),
         tip_age: snapshot.clock.elapsed.saturating_sub(node.tip_since).as_secs(),
-        sync: SyncStatus::of(node),
+        sync: SyncStatus::of(snapshot, node),
         peers: ready_peers(node),
         peer_labels: node.peers.iter().filter(|peer| peer.is_ready).map(|peer| peer.name.clone()).collect(),
         max_peers: node.max_peers,
@@ -249,7 +265,8 @@ async fn set_log_level(call: Call<LogLevel>) -> Result<bool, RpcError> {
 }
 
 async fn sync(call: Call<NoParameters>) -> Result<SyncStatus, RpcError> {
-    call.node().map(|node| SyncStatus::of(&node))
+    let snapshot = call.server.run.snapshot();
+    Ok(SyncStatus::of(&snapshot, call.find_node(&snapshot)?))
 }
 
 /// The miner.

@@ -5,9 +5,10 @@
 
 use rumormill_node::wire::MessageKind;
 use rumormill_scenario::measure::resident_memory;
-use rumormill_scenario::state::model::{Dials, Direction, MessageCount, Node, Severity, Snapshot};
+use rumormill_scenario::state::model::{Dials, Direction, MessageCount, Node, Severity, Snapshot, SyncStatus};
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use strum::VariantArray;
 
 /// The kind that stands for all messages of custom protocols.
 const CUSTOM: &str = "custom";
@@ -100,6 +101,7 @@ pub(crate) fn text(snapshot: &Snapshot) -> String {
         })
     });
     text.add("rumormill_reachability", "Whether others can dial the node: 1 for the state that it is in.", reachability);
+    add_sync(&mut text, snapshot);
     let failures = snapshot
         .nodes
         .iter()
@@ -133,6 +135,20 @@ pub(crate) fn text(snapshot: &Snapshot) -> String {
     });
     text.add("rumormill_problems", "Problems that the dashboard shows.", problems);
     text.0
+}
+
+fn add_sync(text: &mut Text, snapshot: &Snapshot) {
+    let mut statuses = Vec::new();
+    for node in &snapshot.nodes {
+        for status in SyncStatus::VARIANTS {
+            let labels = vec![("node", node.stable_name()), ("status", status.into_str())];
+            statuses.push((labels, f64::from(u8::from(node.sync_status() == *status))));
+        }
+    }
+    text.add("rumormill_sync_status", "Whether the node has the chain of its peers: 1 for its status.", statuses);
+
+    let final_height = |node: &Node| node.final_height.unwrap_or(0) as f64;
+    text.add_nodes(snapshot, "rumormill_final_height", "Height of the last block that a protocol has made final.", final_height);
 }
 
 /// How the nodes find their peers. All labels are there from the start, so that a rate sees the first failure too.
@@ -172,4 +188,24 @@ fn message_kinds(messages: &[MessageCount]) -> BTreeMap<&str, MessageCount> {
         }
     }
     kinds
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::state::model::{NodeState, Obstacle, Peer};
+
+    #[test]
+    fn node_has_one_sync_status_and_its_final_height() {
+        let peers = vec![Peer { is_ready: true, ..Peer::default() }];
+        let mut node = Node { name: "alice".to_owned(), state: NodeState::Ok, final_height: Some(7), peers, ..Node::default() };
+        node.sync.obstacle = Some(Obstacle::FinalBlock { fork: 3, has_more_work: true });
+        let text = text(&Snapshot { nodes: vec![node], ..Snapshot::default() });
+
+        let statuses: Vec<_> = text.lines().filter(|line| line.starts_with("rumormill_sync_status{")).collect();
+        let current: Vec<_> = statuses.iter().copied().filter(|line| !line.ends_with(" 0")).collect();
+        assert_eq!(statuses.len(), SyncStatus::VARIANTS.len());
+        assert_eq!(current, [r#"rumormill_sync_status{node="alice",status="cannot-follow"} 1"#]);
+        assert!(text.contains("rumormill_final_height{node=\"alice\"} 7\n"), "{text}");
+    }
 }

@@ -492,6 +492,7 @@ async fn first_node_is_ready_until_it_loses_its_peers() {
     let client = server.client().await;
     let status: NodeStatus = client.call("node_status", json!({})).await.unwrap();
     assert!(status.healthy && status.peers == 0, "{status:?}");
+    assert_eq!(status.sync.status.as_deref(), Some("alone"));
     let second = Server::start_with(Config { bootstrap: vec![server.node.address().unwrap()], ..Config::default() }).await;
     readiness(&second, 200).await;
     second.stop().await;

@@ -1,5 +1,6 @@
 //! The blocks that a node downloads: a map of their states, and the columns for the peers that send them.
 
+use super::peer_details;
 use super::peer_table::{SortValue, name_columns};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
@@ -165,25 +166,24 @@ const MAX_BAR: usize = 17;
 
 /// Returns a function for the cells of a peer. Their columns have room for those of all peers.
 pub(crate) fn peer_cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 9] {
-    let longest = |text: fn(&Peer) -> usize| node.peers.iter().map(text).max().unwrap_or(0);
     let names = name_columns(node);
-    let heights = longest(|peer| format::exact(peer.height).len()).max(6) + 1;
+    let heights = peer_details::height_columns(node);
     // Without a download there are no windows and rates.
     let is_downloading = node.peers.iter().any(|peer| peer.requested_blocks.1 > 0);
     move |ctx, peer, _| {
         let (theme, color) = (ctx.theme, ctx.name_style(&peer.name));
         let (requested, window) = peer.requested_blocks;
+        let (ping, ping_style) = peer_details::ping(theme, peer);
         let when_downloading = |columns| if is_downloading { columns } else { 0 };
         let item = |item: &Option<String>| format!("  {}", item.as_deref().unwrap_or_default());
         [
             Column::text(0, "  peer", names).marked((ctx.glyphs.ok, color), &peer.name, color.bold()),
-            Column::number(1, "height", heights).cell(format::exact(peer.height), theme.text),
+            Column::number(1, "height", heights).cell(peer_details::height(ctx, peer), theme.text),
             Column::number(1, "window", when_downloading(8)).cell(format!("{requested}/{window}"), theme.text),
             Column::number(4, "", when_downloading(9)).bar(requested.into(), window.into(), color),
             Column::number(2, "blocks", 8).cell(format::count(peer.received_blocks), theme.text),
             Column::number(2, "blocks/s", when_downloading(10)).cell(format::decimal(peer.blocks_per_second), theme.text),
-            Column::number(3, "ping", format::MILLIS_WIDTH + 2)
-                .cell(peer.rtt.map_or_else(|| "?".to_owned(), format::millis), theme.text),
+            Column::number(3, "ping", format::MILLIS_WIDTH + 2).cell(ping, ping_style),
             Column::text(5, "  last request", 23).cell(item(&peer.last_request), theme.text),
             Column::text(6, "  last received", 25).cell(item(&peer.last_received), theme.text),
         ]

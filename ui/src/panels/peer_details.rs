@@ -39,8 +39,36 @@ pub(crate) fn drops(drops: &[(String, u64)]) -> String {
     if text.is_empty() { "nothing".to_owned() } else { text }
 }
 
+/// The height of a peer for a table: `1,501`, or `≥1,501` for a lower bound.
+pub(super) fn height(ctx: &RenderContext<'_>, peer: &Peer) -> String {
+    match peer {
+        Peer { is_ready: false, .. } => "?".to_owned(),
+        Peer { is_height_lower_bound: true, .. } => format!("{}{}", ctx.glyphs.set.choose("≥", ">="), format::exact(peer.height)),
+        _ => format::exact(peer.height),
+    }
+}
+
+/// The width of a column with the heights of a node's peers.
+pub(super) fn height_columns(node: &Node) -> usize {
+    let columns = |peer: &Peer| format::exact(peer.height).len() + if peer.is_height_lower_bound { ">=".len() } else { 0 };
+    node.peers.iter().map(columns).max().unwrap_or(0).max("height".len()) + 1
+}
+
+/// The last round-trip time of a peer for a table.
+pub(super) fn ping(theme: &Theme, peer: &Peer) -> (String, Style) {
+    match peer.rtt {
+        Some(rtt) => (format::millis(rtt), theme.text),
+        None if peer.silent_since.is_some() => ("silent".to_owned(), theme.warn),
+        None => ("?".to_owned(), theme.text),
+    }
+}
+
 /// The last round-trip time, and percentiles of recent ones: `82 ms; p50 82 ms, p95 120 ms, max 130 ms`
-fn round_trips(peer: &Peer) -> String {
+fn round_trips(peer: &Peer, now: Duration) -> String {
+    if let Some(since) = peer.silent_since {
+        return format!("no answer for {}", format::duration(now.saturating_sub(since)));
+    }
+
     let Some(last) = peer.rtt else { return "--".to_owned() };
     let mut times = peer.rtt_history.clone();
     times.sort_unstable();
@@ -75,11 +103,16 @@ pub(crate) fn detail(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, peer:
     let dropped = if dropped > 0 { format!(", {} dropped", format::count(dropped)) } else { String::new() };
     let oldest = if messages > 0 { format!(" for {}", format::duration(age)) } else { String::new() };
     let outbox = format!("{} queued{oldest}, {}{dropped}", format::count(messages), format::bytes(bytes));
+    let height = if peer.is_height_lower_bound {
+        format!("at least {}; it doesn't report it", peer.height)
+    } else {
+        format!("{}, as far as this node knows", peer.height)
+    };
     let rows = [
         ("last request", or_none(&peer.last_request)),
         ("last message", or_none(&peer.last_received)),
-        ("height", format!("{}, as far as this node knows", peer.height)),
-        ("recent pings", round_trips(peer)),
+        ("height", height),
+        ("recent pings", round_trips(peer, ctx.snapshot.clock.elapsed)),
         ("health", peer.health.map_or_else(|| "--".to_owned(), |health| format!("{health}%"))),
         ("connected", format!("for {connected}, {}", format::direction(peer.direction))),
         ("version", format!("{} protocol {}", if peer.agent.is_empty() { "--" } else { &peer.agent }, peer.version)),

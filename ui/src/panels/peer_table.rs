@@ -12,7 +12,7 @@ use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::MAX_NAME;
-use rumormill_scenario::state::model::{Direction, Node, Peer};
+use rumormill_scenario::state::model::{Direction, Node, Obstacle, Peer};
 use rumormill_scenario::values::format::{self, id_prefix};
 use std::borrow::Cow;
 use std::time::Duration;
@@ -47,13 +47,27 @@ pub(super) fn name_columns(node: &Node) -> usize {
     names.map(|name| width(name)).max().unwrap_or(0).clamp(8, MAX_NAME) + 3
 }
 
-/// What is unusual about a peer: a handshake, a penalty that it has not made up for, or how the node has reached it.
+/// Why the node and a peer don't accept each other's blocks.
+fn trouble(peer: &Peer) -> Option<String> {
+    match (peer.obstacle, peer.clock_offset) {
+        (Some(Obstacle::FinalBlock { .. }), _) => Some("lacks the final block".to_owned()),
+        (_, Some(offset)) => {
+            let side = if offset > 0 { "ahead" } else { "behind" };
+            Some(format!("clock {} {side}", format::duration(Duration::from_secs(offset.unsigned_abs()))))
+        }
+        (Some(_), None) => Some("blocks from the future".to_owned()),
+        (None, None) => None,
+    }
+}
+
+/// What is unusual about a peer: a handshake, trouble with its blocks, a penalty that it has not made up for, or how the node has reached it.
 fn remark<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> Option<(Cow<'a, str>, Style)> {
     let theme = ctx.theme;
     let adversary = peer.node.and_then(|index| ctx.snapshot.node(index)).and_then(|node| node.adversary.as_deref());
     let is_current = |at: Duration| peer.reputation <= -1.0 || ctx.snapshot.clock.elapsed.saturating_sub(at) < RECENT_PENALTY;
     match (peer.reputation_history.iter().find(|change| change.delta < 0.0 && is_current(change.at)), adversary) {
         _ if !peer.is_ready => Some(("handshake".into(), theme.busy)),
+        _ if let Some(trouble) = trouble(peer) => Some((trouble.into(), theme.warn)),
         (Some(penalty), _) => Some((penalty.reason.as_str().into(), theme.warn)),
         (_, Some(behavior)) => Some((format!("adversary: {behavior}").into(), theme.bad)),
         _ => peer.is_punched.then(|| ("hole punching".into(), theme.label)),
@@ -65,7 +79,7 @@ fn remark<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> Option<(Cow<'a, str>, 
 fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; 12] {
     let longest = |text: fn(&Peer) -> &str| node.peers.iter().map(|peer| width(text(peer))).max().unwrap_or(0);
     let addresses = if longest(|peer| &peer.address) <= "127.0.0.1:65535".len() { 18 } else { 24 };
-    let heights = format::exact(node.peers.iter().map(|peer| peer.height).max().unwrap_or(0)).len().max(6) + 1;
+    let heights = peer_details::height_columns(node);
     let peak = node.peers.iter().flat_map(|peer| &peer.rate_history).copied().max().unwrap_or(0);
     let (names, rates) = (name_columns(node), format::BYTES_WIDTH + 2);
     let detail = move |columns| if is_short { 0 } else { columns };
@@ -76,6 +90,7 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
             Some(node) if node.adversary.is_some() => (glyphs.adversary, theme.bad),
             _ => (if peer.is_punched { glyphs.router } else { glyphs.ok }, color),
         };
+        let (ping, ping_style) = peer_details::ping(theme, peer);
         let direction = if peer.direction == Direction::Inbound { "in" } else { "out" };
         let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
         let (remark, remark_style) =
@@ -86,10 +101,8 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
         [
             Column::text(0, "  peer", names).marked(symbol, &peer.name, color.bold()),
             Column::text(2, "connected", 12).cell(format!("{direction:<4}{age:>7}"), theme.text),
-            Column::number(0, "height", heights)
-                .cell(if peer.is_ready { format::exact(peer.height) } else { "?".to_owned() }, theme.text),
-            Column::number(0, "ping", format::MILLIS_WIDTH + 2)
-                .cell(peer.rtt.map_or_else(|| "?".to_owned(), format::millis), theme.text),
+            Column::number(0, "height", heights).cell(peer_details::height(ctx, peer), theme.text),
+            Column::number(0, "ping", format::MILLIS_WIDTH + 2).cell(ping, ping_style),
             Column::number(0, "reputation", MIN_REPUTATION)
                 .centered(peer.reputation, peer_details::reputation_style(theme, peer.reputation)),
             Column::number(1, "in/s", rates).cell(format::bytes(peer.rate.0), theme.text),

@@ -7,7 +7,7 @@ use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Node, NodeState, SyncPhase};
+use rumormill_scenario::state::model::{Node, NodeState, SyncPhase, SyncStatus};
 use rumormill_scenario::values::format;
 
 type SortValue = fn(&Node) -> f64;
@@ -32,7 +32,8 @@ const MAX_BAR: usize = 40;
 
 /// Whether a node searches, downloads or validates blocks of a longer chain.
 pub(crate) fn is_syncing(node: &Node) -> bool {
-    node.is_running() && !matches!(node.sync.phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
+    let is_stuck = node.sync_status() == SyncStatus::CannotFollow;
+    node.is_running() && !is_stuck && !matches!(node.sync.phase, SyncPhase::Idle | SyncPhase::Synced | SyncPhase::Paused)
 }
 
 /// Whether a node misses blocks that it does not download, although it once had all.
@@ -53,7 +54,8 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
         let phase = match sync.phase {
             _ if !node.is_running() => "",
             _ if is_behind(node) => "behind",
-            _ if node.sync_failure().is_some() => "stalled",
+            _ if node.sync_status() == SyncStatus::Stalled => "stalled",
+            _ if node.sync_status() == SyncStatus::CannotFollow => "stuck",
             SyncPhase::Synced => "",
             phase => format::phase(phase),
         };

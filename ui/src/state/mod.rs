@@ -18,7 +18,7 @@ use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{
     BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, RunKind, SequenceRow,
-    Severity, Snapshot, Totals,
+    Severity, Snapshot, SyncStatus, Totals,
 };
 use rumormill_scenario::values::format;
 use spread::Spread;
@@ -283,6 +283,10 @@ pub(crate) enum Condition<'a> {
     CutOff,
     /// All its peers are adversaries.
     Eclipsed,
+    /// Its download makes no progress.
+    Stalled,
+    /// It cannot follow its peers.
+    Stuck,
     /// How it misbehaves.
     Adversary(&'a str),
     Branch(u8),
@@ -429,6 +433,8 @@ impl RenderContext<'_> {
             Some(behavior) => Condition::Adversary(behavior),
             None if self.ui.summary.cut_off.contains(&node.index) => Condition::CutOff,
             None if !node.peers.is_empty() && self.snapshot.adversary_peers(node) == node.peers.len() => Condition::Eclipsed,
+            None if node.sync_status() == SyncStatus::Stalled => Condition::Stalled,
+            None if node.sync_status() == SyncStatus::CannotFollow => Condition::Stuck,
             None if node.state != NodeState::Ok => Condition::State(node.state),
             None if diagnosis::has_no_peers(self.snapshot, node) => Condition::NoPeers,
             None => match node.branch.filter(|_| self.ui.summary.has_fork) {
@@ -448,6 +454,8 @@ impl RenderContext<'_> {
             Condition::NoPeers => (self.glyphs.lagging, "no peers", self.theme.warn),
             Condition::CutOff => (self.glyphs.lagging, "cut off", self.theme.warn),
             Condition::Eclipsed => (self.glyphs.lagging, "eclipsed", self.theme.warn),
+            Condition::Stalled => (self.glyphs.lagging, "stalled", self.theme.warn),
+            Condition::Stuck => (self.glyphs.lagging, "stuck", self.theme.warn),
             Condition::Adversary(behavior) => (self.glyphs.adversary, behavior, self.theme.bad),
             Condition::Branch(branch) => (self.glyphs.ok, branch_name(branch), self.theme.branch(branch).1),
         }
@@ -477,6 +485,8 @@ impl RenderContext<'_> {
             Condition::NoPeers => "no peers",
             Condition::CutOff => "cut off",
             Condition::Eclipsed => "eclipse",
+            Condition::Stalled => "stalled",
+            Condition::Stuck => "stuck",
             Condition::Adversary(_) => "adversary",
             Condition::Branch(_) => "branch",
         };

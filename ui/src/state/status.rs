@@ -1,9 +1,8 @@
 //! The state of a run in one short sentence, for the header.
 
-use rumormill_scenario::state::diagnosis::has_no_peers;
-use rumormill_scenario::state::model::{BlockPlace, Node, NodeState, RunFailure, Severity, Snapshot, SyncPhase, Verdict};
+use rumormill_scenario::state::diagnosis::{describe_sync, has_no_peers};
+use rumormill_scenario::state::model::{Node, NodeState, RunFailure, Severity, Snapshot, SyncStatus, Verdict};
 use rumormill_scenario::values::format::{duration, exact, plural};
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -53,34 +52,20 @@ fn shortened(text: &str) -> String {
 
 fn of_node(snapshot: &Snapshot, node: &Node) -> (Option<Severity>, String) {
     use Severity::{Critical, Notice, Warning};
-    let (height, sync) = (exact(node.height), &node.sync);
-    let at_block = if snapshot.is_chainless { String::new() } else { format!(" at block {height}") };
-    let target = exact(sync.target.max(node.height.saturating_add(node.lag)));
-    let (severity, text) = match (node.state, sync.phase) {
-        (NodeState::Starting, _) => (Notice, "not started yet".to_owned()),
-        _ if node.is_silent => (Warning, format!("no answer for {}", silence(snapshot, node))),
-        // A watched node that was never reached has no known height.
-        (NodeState::Down, _) if node.id.is_empty() => (Critical, "not running".to_owned()),
-        (NodeState::Down, _) => (Critical, format!("stopped{at_block}")),
-        _ if node.is_paused => (Warning, format!("paused{at_block}")),
-        (_, SyncPhase::Paused) => (Warning, format!("sync paused at block {height}")),
-        _ if node.sync_failure().is_some() => (Warning, format!("stalled at block {height} of {target}")),
+    if node.is_silent {
+        return (Some(Warning), format!("no answer for {}", silence(snapshot, node)));
+    }
+
+    let severity = match node.sync_status() {
+        SyncStatus::InSync => None,
+        SyncStatus::Downloading => Some(Notice),
+        SyncStatus::NotRunning if node.state == NodeState::Starting => Some(Notice),
+        SyncStatus::NotRunning => Some(Critical),
         // The first node of a network waits for others, and a new one has not dialed yet.
-        _ if node.peers.iter().all(|peer| !peer.is_ready) => {
-            let is_expected = node.is_first || !has_no_peers(snapshot, node);
-            (if is_expected { Notice } else { Warning }, format!("alone{at_block}"))
-        }
-        (NodeState::Syncing, SyncPhase::State) => (Notice, format!("downloading the state: {}%", sync.state.unwrap_or(0))),
-        (NodeState::Syncing, SyncPhase::Headers) => (Notice, format!("downloading headers: {}", exact(sync.headers))),
-        (NodeState::Syncing, _) => (Notice, format!("downloading: {height} of {target}")),
-        (NodeState::Lagging, _) => (Warning, format!("behind: at block {height} of {target}")),
-        (_, SyncPhase::Discovering | SyncPhase::Headers) if !sync.was_complete => {
-            (Notice, "looking for a longer chain".to_owned())
-        }
-        _ if snapshot.is_chainless => return (None, "running".to_owned()),
-        _ => return (None, format!("in sync at block {height}")),
+        SyncStatus::Alone if node.is_first || !has_no_peers(snapshot, node) => Some(Notice),
+        _ => Some(Warning),
     };
-    (Some(severity), text)
+    (severity, describe_sync(snapshot, node))
 }
 
 fn silence(snapshot: &Snapshot, node: &Node) -> String {
@@ -105,14 +90,21 @@ fn of_cluster(snapshot: &Snapshot) -> (Option<Severity>, String) {
         some(Critical, ["is down", "are down"], &|node| node.state == NodeState::Down && !node.is_silent),
         some(Warning, ["does not answer", "do not answer"], &|node| node.is_silent),
         (parts > 1).then(|| (Warning, format!("split into {parts} parts"))),
+        some(Warning, ["cannot follow its peers", "cannot follow their peers"], &|node| {
+            node.sync_status() == SyncStatus::CannotFollow
+        }),
         snapshot.fork().map(|fork| (Warning, format!("fork since block {}", exact(fork.since)))),
         some(Warning, ["is paused", "are paused"], &|node| node.is_running() && node.is_paused),
         some(Warning, ["has no peers", "have no peers"], &|node| has_no_peers(snapshot, node)),
+        some(Warning, ["has stalled", "have stalled"], &|node| node.sync_status() == SyncStatus::Stalled),
         some(Warning, ["is behind", "are behind"], &|node| {
-            node.state == NodeState::Lagging && !node.is_paused && !has_no_peers(snapshot, node)
+            let is_explained = matches!(node.sync_status(), SyncStatus::CannotFollow | SyncStatus::Stalled);
+            node.state == NodeState::Lagging && !is_explained && !node.is_paused && !has_no_peers(snapshot, node)
         }),
         (missed > 0).then(|| (Warning, plural(missed as u64, "expectation", "expectations") + " missed")),
-        some(Notice, ["downloads blocks", "download blocks"], &|node| node.state == NodeState::Syncing),
+        some(Notice, ["downloads blocks", "download blocks"], &|node| {
+            node.state == NodeState::Syncing && node.sync_status() == SyncStatus::Downloading
+        }),
     ];
     let findings: Vec<_> = findings.into_iter().flatten().take(2).collect();
     if let Some((severity, _)) = findings.first() {
@@ -127,24 +119,16 @@ fn of_cluster(snapshot: &Snapshot) -> (Option<Severity>, String) {
         all if all == honest.len() => format!("all {count} honest nodes"),
         _ => format!("{count} of {}", plural(snapshot.nodes.len() as u64, "node", "nodes")),
     };
-    match common_height(snapshot, &running) {
+    match snapshot.common_height(&running) {
         0 => (None, format!("{who} are running")),
         height => (None, format!("{who} agree on block {}", exact(height))),
     }
 }
 
-/// The highest block that all of these nodes have: not one that is still on its way, or that has a rival.
-fn common_height(snapshot: &Snapshot, nodes: &[&Node]) -> u64 {
-    let branches: BTreeSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
-    let is_contested = |place| branches.len() > 1 && matches!(place, BlockPlace::Branch(number) if branches.contains(&number));
-    let contested = snapshot.chain.iter().find(|block| is_contested(block.place)).map(|block| block.height.saturating_sub(1));
-    nodes.iter().map(|node| node.height).chain(contested).min().unwrap_or(0)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_scenario::state::model::Direction;
+    use rumormill_scenario::state::model::{Direction, SyncPhase};
     use rumormill_scenario::testing::run::{Run, id};
 
     fn text(run: &mut Run, millis: u64) -> String {
@@ -175,5 +159,32 @@ mod tests {
         run.tip(2_000, 0, 2_000, 2_000);
         run.sync(2_000, 0, SyncPhase::Synced, 2_000, 2_000);
         assert_eq!(text(&mut run, 3_000), "in sync at block 2,000");
+    }
+
+    #[test]
+    fn download_stalls_after_ten_seconds_and_is_remembered_without_peers() {
+        let mut run = Run::new(1);
+        run.connect_end(200, 0, id(7), 1, Direction::Outbound);
+        run.tip(1_000, 0, 753, 753);
+        run.sync(1_000, 0, SyncPhase::Blocks, 753, 2_000);
+        assert_eq!(text(&mut run, 10_999), "downloading: 753 of 2,000");
+        assert_eq!(text(&mut run, 11_000), "stalled at block 753 of 2,000");
+
+        run.disconnect(12_000, 0, 7, 1);
+        run.sync(12_000, 0, SyncPhase::Idle, 753, 2_000);
+        assert_eq!(text(&mut run, 13_000), "alone at block 753, 1,247 behind");
+    }
+
+    #[test]
+    fn unproven_height_is_mentioned_but_is_no_warning() {
+        let mut run = Run::new(1);
+        run.connect_end(200, 0, id(7), 1, Direction::Outbound);
+        run.tip(300, 0, 134, 134);
+        run.sync(300, 0, SyncPhase::Synced, 134, 134);
+        run.peer_tip(1_000, 0, 1, 180);
+        assert_eq!(text(&mut run, 5_000), "in sync at block 134");
+
+        let status = Status::new(&run.snapshot(15_000));
+        assert_eq!((status.severity, status.text.as_str()), (None, "at block 134; a peer reports 180"));
     }
 }

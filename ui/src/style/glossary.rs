@@ -35,6 +35,8 @@ const DETAILS: &[(&str, &str)] = &[
     ("starting", "The node has not started yet"),
     ("sync", "The share of the blocks that a node has"),
     ("lagging", "It misses blocks of its branch, and none arrive"),
+    ("stalled", "It knows of a better chain, but the blocks don't arrive"),
+    ("stuck", "It refuses the chain of most of its peers; the problems say why"),
     ("down", "The node does not run"),
     ("no answer", "The node may be frozen or out of reach"),
     ("paused", "The node does not respond, but its connections stay open"),

@@ -14,7 +14,8 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{self, NodeState, SyncPhase};
+use rumormill_scenario::state::diagnosis::explain_obstacle;
+use rumormill_scenario::state::model::{self, NodeState, SyncPhase, SyncStatus};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 
@@ -186,10 +187,8 @@ impl View for SyncPage {
 fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, glyphs, nodes) = (ctx.theme, ctx.glyphs, &ctx.snapshot.nodes);
     let count = |matches: &dyn Fn(&model::Node) -> bool| nodes.iter().filter(|node| matches(node)).count();
-    let is_active = |node: &model::Node| node.is_running() && !node.is_paused;
-    let synced = count(&|node| is_active(node) && node.state != NodeState::Lagging && node.sync.phase == SyncPhase::Synced);
-    let is_behind =
-        |node: &model::Node| is_active(node) && node.state == NodeState::Lagging && node.sync.phase == SyncPhase::Synced;
+    let with_status = |status: SyncStatus| count(&|node| node.sync_status() == status);
+    let synced = with_status(SyncStatus::InSync);
     if synced == nodes.len() {
         let branches: BTreeSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
         let (symbol, style, text, more) = match ctx.snapshot.fork() {
@@ -213,11 +212,13 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
         return;
     }
     let groups = [
-        (glyphs.syncing, theme.busy, count(&|node| is_active(node) && is_syncing(node)), "synchronizing"),
+        (glyphs.syncing, theme.busy, with_status(SyncStatus::Downloading), "synchronizing"),
         (glyphs.ok, theme.ok, synced, "synchronized"),
-        (glyphs.lagging, theme.warn, count(&is_behind), "behind"),
-        (glyphs.starting, theme.label, count(&|node| is_active(node) && node.sync.phase == SyncPhase::Idle), "without peers"),
-        (glyphs.paused, theme.warn, count(&|node| node.is_running() && node.is_paused), "paused"),
+        (glyphs.lagging, theme.warn, with_status(SyncStatus::Behind), "behind"),
+        (glyphs.lagging, theme.warn, with_status(SyncStatus::Stalled), "stalled"),
+        (glyphs.lagging, theme.warn, with_status(SyncStatus::CannotFollow), "stuck"),
+        (glyphs.starting, theme.label, with_status(SyncStatus::Alone), "without peers"),
+        (glyphs.paused, theme.warn, with_status(SyncStatus::Paused), "paused"),
         (glyphs.starting, theme.label, count(&|node| node.state == NodeState::Starting), "to start"),
         (glyphs.down, theme.bad, count(&|node| node.state == NodeState::Down), "down"),
     ];
@@ -239,8 +240,10 @@ fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
         // It falls behind, but that is intended.
         (_, SyncPhase::Paused) => (phase_label(sync.phase), elapsed(sync.since)),
         _ if node.sync_failure().is_some() => ("stalled", format!(" at block {} of {}", node.height, sync.target)),
-        (NodeState::Lagging, _) => ("behind, but not downloading", elapsed(node.state_since)),
+        _ if node.sync_status() == SyncStatus::CannotFollow => ("cannot follow its peers", String::new()),
+        _ if let Some(since) = sync.stalled_since => ("stalled", elapsed(since)),
         (_, SyncPhase::Idle) => ("no peers to synchronize with", String::new()),
+        (NodeState::Lagging, _) => ("behind, but not downloading", elapsed(node.state_since)),
         (_, phase) => (phase_label(phase), elapsed(sync.since)),
     };
     let detail = match &sync.from {
@@ -272,14 +275,14 @@ fn draw_state(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
 /// A bar with the percentage, followed by the height, the ETA and the rate as far as they fit; or why there is no progress.
 fn draw_progress(ctx: &mut RenderContext<'_>, area: Rect, node: &model::Node) {
     let (theme, sync) = (ctx.theme, &node.sync);
-    if let Some(error) = node.sync_failure() {
-        ctx.line(area).skip(1).put(error, theme.warn);
+    if let Some(reason) = node.sync_failure().map(str::to_owned).or_else(|| explain_obstacle(ctx.snapshot, node)) {
+        ctx.line(area).skip(1).put(&reason, theme.warn);
         return;
     }
     let Some(percent) = node.synced_percent() else { return };
     let mut parts =
         vec![format!("  {percent}%"), format!("  {} of {}", node.height, sync.target.max(node.height.saturating_add(node.lag)))];
-    if is_syncing(node) {
+    if is_syncing(node) && sync.stalled_since.is_none() {
         parts.push(sync.eta.map_or_else(|| "  no ETA yet".to_owned(), |eta| format!("  ETA {}", format::duration(eta))));
         parts.push(format!("  {} blocks/s", format::decimal(sync.blocks_per_second)));
     }

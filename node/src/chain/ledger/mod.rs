@@ -335,6 +335,11 @@ impl Ledger {
         Ok(())
     }
 
+    /// Whether a header follows a known one and breaks no rule, whatever its time and the final block are.
+    pub(crate) fn is_sound(&self, id: &BlockId, header: &Header) -> bool {
+        validation::check(&self.tree, &self.spec, id, header, u64::MAX).is_ok()
+    }
+
     /// A ledger that ends at this height of the main chain; `None` if the state there is not kept any more.
     pub fn truncated(&self, height: u64) -> Option<Self> {
         let last = self.main.at(height)?;

@@ -156,6 +156,18 @@ impl Mempool {
         self.best_by(count, |pending| pending.shared.id)
     }
 
+    /// The length of [`Mempool::best`], without the cost of choosing.
+    pub(crate) fn best_len(&self, count: usize) -> usize {
+        let mut length = 0;
+        for queue in self.queues.values() {
+            length += queue.minable();
+            if length >= count {
+                return count;
+            }
+        }
+        length
+    }
+
     fn best_by<T>(&mut self, count: usize, map: impl Fn(&Pending) -> T) -> Vec<T> {
         if count.min(self.len()) == 0 {
             return Vec::new();

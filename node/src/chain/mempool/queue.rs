@@ -105,6 +105,11 @@ impl Queue {
         nonce.saturating_add(taken.count() as u64)
     }
 
+    /// The number of transactions up to the first missing nonce.
+    pub(super) fn minable(&self) -> usize {
+        (self.next_nonce(self.account.nonce) - self.account.nonce) as usize
+    }
+
     /// Fee and arrival of the transaction that can be mined now.
     pub(super) fn first(&self) -> Option<(u64, u64)> {
         self.get(self.account.nonce).map(|first| (first.transfer().fee, first.arrival))

@@ -2,6 +2,10 @@
 //!
 //! This module is below `peers` and the components, so that `peers` depends on none of them.
 
+mod refused_chain;
+
+pub(crate) use refused_chain::RefusedChain;
+
 use super::limits::{
     ANSWER_TIMEOUT, EXPECTED_BODY, GOSSIP_ADDRESSES, GOSSIP_KNOWN, KNOWN_BLOCKS_PER_PEER, REQUESTED_BYTES, REQUESTED_TIME,
     SLOWEST_CONNECTION, THROUGHPUT_MEMORY, UNMEASURED_BYTES,
@@ -147,8 +151,6 @@ pub(crate) struct PeerSync {
     pub(crate) claimed_tip: Option<BlockId>,
     /// Whether the peer announced a block on an unknown chain, whose headers are to be requested.
     pub(crate) announced_more: bool,
-    /// Height of the highest block announced to the peer.
-    pub(crate) announced_height: u64,
     pub(crate) headers_request: Option<HeadersRequest>,
     /// Whether the peer sent as many new headers as fit into a message, so that more follow.
     pub(crate) has_more_headers: bool,
@@ -157,6 +159,9 @@ pub(crate) struct PeerSync {
     /// Whether the peer claimed more work than it then proved.
     pub(crate) has_boasted: bool,
     pub(crate) side: Side,
+    /// When the peer's headers are requested in full again, while it is on a rival branch.
+    pub(crate) next_weighing: Time,
+    pub(crate) refused: Option<Box<RefusedChain>>,
     /// Whether the peer has sent the same full answer twice, because a locator is too sparse to come near its fork.
     pub(crate) repeats_headers: bool,
     /// A chain of low work that the peer offers.
@@ -211,12 +216,6 @@ impl PeerSync {
         self.body_window = config.parallel_downloads;
         self.note_block(hello.tip);
         self.claimed_tip = Some(hello.tip);
-    }
-
-    /// A block is announced to the peer.
-    pub(crate) fn note_announcement(&mut self, id: BlockId, height: u64) {
-        self.note_block(id);
-        self.announced_height = self.announced_height.max(height);
     }
 
     /// The peer has a block at this height. Returns whether its chain is higher than known before.

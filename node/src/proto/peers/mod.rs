@@ -8,7 +8,8 @@
 //! | `peer` | one connection |
 //! | `handshake` | checks the Hello; closes duplicate connections |
 //! | `slots`, `eviction` | inbound slots; which peer is evicted when all are taken |
-//! | `ping` | round-trip times, dead connections, unanswered requests |
+//! | `ping` | round-trip times, clocks, dead connections, unanswered requests |
+//! | `tips` | the heights that peers report, for display |
 //! | `health` | how well a peer serves, in percent |
 //! | `shortage` | lost and replaced peers |
 //! | `reputation` | what changes a reputation, and its consequences |
@@ -23,6 +24,7 @@ mod ping;
 pub(crate) mod reputation;
 mod shortage;
 mod slots;
+mod tips;
 
 pub(crate) use peer::{Allowance, EndedBy, Peer, Phase, Purpose};
 pub(crate) use reputation::Sender;
@@ -247,7 +249,11 @@ impl Peers {
     /// Traffic of all connections, except query connections that this node opened.
     pub(super) fn traffic(&self, now: Time) -> Vec<PeerTraffic> {
         let reported = self.connections.iter().filter(|(_, peer)| peer.purpose.is_reported());
-        reported.map(|(connection, peer)| peer.traffic(*connection, now)).collect()
+        let with_reputation = |(connection, peer): (&ConnectionId, &Peer)| PeerTraffic {
+            reputation: Some(self.reputation(&peer.id, now)),
+            ..peer.traffic(*connection, now)
+        };
+        reported.map(with_reputation).collect()
     }
 
     /// Disconnects all matching peers.

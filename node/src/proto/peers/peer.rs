@@ -2,6 +2,7 @@
 
 use super::health::Health;
 use super::ping::PingState;
+use super::tips::ReportedTip;
 use crate::chain::NodeId;
 use crate::proto::limits::{
     ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, SERVED_BURST, SERVED_RATE, SPAM_BURST, SPAM_RATE,
@@ -125,6 +126,8 @@ pub(crate) struct Peer {
     pub(super) traffic: PeerTraffic,
     pub(crate) times: Times,
     pub(crate) ping: PingState,
+    /// `None` until the handshake completes.
+    pub(super) tip: Option<ReportedTip>,
     pub(crate) health: Health,
     budgets: Budgets,
     /// Whether the peer ever sent `FindNode`.
@@ -150,6 +153,7 @@ impl Peer {
             traffic: PeerTraffic::default(),
             times: Times { connected: now, received: now, useful: now, ..Times::default() },
             ping: PingState::default(),
+            tip: None,
             health: Health::default(),
             budgets: Budgets::default(),
             sent_find_node: false,

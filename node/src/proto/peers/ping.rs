@@ -2,10 +2,12 @@
 
 use super::{Peer, Peers};
 use crate::proto::context::Context;
-use crate::proto::limits::{ANSWER_TIMEOUT, LONGEST_MESSAGE, LONGEST_PONG, SLOWEST_CONNECTION};
+use crate::proto::limits::{
+    ANSWER_TIMEOUT, CLOCK_WARNING, LONGEST_MESSAGE, LONGEST_PONG, SILENCE, SILENT_TRIPS, SLOWEST_CONNECTION,
+};
 use crate::proto::timers::Timer;
 use crate::proto::{CloseReason, ConnectionId, DisconnectReason, DropReason, Event, Misbehavior, Time};
-use crate::wire::Message;
+use crate::wire::{Capabilities, Message};
 use rand::Rng;
 use std::time::Duration;
 
@@ -15,8 +17,6 @@ struct PendingPing {
     at: Time,
     /// When the connection counts as dead.
     deadline: Time,
-    /// Height of the highest block sent or announced to the peer by then. The pong shows that it arrived.
-    announced_height: u64,
     /// Bytes sent to the peer by then. The pong shows that they arrived.
     bytes_out: u64,
     /// When the peer had last sent something. What it sends later shows that it is alive.
@@ -38,6 +38,8 @@ pub(crate) struct PingState {
     given_up: Time,
     /// When the first of them was given up.
     silent_since: Time,
+    /// How many seconds the peer's clock was ahead in its last two messages that had it, the newer one first.
+    clock_offsets: [i32; 2],
 }
 
 impl PingState {
@@ -49,6 +51,12 @@ impl PingState {
     /// For how long nothing has arrived although a ping is pending. `received` is when the peer last sent something.
     pub(super) fn silence(&self, now: Time, received: Time) -> Duration {
         self.pending.as_ref().map_or(Duration::ZERO, |ping| now.since(ping.at.max(received)))
+    }
+
+    /// The peer says that its clock shows `time`. Clients without a clock send zero.
+    pub(crate) fn note_clock(&mut self, cx: &Context, time: u64) {
+        let seconds = if time == 0 { 0 } else { (i128::from(time) - i128::from(cx.clock())) / 1_000 };
+        self.clock_offsets = [seconds.clamp((-i32::MAX).into(), i32::MAX.into()) as i32, self.clock_offsets[0]];
     }
 
     pub(super) fn extend_deadlines(&mut self, pause: Duration) {
@@ -64,6 +72,23 @@ impl PingState {
         let was_expected = self.unanswered > 0;
         self.unanswered = self.unanswered.saturating_sub(1);
         was_expected
+    }
+}
+
+impl Peer {
+    /// How long the peer has sent nothing, if its pong is overdue.
+    pub(crate) fn silence(&self, now: Time) -> Option<Duration> {
+        let silence = self.ping.silence(now, self.times.received);
+        let usual = self.ping.rtt.unwrap_or_default();
+        (silence >= SILENCE + usual * SILENT_TRIPS).then_some(silence)
+    }
+
+    /// How many seconds its clock is ahead, if the difference is worth a warning.
+    pub(crate) fn clock_offset(&self) -> Option<i64> {
+        // One ping alone may have waited while this node didn't run.
+        let [newer, older] = self.ping.clock_offsets;
+        let is_large = |seconds: i32| u64::from(seconds.unsigned_abs()) * 1_000 > CLOCK_WARNING;
+        (is_large(newer) && is_large(older)).then_some(newer.into())
     }
 }
 
@@ -110,19 +135,13 @@ impl Peers {
         let (nonce, at, deadline) = (cx.rng.next_u64(), cx.now, cx.now + cx.config.timing.pong);
         for connection in &to {
             let Some(peer) = self.connections.get_mut(connection) else { continue };
-            peer.ping.pending = Some(PendingPing {
-                nonce,
-                at,
-                deadline,
-                announced_height: peer.sync.announced_height,
-                bytes_out: peer.traffic.bytes_out,
-                received: peer.times.received,
-            });
+            peer.ping.pending =
+                Some(PendingPing { nonce, at, deadline, bytes_out: peer.traffic.bytes_out, received: peer.times.received });
         }
         if !to.is_empty() && !std::mem::replace(&mut self.ping_timers.pongs, true) {
             cx.timers.set(deadline, Timer::Pong);
         }
-        self.broadcast(cx, to, Message::Ping { nonce, time: at.as_millis() });
+        self.broadcast(cx, to, Message::Ping { nonce, time: cx.clock() });
     }
 
     /// A request was not answered in the longest time that an answer may take. A ping shows whether the peer or the connection is
@@ -165,16 +184,25 @@ impl Peers {
         }
     }
 
-    /// Answers a ping. Pings beyond the limit are ignored, because their pongs would fill the outbox of a peer that reads.
-    pub(crate) fn on_ping(&mut self, cx: &mut Context, connection: ConnectionId, nonce: u64) {
-        if self.get_mut(&connection).is_some_and(|peer| peer.may_ping(cx.now)) {
-            self.send(cx, connection, Message::Pong { nonce, time: cx.now.as_millis() });
-        } else {
-            cx.metrics.count_drop(DropReason::RateLimited);
+    /// Answers a ping, with the `height` of this node's tip if the peer understands that. Pings beyond the limit are ignored, because
+    /// their pongs would fill the outbox of a peer that reads.
+    pub(crate) fn on_ping(&mut self, cx: &mut Context, connection: ConnectionId, nonce: u64, time: u64, height: u64) {
+        let Some(peer) = self.get_mut(&connection) else { return };
+        if !peer.may_ping(cx.now) {
+            return cx.metrics.count_drop(DropReason::RateLimited);
         }
+
+        peer.ping.note_clock(cx, time);
+        let pong = if peer.capabilities.has(Capabilities::TIP_PONGS) {
+            Message::TipPong { nonce, height }
+        } else {
+            Message::Pong { nonce, time: cx.clock() }
+        };
+        self.send(cx, connection, pong);
     }
 
-    pub(crate) fn on_pong(&mut self, cx: &mut Context, connection: ConnectionId, nonce: u64) {
+    /// `height` is that of the peer's tip, if the pong reports it.
+    pub(crate) fn on_pong(&mut self, cx: &mut Context, connection: ConnectionId, nonce: u64, height: Option<u64>) {
         let Some(peer) = self.get_mut(&connection) else { return };
         let Some(ping) = peer.ping.pending.take_if(|ping| ping.nonce == nonce) else { return };
         let time = cx.now.since(ping.at);
@@ -185,10 +213,7 @@ impl Peers {
         peer.ping.rtt = Some(peer.ping.rtt.map_or(time, |old| (old * 7 + time) / 8));
         cx.is_idle &= (peer.ping.rtt, peer.health) == before;
         cx.event(Event::RoundTrip { connection, time });
-        // A peer does not announce a block that it got from this node, so this is how its new height becomes known.
-        if peer.sync.raise_height(ping.announced_height) {
-            cx.event(Event::PeerHeight { connection, height: ping.announced_height });
-        }
+        self.on_reported_tip(cx, connection, height);
         self.penalize_unanswered(cx, connection, ping.at);
     }
 

@@ -87,7 +87,7 @@ fn connection_without_a_pong_is_closed() {
         if let Message::Ping { nonce, .. } = **ping { nonce } else { panic!("{ping:?}") }
     });
     fixture.cx.now = pinged + Duration::from_millis(70);
-    fixture.peers.on_pong(&mut fixture.cx, alive, nonces[1]);
+    fixture.peers.on_pong(&mut fixture.cx, alive, nonces[1], None);
     fixture.cx.now = pinged + fixture.cx.config.timing.pong;
     fixture.peers.on_pong_timer(&mut fixture.cx);
     assert_eq!(fixture.peers.take_closed(), [silent]);
@@ -114,7 +114,7 @@ fn all_peers_get_one_ping_unless_they_owe_a_pong() {
         fixture.peers.start_pings(&mut fixture.cx, connection);
         let nonce = ping(&mut fixture, connection).unwrap();
         if connection != silent {
-            fixture.peers.on_pong(&mut fixture.cx, connection, nonce);
+            fixture.peers.on_pong(&mut fixture.cx, connection, nonce, None);
         }
     }
     fixture.cx.now = fixture.cx.timers.next();

@@ -24,7 +24,7 @@ impl Relay {
         let mut full: Vec<_> = receivers.into_iter().map(|(_, connection)| connection).collect();
         for connection in &full {
             if let Some(peer) = peers.get_mut(connection) {
-                peer.sync.note_announcement(id, block.header.height);
+                peer.sync.note_block(id);
             }
         }
         cx.report_relayed(Hash256(id.0), &full);

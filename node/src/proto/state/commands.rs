@@ -101,7 +101,7 @@ impl State {
         self.payments.stop(&self.mempool);
         self.storage.payments.extend(self.payments.take_changes());
         self.storage.store_unconfirmed(cx, &self.sync.ledger);
-        self.report.report_traffic(cx, peers, &self.mempool);
+        self.report.report_traffic(cx, peers, &self.sync.ledger, &self.mempool);
         cx.event(Event::Stopped);
     }
 }

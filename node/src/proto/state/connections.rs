@@ -115,7 +115,8 @@ impl State {
         let dht = if cx.config.discovery.kademlia { Capabilities::DHT.0 } else { 0 };
         let compact = if cx.config.relay.compact_blocks { Capabilities::COMPACT_BLOCKS.0 } else { 0 };
         let mixed = if cx.config.relay.is_mixed() { Capabilities::ANNOUNCE_ONLY.0 } else { 0 };
-        let purpose = if purpose == Purpose::Peer { Capabilities::PEER.0 | compact | mixed } else { Capabilities::QUERY.0 };
+        let of_peer = Capabilities::PEER.0 | Capabilities::TIP_PONGS.0 | compact | mixed;
+        let purpose = if purpose == Purpose::Peer { of_peer } else { Capabilities::QUERY.0 };
         let tip = self.sync.ledger.tip();
         Hello {
             version_lowest: VERSION_LOWEST,
@@ -194,6 +195,7 @@ impl State {
         let Some(peer) = peers.get_mut(&connection) else { return };
         peer.set_ready(cx.now);
         peer.capabilities = hello.capabilities;
+        peer.ping.note_clock(cx, hello.time);
         if !cx.config.ignored.contains(&peer.id) {
             self.sync.on_hello(cx, &mut peer.sync, hello);
         }
@@ -210,6 +212,7 @@ impl State {
         peers.update_shortage(cx);
         let agent = sanitize(&hello.agent);
         cx.event(Event::NewPeer { connection, peer: id, address, agent, version, height: hello.height });
+        peers.on_reported_tip(cx, connection, Some(hello.height));
 
         report_balances(cx, &self.sync.ledger, peers);
         peers.start_pings(cx, connection);

@@ -47,12 +47,14 @@ impl State {
         if is_announcement(message) && peers.get(&connection).is_some_and(|peer| cx.config.ignored.contains(&peer.id)) {
             return;
         }
+        peers.note_shown_block(cx, connection, message);
         match message {
             Message::Handshake { .. } | Message::HandshakeAck { .. } => {
                 peers.penalize(cx, connection, Misbehavior::UnexpectedMessage);
             }
             Message::Heartbeat => {}
-            Message::Pong { nonce, .. } => peers.on_pong(cx, connection, *nonce),
+            Message::Pong { nonce, .. } => peers.on_pong(cx, connection, *nonce, None),
+            Message::TipPong { nonce, height } => peers.on_pong(cx, connection, *nonce, Some(*height)),
             Message::GetPeers => discovery.on_get_peers(cx, peers, connection, usize::MAX, &[]),
             Message::GetPeersExcept { limit, known } => discovery.on_get_peers(cx, peers, connection, *limit as usize, known),
             Message::Peers { answer, addresses } => discovery.on_peers(cx, peers, connection, *answer, addresses),
@@ -162,11 +164,11 @@ impl State {
     /// Routes a message that is allowed on query connections too. Others are ignored there: the peer may send them before it
     /// knows what the connection is for.
     pub(super) fn on_query_message(&mut self, connection: ConnectionId, message: &Message) {
-        let Self { cx, peers, discovery, .. } = self;
+        let Self { cx, peers, discovery, sync, .. } = self;
         match message {
             Message::FindNode { .. } => discovery.on_find_node(cx, peers, connection, message),
             Message::Nodes { .. } => discovery.on_nodes(cx, peers, connection, message),
-            Message::Ping { nonce, .. } => peers.on_ping(cx, connection, *nonce),
+            Message::Ping { nonce, time } => peers.on_ping(cx, connection, *nonce, *time, sync.ledger.tip().height),
             Message::Goodbye { reason } => {
                 discovery.on_goodbye(cx, peers, connection, *reason);
                 peers.on_goodbye(cx, connection, *reason);

@@ -26,7 +26,7 @@ use super::payments::Payments;
 use super::peers::Peers;
 use super::protocols::Protocols;
 use super::relay::Relay;
-use super::report::{Report, set_report_timer};
+use super::report::{Report, list_addresses, report_next_block, set_report_timer};
 use super::storage::Storage;
 use super::sync::Synchronizer;
 use super::timers::Timer;
@@ -143,7 +143,7 @@ impl State {
 
     /// All entries of the address book, also those that were never seen alive, as they are at the time `now`.
     pub fn address_book(&self, now: Time) -> Vec<super::BookEntry> {
-        self.discovery.book.list(now, usize::MAX)
+        list_addresses(&self.discovery, &self.peers, now, usize::MAX)
     }
 
     /// The peers that the node was given by their host names.
@@ -360,12 +360,15 @@ impl State {
     fn report_counters(&mut self, counters: Counters) {
         self.note_others();
         let Self { cx, peers, discovery, sync, mempool, storage, report, .. } = self;
+        if counters == Counters::NextBlock {
+            return report_next_block(cx, &sync.ledger, mempool);
+        }
         if counters == Counters::Statistics || report.is_outdated(storage) {
             report.report_statistics(cx, peers, discovery, &sync.ledger, mempool, storage);
         }
         if counters == Counters::Traffic {
-            report.report_traffic(cx, peers, mempool);
-            report.report_address_book(cx, discovery);
+            report.report_traffic(cx, peers, &sync.ledger, mempool);
+            report.report_address_book(cx, discovery, peers);
         }
     }
 
@@ -389,6 +392,7 @@ impl State {
         }
         if !self.sync.is_settled() {
             self.sync.expire_refusals(cx);
+            self.sync.recheck_obstacles(cx, peers);
             self.sync.prune_headers(peers);
             self.sync.schedule(cx, peers);
             if self.sync.is_active() || !self.sync.ledger.wanted().is_empty() {
@@ -437,7 +441,9 @@ impl State {
 fn is_routine(input: &Input) -> bool {
     match input {
         Input::Deadline | Input::ReceivedChunk { .. } | Input::Shortened { .. } => true,
-        Input::Received { message, .. } => matches!(**message, Message::Ping { .. } | Message::Pong { .. }),
+        Input::Received { message, .. } => {
+            matches!(**message, Message::Ping { .. } | Message::Pong { .. } | Message::TipPong { .. })
+        }
         _ => false,
     }
 }

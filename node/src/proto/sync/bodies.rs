@@ -17,6 +17,7 @@ use crate::small_map::SmallMap;
 use crate::wire::{Capabilities, Message};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -191,7 +192,7 @@ impl Synchronizer {
             return self.schedule(cx, peers);
         }
         if self.ledger.is_rival(&id, &block.header) {
-            return self.on_rival(cx, peers, connection);
+            return self.on_rival(cx, peers, connection, slice::from_ref(&block.header));
         }
         if answer && !in_time && !is_known {
             // This was never requested.
@@ -216,7 +217,7 @@ impl Synchronizer {
                 self.limit_headers(peers);
             }
             Err(HeaderError::UnknownParent(_)) => self.on_unknown_chain(cx, peers, connection, Some(id)),
-            Err(error) => self.on_header_error(cx, peers, connection, error),
+            Err(error) => self.on_header_error(cx, peers, connection, slice::from_ref(&block.header), error),
         }
     }
 
@@ -233,33 +234,33 @@ impl Synchronizer {
             if self.ledger.insert_body(id, Arc::clone(block)) {
                 self.history.push(Arc::clone(block));
             }
-        } else if self.ledger.insert_body(id, Arc::clone(block)) {
-            if let Some(sender) = from.and_then(|connection| peers.sender(connection)) {
-                if self.senders.len() >= BODY_SOURCES {
-                    // The lowest block belongs to a branch that will not be validated.
-                    let height = |id: &BlockId| self.ledger.header(id).map_or(0, |header| header.height);
-                    let lowest = self.senders.keys().min_by_key(|id| (height(id), **id)).copied();
-                    if let Some(lowest) = lowest {
-                        self.senders.remove(&lowest);
-                    }
+        } else if self.ledger.insert_body(id, Arc::clone(block))
+            && let Some(sender) = from.and_then(|connection| peers.sender(connection))
+        {
+            if self.senders.len() >= BODY_SOURCES {
+                // The lowest block belongs to a branch that will not be validated.
+                let height = |id: &BlockId| self.ledger.header(id).map_or(0, |header| header.height);
+                let lowest = self.senders.keys().min_by_key(|id| (height(id), **id)).copied();
+                if let Some(lowest) = lowest {
+                    self.senders.remove(&lowest);
                 }
-                self.senders.insert(id, sender);
-                cx.event(Event::BlockReceived {
-                    id,
-                    parent: block.header.parent,
-                    height: block.header.height,
-                    transactions: block.transactions.len(),
-                    size: block.size(),
-                    difficulty: block.header.difficulty,
-                    stream: block.header.stream,
-                    age: cx.age(&block.header),
-                    miner: block.header.miner,
-                    connection: sender.connection,
-                    peer: sender.id,
-                    header: cx.config.reports_transfers.then(|| Box::new((&block.header).into())),
-                });
             }
-            self.downloaded += 1;
+            self.senders.insert(id, sender);
+            self.downloaded += u64::from(self.is_active());
+            cx.event(Event::BlockReceived {
+                id,
+                parent: block.header.parent,
+                height: block.header.height,
+                transactions: block.transactions.len(),
+                size: block.size(),
+                difficulty: block.header.difficulty,
+                stream: block.header.stream,
+                age: cx.age(&block.header),
+                miner: block.header.miner,
+                connection: sender.connection,
+                peer: sender.id,
+                header: cx.config.reports_transfers.then(|| Box::new((&block.header).into())),
+            });
         }
         self.advance(cx);
         self.schedule(cx, peers);

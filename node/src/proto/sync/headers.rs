@@ -4,7 +4,7 @@ use super::Synchronizer;
 use crate::chain::{BlockId, Header, HeaderError};
 use crate::proto::context::Context;
 use crate::proto::limits::{ANSWER_TIMEOUT, HEADERS_PATIENCE, HEADERS_TRIPS, KNOWN_BLOCKS_PER_PEER, LONGEST_ANSWER_TIMEOUT};
-use crate::proto::peer_data::{HeadersRequest, Side};
+use crate::proto::peer_data::{HeadersRequest, RefusedChain, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Direction, Event, Misbehavior, Requested};
@@ -92,7 +92,7 @@ impl Synchronizer {
             at: cx.now,
             timeout: ANSWER_TIMEOUT.max(cx.config.timing.shortest_request_timeout()),
         });
-        let message = self.probe(peer).unwrap_or(Message::GetHeaders { locator });
+        let message = self.probe(peer, cx.now).unwrap_or(Message::GetHeaders { locator });
         let patience = headers_patience(cx, peers, connection);
         cx.set_timer(patience, Timer::Headers(connection, request));
         cx.event(Event::RequestSent { connection, request: Requested::Headers });
@@ -118,14 +118,16 @@ impl Synchronizer {
             if peer.sync.side == Side::Probed {
                 return self.on_probed(cx, peers, connection, headers);
             }
+            // The answer shows anew what is still ahead of the clock.
+            peer.sync.refused.take_if(|chain| matches!(**chain, RefusedChain::FromTheFuture { .. }));
         }
         let best_before = peer.sync.best_known;
         let batch = HeaderBatch { answer, headers, ids: headers.iter().map(Header::id).collect() };
         if headers.iter().skip(1).zip(&batch.ids).any(|(header, parent)| header.parent != *parent) {
             return peers.penalize(cx, connection, Misbehavior::UnconnectedHeaders);
         }
-        if batch.ids.iter().zip(headers).any(|(id, header)| self.ledger.is_rival(id, header)) {
-            return self.on_rival(cx, peers, connection);
+        if let Some(first) = batch.ids.iter().zip(headers).position(|(id, header)| self.ledger.is_rival(id, header)) {
+            return self.on_rival(cx, peers, connection, &headers[first..]);
         }
         if !self.has_enough_work(cx, peers, connection, &batch) {
             return;
@@ -149,7 +151,7 @@ impl Synchronizer {
                     return peers.penalize(cx, connection, Misbehavior::UnconnectedHeaders);
                 }
                 Err(error) => {
-                    self.on_header_error(cx, peers, connection, error);
+                    self.on_header_error(cx, peers, connection, &headers[accepted..], error);
                     all = false;
                     break;
                 }
@@ -237,18 +239,28 @@ impl Synchronizer {
         }
     }
 
-    /// The ledger rejected a header.
-    pub(super) fn on_header_error(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, error: HeaderError) {
+    /// The ledger rejected the first of these consecutive headers.
+    pub(super) fn on_header_error(
+        &mut self,
+        cx: &mut Context,
+        peers: &mut Peers,
+        connection: ConnectionId,
+        headers: &[Header],
+        error: HeaderError,
+    ) {
         match error {
             // It may become valid soon, and clocks differ.
-            HeaderError::FromTheFuture { .. } => {
+            HeaderError::FromTheFuture { allowed, .. } => {
+                if let Some(peer) = peers.get_mut(&connection) {
+                    self.note_future_chain(&mut peer.sync, headers, allowed);
+                }
                 if let Some(more) = self.future_headers.check(cx.now) {
                     cx.warn(format!("a header was rejected for now{more}: {error}"));
                 }
             }
             // The sender may not have seen the invalid body.
             HeaderError::UnknownParent(_) | HeaderError::InvalidParent => {}
-            HeaderError::Rival => self.on_rival(cx, peers, connection),
+            HeaderError::Rival => self.on_rival(cx, peers, connection, headers),
             HeaderError::Invalid(reason) => {
                 tracing::debug!(%reason, "invalid header");
                 peers.penalize(cx, connection, Misbehavior::InvalidHeader);

@@ -15,6 +15,7 @@
 //! | `dropped` | notices that no peer has the next block any more |
 //! | `wanted` | finds blocks that a protocol names |
 //! | `rivals` | ignores branches without the final block |
+//! | `obstacles` | remembers why a peer's chain cannot be followed, and asks again |
 //! | `progress` | reports the phase of synchronization and the downloads |
 
 mod bodies;
@@ -23,6 +24,7 @@ mod compact;
 mod dropped;
 mod headers;
 mod low_work;
+mod obstacles;
 mod progress;
 mod rivals;
 mod snapshot;
@@ -67,7 +69,7 @@ pub(crate) struct Synchronizer {
     next_check: Option<Time>,
     /// The size of the largest recent body. It limits the number of requests.
     body_size: Option<usize>,
-    /// Bodies downloaded since the node was last at the tip.
+    /// Bodies that peers have sent in the current synchronization.
     downloaded: u64,
     /// Whether the user paused the synchronization.
     is_paused: bool,
@@ -93,7 +95,10 @@ pub(crate) struct Synchronizer {
     distrust: Distrust,
     /// When an old block was last validated.
     last_progress: Time,
+    /// Whether a peer may have a refused chain.
+    has_obstacles: bool,
     future_headers: LogThrottle,
+    rival_warnings: LogThrottle,
 }
 
 impl Synchronizer {
@@ -125,7 +130,9 @@ impl Synchronizer {
             checks_claims: true,
             distrust: Distrust::default(),
             last_progress: Time(0),
+            has_obstacles: false,
             future_headers: LogThrottle::default(),
+            rival_warnings: LogThrottle::default(),
         }
     }
 
@@ -155,7 +162,7 @@ impl Synchronizer {
     /// Whether there is nothing to do until something else than the time changes.
     pub(crate) fn is_settled(&self) -> bool {
         let waits = self.headers_from.is_some() || !self.requests.is_empty() || !self.refusals.is_empty() || self.gap.is_some();
-        let waits = waits || !self.ledger.wanted().is_empty();
+        let waits = waits || self.has_obstacles || !self.ledger.wanted().is_empty();
         !waits && !self.uses_snapshot && !self.is_active() && !self.ledger.has_branches() && self.ledger.first_block() <= 1
     }
 

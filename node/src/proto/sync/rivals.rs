@@ -2,36 +2,54 @@
 //!
 //! They are not at fault, because finality is local. But their work does not count, and their headers are not stored. When such a peer
 //! announces a block on an unknown chain, the node only probes it: it asks for one header after the final block. A peer whose main
-//! chain lacks that block answers with the first header of its chain.
+//! chain lacks that block answers with one of its own branch, or with the first header of its chain.
 
 use super::Synchronizer;
 use crate::chain::{BlockId, Header};
-use crate::proto::ConnectionId;
 use crate::proto::context::Context;
-use crate::proto::peer_data::{PeerSync, Side};
+use crate::proto::limits::RIVAL_WEIGHING;
+use crate::proto::peer_data::{PeerSync, RefusedChain, Side};
 use crate::proto::peers::{Peer, Peers};
+use crate::proto::{ConnectionId, Time};
 use crate::wire::{Capabilities, Message};
+use std::slice;
 
-fn note_rival(sync: &mut PeerSync) {
-    // The answer to a probe may still come.
-    sync.side = if sync.side == Side::Probed { Side::Probed } else { Side::Rival };
+fn note_rival(sync: &mut PeerSync, now: Time) {
+    // If it has been probed, the answer may still come.
+    if sync.side == Side::Same {
+        sync.side = Side::Rival;
+        sync.refused = None;
+        sync.next_weighing = now + RIVAL_WEIGHING;
+    }
     (sync.work, sync.best_known, sync.claimed_tip, sync.low_work) = (0, None, None, None);
     (sync.has_more_headers, sync.announced_more) = (false, false);
 }
 
+/// The known block from which the peer's rival branch goes on, if it has proved one.
+fn rival_parent(sync: &PeerSync) -> Option<BlockId> {
+    match sync.refused.as_deref()? {
+        RefusedChain::Rival { parent, .. } => Some(*parent),
+        RefusedChain::FromTheFuture { .. } => None,
+    }
+}
+
 impl Synchronizer {
-    /// A peer has shown a block of a rival branch.
-    pub(super) fn on_rival(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId) {
-        peers.get_mut(&connection).into_iter().for_each(|peer| note_rival(&mut peer.sync));
+    /// A peer has shown consecutive headers, of which the first is on a rival branch.
+    pub(super) fn on_rival(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, headers: &[Header]) {
+        if let Some(peer) = peers.get_mut(&connection) {
+            note_rival(&mut peer.sync, cx.now);
+            self.note_rival_chain(cx, &mut peer.sync, headers);
+        }
         self.schedule(cx, peers);
     }
 
     /// There is a new final block. A peer whose best known block has become a rival may have made the same move already.
     pub(crate) fn on_finalized(&mut self, cx: &mut Context, peers: &mut Peers) {
-        for (_, peer) in
-            peers.iter_mut().filter(|(_, peer)| peer.sync.best_known.is_some_and(|best| self.ledger.is_known_rival(&best)))
-        {
-            note_rival(&mut peer.sync);
+        for (_, peer) in peers.iter_mut() {
+            let best = peer.sync.best_known.filter(|best| self.ledger.is_known_rival(best));
+            let Some(header) = best.and_then(|best| self.ledger.header(&best)).copied() else { continue };
+            note_rival(&mut peer.sync, cx.now);
+            self.note_rival_chain(cx, &mut peer.sync, slice::from_ref(&header));
             peer.sync.announced_more = true;
         }
         // The tip may also have less work than before.
@@ -41,8 +59,17 @@ impl Synchronizer {
     }
 
     /// The request that takes the place of one for headers, if the peer is on a rival branch.
-    pub(super) fn probe(&self, peer: &mut Peer) -> Option<Message> {
-        let locator = vec![self.ledger.final_block().filter(|_| peer.sync.side != Side::Same)?.id];
+    pub(super) fn probe(&self, peer: &mut Peer, now: Time) -> Option<Message> {
+        let final_block = self.ledger.final_block().filter(|_| peer.sync.side != Side::Same)?;
+        // Only its headers can show that the branch has overtaken the main chain.
+        let is_heavier = matches!(peer.sync.refused.as_deref(), Some(RefusedChain::Rival { has_more_work: true, .. }));
+        if !is_heavier && now >= peer.sync.next_weighing {
+            peer.sync.next_weighing = now + RIVAL_WEIGHING;
+            peer.sync.side = Side::Rival;
+            return None;
+        }
+
+        let locator = [final_block.id].into_iter().chain(rival_parent(&peer.sync)).collect();
         peer.sync.side = Side::Probed;
         Some(match peer.capabilities.has(Capabilities::RANGES) {
             true => Message::GetHeadersUntil { locator, last: BlockId::default(), limit: 1 },
@@ -53,9 +80,16 @@ impl Synchronizer {
     /// The answer to a probe has arrived.
     pub(super) fn on_probed(&mut self, cx: &mut Context, peers: &mut Peers, connection: ConnectionId, headers: &[Header]) {
         if let Some(peer) = peers.get_mut(&connection) {
-            let has_returned = headers.first().is_none_or(|first| first.height > 1);
+            let first = headers.first();
+            let has_stayed = first
+                .is_some_and(|first| Some(first.parent) == rival_parent(&peer.sync) && self.ledger.is_rival(&first.id(), first));
+            let has_returned = !has_stayed && first.is_none_or(|first| first.height > 1);
+
             peer.sync.side = if has_returned { Side::Same } else { Side::Rival };
             peer.sync.announced_more |= has_returned;
+            if !has_stayed {
+                peer.sync.refused = None;
+            }
         }
         self.schedule(cx, peers);
     }

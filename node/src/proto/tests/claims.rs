@@ -13,7 +13,7 @@ impl TestNode {
     }
 
     /// Connects a peer that has these blocks.
-    fn connect_with_chain(&mut self, n: u8, blocks: &[Arc<Block>]) {
+    pub(super) fn connect_with_chain(&mut self, n: u8, blocks: &[Arc<Block>]) {
         self.connect(n);
         let tip = &blocks[blocks.len() - 1].header;
         let hello =
@@ -26,7 +26,7 @@ impl TestNode {
     }
 
     /// Lets a peer with these blocks answer the requests for headers and bodies. Returns its other messages.
-    fn serve(&mut self, n: u8, blocks: &[Arc<Block>]) -> Vec<Arc<Message>> {
+    pub(super) fn serve(&mut self, n: u8, blocks: &[Arc<Block>]) -> Vec<Arc<Message>> {
         let mut others = Vec::new();
         while let sent = self.take_sent(n.into())
             && !sent.is_empty()
@@ -49,7 +49,7 @@ impl TestNode {
     }
 
     /// The last reported phase, and the height to reach.
-    fn sync(&self) -> (SyncPhase, u64) {
+    pub(super) fn sync(&self) -> (SyncPhase, u64) {
         let reports = self.events.iter().rev();
         let mut reports = reports.filter_map(|event| match event {
             Event::Sync { phase, target, .. } => Some((*phase, *target)),

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 mod answers;
 mod claims;
+mod clocks;
 mod discovery;
 mod duplicate_key;
 mod faults;
@@ -28,6 +29,7 @@ mod outbound;
 mod payments;
 mod query_connections;
 mod slots;
+mod tips;
 mod traversal;
 mod withheld_bodies;
 

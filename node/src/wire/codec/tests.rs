@@ -280,6 +280,7 @@ fn messages() -> impl Strategy<Value = Message> {
         Just(Message::Heartbeat),
         any::<(u64, u64)>().prop_map(|(nonce, time)| Message::Ping { nonce, time }),
         any::<(u64, u64)>().prop_map(|(nonce, time)| Message::Pong { nonce, time }),
+        any::<(u64, u64)>().prop_map(|(nonce, height)| Message::TipPong { nonce, height }),
         Just(Message::GetPeers),
         (any::<bool>(), vec(addresses(), 0..20)).prop_map(|(answer, addresses)| Message::Peers { answer, addresses }),
         vec(ids().prop_map(BlockId), 0..20).prop_map(|locator| Message::GetHeaders { locator }),

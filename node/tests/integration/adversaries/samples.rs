@@ -120,6 +120,7 @@ pub(super) fn messages(spec: &ChainSpec, hello: &Hello, number: u64, elements: u
         },
         Message::GetLocalAddress { node: NodeId(id) },
         Message::LocalAddress { node: NodeId(id), ip: [number as u8; 16], port: number as u16 },
+        Message::TipPong { nonce: number, height: number },
         Message::Goodbye { reason: GoodbyeReason::Idle },
         Message::Error { code: ErrorCode::BadMessage, text: "x".repeat(elements) },
     ];

@@ -149,7 +149,14 @@ impl Eclipse {
     }
 }
 
-/// Whether a message tells its receiver of blocks or transactions. Handshakes and pongs do not, and keep connections open.
+/// Takes the height out of a pong, which would give away that there are newer blocks.
+fn hide_tip(message: &mut Arc<Message>) {
+    if let Message::TipPong { nonce, .. } = **message {
+        *message = Arc::new(Message::Pong { nonce, time: 0 });
+    }
+}
+
+/// Whether a message tells its receiver of blocks or transactions. Handshakes and pongs keep connections open.
 fn is_about_the_chain(message: &Message) -> bool {
     use Message::{Announce, Block, Headers, NewBlock, Transactions};
     matches!(message, NewBlock { .. } | Block { .. } | Headers { .. } | Announce { .. } | Transactions { .. })
@@ -178,6 +185,7 @@ impl Attack for Eclipse {
     fn on_output(&mut self, context: &mut BehaviorContext<'_>, output: &mut Output) -> bool {
         self.colluders.on_output(output);
         let Output::Send { to, message, .. } = output else { return true };
+        hide_tip(message);
         if let Some((victim, _)) = self.victim.filter(|(_, after)| context.now.since(self.started) >= *after)
             && (is_about_the_chain(message) || matches!(**message, Message::CompactBlock { .. }))
         {
@@ -248,7 +256,10 @@ impl Attack for Sybil {
             Output::Event(Event::Disconnected { peer, .. }) => {
                 self.connected.remove(peer);
             }
-            Output::Send { message, .. } => return !is_about_the_chain(message) && !matches!(**message, Message::Peers { .. }),
+            Output::Send { message, .. } => {
+                hide_tip(message);
+                return !is_about_the_chain(message) && !matches!(**message, Message::Peers { .. });
+            }
             _ => {}
         }
         true

@@ -209,6 +209,7 @@ impl Attack for SelfishMining {
                     return !to.is_empty();
                 }
                 Message::Handshake { hello } | Message::HandshakeAck { hello, .. } => self.hide_secret_blocks(hello, context),
+                Message::TipPong { height, .. } => *height = self.published.max(self.public.1).min(*height),
                 _ => {}
             },
             _ => {}

@@ -8,7 +8,7 @@ mod figures;
 mod values;
 
 use crate::measure::RunFacts;
-use crate::preset::{Moment, Plan, Scene, Stage, StageFigure, TimedFault, Trigger, When};
+use crate::preset::{Moment, Plan, Scene, Stage, StageFigure, StagePanel, TimedFault, Trigger, When};
 use crate::values::NameTable;
 use conditions::Occurrence;
 use rumormill_node::proto::NodeEvent;
@@ -113,6 +113,10 @@ impl Story {
 
     pub(super) fn has_stage(&self) -> bool {
         self.stage.is_some()
+    }
+
+    pub(super) fn shows(&self, panel: &StagePanel) -> bool {
+        self.stage.as_ref().is_some_and(|stage| stage.panels.contains(panel))
     }
 
     fn change_stage(&mut self, scene: &Scene, is_step: bool) {

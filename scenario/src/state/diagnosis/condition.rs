@@ -1,8 +1,7 @@
 //! What nodes report about their own condition, and whether they are ready.
 
-use super::{behind, report, time_since};
-use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncPhase};
-use crate::state::topics::sync::is_searching;
+use super::{behind, explain_obstacle, report, time_since};
+use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncStatus};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -36,29 +35,26 @@ pub(super) fn is_unconnected(snapshot: &Snapshot, node: &Node) -> bool {
 }
 
 /// Why a node may not have the whole chain, if that is so.
-fn incomplete(node: &Node) -> Option<String> {
-    let (name, sync) = (&node.name, &node.sync);
-    if let Some(error) = node.sync_failure() {
-        return Some(format!("{name}: {error}"));
-    }
-    let reason = match (node.state, sync.phase) {
-        (NodeState::Starting, _) => "is starting".to_owned(),
-        (NodeState::Down, _) => format!("is down: {}", node.reason.as_deref().unwrap_or("unknown reason")),
-        (_, SyncPhase::Paused) => "has paused its synchronization".to_owned(),
-        (NodeState::Lagging, _) => format!("is {}", behind(node.lag)),
-        (NodeState::Ok, SyncPhase::Synced | SyncPhase::Idle) => return None,
-        (NodeState::Ok, phase) if is_searching(phase) && sync.target <= node.height => {
-            // Anyone can claim a better chain, so that makes no ready node unready.
-            if node.is_first || sync.was_complete {
-                return None;
-            }
+fn incomplete(snapshot: &Snapshot, node: &Node) -> Option<String> {
+    let name = &node.name;
+    let target = node.height.saturating_add(node.missing_blocks());
+    let reason = match node.sync_status() {
+        SyncStatus::InSync => return None,
+        SyncStatus::Alone if !needs_peers(snapshot, node) => return None,
+        SyncStatus::Alone if target > node.height => format!("has no peers, and is {}", behind(node.missing_blocks())),
+        SyncStatus::Alone => "has no peers".to_owned(),
+        SyncStatus::NotRunning if node.state == NodeState::Starting => "is starting".to_owned(),
+        SyncStatus::NotRunning => format!("is down: {}", node.reason.as_deref().unwrap_or("unknown reason")),
+        SyncStatus::Paused if node.is_paused => "is paused".to_owned(),
+        SyncStatus::Paused => "has paused its synchronization".to_owned(),
+        SyncStatus::Behind => format!("is {}", behind(node.lag)),
+        SyncStatus::CannotFollow => format!("cannot follow its peers: {}", explain_obstacle(snapshot, node).unwrap_or_default()),
+        SyncStatus::Stalled if let Some(error) = node.sync_failure() => return Some(format!("{name}: {error}")),
+        SyncStatus::Stalled => format!("has stalled: it has {} of {target} blocks, and nothing arrives", node.height),
+        SyncStatus::Downloading if node.state == NodeState::Ok && node.awaits_headers() => {
             "waits for the headers of a better chain that a peer claims to have".to_owned()
         }
-        _ => format!(
-            "is synchronizing: it has {} of {} blocks",
-            node.height,
-            sync.target.max(node.height.saturating_add(node.lag))
-        ),
+        SyncStatus::Downloading => format!("is synchronizing: it has {} of {target} blocks", node.height),
     };
     Some(format!("{name} {reason}"))
 }
@@ -66,14 +62,8 @@ fn incomplete(node: &Node) -> Option<String> {
 /// Why the nodes cannot be relied on, if that is so.
 pub fn unready(snapshot: &Snapshot) -> Option<String> {
     snapshot.nodes.iter().find_map(|node| {
-        if let Some(reason) = incomplete(node) {
-            return Some(reason);
-        }
         let failure = node.failures.iter().find(|(part, _)| part == STORE);
-        if let Some((_, error)) = failure {
-            return Some(format!("{}: {error}", node.name));
-        }
-        is_unconnected(snapshot, node).then(|| format!("{} has no peers", node.name))
+        incomplete(snapshot, node).or_else(|| failure.map(|(_, error)| format!("{}: {error}", node.name)))
     })
 }
 
@@ -108,7 +98,7 @@ pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 mod tests {
     use super::*;
     use crate::state::diagnosis::{diagnose, health};
-    use crate::state::model::{Clock, Peer, Sync};
+    use crate::state::model::{Clock, Peer, Sync, SyncPhase};
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::{Direction, Failure};
 

@@ -30,6 +30,15 @@ impl Snapshot {
             .then_some(Fork { branches: ends.len(), since })
     }
 
+    /// The highest block that all of these nodes have: not one that is still on its way, or that has a rival.
+    pub fn common_height(&self, nodes: &[&Node]) -> u64 {
+        let branches: BTreeSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
+        let is_contested =
+            |place| branches.len() > 1 && matches!(place, BlockPlace::Branch(number) if branches.contains(&number));
+        let contested = self.chain.iter().find(|block| is_contested(block.place)).map(|block| block.height.saturating_sub(1));
+        nodes.iter().map(|node| node.height).chain(contested).min().unwrap_or(0)
+    }
+
     fn has_sides_without_common_branch(&self) -> bool {
         let branches = |side: &Vec<&Node>| side.iter().filter_map(|node| node.branch).collect();
         let mut sides: Vec<BTreeSet<u8>> = partitions(self).iter().map(branches).collect();

@@ -19,20 +19,18 @@ mod fork;
 pub(super) mod payment_status;
 pub(super) mod payment_warnings;
 mod payments;
+mod sync;
 
 pub(crate) use agreement::partitions;
 use agreement::{blocks_behind, cut_cause, disagreement, names, partitioned};
 pub use condition::{CONFIGURATION, OPEN_FILES, RPC_PORT, unready};
 use condition::{failures, is_alone, is_unconnected, needs_peers, warnings};
+pub use sync::{describe_sync, explain_obstacle};
 
 /// More recent changes may not have reached all nodes yet.
 pub const SETTLED: Duration = Duration::from_secs(10);
 /// Time that nodes need to connect.
 const WARM_UP: Duration = Duration::from_secs(5);
-/// Time without a block after which a synchronization is stalled.
-const STALLED: Duration = Duration::from_secs(10);
-/// Blocks per second below which a download makes no progress.
-const MIN_PROGRESS: f64 = 0.05;
 /// Time without a new tip after which a missing miner is reported.
 const NO_BLOCK: Duration = Duration::from_secs(30);
 /// Minimum loss of reputation to report.
@@ -48,6 +46,8 @@ const SLOW_RTT: Duration = Duration::from_secs(2);
 /// Measured links needed to report that all are slow.
 const MIN_MEASURED_LINKS: usize = 3;
 
+const PROTOCOL_IS_IDLE: &str = "the protocol has built none. Check its log, and whether enough of its nodes run";
+
 /// All problems, worst first.
 pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     let mut problems = Vec::new();
@@ -57,10 +57,10 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     if partitions.len() < 2 {
         disagreement(snapshot, &mut problems);
     }
-    syncing(snapshot, &mut problems);
+    sync::syncing(snapshot, &mut problems);
     overload(snapshot, &mut problems);
     paused(snapshot, &mut problems);
-    lagging(snapshot, &partitions, &mut problems);
+    sync::lagging(snapshot, &partitions, &mut problems);
     no_peers(snapshot, &mut problems);
     unstored(snapshot, &mut problems);
     failures(snapshot, &mut problems);
@@ -75,6 +75,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
         chain_stalled(snapshot, &mut problems);
     }
     expectations(snapshot, &mut problems);
+    sync::odd_peers(snapshot, &mut problems);
     warnings(snapshot, &mut problems);
     // The sort is stable, so that lines do not jump.
     problems.sort_by_key(|problem| Reverse(problem.severity));
@@ -247,27 +248,6 @@ fn expectations(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     }
 }
 
-fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    // The others are reported by `failures`.
-    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Syncing && node.sync_failure().is_none()) {
-        let (name, height, speed) = (&node.name, node.height, node.sync.blocks_per_second);
-        let missing = format::plural(node.sync.target.saturating_sub(height).max(node.lag), "block", "blocks");
-        let from = node.sync.from.as_deref().map(|name| format!(" from {name}")).unwrap_or_default();
-        let last_change = node.tip_since.max(node.state_since);
-        let (kind, severity, text, keys) =
-            if speed < MIN_PROGRESS && snapshot.clock.elapsed.saturating_sub(last_change) >= STALLED {
-                let stalled = format!("{name} sync stalled at {height} for {}", time_since(snapshot, last_change));
-                let text = format!("{stalled}: {missing} missing, nothing arrives{from}");
-                (ProblemKind::SyncStalled, Severity::Warning, text, in_peers("its peers"))
-            } else {
-                let eta = node.sync.eta.map_or_else(|| "no ETA yet".to_owned(), |eta| format!("ETA {}", format::duration(eta)));
-                let text = format!("{name} syncing{from}: {missing} missing, {}/s, {eta}", format::decimal(speed));
-                (ProblemKind::Syncing, Severity::Notice, text, String::new())
-            };
-        report_with_keys(problems, kind, severity, Subject::Node(node.index), text, &keys);
-    }
-}
-
 fn overload(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let load = &snapshot.load;
     if load.lag >= MIN_RUN_LAG {
@@ -291,27 +271,6 @@ fn overload(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         let median = format::millis(rtts[rtts.len() / 2]);
         let text = format!("every link is slow, median RTT {median}: suspect this machine, not the nodes");
         report(problems, ProblemKind::SlowLinks, Severity::Warning, Subject::Cluster, text);
-    }
-}
-
-fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Problem>) {
-    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Lagging && node.adversary.is_none()) {
-        let ahead = node.peers.iter().filter(|peer| peer.height > node.height).count();
-        let is_cut_off = partitions.len() > 1 && ahead == 0 && !node.peers.is_empty();
-        // Reported by `paused`, `no_peers` and `partitioned`.
-        if snapshot.active_fault(FaultKind::Pause, node.index).is_some() || has_no_peers(snapshot, node) || is_cut_off {
-            continue;
-        }
-        let (cause, keys) = match (ahead, node.peers.len()) {
-            (0, 0) => ("it has no peers".to_owned(), String::new()),
-            (0, _) => ("its peers have nothing newer; it needs another peer".to_owned(), String::new()),
-            (_, peers) => {
-                let cause = format!("{ahead} of its {peers} peers have newer blocks, but none arrive");
-                (cause, in_peers("them"))
-            }
-        };
-        let text = format!("{} lagging, {} for {}: {cause}", node.name, behind(node.lag), time_since(snapshot, node.state_since));
-        report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, &keys);
     }
 }
 
@@ -441,13 +400,24 @@ fn full_outboxes(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     }
 }
 
+/// Whether blocks come from a protocol's requests, so that mining is no remedy for a chain that stands still.
+fn is_driven_by_protocol(snapshot: &Snapshot) -> bool {
+    let has_decided = snapshot.nodes.iter().any(|node| node.has_built_blocks || node.final_height.is_some());
+    (has_decided || snapshot.sequence.is_some()) && snapshot.nodes.iter().all(|node| node.mining.is_none())
+}
+
 fn no_miner(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let running = || snapshot.nodes.iter().filter(|node| node.is_running());
     let has_miner = running().any(|node| node.mining.is_some_and(|mining| mining.tries_per_second > 0));
     let Some(since) = running().map(|node| node.tip_since).max() else { return };
     // External peers may mine.
     if !has_miner && snapshot.external_peers.is_empty() && since.saturating_add(NO_BLOCK) <= snapshot.clock.elapsed {
-        let text = format!("no node is mining: no new block for {}. Start a node that mines", time_since(snapshot, since));
+        let time = time_since(snapshot, since);
+        let text = if is_driven_by_protocol(snapshot) {
+            format!("no new block for {time}: {PROTOCOL_IS_IDLE}")
+        } else {
+            format!("no node is mining: no new block for {time}. Start a node that mines")
+        };
         report(problems, ProblemKind::NoMiner, Severity::Warning, Subject::Cluster, text);
     }
 }
@@ -474,6 +444,7 @@ fn chain_stalled(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
             "the last blocks are {} ahead of the clock, and none can follow before that time. Check the clock of this machine",
             format::duration(ahead)
         ),
+        _ if is_driven_by_protocol(snapshot) => PROTOCOL_IS_IDLE.to_owned(),
         _ if tries == 0 => "no node here mines, and the peers send none. Start mining, or connect to other nodes".to_owned(),
         (_, Some(needed), Some(hashes)) => format!(
             "it takes {} hashes, for which the miners need {} on average. Start more miners, or request a block every few seconds (RPC \

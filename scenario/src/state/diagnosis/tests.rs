@@ -333,11 +333,10 @@ fn stalled_sync_is_a_warning() {
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::Syncing, Severity::Notice));
     assert_eq!(found.text, "n1 syncing from n2: 40 blocks missing, 12.0/s, ETA 4 s");
-    snapshot.nodes[1].sync.blocks_per_second = 0.0;
+    snapshot.nodes[1].sync.stalled_since = Some(seconds(NOW - 15));
     let found = problem(&snapshot);
     assert_eq!((found.kind, found.severity), (ProblemKind::SyncStalled, Severity::Warning));
-    snapshot.nodes[1].tip_since = seconds(NOW - 2);
-    assert_eq!(problem(&snapshot).kind, ProblemKind::Syncing, "a block has just arrived");
+    assert_eq!(found.text, "n1 sync stalled at 60 for 15 s: 40 blocks missing, nothing arrives from n2");
 }
 
 #[test]
@@ -430,6 +429,20 @@ fn missing_miner_is_reported_when_no_tip_moves() {
     assert_eq!(problem(&snapshot).kind, ProblemKind::NoMiner);
     snapshot.nodes[3].mining = Some(Mining { tries_per_second: 1, ..Mining::default() });
     assert_no_problems(&snapshot);
+}
+
+#[test]
+fn chain_of_a_protocol_is_not_told_to_mine() {
+    let mut snapshot = healthy();
+    for node in &mut snapshot.nodes {
+        node.mining = None;
+        node.tip_since = seconds(NOW - 45);
+    }
+    assert!(problem(&snapshot).text.ends_with("Start a node that mines"));
+
+    snapshot.nodes[2].has_built_blocks = true;
+    let text = problem(&snapshot).text;
+    assert!(text.contains("the protocol has built none") && !text.contains("mine"), "{text}");
 }
 
 #[test]

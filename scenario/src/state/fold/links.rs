@@ -115,6 +115,11 @@ fn combine(reports: &[Report<'_>]) -> Link {
             link.lost = Some(parts_per_million(packets.lost, packets.sent));
         }
     }
+
+    // A frozen node still has its last ping.
+    if reports.iter().any(|report| report.connection.is_silent()) {
+        link.rtt = None;
+    }
     link
 }
 

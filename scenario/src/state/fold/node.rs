@@ -43,12 +43,19 @@ impl NodeTopics {
     pub(super) fn tick(&mut self, now: RunTime, branch_end: u64, goal: u64) {
         self.traffic.tick(now);
         self.bans.tick(now);
+        self.connections.tick(now, self.chain.height());
         self.sync.tick(now, branch_end.saturating_sub(self.chain.height()));
         self.lifecycle.set_state(now, self.state(now, goal));
     }
 
     fn state(&self, now: RunTime, goal: u64) -> NodeState {
-        if self.lifecycle.is_running() { self.sync.node_state(now, self.chain.height(), goal) } else { self.lifecycle.state() }
+        if !self.lifecycle.is_running() {
+            self.lifecycle.state()
+        } else if self.connections.obstacle().is_some() {
+            NodeState::Lagging
+        } else {
+            self.sync.node_state(now, self.chain.height(), goal)
+        }
     }
 
     /// The order matters: `sync` and `traffic` add to the peers that `connections` lists.
@@ -60,7 +67,7 @@ impl NodeTopics {
         self.discovery.fill(node);
         self.bans.fill(node, now);
         self.chain.fill(node);
-        self.sync.fill(node, now, goal);
+        self.sync.fill(node, now, goal, self.connections.obstacle());
         self.payments.fill(node);
         self.traffic.fill(node);
         self.values.fill(node);

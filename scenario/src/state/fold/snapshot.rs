@@ -31,6 +31,7 @@ impl Fold {
         snapshot.payments = self.payments.output();
         snapshot.waiting_payments = Some(self.payment_count.waiting(self.running_nodes().map(|node| &node.payments)));
         snapshot.unlisted_reversals = self.payments.unlisted_reversals(now);
+        snapshot.next_block = self.payments.next_block();
 
         snapshot.logs = self.log.output();
         // The protocol of a class is not what its teacher watches.

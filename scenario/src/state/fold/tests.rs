@@ -325,6 +325,7 @@ fn count_messages(run: &mut Run, millis: u64, node: u32, pings: u64, blocks: u64
     let messages = vec![kind("ping", pings), kind("block", blocks)];
     let (peers, duplicates, mempool, mempool_bytes) = (Vec::new(), 0, 0, 0);
     let (peer_bandwidth, condition) = (None, Condition::default());
-    let stats = Event::TrafficStats { peers, duplicates, mempool, mempool_bytes, messages, peer_bandwidth, condition };
+    let stats =
+        Event::TrafficStats { peers, duplicates, mempool, mempool_bytes, messages, peer_bandwidth, condition, next_block: None };
     run.event(millis, node, stats);
 }

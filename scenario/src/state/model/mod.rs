@@ -25,6 +25,7 @@ mod payment;
 mod problem;
 mod recent_event;
 mod sequence;
+mod sync_status;
 
 pub use crate::topology::Layout;
 pub use absent_peer::{Absence, AbsentPeer};
@@ -42,8 +43,9 @@ pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
 pub use recent_event::{RecentEvent, TrackRecord, Trouble};
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
-pub use rumormill_node::proto::{DialState, Direction, ProtocolValue, Reachability, SyncPhase, Time};
+pub use rumormill_node::proto::{DialState, Direction, Obstacle, ProtocolValue, Reachability, SyncPhase, Time};
 pub use sequence::{Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
+pub use sync_status::SyncStatus;
 
 /// The state of a run at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -118,6 +120,8 @@ pub struct Snapshot {
     pub unlisted_reversals: u64,
     /// Earlier scenes that [`story`](Self::story) has no room for.
     pub unlisted_scenes: usize,
+    /// The payments that a miner has selected for its next block, in order; `None` unless the stage shows them.
+    pub next_block: Option<Arc<[TxId]>>,
 }
 
 /// What a run observes.
@@ -272,6 +276,10 @@ pub struct Node {
     pub is_unnamed: bool,
     /// Further bans that [`bans`](Self::bans) has no room for.
     pub unlisted_bans: u64,
+    /// How many payments it would put into its next block, as of its last report; `None` if it doesn't tell.
+    pub next_block: Option<u64>,
+    /// A protocol has had it build a block.
+    pub has_built_blocks: bool,
 }
 
 /// Ordered from good to bad.
@@ -325,6 +333,10 @@ pub struct Sync {
     pub start: u64,
     /// Blocks above the tip that are requested or waiting for validation, in order and without gaps between equal states.
     pub ranges: Vec<BlockRange>,
+    /// When the download last made progress, if that was too long ago.
+    pub stalled_since: Option<Duration>,
+    /// Why it cannot follow most of its peers.
+    pub obstacle: Option<Obstacle>,
 }
 
 /// Blocks of successive heights in the same state.
@@ -375,9 +387,9 @@ pub struct Peer {
     pub version: u32,
     /// Balance of its account at this node's tip, in hundredths of a coin. Nodes of a cluster do not report it.
     pub balance: Option<u64>,
-    /// Last known height of the peer's tip.
+    /// The height of its tip, as the peer has last told or shown it. It is only for display.
     pub height: u64,
-    /// Last round-trip time.
+    /// Last round-trip time; `None` before the first pong, and while the peer is silent.
     pub rtt: Option<Duration>,
     /// In microseconds, oldest first, at most 32.
     pub rtt_history: Vec<u64>,
@@ -418,6 +430,16 @@ pub struct Peer {
     pub unlisted_penalties: Vec<Penalties>,
     /// Its [`name`](Self::name) comes from the cluster or class. Otherwise it is the peer's own claim, its address or its short id.
     pub has_given_name: bool,
+    /// It doesn't report its tip, so its [`height`](Self::height) may be too low.
+    pub is_height_lower_bound: bool,
+    /// Since when it has reported a height that the node hasn't reached.
+    pub ahead_since: Option<Duration>,
+    /// Since when it has sent nothing, if a pong is overdue.
+    pub silent_since: Option<Duration>,
+    /// How many seconds its clock is ahead, if the clocks differ enough for one side to refuse the other's blocks.
+    pub clock_offset: Option<i64>,
+    /// Why the node cannot follow its chain.
+    pub obstacle: Option<Obstacle>,
 }
 
 /// Messages that wait for a peer.

@@ -51,6 +51,11 @@ pub enum ProblemKind {
     ExpectationMissed(usize),
     /// The id of the payment.
     PaymentReversed(super::TxId),
+    CannotFollow,
+    /// The node cannot follow some of its peers, but most are fine.
+    PeerNotFollowed,
+    ClockDiffers,
+    UnprovenHeight,
 }
 
 /// What a node reports when it has had no new block for much longer than the block time.

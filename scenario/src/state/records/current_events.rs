@@ -86,6 +86,7 @@ impl CurrentEvents {
                     | Event::NewPeer { connection, .. }
                     | Event::RoundTrip { connection, .. }
                     | Event::PeerHeight { connection, .. }
+                    | Event::PeerTip { connection, .. }
                     | Event::Reputation { connection, .. }
                     | Event::Outbox { connection, .. }
                     | Event::Loss { connection, .. } => Subject::Connection(*connection),
@@ -114,6 +115,7 @@ impl CurrentEvents {
                     | Event::TrafficStats { .. }
                     | Event::Statistics { .. }
                     | Event::AddressBook { .. }
+                    | Event::NextBlock { .. }
                     | Event::Stopped => Subject::Node,
                     _ => return,
                 };

@@ -161,6 +161,8 @@ fn is_low_priority(event: &Event) -> bool {
         Event::Connecting { .. }
             | Event::RoundTrip { .. }
             | Event::PeerHeight { .. }
+            | Event::PeerTip { .. }
+            | Event::NextBlock { .. }
             | Event::AddressesReceived { .. }
             | Event::TransactionAccepted { .. }
             | Event::Payment { status: PaymentStatus::Pending, is_kept: false, .. }

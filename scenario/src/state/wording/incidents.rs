@@ -55,9 +55,9 @@ pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &E
             Some(Happening::AddressBanned { address: host_name(*address), reason: reason.to_string(), is_by_user })
         }
         Event::Unbanned { peer } => Some(Happening::Unbanned { peer: names.named(*peer) }),
-        Event::Sync { phase: SyncPhase::Synced, height, .. } => {
-            let blocks = node.sync.added_blocks(*height).filter(|blocks| *blocks > HISTORY_BLOCKS)?;
-            Some(Happening::Downloaded { blocks, time: at.since(node.sync.since()) })
+        Event::Sync { phase: SyncPhase::Synced, .. } => {
+            let (blocks, time) = node.sync.download(at)?;
+            (blocks > HISTORY_BLOCKS).then_some(Happening::Downloaded { blocks, time })
         }
         // Two miners often find a block at the same time.
         Event::Reorg { depth: depth @ 2.., .. } if has_journal => Some(Happening::Reorg { depth: *depth }),

@@ -63,6 +63,8 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         | Event::Relayed { .. }
         | Event::Balances { .. }
         | Event::AddressBook { .. }
+        | Event::PeerTip { .. }
+        | Event::NextBlock { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }
@@ -236,6 +238,8 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         | Event::Relayed { .. }
         | Event::Balances { .. }
         | Event::AddressBook { .. }
+        | Event::PeerTip { .. }
+        | Event::NextBlock { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }

@@ -7,12 +7,12 @@ pub(super) mod feed;
 pub(super) mod incidents;
 mod labels;
 mod recent_events;
-mod sync_status;
+mod sync_line;
 
 pub use event_lines::{Format, LineTime, Lines, affects_lines};
 pub use labels::{describe, level};
 pub(super) use recent_events::RecentEvents;
-pub use sync_status::progress_bar;
+pub use sync_line::progress_bar;
 
 use crate::state::fold::Fold;
 

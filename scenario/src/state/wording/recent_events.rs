@@ -378,11 +378,31 @@ mod tests {
     #[test]
     fn only_a_long_download_is_an_event() {
         let mut run = single_node();
+        run.connect_end(500, 0, id(7), 7, Direction::Outbound);
         for (start, from, to) in [(1_000, 0, 2_000), (20_000, 2_000, 2_002)] {
             run.sync(start, 0, SyncPhase::Headers, from, to);
             run.sync(start + 1_000, 0, SyncPhase::Blocks, from, to);
+            for height in from + 1..=to {
+                run.received(start + 2_000, 0, height, height, (7, 7));
+            }
             run.sync(start + 11_000, 0, SyncPhase::Synced, to, to);
         }
-        assert_eq!(texts(&mut run, 40_000), ["downloaded 2,000 blocks in 11.0 s"]);
+        assert_eq!(downloads(&mut run), ["downloaded 2,000 blocks in 11.0 s"]);
+    }
+
+    #[test]
+    fn own_blocks_are_no_download() {
+        let mut run = single_node();
+        run.sync(0, 0, SyncPhase::Idle, 0, 0);
+        for height in 1..=16 {
+            run.mined(1_000 * height, 0, height, height);
+        }
+        run.connect_end(20_000, 0, id(7), 7, Direction::Inbound);
+        run.sync(20_000, 0, SyncPhase::Synced, 16, 16);
+        assert_eq!(downloads(&mut run), [""; 0]);
+    }
+
+    fn downloads(run: &mut Run) -> Vec<String> {
+        texts(run, 40_000).into_iter().filter(|text| text.starts_with("downloaded")).collect()
     }
 }

@@ -183,6 +183,21 @@ fn claimed_height_is_not_shown_as_the_tip() {
 }
 
 #[test]
+fn peer_table_marks_lower_bounds_and_silent_peers() {
+    let mut snapshot = snapshots::partitioned(snapshots::TICK);
+    let peer = &mut snapshot.nodes[0].peers[0];
+    (peer.height, peer.is_height_lower_bound) = (609, true);
+    (peer.rtt, peer.silent_since) = (None, Some(Duration::ZERO));
+
+    for (glyphs, height) in [(GlyphSet::Unicode, "≥609"), (GlyphSet::Ascii, ">=609")] {
+        let mut app = app_with(ThemeName::Default, glyphs, snapshot.clone());
+        press(&mut app, "3");
+        let screen = text(&drawn(&mut app, 80, 24));
+        assert!(screen.lines().any(|line| line.contains(height) && line.contains("silent")), "{screen}");
+    }
+}
+
+#[test]
 fn node_that_has_not_started_is_neither_down_nor_behind() {
     let mut snapshot = snapshots::cluster(5, snapshots::TICK);
     let node = &mut snapshot.nodes[4];

@@ -12,7 +12,7 @@ fn node_with_alice() -> Snapshot {
     snapshot
 }
 
-fn payment(number: u8, fee: u64, status: PaymentStatus) -> Payment {
+pub(super) fn payment(number: u8, fee: u64, status: PaymentStatus) -> Payment {
     let (from, to, at) = (AccountId([0xab; 32]), AccountId([0xcd; 32]), Duration::from_secs(number.into()));
     Payment {
         id: TxId([number; 32]),

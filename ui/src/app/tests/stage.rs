@@ -2,6 +2,7 @@
 
 use super::*;
 use rumormill_scenario::preset::{BlockPart, Stage, StageFigure, StagePanel};
+use rumormill_scenario::state::model::{PaymentStatus, TxId};
 use rumormill_scenario::{Moment, Scene};
 
 fn with_stage(mut snapshot: Snapshot, panels: Vec<StagePanel>) -> Snapshot {
@@ -119,6 +120,37 @@ fn panels_count_the_waiting_payments_that_are_not_listed() {
     press(&mut app, "9");
     let shown = page(&mut app);
     assert!(shown.contains("651 waiting, 317 of them listed"), "{shown}");
+}
+
+#[test]
+fn next_block_has_what_the_miner_has_selected() {
+    let mut snapshot = with_stage(usual(), vec![StagePanel::Mempool]);
+    // The highest fee has to wait, as it does behind a missing nonce.
+    snapshot.payments =
+        [(1, 90), (2, 10)].map(|(number, fee)| Arc::new(payments::payment(number, fee, PaymentStatus::Pending))).into();
+    let screen = |selection: Option<&[TxId]>| {
+        let snapshot = Snapshot { next_block: selection.map(Arc::from), ..snapshot.clone() };
+        let text = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot), 120, 36));
+        (text.contains("next block"), text.contains("have to wait"))
+    };
+
+    assert_eq!(screen(Some(&[TxId([2; 32])])), (true, true));
+    assert_eq!(screen(Some(&[TxId([2; 32]), TxId([1; 32])])), (true, false));
+    assert_eq!(screen(Some(&[])), (false, true));
+    assert_eq!(screen(None), (false, false), "no miner has told");
+}
+
+#[test]
+fn high_fee_that_has_to_wait_is_explained() {
+    let mut snapshot = with_stage(usual(), vec![StagePanel::Mempool]);
+    let payment = |(nonce, fee)| Arc::new(payments::payment(nonce, fee, PaymentStatus::Pending));
+    snapshot.payments = [(1, 5), (2, 1), (3, 90)].map(payment).into();
+
+    for (selected, is_explained) in [(1, true), (2, false)] {
+        snapshot.next_block = Some((1..=selected).map(|number| TxId([number; 32])).collect());
+        let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone()));
+        assert_eq!(shown.contains("░ behind an earlier payment"), is_explained, "{shown}");
+    }
 }
 
 #[test]

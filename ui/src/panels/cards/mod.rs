@@ -10,7 +10,7 @@ use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Snapshot};
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -140,11 +140,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let (height, lane) = tip.map_or((window.first, 0), |(block, lane)| (block.height.saturating_add(1), lane));
     let is_free = window.placed().all(|(block, other)| (block.height, other) != (height, lane));
     if let Some((card, node)) = place(height, lane).filter(|_| is_free).zip(ctx.ui.selected_node()) {
-        let waiting = node.mempool.0.saturating_sub(node.left_mempool);
-        let waiting = if waiting > 0 { payments(ctx, waiting) } else { String::new() };
-        let texts =
-            if rows > 2 { ["next", if waiting.is_empty() { "" } else { "waiting" }, &waiting] } else { ["next", &waiting, ""] };
-        draw_card(ctx, card, texts, ctx.theme.label, true);
+        draw_next_card(ctx, card, node);
     }
     joints.draw(ctx, inside);
     for lane in 0..usize::from(window.lane_count()) {
@@ -154,6 +150,21 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
             ctx.line(row).skip(1).put(&format!("{arrow} {text}"), style);
         }
     }
+}
+
+/// The block that a node would mine now.
+fn draw_next_card(ctx: &mut RenderContext<'_>, card: Rect, node: &Node) {
+    let waiting = node.mempool.0.saturating_sub(node.left_mempool);
+    let selected = node.next_block.map_or(waiting, |count| count.min(waiting));
+    let content = if selected > 0 { payments(ctx, selected) } else { String::new() };
+    let of_all = if selected < waiting && selected > 0 { format!("of {}", format::count(waiting)) } else { String::new() };
+
+    let texts = if card.height > 2 && selected == waiting && waiting > 0 {
+        ["next", "waiting", &content]
+    } else {
+        ["next", &content, &of_all]
+    };
+    draw_card(ctx, card, texts, ctx.theme.label, true);
 }
 
 /// The blocks that are final for the selected node.

@@ -1,22 +1,57 @@
-//! The waiting payments as columns, the highest fee first, and where the next block ends.
+//! The waiting payments as columns, the highest fee first: those that a miner has selected for the next block, and then the others.
 
 use super::{frame, named};
 use crate::canvas::layout;
 use crate::canvas::line_writer::{EIGHTHS, width};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
-use rumormill_scenario::preset::Stage;
+use rumormill_scenario::state::model::{AccountId, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Columns of the line behind the next block, with its margins.
 const DIVIDER: u16 = 2;
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
+/// The listed payments that wait, in the order of their columns.
+struct Queue {
+    transfers: Vec<Transfer>,
+    /// How many of them the next block has; `None` if no miner has told, as in old recordings.
+    selected: Option<usize>,
+    /// The lowest nonce of each sender among those that aren't selected.
+    first_nonces: BTreeMap<AccountId, u64>,
+}
+
+impl Queue {
+    fn new(snapshot: &Snapshot) -> Self {
+        let selection: BTreeSet<_> = snapshot.next_block.as_deref().unwrap_or_default().iter().collect();
+        let mut waiting: Vec<_> = snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting()).collect();
+        waiting.sort_by_cached_key(|payment| (!selection.contains(&payment.id), Reverse(payment.transfer.fee)));
+        let count = waiting.partition_point(|payment| selection.contains(&payment.id));
+
+        let mut first_nonces = BTreeMap::new();
+        for Transfer { from, nonce, .. } in waiting[count..].iter().map(|payment| payment.transfer) {
+            let first = first_nonces.entry(from).or_insert(nonce);
+            *first = nonce.min(*first);
+        }
+        Self {
+            transfers: waiting.iter().map(|payment| payment.transfer).collect(),
+            selected: snapshot.next_block.is_some().then_some(count),
+            first_nonces,
+        }
+    }
+
+    /// Whether no fee can get a payment into the next block, because an earlier one of its sender isn't in it.
+    fn is_held_back(&self, transfer: &Transfer) -> bool {
+        self.selected.is_some() && self.first_nonces.get(&transfer.from).is_some_and(|first| *first < transfer.nonce)
+    }
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
-    let waiting = ctx.snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting());
-    let mut waiting: Vec<_> = waiting.map(|payment| payment.transfer).collect();
-    waiting.sort_by_key(|transfer| Reverse(transfer.fee));
+    let queue = Queue::new(ctx.snapshot);
+    let Queue { transfers: waiting, selected, .. } = &queue;
+    let shade = set.choose("░", "+");
 
     let listed = waiting.len() as u64;
     let unlisted = ctx.snapshot.unlisted_waiting();
@@ -25,13 +60,13 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         _ => format!("{} of the waiting payments, by fee", format::exact(listed)),
     };
     let inside = frame(ctx, area, &title, &format!("{} waiting", format::exact(listed + unlisted)));
-    let Some(highest) = waiting.first().map(|transfer| transfer.fee.max(1)) else {
-        return ctx.placeholder(inside, if unlisted == 0 { "none waits" } else { "only older ones wait" });
+    let Some(highest) = waiting.iter().map(|transfer| transfer.fee.max(1)).max() else {
+        return ctx.placeholder(inside, if unlisted == 0 { "nothing pending" } else { "only older ones wait" });
     };
     let ((head, rest), room) = (layout::top(inside, 1), usize::from(inside.width.saturating_sub(DIVIDER)));
     let (plot, axis) = layout::bottom(rest, 1);
     let step = (room / waiting.len()).clamp(1, 2);
-    let fit = usize::try_from(stage.block_capacity).unwrap_or(usize::MAX).min(waiting.len());
+    let fit = selected.unwrap_or(waiting.len());
     // Payments share a column if there are more than the panel has.
     let column = |position: usize| {
         let own = if waiting.len() > room { position * room / waiting.len() } else { position * step };
@@ -44,15 +79,21 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
         let style = if named(ctx, &transfer.from).is_some() { theme.ok } else { style };
         for row in 0..height.div_ceil(8) {
             let symbol = set.choose(EIGHTHS[usize::from((height - 8 * row).min(8)) - 1], "#");
-            ctx.line(cell(column(position), row)).put(symbol, style);
+            ctx.line(cell(column(position), row)).put(if queue.is_held_back(transfer) { shade } else { symbol }, style);
         }
     }
     let divider = if fit < waiting.len() { column(fit) - DIVIDER } else { plot.width };
     (0..plot.height).for_each(|row| _ = ctx.line(cell(divider, row)).put(set.choose("╎", ":"), theme.label));
     let mut writer = ctx.line(head);
-    writer.put("next block", theme.accent);
+    if selected.is_some_and(|count| count > 0) {
+        writer.put("next block", theme.accent).skip(2);
+    }
     if fit < waiting.len() {
-        writer.skip(2).column(usize::from(divider + DIVIDER)).put("have to wait", theme.label);
+        writer.column(usize::from(divider + DIVIDER)).put("have to wait", theme.label);
+    }
+    let legend = format!("  {shade} behind an earlier payment of its sender");
+    if waiting.iter().any(|transfer| queue.is_held_back(transfer)) && writer.room() >= width(&legend) {
+        writer.put(&legend, theme.label);
     }
 
     let (mut writer, mut used) = (ctx.line(axis), 0);

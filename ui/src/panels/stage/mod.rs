@@ -35,7 +35,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
             StagePanel::Chain => chain::draw(ctx, area, stage),
             StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),
             StagePanel::Curve { figure, beside } => curve::draw(ctx, area, stage, *figure, *beside),
-            StagePanel::Mempool => mempool::draw(ctx, area, stage),
+            StagePanel::Mempool => mempool::draw(ctx, area),
             StagePanel::Peers => subject(ctx, stage).into_iter().for_each(|node| peers::draw(ctx, area, node)),
             StagePanel::Download => subject(ctx, stage).into_iter().for_each(|node| download::draw(ctx, area, node)),
             StagePanel::Block { mark } => block::draw(ctx, area, *mark),

@@ -469,6 +469,7 @@ fn traffic_is_measured_per_block_and_per_delivery() {
     let stats = |messages_out, bytes_out, duplicates| Event::TrafficStats {
         peers: vec![PeerTraffic { connection: 1, messages_out, bytes_out, ..PeerTraffic::default() }],
         duplicates,
+        next_block: None,
         mempool: 0,
         mempool_bytes: 0,
         messages: Vec::new(),

@@ -63,7 +63,6 @@ fn node(view: &Value) -> Value {
         "bans": { "listed": node["bans"], "unlisted": {} },
         "chain": with(node, json!({ "blocks": map(&view["blocks"]["blocks"], |own| block(&own[2], &own[0], &own[1])) })),
         "sync": with(&node["sync"], json!({
-            "is_under_way": !view["sync_start"].is_null(),
             "progress": progress(&view["progress"]),
             "downloads": by_connection(connections, download),
             "behind_since": view["behind_since"],

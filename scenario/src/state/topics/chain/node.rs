@@ -21,6 +21,8 @@ pub(crate) struct NodeChain {
     tip_since: RunTime,
     stall: Option<Stall>,
     final_height: Option<u64>,
+    /// The height of the last block that a protocol has had it build.
+    last_built: Option<u64>,
     mining: Option<Mining>,
     blocks_mined: u64,
     blocks_received: u64,
@@ -49,6 +51,7 @@ impl NodeChain {
             }
             Event::TipChanged { id, height, .. } => self.set_tip(context.at, *height, *id),
             Event::Finalized { height, .. } => self.final_height = Some(*height),
+            Event::BlockBuilt { height, .. } => self.last_built = Some(*height),
             Event::ChainStalled { block_time, hashes, ahead } => {
                 self.stall = Some(Stall { block_time: *block_time, hashes: *hashes, ahead: *ahead });
             }
@@ -141,6 +144,7 @@ impl NodeChain {
         node.tip_since = self.tip_since.output();
         node.stall = self.stall;
         node.final_height = self.final_height;
+        node.has_built_blocks = self.last_built.is_some();
         node.mining = self.mining;
         node.blocks_mined = self.blocks_mined;
         node.blocks_received = self.blocks_received;

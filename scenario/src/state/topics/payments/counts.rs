@@ -16,13 +16,15 @@ pub(crate) struct NodePayments {
     mempool_bytes: u64,
     /// The payments that blocks have taken since the node reported its mempool.
     left_mempool: u64,
+    next_block: Option<u64>,
 }
 
 impl NodePayments {
     pub(crate) fn apply(&mut self, event: &Event) {
         match event {
             Event::Started { balance, .. } => *self = Self { balance: *balance, ..Self::default() },
-            Event::TrafficStats { mempool, mempool_bytes, .. } => {
+            Event::TrafficStats { mempool, mempool_bytes, next_block, .. } => {
+                self.next_block = next_block.map(|count| count as u64);
                 self.mempool = *mempool as u64;
                 self.mempool_bytes = *mempool_bytes as u64;
                 self.left_mempool = 0;
@@ -43,6 +45,7 @@ impl NodePayments {
     pub(crate) const fn stop(&mut self) {
         self.mempool = 0;
         self.mempool_bytes = 0;
+        self.next_block = None;
     }
 
     pub(crate) const fn confirmed(&self) -> u64 {
@@ -58,6 +61,7 @@ impl NodePayments {
         node.transactions = self.confirmed;
         node.mempool = (self.mempool, self.mempool_bytes);
         node.left_mempool = self.left_mempool;
+        node.next_block = self.next_block;
     }
 }
 

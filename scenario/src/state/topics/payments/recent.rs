@@ -18,6 +18,9 @@ pub(crate) struct RecentPayments {
     listed: BTreeMap<TxId, Shared<Payment, model::Payment>>,
     last_number: u64,
     unlisted_reversals: Unlisted<TxId>,
+    /// The last selection that a miner has reported. Only clusters ask for it, and they have no history.
+    #[serde(skip)]
+    next_block: Option<Arc<[TxId]>>,
 }
 
 /// [`model::Payment`] describes the fields.
@@ -68,6 +71,7 @@ impl RecentPayments {
                     self.shrink(now);
                 }
             }
+            Event::NextBlock { ref transactions } => self.next_block = Some(transactions.as_slice().into()),
             Event::TransactionAccepted { id, from } => {
                 let Some(payment) = self.listed.get_mut(&id).filter(|payment| payment.steps.len() == 1) else { return };
                 let payment = payment.edit();
@@ -125,6 +129,10 @@ impl RecentPayments {
             payment.node = node;
             payment.sent_by = payment.sent_by.and(Some(node));
         }
+    }
+
+    pub(crate) fn next_block(&self) -> Option<Arc<[TxId]>> {
+        self.next_block.clone()
     }
 
     pub(crate) fn unlisted_reversals(&self, now: RunTime) -> u64 {

@@ -34,6 +34,10 @@ impl AbsentPeers {
         let at = context.at;
         match event {
             Event::Started { .. } => self.0.clear(),
+            // The peer has dialed in meanwhile.
+            Event::Connecting { address } | Event::DialFailed { address, .. } if connections.has_peer_at(*address) => {}
+            Event::PunchFailed { peer, .. } if connections.has_peer(*peer) => {}
+
             Event::Connecting { address } => self.note_attempt(AbsentPeer::new(at, *address, Absence::Dialing), false),
             Event::DialFailed { address, reason, retry_in } => {
                 let mut attempt = AbsentPeer::new(at, *address, Absence::Refused(reason.to_string()));
@@ -54,7 +58,7 @@ impl AbsentPeers {
                     self.remove(closed.address());
                 } else if closed.is_ready() {
                     self.note_departure(at, closed, reason);
-                } else if closed.is_outbound() {
+                } else if closed.is_outbound() && !connections.has_peer_at(*address) {
                     self.note_failed_handshake(at, *address, reason);
                 }
             }
@@ -168,5 +172,8 @@ mod tests {
 
         run.connect_end(3_000, 0, id(7), 2, Direction::Inbound);
         assert_eq!(run.snapshot(3_500).nodes[0].absent_peers, []);
+
+        run.event(4_000, 0, Event::DialFailed { address, reason: DialError::TimedOut, retry_in: Duration::from_secs(1) });
+        assert_eq!(run.snapshot(4_500).nodes[0].absent_peers, [], "its own dial was faster");
     }
 }

@@ -12,7 +12,7 @@ use crate::state::topics::output::Formatted;
 use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{ConnectionId, Event};
+use rumormill_node::proto::{ConnectionId, Event, Obstacle, PeerCondition, PeerTraffic};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -55,14 +55,32 @@ struct PeerFacts {
     version: u32,
     balance: Option<u64>,
     height: u64,
-    /// The height of the highest block that the peer has mined. The node doesn't count it if another peer sent it first.
+    /// `None` if the node is too old to emit [`Event::PeerTip`]. The height is then inferred from other events.
+    is_height_lower_bound: Option<bool>,
+    /// For such a node, the height of the highest block that the peer has mined. It isn't counted if another peer sent it first.
     mined: u64,
+    /// A height that the peer has reported and the node hasn't reached, and since when.
+    lead: Option<(u64, RunTime)>,
+    silent_since: Option<RunTime>,
+    clock_offset: Option<i64>,
+    obstacle: Option<Obstacle>,
     rtt: Option<Duration>,
     rtt_history: Vec<u64>,
     health: Option<u8>,
     last_request: Option<String>,
     last_received: Option<String>,
     drops: Drops,
+}
+
+impl PeerFacts {
+    const fn is_height_inferred(&self) -> bool {
+        self.is_height_lower_bound.is_none()
+    }
+
+    /// Why the node refuses the peer's chain, if that has more work than its own.
+    fn better_chain(&self) -> Option<Obstacle> {
+        self.obstacle.filter(|obstacle| !matches!(obstacle, Obstacle::FinalBlock { has_more_work: false, .. }))
+    }
 }
 
 impl Connections {
@@ -100,11 +118,23 @@ impl Connections {
             Event::Unbanned { peer } => self.remembered.retain(|(id, _)| id != peer),
 
             Event::Punched { connection, .. } if let Some(facts) = self.facts(*connection) => facts.is_punched = true,
-            Event::PeerHeight { connection, height } if let Some(facts) = self.facts(*connection) => {
+            Event::PeerTip { connection, height, is_lower_bound } if let Some(facts) = self.facts(*connection) => {
+                facts.height = *height;
+                facts.is_height_lower_bound = Some(*is_lower_bound);
+            }
+            Event::PeerHeight { connection, height }
+                if let Some(facts) = self.facts(*connection)
+                    && facts.is_height_inferred() =>
+            {
                 facts.height = facts.mined.max(*height);
+            }
+            Event::TrafficStats { peers, condition, .. } => {
+                self.set_reputations(context.at, peers);
+                self.set_conditions(context.at, &condition.peers);
             }
             Event::RoundTrip { connection, time } if let Some(facts) = self.facts(*connection) => {
                 facts.rtt = Some(*time);
+                facts.silent_since = None;
                 push_bounded(&mut facts.rtt_history, u64::try_from(time.as_micros()).unwrap_or(u64::MAX), RTT_SAMPLES);
             }
             Event::RequestSent { connection, request } if let Some(facts) = self.facts(*connection) => {
@@ -121,7 +151,8 @@ impl Connections {
                     facts.last_received = Some(format!("block {height}"));
                 }
                 // A miner has its own block, whoever relayed it first.
-                for open in self.open.values_mut().filter(|open| open.id().account() == *miner) {
+                for open in self.open.values_mut().filter(|open| open.facts.is_height_inferred() && open.id().account() == *miner)
+                {
                     open.facts.mined = open.facts.mined.max(*height);
                     open.facts.height = open.facts.height.max(*height);
                 }
@@ -145,6 +176,54 @@ impl Connections {
 
     fn facts(&mut self, connection: ConnectionId) -> Option<&mut PeerFacts> {
         self.open.get_mut(&connection).map(|open| &mut open.facts)
+    }
+
+    fn set_reputations(&mut self, at: RunTime, peers: &[PeerTraffic]) {
+        for peer in peers {
+            if let Some((open, value)) = self.open.get_mut(&ConnectionId(peer.connection)).zip(peer.reputation) {
+                open.reputation.set(at, value);
+            }
+        }
+    }
+
+    /// Nothing is wrong with the peers that aren't listed.
+    fn set_conditions(&mut self, at: RunTime, conditions: &[PeerCondition]) {
+        for (connection, Connection { facts, .. }) in &mut self.open {
+            let condition = conditions.iter().find(|condition| condition.connection == *connection);
+            facts.silent_since = condition.and_then(|condition| Some(at - condition.silence?));
+            facts.clock_offset = condition.and_then(|condition| condition.clock_offset);
+            facts.obstacle = condition.and_then(|condition| condition.obstacle);
+        }
+    }
+
+    pub(super) fn has_peer(&self, id: NodeId) -> bool {
+        self.open.values().any(|open| open.is_ready() && open.id() == id)
+    }
+
+    pub(super) fn has_peer_at(&self, address: SocketAddr) -> bool {
+        self.open.values().any(|open| open.is_ready() && open.address() == address)
+    }
+
+    /// `height` is that of the node's own tip.
+    pub(crate) fn tick(&mut self, now: RunTime, height: u64) {
+        for Connection { facts, .. } in self.open.values_mut() {
+            facts.lead.take_if(|(reported, _)| facts.height.min(*reported) <= height);
+            if facts.height > height && !facts.is_height_inferred() {
+                facts.lead.get_or_insert((facts.height, now));
+            }
+        }
+    }
+
+    /// Why the node cannot follow its peers: one has proved a better chain that it refuses, and more than half are on that side.
+    pub(crate) fn obstacle(&self) -> Option<Obstacle> {
+        let obstacle = self.open.values().find_map(|open| open.facts.better_chain())?;
+        let is_clock = matches!(obstacle, Obstacle::Clock { .. });
+        // A peer that only gets blocks through this node has none to show, but its clock says who is wrong.
+        let is_opposed = |facts: &PeerFacts| facts.better_chain().is_some() || is_clock && facts.clock_offset > Some(0);
+
+        let peers = || self.open.values().filter(|open| open.is_ready());
+        let opposed = peers().filter(|open| is_opposed(&open.facts)).count();
+        (2 * opposed > peers().count()).then_some(obstacle)
     }
 
     /// A known peer keeps its reputation on a new connection.
@@ -241,7 +320,11 @@ impl Connection {
     }
 
     pub(crate) const fn rtt(&self) -> Option<Duration> {
-        self.facts.rtt
+        if self.is_silent() { None } else { self.facts.rtt }
+    }
+
+    pub(crate) const fn is_silent(&self) -> bool {
+        self.facts.silent_since.is_some()
     }
 
     pub(crate) fn last_reputation_change(&self) -> Option<&Change> {
@@ -265,7 +348,12 @@ impl Connection {
             version: facts.version,
             balance: facts.balance,
             height: facts.height,
-            rtt: facts.rtt,
+            is_height_lower_bound: facts.is_height_lower_bound == Some(true),
+            ahead_since: facts.lead.map(|(_, since)| since.output()),
+            silent_since: facts.silent_since.map(RunTime::output),
+            clock_offset: facts.clock_offset,
+            obstacle: facts.obstacle,
+            rtt: self.rtt(),
             rtt_history: facts.rtt_history.clone(),
             health: facts.health,
             last_request: facts.last_request.clone(),

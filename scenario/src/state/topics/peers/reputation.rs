@@ -14,6 +14,8 @@ pub(super) struct Reputation {
     changes: Vec<Change>,
     /// Recent penalties that `changes` has no room for, oldest first.
     unlisted: Vec<Penalties>,
+    /// The value in the node's last reading, unless it has changed since.
+    reading: Option<(RunTime, i32)>,
 }
 
 /// The numbers are in hundredths.
@@ -45,7 +47,12 @@ impl Reputation {
             self.sum_up(oldest);
         }
         self.changes.insert(0, change);
+        self.reading = None;
         self.unlisted.retain(|penalties| now.since(penalties.at) <= REPUTATION_WINDOW);
+    }
+
+    pub(super) const fn set(&mut self, at: RunTime, value: i32) {
+        self.reading = Some((at, value));
     }
 
     fn sum_up(&mut self, Change { at, delta, reason, .. }: Change) {
@@ -64,9 +71,9 @@ impl Reputation {
     }
 
     pub(super) fn fill(&self, peer: &mut Peer, now: RunTime) {
-        let Some(last) = self.last_change() else { return };
-        // Nodes report a reputation when it changes, and it decays in between.
-        peer.reputation = points(decayed(last.value, now.since(last.at)));
+        let Some((at, value)) = self.reading.or(self.last_change().map(|last| (last.at, last.value))) else { return };
+        // It decays between two reports.
+        peer.reputation = points(decayed(value, now.since(at)));
         peer.reputation_history = self.changes.iter().map(Change::output).collect();
         peer.unlisted_penalties = self.unlisted.iter().rev().map(Penalties::output).collect();
     }

@@ -1,19 +1,22 @@
 //! How far a node has synchronized, what it downloads from whom, and whether it lags behind the others.
 
+mod catch_up;
 mod progress;
 
 pub(crate) use progress::Progress;
 
-use crate::state::limits::{DOWNLOAD_RANGES, HISTORY_BLOCKS, LAG_BLOCKS, LAG_GRACE};
-use crate::state::model::{self, BlockRange, DownloadState, Node, NodeState, SyncPhase};
+use crate::state::limits::{DOWNLOAD_RANGES, HISTORY_BLOCKS, LAG_BLOCKS, LAG_GRACE, STALLED};
+use crate::state::model::{self, BlockRange, DownloadState, Node, NodeState, Obstacle, SyncPhase};
 use crate::state::topics::bounded::{increase, saturating_u32};
 use crate::state::topics::condition::Condition;
 use crate::state::topics::context::Context;
 use crate::state::topics::peers::Connections;
 use crate::state::topics::time::RunTime;
+use catch_up::CatchUp;
 use rumormill_node::proto::{ConnectionId, Event};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// [`model::Sync`] describes most of the fields.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -29,8 +32,10 @@ pub(crate) struct SyncState {
     state: Option<u8>,
     history: u64,
     start: u64,
-    /// The synchronization that began at `start` isn't finished. It continues after a time without peers.
-    is_under_way: bool,
+    /// The synchronization that began at `start`, unless it is finished.
+    catch_up: Option<CatchUp>,
+    /// The height of the best header when the last peer left, if the node lacked its block.
+    missed: Option<u64>,
     ranges: Vec<BlockRange>,
     progress: Progress,
     downloads: BTreeMap<ConnectionId, Download>,
@@ -61,6 +66,10 @@ impl SyncState {
                 self.was_complete =
                     *phase == SyncPhase::Synced || is_searching(*phase) && (self.was_complete || condition.is_first());
                 self.enter(at, *phase, *height);
+                if *headers > self.headers || *state > self.state {
+                    self.advance(at);
+                }
+                self.missed = (*phase == SyncPhase::Idle && headers > height).then_some(*headers);
                 self.target = *target;
                 self.headers = *headers;
                 self.downloaded = *downloaded;
@@ -81,8 +90,12 @@ impl SyncState {
             Event::BlockReceived { connection, .. } if connections.get(*connection).is_some() => {
                 self.count_block(at, *connection);
             }
-            // A target until the node's own synchronization reports one.
-            Event::PeerHeight { connection, height } if connections.get(*connection).is_some() => {
+            Event::BlockMined { .. } if let Some(catch_up) = &mut self.catch_up => catch_up.count_mined(),
+            Event::TrafficStats { condition, .. } if condition.is_receiving => self.advance(at),
+            // A proven height is the target until the node reports one. A node that is in sync has found that chain to be lighter.
+            Event::PeerHeight { connection, height }
+                if self.phase != SyncPhase::Synced && connections.get(*connection).is_some() =>
+            {
                 self.target = self.target.max(*height);
             }
             Event::Connected { connection, .. } | Event::Disconnected { connection, .. } => {
@@ -94,8 +107,8 @@ impl SyncState {
 
     fn follow_tip(&mut self, height: u64) {
         if matches!(self.phase, SyncPhase::Idle | SyncPhase::Synced) {
-            self.headers = height;
-            self.target = height;
+            self.headers = height.max(self.missed.unwrap_or(0));
+            self.target = self.headers;
         } else {
             self.headers = self.headers.max(height);
             self.target = self.target.max(height);
@@ -104,20 +117,37 @@ impl SyncState {
 
     fn enter(&mut self, at: RunTime, phase: SyncPhase, height: u64) {
         let previous = std::mem::replace(&mut self.phase, phase);
+        match (is_step(previous), is_step(phase)) {
+            (false, true) if self.catch_up.is_none() => {
+                self.catch_up = Some(CatchUp::new(at));
+                self.start = height;
+            }
+            (false, true) => self.advance(at),
+            (true, false) if let Some(catch_up) = &mut self.catch_up => catch_up.interrupt(at.since(self.since)),
+            // A history of version 1 has none.
+            (true, true) if self.catch_up.is_none() => self.catch_up = Some(CatchUp::new(at)),
+            _ => {}
+        }
         // The steps of a synchronization are timed as one.
         if phase != previous && !(is_step(phase) && is_step(previous)) {
             self.since = at;
         }
 
-        if !self.is_under_way {
+        if self.catch_up.is_none() {
             self.start = height;
         }
-        self.is_under_way = phase != SyncPhase::Synced;
-        self.validated = height.saturating_sub(self.start);
+        let mined = self.catch_up.as_ref().map_or(0, CatchUp::mined);
+        let validated = height.saturating_sub(self.start).saturating_sub(mined);
+        if validated > std::mem::replace(&mut self.validated, validated) {
+            self.advance(at);
+        }
+        if phase == SyncPhase::Synced {
+            self.catch_up = None;
+        }
 
         match (is_downloading(previous), is_downloading(phase)) {
-            (false, true) => self.progress = Progress::new(at, height),
-            (true, true) => self.progress.update(at, height),
+            (false, true) => self.progress = Progress::new(at, validated),
+            (true, true) => self.progress.update(at, validated),
             (true, false) => {
                 self.clear_requests();
                 for download in self.downloads.values_mut() {
@@ -125,6 +155,12 @@ impl SyncState {
                 }
             }
             (false, false) => {}
+        }
+    }
+
+    fn advance(&mut self, at: RunTime) {
+        if let Some(catch_up) = &mut self.catch_up {
+            catch_up.advance(at);
         }
     }
 
@@ -143,6 +179,10 @@ impl SyncState {
     }
 
     fn count_block(&mut self, at: RunTime, connection: ConnectionId) {
+        if let Some(catch_up) = &mut self.catch_up {
+            catch_up.count_received(at);
+        }
+
         let Download { received, progress, .. } = self.downloads.entry(connection).or_default();
         increase(received, 1);
         if is_downloading(self.phase) {
@@ -183,17 +223,35 @@ impl SyncState {
         self.target
     }
 
-    pub(crate) const fn since(&self) -> RunTime {
-        self.since
+    /// The blocks that peers have sent in the current synchronization, and how long it has run; `None` without one.
+    pub(crate) fn download(&self, now: RunTime) -> Option<(u64, Duration)> {
+        let catch_up = self.catch_up.as_ref()?;
+        let current = if is_step(self.phase) { now.since(self.since) } else { Duration::ZERO };
+        Some((catch_up.received(), catch_up.earlier().saturating_add(current)))
     }
 
-    /// The blocks that the current synchronization has added when the tip is at a height; `None` without one.
-    pub(crate) const fn added_blocks(&self, height: u64) -> Option<u64> {
-        if self.is_under_way { height.checked_sub(self.start) } else { None }
+    /// When the download of a chain that is known to exist last made progress, if that was too long ago.
+    fn stalled_since(&self, now: RunTime, node: &Node) -> Option<RunTime> {
+        let is_behind = self.target > node.height || node.state == NodeState::Syncing;
+        let is_proven = is_step(self.phase) && (!is_searching(self.phase) || is_behind);
+        let since = self.catch_up.as_ref()?.last_progress();
+        (is_proven && now.since(since) >= STALLED).then_some(since)
     }
 
-    /// `node` already has its height, its failures and its peers.
-    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, goal: u64) {
+    /// Blocks per second. The tip stands still while another branch is downloaded, so the arriving blocks count then.
+    fn speed(&self, now: RunTime) -> f64 {
+        if self.validated > 0 {
+            return self.progress.rate(now);
+        }
+        self.downloads
+            .values()
+            .filter_map(|download| download.progress.as_ref())
+            .fold(0.0, |sum, progress| sum + progress.rate(now))
+    }
+
+    /// `node` already has its state, its height, its failures and its peers.
+    pub(crate) fn fill(&self, node: &mut Node, now: RunTime, goal: u64, obstacle: Option<Obstacle>) {
+        let stalled_since = self.stalled_since(now, node);
         node.lag = goal.saturating_sub(node.height);
         node.sync = model::Sync {
             phase: self.phase,
@@ -210,9 +268,22 @@ impl SyncState {
             history: self.history,
             start: self.start,
             ranges: self.ranges.clone(),
+            stalled_since: stalled_since.map(RunTime::output),
+            obstacle,
         };
-        if is_downloading(self.phase) && node.sync_failure().is_none() {
-            node.sync.blocks_per_second = self.progress.rate(now);
+
+        // The node stores none of the refused headers, so by its own account it is at the tip.
+        if obstacle.is_some() && self.phase == SyncPhase::Synced {
+            node.sync.phase = SyncPhase::Discovering;
+        }
+        if let Some(Obstacle::Clock { height, .. }) = obstacle {
+            node.sync.target = self.target.max(height);
+            node.lag = node.lag.max(height.saturating_sub(node.height));
+        }
+
+        let is_moving = stalled_since.is_none() && node.sync_failure().is_none();
+        if is_moving && is_downloading(self.phase) {
+            node.sync.blocks_per_second = self.speed(now);
             node.sync.eta = self.progress.eta(now, self.target.saturating_sub(node.height));
         }
 
@@ -220,7 +291,9 @@ impl SyncState {
             let Some(download) = self.downloads.get(&ConnectionId(peer.connection)) else { continue };
             peer.requested_blocks = (download.requested, download.window);
             peer.received_blocks = download.received;
-            peer.blocks_per_second = download.progress.as_ref().map_or(0.0, |progress| progress.rate(now));
+            if is_moving && let Some(progress) = &download.progress {
+                peer.blocks_per_second = progress.rate(now);
+            }
         }
     }
 }

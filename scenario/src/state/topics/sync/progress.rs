@@ -46,15 +46,18 @@ impl Progress {
         })
     }
 
-    /// Blocks per second. After a second without progress the rate falls.
+    /// Blocks per second. After a second without progress the rate falls, and it is zero once the next block is overdue.
     pub(crate) fn rate(&self, now: RunTime) -> f64 {
+        if self.has_stalled(now) {
+            return 0.0;
+        }
         let idle = now.since(self.last.0).saturating_sub(Duration::from_secs(1));
         self.rate.unwrap_or(0.0) * (-idle.as_secs_f64() / SYNC_SMOOTHING.as_secs_f64()).exp()
     }
 
     /// Estimated time for the missing blocks; `None` at less than a block in 20 seconds, and while none arrive.
     pub(crate) fn eta(&self, now: RunTime, missing: u64) -> Option<Duration> {
-        let rate = Some(self.rate(now)).filter(|rate| *rate >= 0.05 && !self.has_stalled(now))?;
+        let rate = Some(self.rate(now)).filter(|rate| *rate >= 0.05)?;
         Duration::try_from_secs_f64(missing as f64 / rate).ok()
     }
 }

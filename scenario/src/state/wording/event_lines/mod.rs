@@ -22,7 +22,7 @@
 //! | transaction-accepted | if submitted to this node | yes |
 //! | sync | when the phase changes, and every 2 s; as a bar on a terminal | every 2 s |
 //! | tip-changed, addresses-received, published, dropped | no | yes |
-//! | round-trip, peer-height, request-sent, mining, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
+//! | round-trip, peer-height, peer-tip, request-sent, mining, next-block, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
 //!
 //! Blocks received during synchronization are not printed, only its progress. Faults are text lines. A missed expectation or a violated
 //! agreement has a line in both formats (JSON: `"event":"failure"` with `text`).
@@ -30,7 +30,7 @@
 //! The output of a preset begins with its title and description (JSON: `"event":"preset"` with `title` and `about`).
 
 use super::labels::{describe, level};
-use super::sync_status::SyncStatus;
+use super::sync_line::SyncLine;
 use crate::preset::Scene;
 use crate::state::limits::{HISTORY_BLOCKS, PROGRESS_INTERVAL};
 use crate::state::model::{FailureKind, LogLevel};
@@ -236,7 +236,7 @@ impl<W: Write> Lines<W> {
     pub fn write(&mut self, event: &NodeEvent) -> std::io::Result<()> {
         let is_printed = self.update(event);
         if let Some(columns) = self.bar_columns.filter(|_| self.prints(LogLevel::Info))
-            && let Some(status) = self.sync_status(event)
+            && let Some(status) = self.sync_line(event)
         {
             let bar = status.bar(&self.names.node(event.node), elapsed(event.at), columns);
             return self.draw_bar(event.node, &bar);
@@ -251,7 +251,7 @@ impl<W: Write> Lines<W> {
                 };
                 plain_line(event, &self.names, &peer_name, self.level).map(|line| {
                     let at = self.plain_time(event.at);
-                    match self.sync_status(event).map(|status| status.details(elapsed(event.at))) {
+                    match self.sync_line(event).map(|status| status.details(elapsed(event.at))) {
                         Some(details) => format!("{at} {line} ({details})"),
                         None => [at, line].join(" "),
                     }
@@ -373,13 +373,13 @@ impl<W: Write> Lines<W> {
     }
 
     /// The progress that an event reports.
-    fn sync_status(&self, event: &NodeEvent) -> Option<SyncStatus<'_>> {
+    fn sync_line(&self, event: &NodeEvent) -> Option<SyncLine<'_>> {
         let Event::Sync { phase, height, headers, target, state, .. } = event.event else { return None };
         let progress = &self.syncs.get(&event.node)?.progress;
         let is_active = matches!(phase, SyncPhase::Headers | SyncPhase::State | SyncPhase::Blocks | SyncPhase::Validating);
         // A new block is not worth a bar.
         let is_long = target.saturating_sub(height) > HISTORY_BLOCKS;
-        (is_active && is_long).then_some(SyncStatus { phase, height, headers, target, state, progress })
+        (is_active && is_long).then_some(SyncLine { phase, height, headers, target, state, progress })
     }
 
     fn check(&mut self, result: std::io::Result<()>) -> std::io::Result<()> {

@@ -177,6 +177,7 @@ fn events_with_lines() -> Vec<(Event, Option<&'static str>, bool)> {
                 mempool_bytes: 0,
                 messages: vec![],
                 peer_bandwidth: None,
+                next_block: None,
                 condition: Condition::default(),
             },
             None,

@@ -10,7 +10,7 @@ use std::time::Duration;
 const BAR: (usize, usize) = (8, 40);
 
 /// How far a node's synchronization is.
-pub(super) struct SyncStatus<'a> {
+pub(super) struct SyncLine<'a> {
     pub phase: SyncPhase,
     pub height: u64,
     pub headers: u64,
@@ -20,7 +20,7 @@ pub(super) struct SyncStatus<'a> {
     pub progress: &'a Progress,
 }
 
-impl SyncStatus<'_> {
+impl SyncLine<'_> {
     fn percent(&self) -> u64 {
         let of_target = |height: u64| (u128::from(height) * 100 / u128::from(self.target.max(1))).min(100) as u64;
         match self.phase {
@@ -77,8 +77,8 @@ mod tests {
         RunTime::new(Duration::from_secs(second))
     }
 
-    fn status(phase: SyncPhase, progress: &Progress) -> SyncStatus<'_> {
-        SyncStatus { phase, height: 5_000, headers: 15_000, target: 20_000, state: Some(7), progress }
+    fn status(phase: SyncPhase, progress: &Progress) -> SyncLine<'_> {
+        SyncLine { phase, height: 5_000, headers: 15_000, target: 20_000, state: Some(7), progress }
     }
 
     fn halfway() -> Progress {

@@ -1,0 +1,57 @@
+//! Where each peer's tip is, as far as the peer has told or shown this node.
+//!
+//! These heights are claims, so they only go into [`Event::PeerTip`], and nothing in the node depends on them. A peer reports its tip
+//! in the handshake and in each [`Message::TipPong`]. Of an older peer, the node only learns the blocks that the peer announces or
+//! confirms. Since a peer doesn't announce what it got from this node, that is a lower bound.
+
+use super::Peers;
+use crate::proto::context::Context;
+use crate::proto::{ConnectionId, Event};
+use crate::wire::Message;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct ReportedTip {
+    height: u64,
+    is_lower_bound: bool,
+}
+
+impl Peers {
+    /// A peer has reported the height of its tip, or has answered a ping without it.
+    pub(crate) fn on_reported_tip(&mut self, cx: &mut Context, connection: ConnectionId, height: Option<u64>) {
+        let tip = match height {
+            Some(height) => Some(ReportedTip { height, is_lower_bound: false }),
+            None => self.tip(connection).map(|tip| ReportedTip { is_lower_bound: true, ..tip }),
+        };
+        if let Some(tip) = tip {
+            self.set_tip(cx, connection, tip);
+        }
+    }
+
+    /// Takes note of the block that a message shows to be on its sender's main chain, if any.
+    pub(crate) fn note_shown_block(&mut self, cx: &mut Context, connection: ConnectionId, message: &Message) {
+        let (height, is_announcement) = match message {
+            Message::NewBlock { block } => (block.header.height, true),
+            Message::CompactBlock { answer: false, header, .. } | Message::ProofSubmission { header } => (header.height, true),
+            Message::Headers { answer, headers } if let Some(last) = headers.last() => (last.height, !answer),
+            Message::BlockAccepted { height, .. } => (*height, false),
+            _ => return,
+        };
+        let Some(known) = self.tip(connection) else { return };
+
+        // A pong can overtake an announcement, so only a peer whose pongs say nothing goes down by one.
+        if height > known.height || is_announcement && known.is_lower_bound {
+            self.set_tip(cx, connection, ReportedTip { height, ..known });
+        }
+    }
+
+    fn tip(&self, connection: ConnectionId) -> Option<ReportedTip> {
+        self.get(&connection)?.tip
+    }
+
+    fn set_tip(&mut self, cx: &mut Context, connection: ConnectionId, tip: ReportedTip) {
+        let Some(peer) = self.get_mut(&connection) else { return };
+        if peer.tip.replace(tip) != Some(tip) {
+            cx.event(Event::PeerTip { connection, height: tip.height, is_lower_bound: tip.is_lower_bound });
+        }
+    }
+}

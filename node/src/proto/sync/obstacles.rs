@@ -1,0 +1,96 @@
+//! Chains that peers have proved, but that this node cannot follow: their blocks are ahead of its clock, or lack its final block.
+//!
+//! Their headers aren't stored, so the node keeps a summary for each peer. The first refused header must pass all other rules, and those
+//! after it count only with a valid proof of work.
+//!
+//! A peer that leaves such a chain needn't say so, and one with no new blocks has nothing to announce. So the node asks again: for
+//! headers from the future once their time has come, and a rival at intervals.
+
+use super::Synchronizer;
+use crate::chain::{Header, Ledger, Seal};
+use crate::proto::Obstacle;
+use crate::proto::context::Context;
+use crate::proto::limits::RIVAL_PROBE;
+use crate::proto::peer_data::{PeerSync, RefusedChain, Side};
+use crate::proto::peers::Peers;
+use std::iter::successors;
+
+/// The total work of a chain that ends with consecutive headers, as far as they are verified, and those headers.
+fn weigh<'a>(ledger: &Ledger, headers: &'a [Header]) -> Option<(u128, &'a [Header])> {
+    let (first, rest) = headers.split_first()?;
+    if !ledger.is_sound(&first.id(), first) {
+        return None;
+    }
+
+    // Other seals can't be checked without the headers before them.
+    let more = rest.iter().take_while(|header| matches!(header.seal, Seal::Work { .. }) && header.has_work(&header.id())).count();
+    let verified = &headers[..=more];
+    let work = verified.iter().fold(ledger.work(&first.parent)?, |work, header| work.saturating_add(header.difficulty.into()));
+    Some((work, verified))
+}
+
+impl Synchronizer {
+    /// The first of these headers is more than `allowed` milliseconds ahead of the clock.
+    pub(super) fn note_future_chain(&mut self, peer: &mut PeerSync, headers: &[Header], allowed: u64) {
+        let Some((work, verified @ [first, ..])) = weigh(&self.ledger, headers) else { return };
+        let height = verified.last().unwrap_or(first).height;
+        let time = verified.iter().map(|header| header.time).fold(first.time, u64::max);
+        let due = Some(first.time.saturating_sub(allowed));
+
+        peer.refused = Some(Box::new(RefusedChain::FromTheFuture { work, height, time, allowed, due }));
+        self.has_obstacles = true;
+    }
+
+    /// The first of these headers is on a rival branch.
+    pub(super) fn note_rival_chain(&mut self, cx: &Context, peer: &mut PeerSync, headers: &[Header]) {
+        let Some((work, _)) = weigh(&self.ledger, headers) else { return };
+        let parent = headers[0].parent;
+        let ancestors = successors(Some(parent), |id| Some(self.ledger.header(id)?.parent));
+        let mut heights = ancestors.map_while(|id| Some((id, self.ledger.header(&id)?.height)));
+        let fork = heights.find(|(id, height)| self.ledger.at_height(*height) == Some(*id)).map_or(0, |(_, height)| height);
+
+        let (since, had_more_work) = match peer.refused.as_deref() {
+            Some(RefusedChain::Rival { since, has_more_work, .. }) => (*since, *has_more_work),
+            _ => (cx.now, false),
+        };
+        let has_more_work = had_more_work || self.ledger.is_outweighed_by(work);
+        let next_probe = cx.now + RIVAL_PROBE;
+        peer.refused = Some(Box::new(RefusedChain::Rival { parent, fork, has_more_work, since, next_probe }));
+        self.has_obstacles = true;
+    }
+
+    /// Marks the peers that are to be asked again. [`Synchronizer::schedule`] has to follow.
+    pub(crate) fn recheck_obstacles(&mut self, cx: &mut Context, peers: &mut Peers) {
+        if !std::mem::take(&mut self.has_obstacles) {
+            return;
+        }
+
+        for (_, peer) in peers.iter_mut() {
+            let is_due = match peer.sync.refused.as_deref_mut() {
+                None => continue,
+                Some(RefusedChain::FromTheFuture { due, .. }) => due.take_if(|due| *due <= cx.clock()).is_some(),
+                Some(RefusedChain::Rival { .. }) if peer.sync.side == Side::Same => {
+                    peer.sync.refused = None;
+                    continue;
+                }
+                Some(RefusedChain::Rival { next_probe, .. }) if *next_probe <= cx.now => {
+                    *next_probe = cx.now + RIVAL_PROBE;
+                    true
+                }
+                Some(RefusedChain::Rival { .. }) => false,
+            };
+            peer.sync.announced_more |= is_due;
+            self.has_offers |= is_due;
+            self.has_obstacles = true;
+
+            if let Some(Obstacle::FinalBlock { fork, has_more_work: true }) = peer.sync.obstacle(cx, &self.ledger)
+                && let Some(more) = self.rival_warnings.check(cx.now)
+            {
+                let peer = peer.id.short();
+                cx.warn(format!(
+                    "{peer} follows a heavier chain that leaves this one after block {fork}, without the final block{more}"
+                ));
+            }
+        }
+    }
+}

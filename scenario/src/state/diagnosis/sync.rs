@@ -1,0 +1,289 @@
+//! Whether a node is in sync, and why not.
+//!
+//! Only verified headers decide that. What peers merely claim, about their height or their clock, leads to a notice at most.
+
+use super::condition::is_alone;
+use super::{behind, has_no_peers, in_peers, is_settled, report, report_with_keys, time_since};
+use crate::state::model::{
+    FaultKind, Node, NodeState, Obstacle, Peer, Problem, ProblemKind, RunKind, Severity, Snapshot, Subject, SyncPhase, SyncStatus,
+};
+use crate::state::topics::sync::is_searching;
+use crate::values::format::{self, exact};
+use std::time::Duration;
+
+impl Node {
+    /// The first status that applies.
+    pub fn sync_status(&self) -> SyncStatus {
+        let sync = &self.sync;
+        if !self.is_running() {
+            SyncStatus::NotRunning
+        } else if self.is_paused || sync.phase == SyncPhase::Paused {
+            SyncStatus::Paused
+        } else if self.sync_failure().is_some() {
+            SyncStatus::Stalled
+        } else if is_alone(self) {
+            SyncStatus::Alone
+        } else if sync.obstacle.is_some() {
+            SyncStatus::CannotFollow
+        } else if sync.stalled_since.is_some() {
+            SyncStatus::Stalled
+        } else if self.state == NodeState::Lagging {
+            SyncStatus::Behind
+        } else if self.is_downloading() {
+            SyncStatus::Downloading
+        } else {
+            SyncStatus::InSync
+        }
+    }
+
+    /// The number of blocks that it is known to lack.
+    pub fn missing_blocks(&self) -> u64 {
+        self.sync.target.saturating_sub(self.height).max(self.lag)
+    }
+
+    fn is_downloading(&self) -> bool {
+        match self.sync.phase {
+            _ if self.state == NodeState::Syncing => true,
+            SyncPhase::Synced | SyncPhase::Idle => false,
+            // Anyone can claim a better chain, so that changes nothing for a node that had the whole one.
+            _ if self.awaits_headers() => !self.is_first && !self.sync.was_complete,
+            _ => true,
+        }
+    }
+
+    /// Whether it asks for the headers of a chain that a peer has only claimed so far.
+    pub(super) fn awaits_headers(&self) -> bool {
+        is_searching(self.sync.phase) && self.sync.target <= self.height
+    }
+}
+
+/// The [status](Node::sync_status) of a node in a few words, such as `downloading: 753 of 2,000`.
+pub fn describe_sync(snapshot: &Snapshot, node: &Node) -> String {
+    let height = exact(node.height);
+    let missing = node.missing_blocks();
+    let target = exact(node.height.saturating_add(missing));
+    let at_block = if snapshot.is_chainless { String::new() } else { format!(" at block {height}") };
+
+    match node.sync_status() {
+        SyncStatus::InSync if snapshot.is_chainless => "running".to_owned(),
+        SyncStatus::InSync => {
+            match node.peers.iter().filter(|peer| has_unproven_lead(snapshot, node, peer)).map(|peer| peer.height).max() {
+                Some(reported) => format!("at block {height}; a peer reports {}", exact(reported)),
+                None => format!("in sync{at_block}"),
+            }
+        }
+        SyncStatus::Downloading => match node.sync.phase {
+            SyncPhase::State => format!("downloading the state: {}%", node.sync.state.unwrap_or(0)),
+            _ if missing == 0 && node.awaits_headers() => "looking for a longer chain".to_owned(),
+            SyncPhase::Headers => format!("downloading headers: {}", exact(node.sync.headers)),
+            _ if missing == 0 => "downloading a branch with more work".to_owned(),
+            _ => format!("downloading: {height} of {target}"),
+        },
+        SyncStatus::Stalled if missing == 0 => format!("stalled{at_block}"),
+        SyncStatus::Stalled => format!("stalled at block {height} of {target}"),
+        SyncStatus::Behind => format!("behind: at block {height} of {target}"),
+        SyncStatus::Alone if missing > 0 => format!("alone{at_block}, {} behind", exact(missing)),
+        SyncStatus::Alone => format!("alone{at_block}"),
+        SyncStatus::CannotFollow => match node.sync.obstacle {
+            Some(Obstacle::FinalBlock { .. }) => "cannot follow its peers: finality conflict".to_owned(),
+            _ => "cannot follow its peers: clocks differ".to_owned(),
+        },
+        SyncStatus::Paused if node.is_paused => format!("paused{at_block}"),
+        SyncStatus::Paused => format!("sync paused at block {height}"),
+        SyncStatus::NotRunning if node.state == NodeState::Starting => "not started yet".to_owned(),
+        // A watched node that was never reached has no known height.
+        SyncStatus::NotRunning if node.id.is_empty() => "not running".to_owned(),
+        SyncStatus::NotRunning => format!("stopped{at_block}"),
+    }
+}
+
+/// The cause and the remedy for a node that cannot follow its peers.
+pub fn explain_obstacle(snapshot: &Snapshot, node: &Node) -> Option<String> {
+    Some(match node.sync.obstacle? {
+        Obstacle::FinalBlock { fork, .. } => {
+            let cause = format!("their chain left its own after block {}, and lacks its final block", exact(fork));
+            if snapshot.kind == RunKind::Experiment {
+                format!("{cause}. Check how the protocol makes blocks final")
+            } else {
+                format!("{cause}. If they are right, stop it and run `rumormill store clear-finality`")
+            }
+        }
+        Obstacle::Clock { ahead, .. } => {
+            format!("their blocks are {} ahead of its clock. Correct the clock that is wrong", format::duration(ahead))
+        }
+        _ => return None,
+    })
+}
+
+pub(super) fn syncing(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    // `failures` reports the blocks that the peers have dropped.
+    for node in snapshot.nodes.iter().filter(|node| node.sync_failure().is_none()) {
+        let name = &node.name;
+        let subject = Subject::Node(node.index);
+        let missing = format::plural(node.missing_blocks(), "block", "blocks");
+        let from = node.sync.from.as_deref().map(|name| format!(" from {name}")).unwrap_or_default();
+
+        match node.sync_status() {
+            SyncStatus::CannotFollow if let Some(explanation) = explain_obstacle(snapshot, node) => {
+                let text = format!("{name} cannot follow its peers: {explanation}");
+                report(problems, ProblemKind::CannotFollow, Severity::Warning, subject, text);
+            }
+            SyncStatus::Stalled if let Some(since) = node.sync.stalled_since => {
+                let stalled = format!("{name} sync stalled at {} for {}", node.height, time_since(snapshot, since));
+                let what = if node.missing_blocks() > 0 { missing } else { "a branch with more work".to_owned() };
+                let text = format!("{stalled}: {what} missing, nothing arrives{from}");
+                report_with_keys(problems, ProblemKind::SyncStalled, Severity::Warning, subject, text, &in_peers("its peers"));
+            }
+            SyncStatus::Downloading if node.state == NodeState::Syncing => {
+                let speed = format::decimal(node.sync.blocks_per_second);
+                let eta = node.sync.eta.map_or_else(|| "no ETA yet".to_owned(), |eta| format!("ETA {}", format::duration(eta)));
+                let text = format!("{name} syncing{from}: {missing} missing, {speed}/s, {eta}");
+                report(problems, ProblemKind::Syncing, Severity::Notice, subject, text);
+            }
+            _ => {}
+        }
+    }
+}
+
+pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: &mut Vec<Problem>) {
+    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Lagging && node.adversary.is_none()) {
+        let ahead = node.peers.iter().filter(|peer| peer.height > node.height).count();
+        let is_cut_off = partitions.len() > 1 && ahead == 0 && !node.peers.is_empty();
+        let is_paused = snapshot.active_fault(FaultKind::Pause, node.index).is_some();
+        let is_stuck = matches!(node.sync_status(), SyncStatus::CannotFollow | SyncStatus::Stalled);
+        // Each of these is a problem of its own.
+        if is_paused || is_stuck || has_no_peers(snapshot, node) || is_cut_off {
+            continue;
+        }
+
+        let (cause, keys) = match (ahead, node.peers.len()) {
+            (0, 0) => ("it has no peers".to_owned(), String::new()),
+            (0, _) => ("its peers report nothing newer; it needs another peer".to_owned(), String::new()),
+            (_, peers) => (format!("{ahead} of its {peers} peers have newer blocks, but none arrive"), in_peers("them")),
+        };
+        let text = format!("{} lagging, {} for {}: {cause}", node.name, behind(node.lag), time_since(snapshot, node.state_since));
+        report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, &keys);
+    }
+}
+
+/// Notices about peers that don't keep a node from being in sync.
+pub(super) fn odd_peers(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
+    for node in snapshot.nodes.iter().filter(|node| node.adversary.is_none()) {
+        let status = node.sync_status();
+        if matches!(status, SyncStatus::CannotFollow | SyncStatus::Paused) {
+            continue;
+        }
+
+        notice(problems, ProblemKind::PeerNotFollowed, node, |peer| refused_chain(node, peer));
+        notice(problems, ProblemKind::ClockDiffers, node, |peer| other_clock(node, peer));
+        if status == SyncStatus::InSync {
+            notice(problems, ProblemKind::UnprovenHeight, node, |peer| unproven_height(snapshot, node, peer));
+        }
+    }
+}
+
+/// Reports the first peer that `describe` has something to say about, and counts the others.
+fn notice(problems: &mut Vec<Problem>, kind: ProblemKind, node: &Node, describe: impl Fn(&Peer) -> Option<String>) {
+    let mut described = node.peers.iter().filter_map(|peer| Some((peer, describe(peer)?)));
+    let Some((peer, text)) = described.next() else { return };
+
+    let text = match described.count() {
+        0 => text,
+        more => format!("{text} ({} too)", format::plural(more as u64, "other peer", "other peers")),
+    };
+    report(problems, kind, Severity::Notice, Subject::Peer { node: node.index, connection: peer.connection }, text);
+}
+
+fn refused_chain(node: &Node, peer: &Peer) -> Option<String> {
+    let cause = match peer.obstacle? {
+        Obstacle::Clock { ahead, .. } => format!("they are {} in the future. Check its clock", format::duration(ahead)),
+        Obstacle::FinalBlock { fork, .. } => format!("they branch off after block {}, below a final block", exact(fork)),
+        _ => return None,
+    };
+    Some(format!("{} refuses the blocks of {}: {cause}", node.name, peer.name))
+}
+
+fn other_clock(node: &Node, peer: &Peer) -> Option<String> {
+    let offset = peer.clock_offset.filter(|_| peer.obstacle.is_none())?;
+    let difference = format::duration(Duration::from_secs(offset.unsigned_abs()));
+    let side = if offset > 0 { "ahead of" } else { "behind" };
+    Some(format!("{} reports a clock {difference} {side} {}'s, so one will refuse the other's blocks", peer.name, node.name))
+}
+
+/// Whether a peer has long been ahead by its own account, and the node has no proof that it is right or wrong.
+fn has_unproven_lead(snapshot: &Snapshot, node: &Node, peer: &Peer) -> bool {
+    let is_refused = matches!(peer.obstacle, Some(Obstacle::Clock { .. } | Obstacle::FinalBlock { has_more_work: true, .. }));
+    !is_refused && peer.height > node.height && peer.ahead_since.is_some_and(|since| is_settled(snapshot, since))
+}
+
+fn unproven_height(snapshot: &Snapshot, node: &Node, peer: &Peer) -> Option<String> {
+    if peer.obstacle.is_some() || !has_unproven_lead(snapshot, node, peer) {
+        return None;
+    }
+    Some(format!("{} reports block {}, but has not shown {} a better chain", peer.name, exact(peer.height), node.name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::diagnosis::unready;
+    use crate::testing::run::{Run, id};
+    use rumormill_node::proto::{Condition, ConnectionId, Direction, Event, PeerCondition};
+
+    /// The offset of a peer's clock, and why its chain is refused.
+    type Report = (Option<i64>, Option<Obstacle>);
+
+    const GOOD: Report = (None, None);
+    const AHEAD: Report = (Some(300), None);
+    const FROM_THE_FUTURE: Report = (Some(300), Some(Obstacle::Clock { height: 180, ahead: Duration::from_secs(300) }));
+    const HEAVIER_RIVAL: Report = (None, Some(Obstacle::FinalBlock { fork: 9, has_more_work: true }));
+    const LIGHTER_RIVAL: Report = (None, Some(Obstacle::FinalBlock { fork: 9, has_more_work: false }));
+
+    /// The status of a node with these peers, and why it isn't ready.
+    fn judge(peers: &[Report]) -> (SyncStatus, Option<String>) {
+        let mut run = Run::new(1);
+        let mut condition = Condition::default();
+        for (number, (clock_offset, obstacle)) in (1..).zip(peers) {
+            run.connect_end(100, 0, id(number), number.into(), Direction::Outbound);
+            let mut peer = PeerCondition::new(ConnectionId(number.into()));
+            peer.clock_offset = *clock_offset;
+            peer.obstacle = *obstacle;
+            condition.peers.push(peer);
+        }
+        run.sync(200, 0, SyncPhase::Synced, 0, 0);
+
+        let stats = Event::TrafficStats {
+            peers: Vec::new(),
+            duplicates: 0,
+            mempool: 0,
+            mempool_bytes: 0,
+            messages: Vec::new(),
+            peer_bandwidth: None,
+            condition,
+            next_block: None,
+        };
+        run.event(1_000, 0, stats);
+        let snapshot = run.snapshot(1_100);
+        (snapshot.nodes[0].sync_status(), unready(&snapshot))
+    }
+
+    #[test]
+    fn claims_and_a_minority_leave_a_node_ready() {
+        for peers in [&[AHEAD; 3][..], &[FROM_THE_FUTURE, GOOD], &[HEAVIER_RIVAL, AHEAD], &[LIGHTER_RIVAL; 2]] {
+            assert_eq!(judge(peers), (SyncStatus::InSync, None), "{peers:?}");
+        }
+    }
+
+    #[test]
+    fn node_that_cannot_follow_most_peers_names_the_remedy() {
+        for (peers, remedy) in [
+            (&[FROM_THE_FUTURE, FROM_THE_FUTURE, GOOD][..], "Correct the clock"),
+            (&[AHEAD, FROM_THE_FUTURE], "Correct the clock"),
+            (&[HEAVIER_RIVAL], "final"),
+        ] {
+            let (status, reason) = judge(peers);
+            assert_eq!(status, SyncStatus::CannotFollow, "{peers:?}");
+            assert!(reason.as_ref().is_some_and(|reason| reason.contains(remedy)), "{reason:?}");
+        }
+    }
+}
