@@ -1,5 +1,6 @@
 //! Generates a scenario from a seed.
 
+use super::oracle::Situation;
 use super::scenario::Scenario;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
@@ -52,11 +53,12 @@ pub(super) fn generate(seed: u64) -> Scenario {
         adversaries,
         duration,
         has_finality: false,
+        situation: Situation::Random,
     }
 }
 
 /// A tree of the honest nodes with some more links, and adversaries linked to other nodes.
-fn edges(rng: &mut ChaCha8Rng, honest: u32, nodes: u32) -> Vec<(u32, u32)> {
+pub(super) fn edges(rng: &mut ChaCha8Rng, honest: u32, nodes: u32) -> Vec<(u32, u32)> {
     let mut edges = BTreeSet::new();
     for node in 1..honest {
         edges.insert((rng.random_range(0..node), node));

@@ -1,5 +1,6 @@
 //! A random scenario as data, and as a preset.
 
+use super::oracle::Situation;
 use rumormill_node::link::LinkConditions;
 use rumormill_scenario::preset::{EngineKind, Fault, TimedFault, TimelineEntry};
 use rumormill_scenario::values::LinkChange;
@@ -32,7 +33,7 @@ pub(super) struct Scenario {
     pub links: LinkConditions,
     /// Of all nodes together.
     pub transactions_per_second: u32,
-    /// Sorted by time. All faults end.
+    /// Sorted by time. All faults end, except in the oracle's situations.
     pub timeline: Vec<TimelineEntry>,
     /// One entry per node.
     pub adversaries: Vec<Adversaries>,
@@ -40,6 +41,8 @@ pub(super) struct Scenario {
     pub duration: Duration,
     /// Whether the nodes run the protocol of `finality`, which a preset cannot contain.
     pub has_finality: bool,
+    /// What the oracle adds. A preset contains only a part of that.
+    pub situation: Situation,
 }
 
 impl Scenario {
@@ -62,7 +65,8 @@ impl Scenario {
             let neighbors = links.filter(|(from, _)| *from == node).map(|(_, to)| to);
             queue.extend(neighbors.filter(|other| !self.is_adversary(*other) && reached.insert(*other)));
         }
-        reached.len() == honest.len() && self.miners.iter().any(|miner| !self.is_adversary(*miner)) && self.nodes >= 2
+        let has_miner = self.miners.iter().any(|miner| !self.is_adversary(*miner));
+        reached.len() == honest.len() && (has_miner || self.situation == Situation::StillChain) && self.nodes >= 2
     }
 
     /// The same scenario without one node. The indices of the nodes after it decrease by one.
@@ -94,7 +98,7 @@ impl Scenario {
     pub(super) fn to_preset(&self) -> Preset {
         let honest = Selection::of_nodes(self.honest_nodes());
         let end = self.duration + GRACE;
-        Preset {
+        let mut preset = Preset {
             skipped_expectations: Vec::new(),
             params: Default::default(),
             headline: None,
@@ -113,7 +117,7 @@ impl Scenario {
             measure_from: None,
             nodes: Nodes {
                 count: self.nodes,
-                mining: Some(Mining {
+                mining: (!self.miners.is_empty()).then(|| Mining {
                     nodes: Selection::of_nodes(self.miners.iter().copied()),
                     seal: Seal::Work,
                     tries_per_second: TRIES_PER_SECOND,
@@ -149,7 +153,9 @@ impl Scenario {
                 },
                 Expectation { what: What::BansOf, nodes: honest, at_least: None, at_most: Some(0.0), by: None, from: None },
             ],
-        }
+        };
+        self.situation.adjust(&mut preset);
+        preset
     }
 
     fn has_affected_link(&self, fault: &Fault) -> bool {

@@ -1,0 +1,143 @@
+//! Claims about the life of nodes, their chains, and whether they agree.
+
+use super::super::truth::{Fact, last_common_height};
+use super::{Claim, Examination, SAMPLE, Subject};
+use rumormill_node::chain::Ledger;
+use rumormill_node::proto::Time;
+use rumormill_scenario::state::model::{Node, NodeState, ProblemKind};
+use std::collections::BTreeSet;
+
+/// A view has never seen the blocks that a branch rivals if it begins this far below the top. Its node is then only shown as behind.
+const REMEMBERED_HEIGHTS: u64 = 100;
+
+pub(super) fn lifecycle(exam: &mut Examination<'_>, index: u32, shown: &Node) {
+    let truth = exam.truth;
+    let starts = &truth.tape(index).starts;
+    let is_running = truth.node(index).is_some();
+    exam.expect_eq(Claim::Lifecycle, index, "running as", shown.is_running(), is_running);
+    if !is_running {
+        if shown.state == NodeState::Down {
+            let is_reported = exam.has_problem(&ProblemKind::NodeDown, shown);
+            exam.expect(Claim::FaultShown, is_reported, || format!("n{index} is down without a problem"));
+        }
+        return;
+    }
+
+    let uptime = exam.view.snapshot.clock.elapsed - shown.started_at;
+    exam.expect_eq(Claim::Lifecycle, index, "the uptime", uptime, truth.now().since(*starts.last().unwrap_or(&Time(0))));
+    exam.expect_eq(Claim::Lifecycle, index, "paused as", shown.is_paused, truth.holds(Fact::Paused(index)));
+
+    if let Some(record) = &shown.record {
+        let real = starts.len() as u64 - 1;
+        let is_true = if record.has_more_restarts { record.restarts <= real } else { record.restarts == real };
+        exam.expect(Claim::Restarts, is_true, || format!("n{index} shows {} restarts instead of {real}", record.restarts));
+    }
+}
+
+pub(super) fn tip(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'_>) {
+    let ledger = real.ledger();
+    let tip = ledger.tip();
+    let balance = ledger.state().get(&real.id().account()).map_or(0, |account| account.balance);
+    exam.expect_eq(Claim::Tip, index, "the tip", (shown.height, &shown.tip), (tip.height, &tip.id.to_string()));
+    exam.expect_eq(Claim::Tip, index, "the balance", shown.balance, balance);
+
+    // A block is reported as final once that is on disk.
+    if !exam.truth.held_within(Fact::DiskFull(index), super::NEWS) {
+        exam.expect_eq(Claim::Tip, index, "the final height", shown.final_height, ledger.final_block().map(|block| block.height));
+    }
+}
+
+/// "all 8 nodes agree on block 120", which the header says if it has nothing else to say.
+pub(super) fn agreement(exam: &mut Examination<'_>) {
+    let (snapshot, truth) = (&exam.view.snapshot, exam.truth);
+    if snapshot.fork().is_some()
+        || snapshot.nodes.iter().any(|node| matches!(node.state, NodeState::Lagging | NodeState::Syncing))
+    {
+        return;
+    }
+
+    let nodes: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.is_running() && node.adversary.is_none()).collect();
+    let height = snapshot.common_height(&nodes);
+    let blocks: BTreeSet<_> =
+        nodes.iter().filter_map(|node| truth.node(node.index)).map(|node| node.ledger().at_height(height)).collect();
+    exam.expect(Claim::Agreement, blocks.len() <= 1, || format!("the nodes don't agree on block {height}"));
+}
+
+/// Two nodes on different branches.
+struct Parting {
+    /// The height of their last common block.
+    common: u64,
+    /// The length of the shorter branch.
+    shorter: u64,
+    is_recent: bool,
+}
+
+/// "fork since block 80"
+pub(super) fn fork(exam: &mut Examination<'_>) {
+    let (snapshot, truth) = (&exam.view.snapshot, exam.truth);
+    let public = snapshot.nodes.iter().filter(|node| !node.hides_blocks());
+    let ledgers: Vec<&Ledger> = public.filter_map(|node| truth.node(node.index)).map(|node| node.ledger()).collect();
+
+    let top = ledgers.iter().map(|ledger| ledger.tip().height).max().unwrap_or(0);
+
+    let mut partings = Vec::new();
+    for (position, one) in ledgers.iter().enumerate() {
+        for other in &ledgers[..position] {
+            let common = last_common_height(one, other);
+            let lower = one.tip().height.min(other.tip().height);
+            if lower > common {
+                partings.push(Parting { common, shorter: lower - common, is_recent: top - lower < REMEMBERED_HEIGHTS });
+            }
+        }
+    }
+
+    let since = partings.iter().map(|parting| parting.common).min();
+    match snapshot.fork() {
+        Some(fork) => exam.expect(Claim::Fork, Some(fork.since) == since, || format!("a fork since {} is {since:?}", fork.since)),
+        // Two blocks at the same height are only a race.
+        None => {
+            let is_race = partings.iter().all(|parting| parting.shorter < 2 || !parting.is_recent);
+            exam.expect(Claim::Fork, is_race, || format!("the fork since {since:?} isn't shown"));
+        }
+    }
+}
+
+/// "split into 2 parts". A link is there as long as one end has it, and a node without any is alone rather than a part.
+pub(super) fn split(exam: &mut Examination<'_>) {
+    let truth = exam.truth;
+    let is_cut = |from: u32, to: u32| truth.simulation.link(from as usize, to as usize).cut;
+    let has_wire = |from: u32, to: u32| truth.tape(from).run.wires.values().any(|wire| truth.index(&wire.peer) == to);
+    let is_linked = |a: u32, b: u32| (has_wire(a, b) || has_wire(b, a)) && !is_cut(a, b) && !is_cut(b, a);
+
+    let mut parts: Vec<Vec<u32>> = Vec::new();
+    for (node, _) in truth.running() {
+        let (linked, others): (Vec<_>, _) = parts.into_iter().partition(|part| part.iter().any(|other| is_linked(node, *other)));
+        parts = others;
+        parts.push(linked.into_iter().flatten().chain([node]).collect());
+    }
+
+    let shown = exam.view.snapshot.parts();
+    let groups = parts.iter().filter(|part| part.len() > 1).count();
+    // In the first seconds, the nodes are still connecting.
+    let least = if exam.elapsed > super::NEWS { groups } else { 0 };
+    exam.expect(Claim::Split, (least..=parts.len()).contains(&shown), || format!("{shown} parts are really {parts:?}"));
+}
+
+/// Each hop of a recent block or payment.
+pub(super) fn paths(exam: &mut Examination<'_>) {
+    let (snapshot, truth) = (&exam.view.snapshot, exam.truth);
+    for relay in snapshot.relays.iter().filter(|relay| snapshot.clock.elapsed.saturating_sub(relay.at) <= 2 * SAMPLE) {
+        let Some(key) = relay.key.filter(|_| relay.note.is_empty()) else { continue };
+        let start = key.to_le_bytes();
+        let mut lowest = [0; 32];
+        lowest[..8].copy_from_slice(&start);
+
+        for hop in &relay.hops {
+            let Some(from) = hop.from else { continue };
+            let deliveries = truth.tape(hop.node).deliveries.range((lowest, Default::default())..);
+            let mut senders = deliveries.take_while(|(id, _)| id.starts_with(&start)).map(|(_, sender)| truth.index(sender));
+            let is_delivered = senders.any(|sender| sender == from);
+            exam.expect(Claim::Path, is_delivered, || format!("n{from} never sent {} to n{}", relay.id, hop.node));
+        }
+    }
+}

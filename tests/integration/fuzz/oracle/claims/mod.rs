@@ -1,0 +1,178 @@
+//! The claims of a view, each compared with its ground truth. `docs/internals/invariants.md` lists them.
+//!
+//! A claim is exact unless its check names one of the tolerances below. Never widen one to make a seed pass.
+
+mod chain;
+mod payments;
+mod peers;
+mod problems;
+mod sync;
+
+use super::truth::Truth;
+use super::views::{View, Viewer};
+use rumormill_node::proto::State;
+use rumormill_scenario::state::model::{Node, Peer, ProblemKind};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+use strum::VariantArray;
+
+/// The oracle looks once a second, and nodes report their condition as often.
+const SAMPLE: Duration = Duration::from_secs(1);
+/// Until a peer's news has arrived: a ping interval with its jitter, a round trip of the worst link in which packets are lost several
+/// times, and a [`SAMPLE`].
+const NEWS: Duration = Duration::from_secs(8);
+/// A download counts as stalled after ten seconds, and a claim as unproven.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// Until a node has fetched or refused a peer's chain: its [`PATIENCE`] with another peer, and then the [`NEWS`] from this one.
+const CATCHING_UP: Duration = PATIENCE.saturating_add(NEWS);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
+pub(super) enum Claim {
+    Tip,
+    Lifecycle,
+    Restarts,
+    Agreement,
+    Fork,
+    Split,
+    Path,
+    Peers,
+    PeerHeight,
+    /// The same while the peer has recently moved to a lower height.
+    LowerPeerHeight,
+    HeightBound,
+    Ping,
+    Silence,
+    Reputation,
+    Bans,
+    Traffic,
+    AddressBook,
+    InSync,
+    Ready,
+    Alone,
+    Downloading,
+    Speed,
+    Downloaded,
+    Stalled,
+    CannotFollow,
+    RefusedChain,
+    Clock,
+    UnprovenHeight,
+    Mempool,
+    Payment,
+    NextBlock,
+    ProblemCause,
+    FaultShown,
+}
+
+impl Claim {
+    /// Those for whom it must come up.
+    pub(super) const fn viewers(self) -> &'static [Viewer] {
+        match self {
+            Self::Agreement | Self::Fork | Self::Split | Self::Path => &[Viewer::Cluster],
+            Self::Restarts => &[Viewer::Watcher],
+            Self::Downloaded => &[Viewer::Node],
+            // The watched node is the source of the downloads, and isn't always next to an adversary.
+            Self::Speed | Self::Stalled | Self::Bans | Self::LowerPeerHeight => &[Viewer::Cluster, Viewer::Node],
+            _ => &[Viewer::Cluster, Viewer::Node, Viewer::Watcher],
+        }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Findings {
+    /// How often each claim was checked.
+    pub checked: BTreeMap<(Claim, Viewer), u64>,
+    /// The first time that each one was false.
+    pub false_claims: BTreeMap<Claim, String>,
+}
+
+impl fmt::Display for Findings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.false_claims.iter().try_for_each(|(claim, text)| writeln!(f, "  {claim:?}: {text}"))
+    }
+}
+
+/// The examination of one view.
+struct Examination<'a> {
+    view: &'a View,
+    truth: &'a Truth<'a>,
+    elapsed: Duration,
+    findings: &'a mut Findings,
+}
+
+/// A running, honest node that the view shows.
+#[derive(Clone, Copy)]
+struct Subject<'a> {
+    index: u32,
+    shown: &'a Node,
+    real: &'a State,
+}
+
+impl Examination<'_> {
+    fn expect(&mut self, claim: Claim, holds: bool, describe: impl FnOnce() -> String) {
+        let viewer = self.view.viewer;
+        *self.findings.checked.entry((claim, viewer)).or_default() += 1;
+        if !holds {
+            let elapsed = self.elapsed;
+            self.findings
+                .false_claims
+                .entry(claim)
+                .or_insert_with(|| format!("at {elapsed:?} in the {viewer:?} view, {}", describe()));
+        }
+    }
+
+    fn expect_eq<T: PartialEq + fmt::Debug>(&mut self, claim: Claim, node: u32, what: &str, shown: T, real: T) {
+        self.expect(claim, shown == real, || format!("n{node} shows {what} {shown:?} instead of {real:?}"));
+    }
+
+    /// The index in the scenario of a node in the snapshot.
+    fn index(&self, shown: u32) -> u32 {
+        self.view.only.unwrap_or(shown)
+    }
+
+    fn peer_index(&self, peer: &Peer) -> u32 {
+        self.truth.index(&peer.id.parse().unwrap())
+    }
+
+    /// Whether the view has such a problem about a node or one of its peers.
+    fn has_problem(&self, kind: &ProblemKind, node: &Node) -> bool {
+        self.view.snapshot.problems.iter().any(|problem| problem.kind == *kind && problems::blamed(problem) == Some(node.index))
+    }
+}
+
+pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration, findings: &'a mut Findings) {
+    let exam = &mut Examination { view, truth, elapsed, findings };
+    if view.only.is_some_and(|node| truth.scenario.is_adversary(node)) {
+        return;
+    }
+
+    for shown in &view.snapshot.nodes {
+        let index = exam.index(shown.index);
+        chain::lifecycle(exam, index, shown);
+        let Some(real) = truth.node(index) else { continue };
+        if truth.scenario.is_adversary(index) {
+            continue;
+        }
+
+        let subject = Subject { index, shown, real };
+        chain::tip(exam, subject);
+        // A paused node reports nothing, and is marked as paused.
+        if !truth.applied.paused.contains(&index) {
+            peers::check(exam, subject);
+            sync::check(exam, subject);
+            payments::mempool(exam, subject);
+            problems::faults_are_shown(exam, subject);
+        }
+    }
+
+    payments::statuses(exam);
+    problems::causes_exist(exam);
+    if view.viewer == Viewer::Cluster {
+        chain::agreement(exam);
+        chain::fork(exam);
+        chain::split(exam);
+        chain::paths(exam);
+        payments::next_block(exam);
+    }
+}

@@ -1,0 +1,130 @@
+//! Each problem has a cause, and each lasting fault a problem.
+
+use super::super::situations::Situation;
+use super::super::truth::Fact;
+use super::{CATCHING_UP, Claim, Examination, NEWS, SAMPLE, Subject};
+use rumormill_node::proto::Failure;
+use rumormill_scenario::state::model::{self, Problem, ProblemKind, SyncStatus};
+use std::time::Duration;
+
+/// A node retries a failed write after five seconds, and saving its addresses after ten.
+const STORE_RETRY: Duration = Duration::from_secs(10).saturating_add(SAMPLE);
+/// A chain has stalled after this many block times.
+const STALLED_BLOCKS: u64 = 12;
+/// A missing miner is reported after this time without a block.
+const NO_BLOCK: Duration = Duration::from_secs(30);
+
+pub(super) const fn blamed(problem: &Problem) -> Option<u32> {
+    match problem.subject {
+        model::Subject::Node(node) | model::Subject::Peer { node, .. } => Some(node),
+        model::Subject::Cluster => None,
+    }
+}
+
+pub(super) fn causes_exist(exam: &mut Examination<'_>) {
+    for problem in &exam.view.snapshot.problems {
+        let has_cause = match blamed(problem) {
+            Some(node) if exam.truth.scenario.is_adversary(exam.index(node)) => None,
+            Some(node) => node_has_cause(exam, problem, node),
+            None => cluster_has_cause(exam, problem),
+        };
+        if let Some(has_cause) = has_cause {
+            exam.expect(Claim::ProblemCause, has_cause, || format!("there is no cause for \"{}\"", problem.text));
+        }
+    }
+}
+
+/// `None` if other claims cover the problem, or it is dated and says nothing about the present.
+fn node_has_cause(exam: &Examination<'_>, problem: &Problem, shown: u32) -> Option<bool> {
+    let truth = exam.truth;
+    let index = exam.index(shown);
+    // A ban outlasts its node.
+    if matches!(problem.kind, ProblemKind::Banned(_)) {
+        return None;
+    }
+    let Some(node) = truth.node(index) else { return Some(problem.kind == ProblemKind::NodeDown) };
+    let peer = match problem.subject {
+        model::Subject::Peer { connection, .. } => Some(exam.peer_index(exam.view.snapshot.node(shown)?.peer(connection)?)),
+        _ => None,
+    };
+    // Over a disturbed link, the last news may be older than any tolerance.
+    let is_current = peer.is_none_or(|peer| truth.has_held_for(Fact::InTouch(index, peer), NEWS));
+    let is_higher = |other: u32| truth.node(other).is_some_and(|other| other.ledger().tip().height > node.ledger().tip().height);
+
+    Some(match (&problem.kind, peer) {
+        (ProblemKind::NodeDown, _) => false,
+        (ProblemKind::NodePaused, _) => truth.holds(Fact::Paused(index)),
+        _ if truth.holds(Fact::Paused(index)) || !is_current => return None,
+        (ProblemKind::NoPeers, _) => truth.holds(Fact::Alone(index)),
+        (ProblemKind::Lagging, _) => truth.holds(Fact::KnowsBetterChain(index)) || (0..truth.scenario.nodes).any(is_higher),
+        (ProblemKind::Failure(part), _) if part == Failure::SYNC => truth.scenario.situation == Situation::PrunedSource,
+        (ProblemKind::Failure(_) | ProblemKind::Unstored, _) => truth.held_within(Fact::DiskFull(index), STORE_RETRY),
+        (ProblemKind::ClockDiffers, Some(peer)) => truth.held_within(Fact::ClocksDiffer(index, peer), NEWS),
+        (ProblemKind::PeerNotFollowed, Some(peer)) => {
+            truth.held_within(Fact::FromTheFuture(index, peer), NEWS) || truth.held_within(Fact::Rival(index, peer), CATCHING_UP)
+        }
+        (ProblemKind::UnprovenHeight, Some(peer)) => {
+            let is_dishonest = truth.scenario.is_adversary(peer) || truth.scenario.situation.is_liar(peer);
+            is_dishonest || truth.tape(peer).tips_since(truth.ago(NEWS)).any(|tip| tip.height > node.ledger().tip().height)
+        }
+        _ => return None,
+    })
+}
+
+fn cluster_has_cause(exam: &Examination<'_>, problem: &Problem) -> Option<bool> {
+    let truth = exam.truth;
+    let seen = || truth.running().filter(|(index, _)| exam.view.only.is_none_or(|only| only == *index));
+    let is_still_for = |time| seen().all(|(index, _)| truth.tape(index).tips_since(truth.ago(time)).count() == 1);
+
+    Some(match problem.kind {
+        ProblemKind::NoMiner => seen().all(|(_, node)| node.mining().is_none()) && is_still_for(NO_BLOCK - SAMPLE),
+        ProblemKind::ChainStalled => is_still_for(NO_BLOCK - SAMPLE),
+        ProblemKind::TipsDisagree => {
+            seen().any(|(_, one)| seen().any(|(_, other)| one.ledger().tip().id != other.ledger().tip().id))
+        }
+        // No simulation is overloaded.
+        ProblemKind::Overload => false,
+        _ => return None,
+    })
+}
+
+pub(super) fn faults_are_shown(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'_>) {
+    let truth = exam.truth;
+    let tape = truth.tape(index);
+    let uptime = truth.now().since(*tape.starts.last().unwrap());
+
+    if truth.has_held_for(Fact::Alone(index), NEWS) && uptime >= NEWS {
+        let is_shown = exam.has_problem(&ProblemKind::NoPeers, shown);
+        exam.expect(Claim::FaultShown, is_shown, || format!("n{index} has no peers, and no problem"));
+    }
+
+    let has_new_block = tape.tips_since(truth.ago(SAMPLE)).count() > 1;
+    if truth.has_held_for(Fact::DiskFull(index), 2 * SAMPLE) && has_new_block && uptime > SAMPLE {
+        let is_shown = exam.has_problem(&ProblemKind::Failure(Failure::STORE.to_owned()), shown);
+        exam.expect(Claim::FaultShown, is_shown, || format!("n{index} can't store a block, and has no problem"));
+    }
+
+    let limit = Duration::from_millis(STALLED_BLOCKS * real.ledger().spec().block_time_ms).max(NO_BLOCK) + SAMPLE;
+    if truth.scenario.miners.is_empty()
+        && truth.running().all(|(other, _)| truth.now().since(*truth.tape(other).starts.last().unwrap()) > limit)
+    {
+        let is_about_blocks = |problem: &Problem| matches!(problem.kind, ProblemKind::NoMiner | ProblemKind::ChainStalled);
+        let is_shown = exam.view.snapshot.problems.iter().any(is_about_blocks) || truth.held_within(Fact::Paused(index), limit);
+        exam.expect(Claim::FaultShown, is_shown, || "the chain stands still without a problem".to_owned());
+    }
+
+    for peer in shown.peers.iter().filter(|peer| peer.is_ready) {
+        let other = exam.peer_index(peer);
+        if truth.has_held_for(Fact::ClocksDiffer(index, other), NEWS) && truth.has_held_for(Fact::InTouch(index, other), NEWS) {
+            let kinds = [ProblemKind::ClockDiffers, ProblemKind::PeerNotFollowed, ProblemKind::CannotFollow];
+            let is_shown = kinds.iter().any(|kind| exam.has_problem(kind, shown));
+            exam.expect(Claim::Clock, is_shown, || format!("n{index} doesn't say that the clock of n{other} differs"));
+        }
+
+        let is_liar = truth.scenario.situation.is_liar(other) && !truth.scenario.is_adversary(other);
+        if is_liar && truth.has_held_for(Fact::InTouch(index, other), CATCHING_UP) && shown.sync_status() == SyncStatus::InSync {
+            let is_shown = exam.has_problem(&ProblemKind::UnprovenHeight, shown);
+            exam.expect(Claim::UnprovenHeight, is_shown, || format!("n{index} doesn't say that n{other} has proved nothing"));
+        }
+    }
+}

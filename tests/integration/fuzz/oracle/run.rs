@@ -1,0 +1,201 @@
+//! Runs a scenario with the program's own runner, and stops once a second to compare the views with the truth.
+
+use super::super::finality;
+use super::super::scenario::Scenario;
+use super::claims::{self, Findings};
+use super::situations::{Situation, Stubborn};
+use super::truth::{Applied, Timeline, Truth};
+use super::views::Views;
+use super::wiretap::{Disguise, Tape, Wiretap};
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::{Command, Counters, EventSink, NodeBehavior, ProtocolFactories, State, Time};
+use rumormill_scenario::preset::{EngineKind, StagePanel};
+use rumormill_scenario::state::{Record, RunEvent};
+use rumormill_scenario::{
+    Backend, NodeAction, NodeFactory, NodePlan, Plan, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend,
+};
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// Time after the last fault, in which its problems have to end.
+const AFTERMATH: Duration = Duration::from_secs(20);
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// Collects the events of the nodes and of the run, in their order.
+#[derive(Default)]
+struct Inbox(Mutex<Vec<Record>>);
+
+impl RunListener for Inbox {
+    fn control(&self, at: Time, control: RunEvent) {
+        self.0.lock().unwrap().push(Record::Control { at, control });
+    }
+}
+
+/// The simulation as the runner sees it. It checks the claims before it lets more time pass.
+struct Oracle<'a> {
+    scenario: &'a Scenario,
+    backend: SimulationBackend,
+    ids: Arc<[NodeId]>,
+    tapes: Vec<Arc<Mutex<Tape>>>,
+    applied: Applied,
+    timeline: Timeline,
+    inbox: Arc<Inbox>,
+    views: Views,
+    findings: Findings,
+    next_check: Duration,
+    is_over: &'a AtomicBool,
+}
+
+pub(super) fn examine(scenario: &Scenario) -> Findings {
+    let mut preset = scenario.to_preset();
+    preset.expectations.clear();
+    if scenario.situation == Situation::PaymentFlood {
+        preset.stage = vec![StagePanel::Mempool];
+    }
+
+    let tapes: Vec<Arc<Mutex<Tape>>> = (0..scenario.nodes).map(|_| Arc::default()).collect();
+    let mut factory = NodeFactory::new(&preset, None);
+    if scenario.has_finality {
+        factory.protocols = finality::protocols(scenario);
+    }
+    let for_nodes = (scenario.clone(), tapes.clone());
+    factory.adjust(move |node, plan| adjust(&for_nodes.0, node, Arc::clone(&for_nodes.1[node as usize]), plan));
+
+    let mut backend = SimulationBackend::new(&factory);
+    backend.set_threads(1);
+    let start = backend.start_time();
+    let inbox = Arc::new(Inbox::default());
+    let is_over = AtomicBool::new(false);
+    let mut oracle = Oracle {
+        scenario,
+        backend,
+        ids: Arc::clone(&factory.ids),
+        tapes,
+        applied: Applied::default(),
+        timeline: Timeline::default(),
+        inbox: Arc::clone(&inbox),
+        views: Views::new(&preset, start, start + scenario.duration * (1 + scenario.seed % 4) as u32 / 5),
+        findings: Findings::default(),
+        next_check: INTERVAL,
+        is_over: &is_over,
+    };
+
+    let for_events = Arc::clone(&inbox);
+    let sink: EventSink = Arc::new(move |event| for_events.0.lock().unwrap().push(Record::Event(event)));
+    let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
+    let mut runner =
+        ScenarioRunner::new(&mut oracle, &Plan::new(&preset), settings, vec![sink], inbox, Box::new(|_| String::new()));
+    runner.start();
+    while !is_over.load(Ordering::Relaxed) {
+        runner.turn();
+    }
+    drop(runner);
+    oracle.findings
+}
+
+/// Gives a node its part in the situation, and taps it.
+fn adjust(scenario: &Scenario, node: u32, tape: Arc<Mutex<Tape>>, plan: &mut NodePlan) {
+    let situation = scenario.situation;
+    // A single node reports more than one in a cluster does. Large networks would take too long that way.
+    plan.config.reports_transfers = node == 0 || scenario.nodes < 6;
+    if node == 0 && situation == Situation::PrunedSource {
+        plan.config.sync.keep_blocks = Some(100);
+    }
+    if node == 0 && situation == Situation::ConflictingFinality {
+        plan.behavior = ProtocolFactories::default().with(|| Stubborn).behavior(plan.behavior.take());
+    }
+
+    let inner = plan.behavior.take().expect("every node of a cluster has a behavior");
+    let disguise = Disguise { is_old: situation.is_old(node), is_liar: situation.is_liar(node) };
+    plan.behavior = Some(Arc::new(move |state: State| -> Box<dyn NodeBehavior> {
+        Box::new(Wiretap { node: inner(state), tape: Arc::clone(&tape), disguise })
+    }));
+}
+
+impl Oracle<'_> {
+    fn check(&mut self) {
+        for record in std::mem::take(&mut *self.inbox.0.lock().unwrap()) {
+            self.views.update(record);
+        }
+
+        let mut truth = Truth {
+            scenario: self.scenario,
+            simulation: self.backend.simulation(),
+            ids: &self.ids,
+            tapes: self.tapes.iter().map(|tape| tape.lock().unwrap()).collect(),
+            applied: &self.applied,
+            timeline: &mut self.timeline,
+        };
+        truth.observe();
+        for view in self.views.look(truth.now(), |node| !self.applied.paused.contains(&node)) {
+            claims::check(&view, &truth, self.next_check, &mut self.findings);
+        }
+    }
+}
+
+impl Backend for Oracle<'_> {
+    fn run_until(&mut self, until: Duration, _: &mut dyn FnMut() -> bool) -> bool {
+        // The runner has just read the counters, as it does every second.
+        if self.backend.elapsed() >= self.next_check {
+            self.check();
+            self.next_check += INTERVAL;
+            self.is_over.store(self.next_check > self.scenario.duration + AFTERMATH, Ordering::Relaxed);
+        }
+        self.backend.run_until(until, &mut || true)
+    }
+
+    fn control(&mut self, node: u32, control: NodeAction) -> Result<(), String> {
+        match control {
+            NodeAction::Pause(true) => {
+                self.applied.paused.insert(node);
+            }
+            NodeAction::Pause(false) | NodeAction::Kill | NodeAction::Command(Command::Shutdown) => {
+                self.applied.paused.remove(&node);
+            }
+            NodeAction::DiskFull(true) => {
+                self.applied.full_disks.insert(node);
+            }
+            NodeAction::DiskFull(false) => {
+                self.applied.full_disks.remove(&node);
+            }
+            _ => {}
+        }
+        self.backend.control(node, control)
+    }
+
+    fn kind(&self) -> EngineKind {
+        self.backend.kind()
+    }
+
+    fn set_events(&mut self, events: EventSink) {
+        self.backend.set_events(events);
+    }
+
+    fn start_time(&self) -> Time {
+        self.backend.start_time()
+    }
+
+    fn elapsed(&self) -> Duration {
+        self.backend.elapsed()
+    }
+
+    fn next(&self) -> Option<Duration> {
+        self.backend.next()
+    }
+
+    fn read(&mut self, node: u32, counters: Counters) {
+        self.backend.read(node, counters);
+    }
+
+    fn id(&self, node: u32) -> Option<NodeId> {
+        self.backend.id(node)
+    }
+
+    fn address(&self, node: u32) -> Option<SocketAddr> {
+        self.backend.address(node)
+    }
+
+    fn stop(&mut self) {}
+}

@@ -1,0 +1,204 @@
+//! Random scenarios, bent toward the situations in which a screen is most likely to be wrong.
+
+use super::super::generate::{self, edges};
+use super::super::scenario::Scenario;
+use super::claims::Claim;
+use rand::rngs::ChaCha8Rng;
+use rand::{RngExt, SeedableRng};
+use rumormill_node::link::LinkConditions;
+use rumormill_node::proto::{Protocol, ProtocolContext};
+use rumormill_scenario::preset::{Fault, TimedFault, TimelineEntry};
+use rumormill_scenario::{Preset, Selection};
+use std::time::Duration;
+use strum::VariantArray;
+
+const SECOND: Duration = Duration::from_secs(1);
+/// Blocks that `n0` has at the start of a download. A pruned node keeps at most 319.
+const PRELOADED: u32 = 600;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
+pub(in super::super) enum Situation {
+    /// Just the random faults and adversaries.
+    #[default]
+    Random,
+    OneNode,
+    /// The README's first two commands: `n0` mines alone, and then `n1` joins.
+    SecondNodeJoins,
+    /// Thirteen nodes, of which some stay dead.
+    DeadNodes,
+    FortyNodes,
+    /// There is a chain, but no miner.
+    StillChain,
+    /// `n1` downloads the chain of `n0` slowly.
+    Download,
+    FrozenSource,
+    DeadSource,
+    /// `n0` no longer has the blocks that `n1` needs.
+    PrunedSource,
+    SlowClock,
+    FastClock,
+    /// A protocol makes `n0` stay on the branch that it mines during a partition.
+    ConflictingFinality,
+    /// A protocol forces the branch of `n0` on the others, even if it is shorter.
+    LowerReorg,
+    CrashLoop,
+    /// More payments wait than any list holds.
+    PaymentFlood,
+    /// Every other node lacks the newest capabilities.
+    OldPeers,
+    /// Every node but `n0` lies about its height.
+    Liars,
+}
+
+impl Situation {
+    /// The claims that must come up in it.
+    pub(super) fn claims(self) -> Vec<Claim> {
+        use Claim::*;
+        let special: &[Claim] = match self {
+            Self::OneNode => return vec![Tip, Lifecycle, Alone, Mempool],
+            Self::Random | Self::FortyNodes => &[PeerHeight, InSync, Agreement, Path, Reputation],
+            Self::SecondNodeJoins => &[Alone, Downloaded, AddressBook],
+            Self::DeadNodes => &[ProblemCause, FaultShown],
+            Self::StillChain => &[InSync, FaultShown],
+            Self::Download => &[Downloading, Speed, Downloaded],
+            Self::FrozenSource => &[Stalled, Silence],
+            Self::DeadSource => &[Alone],
+            Self::PrunedSource => &[Stalled],
+            Self::SlowClock | Self::ConflictingFinality => &[CannotFollow, RefusedChain],
+            Self::FastClock => &[Clock, RefusedChain, Ready],
+            Self::LowerReorg => &[Fork, LowerPeerHeight],
+            Self::CrashLoop => &[Restarts],
+            Self::PaymentFlood => &[Payment, NextBlock],
+            Self::OldPeers => &[HeightBound],
+            Self::Liars => &[Ready, UnprovenHeight],
+        };
+        [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool], special].concat()
+    }
+
+    pub(in super::super) fn adjust(self, preset: &mut Preset) {
+        match self {
+            Self::StillChain => preset.chain.blocks = 20,
+            Self::Download | Self::FrozenSource | Self::DeadSource | Self::PrunedSource => {
+                preset.chain.blocks = PRELOADED;
+                preset.chain.nodes = Selection::of_nodes([0]);
+                preset.sync.bandwidth = Some(4_000);
+            }
+            Self::PaymentFlood => {
+                preset.chain.max_transactions = 20;
+                preset.traffic.max_fee = 50;
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn is_old(self, node: u32) -> bool {
+        self == Self::OldPeers && node % 2 == 1
+    }
+
+    pub(super) fn is_liar(self, node: u32) -> bool {
+        self == Self::Liars && node > 0
+    }
+}
+
+/// The seeds take the situations in turn.
+pub(super) fn generate(seed: u64) -> Scenario {
+    let situation = Situation::VARIANTS[seed as usize % Situation::VARIANTS.len()];
+    let rng = &mut ChaCha8Rng::seed_from_u64(seed);
+    let random = Scenario { situation, ..generate::generate(seed) };
+    let calm = Scenario { timeline: Vec::new(), ..random.clone() };
+    let first = || Selection::of_nodes([0]);
+
+    match situation {
+        Situation::Random | Situation::OldPeers | Situation::Liars => random,
+        Situation::OneNode => network(calm, 1, rng),
+        Situation::SecondNodeJoins => {
+            let late = Fault::Leave(Selection::of_nodes([1]));
+            Scenario { timeline: vec![entry(0, late, Some(60))], duration: 70 * SECOND, ..network(calm, 2, rng) }
+        }
+        Situation::DeadNodes => {
+            let mut scenario = network(random, 13, rng);
+            let dead = Selection::of_nodes([rng.random_range(2..13), 12]);
+            scenario.timeline.push(entry(rng.random_range(0..30), Fault::Kill(dead), None));
+            scenario.timeline.sort_by_key(|entry| entry.at);
+            scenario
+        }
+        Situation::FortyNodes => Scenario { duration: 15 * SECOND, transactions_per_second: 1, ..network(calm, 40, rng) },
+        Situation::StillChain => Scenario { miners: Vec::new(), adversaries: Vec::new(), ..random },
+        Situation::Download | Situation::PrunedSource => download(calm, None, rng),
+        Situation::FrozenSource => download(calm, Some(Fault::Pause(first())), rng),
+        Situation::DeadSource => download(calm, Some(Fault::Kill(first())), rng),
+        Situation::SlowClock | Situation::FastClock => {
+            let minutes = rng.random_range(3..=10);
+            let millis = 60_000 * if situation == Situation::SlowClock { -minutes } else { minutes };
+            let mut scenario = network(calm, rng.random_range(3..=6), rng);
+            // The chain that comes from the future must be the better one.
+            if situation == Situation::SlowClock {
+                scenario.miners = (rng.random_range(0..=1)..scenario.nodes).collect();
+            }
+            let fault = entry(rng.random_range(0..15), Fault::ClockSkew { nodes: first(), millis }, Some(60));
+            Scenario { timeline: vec![fault], duration: 80 * SECOND, ..scenario }
+        }
+        Situation::ConflictingFinality | Situation::LowerReorg => {
+            let scenario = network(calm, rng.random_range(4..=6), rng);
+            Scenario {
+                miners: (0..scenario.nodes).collect(),
+                timeline: vec![entry(5, Fault::Partition { groups: vec![first()] }, Some(35))],
+                duration: 90 * SECOND,
+                has_finality: situation == Situation::LowerReorg,
+                ..scenario
+            }
+        }
+        Situation::CrashLoop => {
+            let crashes = (1..=40).map(|crash| entry(2 * crash, Fault::Kill(first()), Some(1)));
+            Scenario { timeline: crashes.collect(), duration: 90 * SECOND, ..network(calm, 3, rng) }
+        }
+        Situation::PaymentFlood => {
+            let links = LinkConditions::default();
+            Scenario { transactions_per_second: 30, duration: 15 * SECOND, links, ..network(calm, 3, rng) }
+        }
+    }
+}
+
+/// Replaces the network by one of honest nodes, of which the first two mine.
+fn network(scenario: Scenario, nodes: u32, rng: &mut ChaCha8Rng) -> Scenario {
+    let transactions_per_second = if nodes > 1 { scenario.transactions_per_second } else { 0 };
+    Scenario {
+        nodes,
+        miners: (0..nodes.min(2)).collect(),
+        edges: edges(rng, nodes, nodes),
+        adversaries: Vec::new(),
+        transactions_per_second,
+        ..scenario
+    }
+}
+
+/// `n1` downloads from `n0`, which a fault may strike for good.
+fn download(scenario: Scenario, fault: Option<Fault>, rng: &mut ChaCha8Rng) -> Scenario {
+    let timeline = fault.into_iter().map(|fault| entry(rng.random_range(6..15), fault, None)).collect();
+    Scenario { timeline, duration: 45 * SECOND, ..network(scenario, 2, rng) }
+}
+
+fn entry(at: u32, kind: Fault, seconds: Option<u32>) -> TimelineEntry {
+    TimelineEntry { at: at * SECOND, fault: TimedFault { kind, duration: seconds.map(|seconds| seconds * SECOND) } }
+}
+
+/// Makes the tip final again and again, without asking anybody.
+pub(super) struct Stubborn;
+
+impl Protocol for Stubborn {
+    fn name(&self) -> &'static str {
+        "stubborn"
+    }
+
+    fn on_start(&mut self, cx: &mut ProtocolContext<'_>) {
+        cx.set_timer(2 * SECOND, 0);
+    }
+
+    fn on_timer(&mut self, cx: &mut ProtocolContext<'_>, _: u64) {
+        cx.set_timer(2 * SECOND, 0);
+        let tip = cx.ledger().tip();
+        if tip.height > 0 {
+            cx.finalize(tip.id);
+        }
+    }
+}

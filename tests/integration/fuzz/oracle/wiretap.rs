@@ -1,0 +1,236 @@
+//! Records what goes into and out of a node, and the tips that its ledger has had.
+
+use rumormill_node::chain::{BlockId, NodeId, Tip};
+use rumormill_node::proto::{Command, ConnectionId, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::wire::{Capabilities, Message, encoded_len};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// What a liar adds to its height.
+const BOAST: u64 = 1_000;
+
+/// The life of one node.
+#[derive(Default)]
+pub(super) struct Tape {
+    pub starts: Vec<Time>,
+    /// Every tip, with the time at which it became the tip.
+    pub tips: Vec<(Time, Tip)>,
+    /// When each new block arrived from a peer.
+    pub blocks: Vec<Time>,
+    /// Each block and transaction, with the peers that delivered it.
+    pub deliveries: BTreeSet<([u8; 32], NodeId)>,
+    pub run: CurrentRun,
+}
+
+/// What a restart forgets.
+#[derive(Default)]
+pub(super) struct CurrentRun {
+    pub wires: BTreeMap<ConnectionId, Wire>,
+    /// Received messages by kind.
+    pub kinds: BTreeMap<&'static str, u64>,
+    /// When a peer last connected, or sent new headers or a part of a long message.
+    pub last_progress: Time,
+    pub clock_skew_ms: i64,
+}
+
+/// One connection.
+#[derive(Default)]
+pub(super) struct Wire {
+    pub peer: NodeId,
+    pub opened: Time,
+    pub last_input: Time,
+    pub bytes: (u64, u64),
+    pub messages: (u64, u64),
+    /// The nonce and the time of the ping that has no answer yet.
+    pub ping: Option<(u64, Time)>,
+    /// When the last answered ping was sent, and how long it took.
+    pub round_trip: Option<(Time, Duration)>,
+    /// The height of the last block that the peer announced.
+    pub announced: u64,
+}
+
+/// What a node does to its own messages.
+#[derive(Clone, Copy)]
+pub(super) struct Disguise {
+    pub is_old: bool,
+    pub is_liar: bool,
+}
+
+pub(super) struct Wiretap {
+    pub node: Box<dyn NodeBehavior>,
+    pub tape: Arc<Mutex<Tape>>,
+    pub disguise: Disguise,
+}
+
+impl NodeBehavior for Wiretap {
+    fn start(&mut self, now: Time, out: &mut Vec<Output>) {
+        self.node.start(now, out);
+
+        let mut tape = self.tape.lock().unwrap();
+        tape.starts.push(now);
+        tape.run = CurrentRun::default();
+        tape.note_tip(now, self.node.state());
+    }
+
+    fn handle(&mut self, now: Time, mut input: Input, out: &mut Vec<Output>) {
+        let mut tape = self.tape.lock().unwrap();
+        if let Input::Received { message, .. } = &mut input {
+            self.disguise.hide_capabilities(message);
+        }
+        tape.note_input(now, &input);
+
+        let ledger = self.node.state().ledger();
+        let is_message = matches!(input, Input::Received { .. });
+        let new_block = delivered_block(&input).filter(|id| !ledger.has_body(id) && !ledger.is_valid(id));
+        let headers = ledger.headers();
+        let first_output = out.len();
+        self.node.handle(now, input, out);
+
+        let ledger = self.node.state().ledger();
+        if new_block.is_some_and(|id| ledger.has_body(&id)) {
+            tape.blocks.push(now);
+        }
+        if is_message && ledger.headers() > headers {
+            tape.run.last_progress = now;
+        }
+        tape.note_tip(now, self.node.state());
+        for output in &mut out[first_output..] {
+            if let Output::Send { to, message, .. } = output {
+                self.disguise.hide_capabilities(message);
+                self.disguise.boast(message);
+                tape.note_sent(now, to, message);
+            }
+        }
+    }
+
+    fn next_deadline(&self) -> Time {
+        self.node.next_deadline()
+    }
+
+    fn state(&self) -> &State {
+        self.node.state()
+    }
+
+    fn into_state(self: Box<Self>) -> Option<State> {
+        self.node.into_state()
+    }
+}
+
+impl Disguise {
+    fn hide_capabilities(self, message: &mut Arc<Message>) {
+        if self.is_old
+            && let Message::Handshake { hello } | Message::HandshakeAck { hello, .. } = Arc::make_mut(message)
+        {
+            hello.capabilities.0 &= !Capabilities::TIP_PONGS.0;
+        }
+    }
+
+    fn boast(self, message: &mut Arc<Message>) {
+        if self.is_liar
+            && let Message::TipPong { height, .. } = Arc::make_mut(message)
+        {
+            *height += BOAST;
+        }
+    }
+}
+
+impl Tape {
+    fn note_tip(&mut self, now: Time, node: &State) {
+        let tip = node.ledger().tip();
+        if self.tips.last().is_none_or(|(_, last)| last.id != tip.id) {
+            self.tips.push((now, tip));
+        }
+    }
+
+    fn note_input(&mut self, now: Time, input: &Input) {
+        let run = &mut self.run;
+        match input {
+            Input::Connected { connection, peer, .. } => {
+                run.wires.insert(*connection, Wire { peer: *peer, opened: now, last_input: now, ..Wire::default() });
+                run.last_progress = now;
+            }
+            Input::Disconnected { connection, .. } => {
+                run.wires.remove(connection);
+            }
+            Input::ReceivedChunk { connection } if let Some(wire) = run.wires.get_mut(connection) => {
+                wire.last_input = now;
+                run.last_progress = now;
+            }
+            Input::Shortened { connection, message } if let Some(wire) = run.wires.get_mut(connection) => {
+                let sent = rumormill_node::proto::shortened(message).expect("the driver has shortened it");
+                wire.bytes.1 += encoded_len(&sent) as u64;
+                wire.bytes.1 -= encoded_len(message) as u64;
+            }
+            Input::Unknown { connection, bytes, .. } if let Some(wire) = run.wires.get_mut(connection) => wire.count(*bytes),
+            Input::Received { connection, message, bytes } if let Some(wire) = run.wires.get_mut(connection) => {
+                wire.receive(now, message, *bytes);
+                let kind = if matches!(**message, Message::TipPong { .. }) { "pong" } else { message.kind().name() };
+                *run.kinds.entry(kind).or_default() += 1;
+
+                self.deliveries.extend(delivered_block(input).map(|id| (id.0, wire.peer)));
+                if let Message::Transactions { transactions } = &**message {
+                    self.deliveries.extend(transactions.iter().map(|transaction| (transaction.id().0, wire.peer)));
+                }
+            }
+            Input::Command(Command::SkewClock { millis }) => run.clock_skew_ms = *millis,
+            _ => {}
+        }
+    }
+
+    fn note_sent(&mut self, now: Time, to: &[ConnectionId], message: &Message) {
+        for connection in to {
+            let Some(wire) = self.run.wires.get_mut(connection) else { continue };
+            wire.bytes.1 += encoded_len(message) as u64;
+            wire.messages.1 += 1;
+            if let Message::Ping { nonce, .. } = message {
+                wire.ping = Some((*nonce, now));
+            }
+        }
+    }
+
+    /// The tips that the node has had at some moment since `time`.
+    pub(super) fn tips_since(&self, time: Time) -> impl Iterator<Item = &Tip> {
+        let first = self.tips.partition_point(|(at, _)| *at < time).saturating_sub(1);
+        self.tips[first..].iter().map(|(_, tip)| tip)
+    }
+
+    /// The number of new blocks that have arrived since `time`.
+    pub(super) fn blocks_since(&self, time: Time) -> u64 {
+        self.blocks.iter().rev().take_while(|at| **at >= time).count() as u64
+    }
+}
+
+impl Wire {
+    fn count(&mut self, bytes: usize) {
+        self.bytes.0 += bytes as u64;
+        self.messages.0 += 1;
+    }
+
+    fn receive(&mut self, now: Time, message: &Message, bytes: usize) {
+        self.count(bytes);
+        self.last_input = now;
+        match message {
+            Message::Pong { nonce, .. } | Message::TipPong { nonce, .. } => {
+                if let Some((_, sent)) = self.ping.take_if(|(expected, _)| expected == nonce) {
+                    self.round_trip = Some((sent, now.since(sent)));
+                }
+            }
+            Message::NewBlock { block } => self.announced = block.header.height,
+            Message::CompactBlock { answer: false, header, .. } => self.announced = header.height,
+            Message::Headers { answer: false, headers } if let Some(header) = headers.last() => self.announced = header.height,
+            _ => {}
+        }
+    }
+}
+
+/// The block whose body an input may complete.
+fn delivered_block(input: &Input) -> Option<BlockId> {
+    let Input::Received { message, .. } = input else { return None };
+    match &**message {
+        Message::Block { block } | Message::NewBlock { block } => Some(block.id()),
+        Message::CompactBlock { header, .. } => Some(header.id()),
+        Message::BlockTransactions { id, .. } => Some(*id),
+        _ => None,
+    }
+}
