@@ -64,7 +64,7 @@ pub use preset::{
 };
 pub use run::{
     Action, Backend, CommandRequest, NodeAction, NodeCommand, NodeFactory, NodePlan, Readers, RunListener, RunSettings,
-    SavePreset, ScenarioRunner, SimulationBackend, clock_lead, genesis_spec, node_command, node_keys, node_seed,
+    SavePreset, SavedNetwork, ScenarioRunner, SimulationBackend, clock_lead, genesis_spec, node_command, node_keys, node_seed,
     preset_with_faults, save_preset, supported_controls, system_time,
 };
 #[cfg(feature = "tcp")]

@@ -152,6 +152,8 @@ pub const MAX_RACE_BLOCKS: u32 = 50;
 /// The largest share of the hash power that a fault can give to a node, in parts per million. The others keep their speed, so
 /// all of it would take infinitely many hashes.
 pub const MAX_HASH_POWER: u32 = 990_000;
+/// Blocks that one request mines. Many more would raise the difficulty for a long time.
+pub const MAX_MINED_BLOCKS: u32 = 100;
 
 /// Longest name of a node, in characters: what a table's column holds.
 pub const MAX_NODE_NAME: usize = 16;

@@ -7,24 +7,38 @@ use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
 use crate::program::{ProgramArguments, Protocols};
 use crate::session::cluster::Cluster;
+use crate::session::cluster_directory::{ClusterDirectory, Description};
 use crate::session::display::DisplayArguments;
+use crate::session::rpc::ClusterServer;
 use crate::session::{signals, start_runtime, thread_count};
 use crate::shutdown::Shutdown;
 use crate::study;
 use crate::study::seed_list::Seeds;
+use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
 use rumormill_scenario::{DEFAULT, Preset, Speed, preset_change};
+use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// How long a port of `--port` may take to become free.
+const PORT_PATIENCE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct ClusterArguments {
-    /// Name of a built-in preset (see `rumormill preset list`), or path of a preset file
-    #[arg(value_name = "PRESET", default_value = DEFAULT)]
-    preset: String,
+    /// Name of a built-in preset (see `rumormill preset list`), or path of a preset file [default: the one in --data-dir, or ring-8]
+    #[arg(value_name = "PRESET")]
+    preset: Option<String>,
+    /// Keep the cluster in this directory, and resume it from there. The nodes run on sockets
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["seeds", "shrink"])]
+    data_dir: Option<PathBuf>,
+    /// Port of the first node on sockets; the others get the following ones [default: those of the last run, or any free ones]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["seeds", "shrink"])]
+    port: Option<u16>,
     /// Run the nodes in a simulation (virtual time, reproducible) or on real sockets [default: the preset's engine]
     #[arg(long, value_name = "ENGINE", value_parser = engine)]
     engine: Option<EngineKind>,
@@ -62,9 +76,13 @@ pub(super) struct ClusterArguments {
     /// Leave the nodes running if an expectation is missed
     #[arg(long)]
     keep: bool,
-    /// Answer JSON-RPC requests on this port of the loopback interface; without PORT on any free one
+    /// Answer JSON-RPC requests on this port of the loopback interface; without PORT on any free one. A cluster on sockets with a
+    /// dashboard or --data-dir does so by default, on --port + 1000 or a free port
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "0", require_equals = true)]
     rpc: Option<u16>,
+    /// Do not answer JSON-RPC requests
+    #[arg(long, conflicts_with = "rpc")]
+    no_rpc: bool,
     /// Do not allow faults from the dashboard
     #[arg(long)]
     readonly: bool,
@@ -78,6 +96,7 @@ const EXAMPLES: &str = "\
 Examples:
   rumormill cluster                                      eight nodes in a ring
   rumormill cluster hello                                three nodes on a line
+  rumormill cluster hello --data-dir lab --port 9000     can be stopped and resumed
   rumormill cluster hello --headless --duration 30s      prints log lines and the result
   rumormill cluster churn --engine simulation            virtual time: P pauses, . steps, + is faster
   rumormill cluster churn --engine simulation --headless  as fast as possible
@@ -102,9 +121,7 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
             "--processes: custom protocols run only with all nodes in one process. Omit --processes".to_owned(),
         ));
     }
-    let mut preset = Preset::find_with(&arguments.preset, &arguments.set)?;
-    check_story(&preset).map_err(|error| CliError::Usage(format!("PRESET: {error}")))?;
-    print_remarks(&preset);
+    let mut preset = arguments.find_preset()?;
     preset.seed = arguments.seed.unwrap_or(preset.seed);
     // The runtime's threads handle signals and sockets, and this one runs the scenario.
     let runtime = start_runtime(thread_count())?;
@@ -114,15 +131,24 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
     if listens_first {
         signals::listen(shutdown.clone())?;
     }
-    let inputs = Files::default().reads(arguments.programs.files()).reads_preset(&arguments.preset, &preset);
+    let inputs =
+        Files::default().reads(arguments.programs.files()).reads_preset(arguments.preset.as_deref().unwrap_or(DEFAULT), &preset);
     arguments.reports.check(inputs.writes("--record", arguments.record.as_deref()))?;
-    preset.engine = arguments.engine.unwrap_or(preset.engine);
+    let implied = arguments.data_dir.as_ref().map(|_| EngineKind::Sockets);
+    preset.engine = arguments.engine.or(implied).unwrap_or(preset.engine);
     preset.transport = arguments.transport.unwrap_or(preset.transport);
     arguments.check(&preset)?;
     if arguments.shrink {
         preset.duration = arguments.duration.or(preset.duration);
         let seeds = arguments.seeds.unwrap_or_else(|| preset.seed.into());
         return study::shrink::run(&preset, seeds.all(), &protocols, &shutdown.flag);
+    }
+    if arguments.seeds.is_none() {
+        arguments.display.check()?;
+    }
+    let (directory, port) = arguments.open_directory(&preset)?;
+    if let Some(directory) = &directory {
+        preset = directory.preset.clone();
     }
     let cluster = Cluster {
         protocols: &protocols,
@@ -132,7 +158,9 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
         speed: arguments.speed,
         record: arguments.record.as_deref(),
         keep: arguments.keep,
-        rpc: arguments.rpc,
+        rpc: arguments.server(&preset),
+        directory,
+        port,
         readonly: arguments.readonly,
         reports: &arguments.reports,
         display: &arguments.display,
@@ -140,7 +168,6 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
     if let Some(seeds) = &arguments.seeds {
         return study::seeds::run(&cluster, &preset, seeds, &shutdown);
     }
-    arguments.display.check()?;
     let backend = cluster.create_backend(&preset)?;
     if !listens_first {
         signals::listen(shutdown.clone())?;
@@ -149,16 +176,62 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
 }
 
 impl ClusterArguments {
+    /// The named preset, or else the one of the data directory, with the changes of `--set`.
+    fn find_preset(&self) -> Result<Preset, CliError> {
+        if let (None, Some(path)) = (&self.preset, &self.data_dir)
+            && let Some(description) = Description::read(path)?
+        {
+            return description.preset(path, &self.set);
+        }
+
+        let preset = Preset::find_with(self.preset.as_deref().unwrap_or(DEFAULT), &self.set)?;
+        check_story(&preset).map_err(|error| CliError::Usage(format!("PRESET: {error}")))?;
+        print_remarks(&preset);
+        Ok(preset)
+    }
+
+    /// Opens the data directory, if there is one. Also returns the port of the first node, which the directory remembers.
+    fn open_directory(&self, preset: &Preset) -> Result<(Option<Arc<ClusterDirectory>>, Option<u16>), CliError> {
+        let Some(path) = &self.data_dir else {
+            check_ports(self.port, preset.nodes.count as usize, preset)?;
+            return Ok((None, self.port));
+        };
+
+        let directory = ClusterDirectory::open(path, preset)?;
+        let Description { first_port: stored, network, .. } = directory.description();
+        let port = self.port.or(stored);
+        check_ports(port, network.map_or(preset.nodes.count as usize, |network| network.ports().len()), preset)?;
+        if port != stored {
+            directory.update(|description| description.first_port = port).map_err(CliError::Runtime)?;
+        }
+        Ok((Some(Arc::new(directory)), port))
+    }
+
+    fn server(&self, preset: &Preset) -> Option<ClusterServer> {
+        let has_default = preset.engine == EngineKind::Sockets && self.wants_default_server();
+        self.rpc.map(ClusterServer::Requested).or(has_default.then_some(ClusterServer::Default))
+    }
+
+    fn wants_default_server(&self) -> bool {
+        let has_user = self.data_dir.is_some() || self.display.format().is_none() && self.seeds.is_none();
+        cfg!(feature = "rpc") && has_user && !self.no_rpc && !self.readonly
+    }
+
     /// Whether anybody can see the messages of custom protocols.
     fn shows_messages(&self) -> bool {
-        let is_followed = self.display.shows_messages() || self.record.is_some() || self.rpc.is_some();
+        let is_followed =
+            self.display.shows_messages() || self.record.is_some() || self.rpc.is_some() || self.wants_default_server();
         is_followed && self.seeds.is_none() && !self.shrink || self.reports.is_page()
     }
 
     /// Rejects arguments that the preset or the engine does not support.
     fn check(&self, preset: &Preset) -> Result<(), CliError> {
-        let error = if let Some(error) = preset.rejected_by(preset.engine) {
-            format!("--engine: {error}")
+        let error = if self.data_dir.is_some() && preset.engine == EngineKind::Simulation {
+            "--data-dir: a simulation can't be resumed; it repeats from its seed instead. Omit --engine or --data-dir".to_owned()
+        } else if let Some(error) = preset.rejected_by(preset.engine) {
+            format!("{}: {error}", if self.data_dir.is_some() { "--data-dir" } else { "--engine" })
+        } else if self.port.is_some() && preset.engine == EngineKind::Simulation {
+            "--port: a simulation has no sockets. Use --engine sockets, or omit --port".to_owned()
         } else if self.processes && preset.engine == EngineKind::Simulation {
             "--processes: a simulation runs in one process. Use --engine sockets, or omit --processes".to_owned()
         } else if self.shrink && preset.engine == EngineKind::Sockets {
@@ -176,4 +249,32 @@ impl ClusterArguments {
         };
         Err(CliError::Usage(error))
     }
+}
+
+/// Checks that this many ports from `first` on exist and are free, so that no node is missing from the start.
+fn check_ports(first: Option<u16>, count: usize, preset: &Preset) -> Result<(), CliError> {
+    let Some(first) = first else { return Ok(()) };
+    let last = usize::from(first) + count.saturating_sub(1);
+    let Ok(last) = u16::try_from(last) else {
+        return Err(CliError::Usage(format!(
+            "--port {first}: {count} nodes would need ports up to {last}, but the highest is 65535"
+        )));
+    };
+
+    // The processes of a killed cluster hold their ports for a moment.
+    let deadline = Instant::now() + PORT_PATIENCE;
+    for port in first..=last {
+        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+        let bind = || {
+            if preset.transport == TransportKind::Quic { UdpSocket::bind(address).map(drop) } else { bind_tcp(address).map(drop) }
+        };
+        while let Err(error) = bind() {
+            if Instant::now() >= deadline {
+                let error = format!("--port {first}: a node cannot listen on port {port}: {error}. Choose another --port");
+                return Err(CliError::Runtime(error));
+            }
+            std::thread::sleep(PORT_PATIENCE / 20);
+        }
+    }
+    Ok(())
 }

@@ -2,6 +2,8 @@
 
 #[cfg(feature = "wallet")]
 mod account;
+#[cfg(feature = "rpc")]
+mod call;
 mod cluster;
 #[doc(hidden)]
 pub mod compare;
@@ -12,6 +14,8 @@ mod node;
 mod plot;
 mod preset;
 mod protocol;
+#[cfg(feature = "rpc")]
+mod readiness;
 #[cfg(feature = "rpc")]
 mod remote;
 mod replay;
@@ -88,6 +92,9 @@ enum Subcommand {
     /// Show nodes that run elsewhere on one dashboard
     #[cfg(feature = "rpc")]
     Watch(watch::WatchArguments),
+    /// Call a JSON-RPC method of a running node
+    #[cfg(feature = "rpc")]
+    Rpc(call::CallArguments),
     /// Create a key for payments, or show its account
     #[cfg(feature = "wallet")]
     Wallet(wallet::WalletArguments),
@@ -172,6 +179,8 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         Subcommand::Status(arguments) => status::run(&arguments),
         #[cfg(feature = "rpc")]
         Subcommand::Watch(arguments) => watch::run(&arguments, shutdown),
+        #[cfg(feature = "rpc")]
+        Subcommand::Rpc(arguments) => call::run(&arguments),
         #[cfg(feature = "wallet")]
         Subcommand::Wallet(arguments) => wallet::create(&arguments),
         #[cfg(feature = "wallet")]

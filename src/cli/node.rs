@@ -54,6 +54,7 @@ const SHORT_HELP: [(&str, &str); 8] = [
 const DETAILS: &str = "\
 More examples:
   rumormill node 8082 127.0.0.1:8080 --no-mine
+  rumormill node 8082 8081 --fixed-peers    dials only 8081, as for a line or a ring
   rumormill node 8080 --listen 0.0.0.0      accepts connections from other machines
   rumormill node 9090 --network monday      an experiment that stays apart from the others
   rumormill node 8083 localhost:8080 --ephemeral --json | jq .event
@@ -67,7 +68,7 @@ Configuration:
   else node.toml in the data directory. A list (PEER, --dns-seed) replaces the
   whole list of an overridden source. To override a boolean in a file, use one of:
   --mine, --no-ephemeral, --bootstrap, --peer-exchange, --kademlia, --no-upnp,
-  --hole-punching.
+  --hole-punching, --no-fixed-peers.
   All keys: docs/reference/configuration.md";
 
 pub(super) fn run(

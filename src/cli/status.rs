@@ -1,10 +1,13 @@
 //! `rumormill status`: a running node on one screen, and a health check.
 
-use super::remote::{TokenArguments, with_client};
+use super::readiness;
+use super::remote::TokenArguments;
+use crate::config::values;
 use crate::error::CliError;
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::Client;
 use crate::rpc::{Endpoint, MissingPeer, NodeStatus, Overview, SyncStatus};
+use crate::session::start_runtime;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
@@ -20,12 +23,15 @@ use std::time::Duration;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct StatusArguments {
-    /// The node: its port on this machine, HOST:PORT, or its data directory [default: the only one that runs]
+    /// The node: its port on this machine, HOST:PORT, its data directory, or its name in a cluster [default: the only one that runs]
     #[arg(value_name = "NODE")]
     node: Option<String>,
     /// Print JSON
     #[arg(long)]
     json: bool,
+    /// First wait until the node answers and isn't downloading, for at most this time [default: 1m]
+    #[arg(long, value_name = "TIME", value_parser = values::duration, num_args = 0..=1, default_missing_value = "1m", require_equals = true)]
+    wait: Option<Duration>,
     #[command(flatten)]
     token: TokenArguments,
 }
@@ -35,9 +41,10 @@ Examples:
   rumormill status                         the only node that runs on this machine
   rumormill status 8081                    the node on port 8081
   rumormill status 192.168.1.7:8080 --token-file token
+  rumormill status lab --wait=30s          waits for the cluster in the directory lab
   rumormill status --json | jq .peers
 
-The exit code is 0 if the node and the network around it are healthy, and otherwise 1.";
+The exit code is 0 if the node and the network around it are healthy, and otherwise 1. With --wait, it is 1 only if the time runs out.";
 
 /// The number of events that are listed.
 const EVENTS: usize = 10;
@@ -61,12 +68,18 @@ struct Peer {
 }
 
 pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
-    with_client(arguments.node.as_deref(), &arguments.token, async |client| {
+    let node = arguments.node.as_deref();
+    let token = arguments.token.read()?;
+    start_runtime(1)?.block_on(async {
+        let client = match arguments.wait {
+            Some(limit) => readiness::wait(node, token, limit).await?,
+            None => Client::connect(node, token).await?,
+        };
         let status: Value = client.call("node_status", json!({})).await?;
         let parsed = serde_json::from_value::<NodeStatus>(status.clone());
         let parsed = parsed.map_err(|error| CliError::Runtime(format!("the node has another version: {error}")))?;
         write_stdout(&if arguments.json { format!("{status:#}\n") } else { report(&parsed, &client).await });
-        Ok(if parsed.healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+        Ok(if parsed.healthy || arguments.wait.is_some() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     })
 }
 

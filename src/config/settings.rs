@@ -11,6 +11,7 @@ use rumormill_scenario::limits::MAX_TRIES;
 use rumormill_scenario::{NetworkProfile, SharedKey};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
 
@@ -108,6 +109,14 @@ pub(crate) struct Settings {
     #[arg(long, overrides_with = "bootstrap")]
     #[serde(skip)]
     no_bootstrap: bool,
+
+    /// Dial only the given peers, and look for no others. Other nodes can still dial this one
+    #[arg(long, default_value = "false", overrides_with = "no_fixed_peers")]
+    pub fixed_peers: bool,
+    /// Look for more peers than the given ones
+    #[arg(long, hide = true, overrides_with = "fixed_peers")]
+    #[serde(skip)]
+    no_fixed_peers: bool,
 
     /// Host names that resolve to addresses of nodes, up to 100. The node looks them up while it needs peers
     #[arg(long = "dns-seed", value_name = "HOST", value_delimiter = ',')]
@@ -243,6 +252,19 @@ impl Settings {
             NetworkProfile::Lab => (Timing::LAB, AddressScope::Any, Bandwidth::default()),
             NetworkProfile::Public => (Timing::PUBLIC, AddressScope::Routable, Bandwidth::PUBLIC),
         };
+        let given_count = bootstrap.len() + hosts.len();
+        let dials_given = self.bootstrap || self.join.is_some();
+        let discovery = match self.fixed_peers {
+            true => Discovery { bootstrap: dials_given, ..Discovery::FIXED },
+            false => Discovery {
+                bootstrap: dials_given,
+                dns_seeds: self.dns_seeds.iter().map(|seed| seed.0.clone()).collect(),
+                exchange: self.peer_exchange,
+                kademlia: self.kademlia,
+            },
+        };
+        let seeks_peers = discovery.exchange || discovery.kademlia;
+        let min_peers = self.min_peers.0 as usize;
         Config {
             pinned,
             bootstrap,
@@ -250,19 +272,15 @@ impl Settings {
             mining: self.mine.then_some(Mining { tries_per_second: self.tries.0 }),
             max_outbound: self.max_outbound.0 as usize,
             max_inbound: self.max_inbound.0 as usize,
-            min_peers: self.min_peers.0 as usize,
+            min_peers: if self.fixed_peers { min_peers.min(given_count) } else { min_peers },
             max_per_ip: self.max_per_ip.and_then(|limit| limit.0),
             address_scope,
-            discovery: Discovery {
-                bootstrap: self.bootstrap || self.join.is_some(),
-                dns_seeds: self.dns_seeds.iter().map(|seed| seed.0.clone()).collect(),
-                exchange: self.peer_exchange,
-                kademlia: self.kademlia,
-            },
+            discovery,
+            dials_only_given: self.fixed_peers,
             bandwidth,
             timing,
             // A node that looks for no peers stays with the given ones.
-            traversal: match self.hole_punching && (self.peer_exchange || self.kademlia) {
+            traversal: match self.hole_punching && seeks_peers {
                 true => NatTraversal::Punching,
                 false => NatTraversal::Checks,
             },
@@ -271,8 +289,20 @@ impl Settings {
         }
     }
 
-    /// A valid combination that is probably a mistake.
+    /// Valid combinations that are probably mistakes.
     pub(crate) fn warning(&self) -> Option<String> {
+        [self.loopback_warning(), self.slots_warning()].into_iter().flatten().reduce(|first, second| format!("{first}. {second}"))
+    }
+
+    fn slots_warning(&self) -> Option<String> {
+        let given = self.peers.iter().filter(|_| self.bootstrap).chain(&self.join);
+        let given = given.map(|peer| (&peer.host, peer.port)).collect::<BTreeSet<_>>().len() as u64;
+        let slots = self.max_outbound.0;
+        (given > slots)
+            .then(|| format!("--max-outbound is {slots}, which leaves no room for all given peers. Raise it to {given}"))
+    }
+
+    fn loopback_warning(&self) -> Option<String> {
         let is_public = (self.profile == NetworkProfile::Public).then_some("the profile is public");
         let intent = is_public.or(self.announce.as_ref().map(|_| "the node announces an outer address"));
         intent.filter(|_| self.listen.is_loopback()).map(|intent| {
@@ -295,6 +325,13 @@ impl Settings {
             (other_chain, false, ["network", "join"], "a class has the chain of its dashboard", "omit --network"),
             (!self.mine, true, ["tries", "mine"], "nothing is mined", "use --mine"),
             (unused_peers, true, ["peers", "bootstrap"], "they are not dialed", "use --bootstrap"),
+            (
+                self.fixed_peers && !self.dns_seeds.is_empty(),
+                true,
+                ["dns_seeds", "fixed_peers"],
+                "they are not looked up",
+                "use --no-fixed-peers",
+            ),
             (unused_plot, true, ["plot", "chain"], "its blocks need no proofs of space", "use --chain space"),
             (self.ephemeral, true, ["data_dir", "ephemeral"], "nothing is stored", "use --no-ephemeral"),
             (readable, false, ["transport", "profile"], "on the Internet anyone could read and change the traffic", encrypt),

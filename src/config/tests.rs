@@ -538,3 +538,10 @@ fn errors_do_not_name_the_types_of_rust() {
         assert!(load_file(text, &[], &[]).unwrap_err().contains(advice), "{text}");
     }
 }
+
+#[test]
+fn given_peers_that_do_not_fit_are_a_warning() {
+    let warning = |slots| load(&["8080", "8081", "8082", "8082", "--max-outbound", slots], &[]).unwrap().settings.warning();
+    assert_eq!(warning("2"), None);
+    assert!(warning("1").is_some_and(|text| text.contains("Raise it to 2")));
+}

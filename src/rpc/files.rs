@@ -18,6 +18,8 @@ const TOKEN_FILE: &str = "rpc-token";
 const LOCK_FILE: &str = "lock";
 /// The address of the node, and its data directory.
 const NODE_FILE: &str = "node";
+/// Exists if the server is that of a cluster which nobody has asked for one.
+const UNREQUESTED_FILE: &str = "unrequested";
 /// Largest file that is read, in bytes. They contain a line or two.
 const MAX_FILE: u64 = 64 * 1_024;
 
@@ -31,17 +33,26 @@ pub struct RpcDirectory {
     lock: Option<File>,
     /// The server keeps it when it moves to another port.
     token: Option<String>,
+    is_unrequested: bool,
 }
 
 impl RpcDirectory {
     /// Uses a node's data directory.
     pub fn of_node(path: &Path) -> Self {
-        Self { data: Some(std::path::absolute(path).unwrap_or_else(|_| path.to_owned())), listed: None, lock: None, token: None }
+        let mut directory = Self::temporary();
+        directory.data = Some(std::path::absolute(path).unwrap_or_else(|_| path.to_owned()));
+        directory
     }
 
     /// Creates a directory for a run without a data directory. It is removed at the end.
     pub fn temporary() -> Self {
-        Self { data: None, listed: None, lock: None, token: None }
+        Self { data: None, listed: None, lock: None, token: None, is_unrequested: false }
+    }
+
+    /// Marks the server as one that commands choose only if there is no other.
+    pub(crate) fn unrequested(mut self) -> Self {
+        self.is_unrequested = true;
+        self
     }
 
     /// The directory with the token; `None` if this user has no writable directory.
@@ -86,6 +97,9 @@ impl RpcDirectory {
         if let (Some(path), Some(data)) = (&self.listed, self.path()) {
             let node = node.map(|address| reachable(address).to_string()).unwrap_or_default();
             files.push((path.join(NODE_FILE), format!("{node}\n{}", data.display())));
+            if self.is_unrequested {
+                files.push((path.join(UNREQUESTED_FILE), String::new()));
+            }
         }
         // The address comes last, because clients that find it read the other files.
         files.extend(self.data.iter().chain(&self.listed).map(|path| (path.join(ADDRESS_FILE), reachable(server).to_string())));
@@ -201,6 +215,10 @@ pub struct Endpoint {
     /// The address of its node, unless it belongs to a cluster.
     pub node: Option<String>,
     pub token: Option<String>,
+    /// Its data directory, if it has one.
+    pub directory: Option<PathBuf>,
+    /// It is the server that a cluster has by default.
+    pub is_unrequested: bool,
 }
 
 impl Endpoint {
@@ -209,14 +227,31 @@ impl Endpoint {
         let address = read_line(&path.join(ADDRESS_FILE)).ok()?;
         let node = read_text(&path.join(NODE_FILE), MAX_FILE).unwrap_or_default();
         let (node, data) = node.split_once('\n').unwrap_or_default();
-        let data = if data.is_empty() { path } else { Path::new(data.trim_end()) };
-        Some(Self { address, node: (!node.is_empty()).then(|| node.to_owned()), token: read_line(&data.join(TOKEN_FILE)).ok() })
+        let is_listed = !data.is_empty();
+        let data = if is_listed { Path::new(data.trim_end()) } else { path };
+        Some(Self {
+            address,
+            node: (!node.is_empty()).then(|| node.to_owned()),
+            token: read_line(&data.join(TOKEN_FILE)).ok(),
+            directory: (!is_listed || data != path).then(|| data.to_owned()),
+            is_unrequested: path.join(UNREQUESTED_FILE).exists(),
+        })
     }
 
-    /// The port of its node on this machine, or else its address.
+    /// The port of its node on this machine, or else its data directory or its address. Only the last changes with a restart.
     pub fn name(&self) -> String {
-        let node = self.node.as_ref().unwrap_or(&self.address);
-        node.strip_prefix("127.0.0.1:").filter(|_| self.node.is_some()).unwrap_or(node).to_owned()
+        match (&self.node, &self.directory) {
+            (Some(node), _) => node.strip_prefix("127.0.0.1:").unwrap_or(node).to_owned(),
+            (None, Some(directory)) => directory.display().to_string(),
+            (None, None) => self.address.clone(),
+        }
+    }
+
+    /// Leaves out the servers that clusters have by default, unless there are no others.
+    pub(crate) fn prefer_requested<T>(servers: &mut Vec<T>, endpoint: impl Fn(&T) -> &Self) {
+        if servers.iter().any(|server| !endpoint(server).is_unrequested) {
+            servers.retain(|server| !endpoint(server).is_unrequested);
+        }
     }
 
     /// All running servers of this user.

@@ -42,7 +42,7 @@ pub const ENTRIES: usize = 1_000;
 /// Blocks that a call reads to find transactions.
 pub const SEARCHED_BLOCKS: u64 = 1_000;
 /// Blocks that a call mines.
-pub const MINED_BLOCKS: u32 = 100;
+pub const MINED_BLOCKS: u32 = rumormill_scenario::limits::MAX_MINED_BLOCKS;
 /// How long a call waits for the blocks that it mines.
 pub const MINING_TIMEOUT: Duration = Duration::from_secs(30);
 /// The fewest hexadecimal digits that name an account or a payment: those that the dashboard shows.

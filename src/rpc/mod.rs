@@ -34,6 +34,7 @@ pub use methods::{
 };
 #[cfg(feature = "rpc")]
 pub(crate) use methods::{
+    SUBSCRIBE, document,
     node::SyncStatus,
     overview::{MissingPeer, Overview},
 };

@@ -1,9 +1,10 @@
 //! Runs the nodes of a preset in a session: in a simulation, in this process, or in one process each.
 
+use super::cluster_directory::{ClusterDirectory, for_later_runs};
 use super::display::DisplayArguments;
 use super::invitation::Invitation;
 use super::open_files;
-use super::rpc::start_for_cluster;
+use super::rpc::{ClusterServer, start_for_cluster};
 use super::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
 use crate::error::CliError;
 use crate::output::report::{self, ReportArguments};
@@ -21,7 +22,8 @@ use rumormill_scenario::state::model::{LogLevel, UserCommand, Verdict};
 use rumormill_scenario::state::{RunEvent, RunInfo};
 use rumormill_scenario::values::format_duration;
 use rumormill_scenario::{
-    Backend, Outcome, Plan, Preset, Readers, RunDirectory, RunListener, RunSettings, ScenarioRunner, SocketBackend, Speed,
+    Backend, Outcome, Plan, Preset, Readers, RunDirectory, RunListener, RunSettings, SavedNetwork, ScenarioRunner, SocketBackend,
+    Speed,
 };
 use std::io::IsTerminal;
 use std::path::Path;
@@ -47,7 +49,9 @@ pub(crate) struct Cluster<'a> {
     pub speed: Option<Speed>,
     pub record: Option<&'a Path>,
     pub keep: bool,
-    pub rpc: Option<u16>,
+    pub rpc: Option<ClusterServer>,
+    pub directory: Option<Arc<ClusterDirectory>>,
+    pub port: Option<u16>,
     pub readonly: bool,
     pub reports: &'a ReportArguments,
     pub display: &'a DisplayArguments,
@@ -56,13 +60,21 @@ pub(crate) struct Cluster<'a> {
 impl Cluster<'_> {
     /// Runs until the end or the shutdown, and reports the result.
     pub(crate) fn run(&self, preset: &Preset, mut backend: Box<dyn Backend>, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
+        let data_directory = self.directory.as_ref().map(|directory| directory.path.as_path());
+        let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms, data_directory));
+        let earlier = self.earlier_network();
+        let preset = &if earlier.is_some() { for_later_runs(preset) } else { preset.clone() };
+
         let mut plan = Plan::new(preset);
+        if earlier.is_some() {
+            // Its chain has blocks to show already.
+            plan.first_miner = None;
+        }
         self.reports.prepare(&mut plan, !self.protocols.is_empty());
         let start = backend.start_time();
         let virtual_time = preset.engine == EngineKind::Simulation;
         let speed = self.speed(preset, self.display.format().is_some());
         let mut info = RunInfo::new(preset, plan.count, start, if virtual_time { speed } else { Speed::REAL });
-        let invitation = backend.start_ms().and_then(|start_ms| Invitation::new(preset, start_ms));
         match invitation.as_ref().map(Invitation::text) {
             Some(text) if self.display.format().is_none() => info.about = format!("{}\n{text}", info.about),
             Some(text) if std::io::stderr().is_terminal() => write_stderr(format_args!("{text}")),
@@ -80,13 +92,13 @@ impl Cluster<'_> {
 
         let (sender, commands) = mpsc::channel();
         let rpc = match self.rpc.zip(session.outputs.state.clone()) {
-            Some((port, run)) => {
+            Some((server, run)) => {
                 let sender = sender.clone();
                 // The run may have ended already.
                 let commands = Box::new(move |request| drop(sender.send(request)));
                 let (nodes, is_readonly) = (backend.clients(), self.readonly);
                 let context = rpc::Context { run, nodes, commands: Some(commands), set_log_level: None, is_readonly };
-                Some(start_for_cluster(port, context, start)?)
+                start_for_cluster(server, self.port, data_directory, context, start)?
             }
             None => None,
         };
@@ -111,7 +123,12 @@ impl Cluster<'_> {
         });
         let mut sinks = session.outputs.sinks();
         sinks.extend(invitation.as_ref().map(Invitation::sink));
-        let runner = ScenarioRunner::new(backend.as_mut(), &plan, settings, sinks, listener, save);
+        let mut runner = ScenarioRunner::new(backend.as_mut(), &plan, settings, sinks, listener, save);
+        if let Some(directory) = self.directory.clone() {
+            runner.keep_network(earlier, move |network| {
+                directory.update(|description| description.network = Some(network.clone()))
+            });
+        }
         let (outcome, checker, _) = runner.run(&commands, &shutdown.flag);
         if outcome.has_verdict {
             shutdown.trigger(Reason::TimeUp);
@@ -144,22 +161,48 @@ impl Cluster<'_> {
     }
 
     pub(crate) fn create_backend(&self, preset: &Preset) -> Result<Box<dyn Backend>, CliError> {
-        if preset.chain.blocks >= LONG_CHAIN {
+        let earlier = self.earlier_network();
+        if preset.chain.blocks >= LONG_CHAIN && earlier.is_none() {
             write_stderr(format_args!("mining the first {} blocks of the chain…", preset.chain.blocks));
         }
-        if preset.engine == EngineKind::Sockets {
-            raise_file_limit(preset, self.processes);
+        if preset.engine == EngineKind::Simulation {
+            return Ok(Box::new(self.protocols.simulation(preset)));
         }
-        Ok(match preset.engine {
-            EngineKind::Simulation => Box::new(self.protocols.simulation(preset)),
-            EngineKind::Sockets if self.processes => Box::new(start_processes(preset)?),
-            EngineKind::Sockets => Box::new(SocketBackend::in_process(
-                preset,
-                self.protocols.for_run(Some(preset)),
-                Workers::new(thread_count()),
-                self.runtime.clone(),
-            )),
+
+        raise_file_limit(preset, self.processes);
+        let mut backend = self.socket_backend(preset)?;
+        match (self.port, earlier) {
+            (Some(port), _) => backend.set_first_port(port),
+            (None, Some(earlier)) => backend.prefer_ports(earlier.ports()),
+            (None, None) => {}
+        }
+        Ok(Box::new(backend))
+    }
+
+    fn socket_backend(&self, preset: &Preset) -> Result<SocketBackend, CliError> {
+        let stored = self.directory.as_ref().map(|directory| (directory.path.clone(), directory.description().start_ms));
+        if self.processes {
+            let failed = |error| CliError::Runtime(format!("--processes: cannot find the path of this program: {error}"));
+            let program = std::env::current_exe().map_err(failed)?;
+            return Ok(match stored {
+                Some((path, start_ms)) => SocketBackend::processes_at(path, start_ms, preset, program),
+                None => SocketBackend::processes(preset, program, temporary_directory()?),
+            });
+        }
+
+        let protocols = self.protocols.for_run(Some(preset));
+        let workers = Workers::new(thread_count());
+        Ok(match stored {
+            Some((path, start_ms)) => {
+                SocketBackend::in_process_at(path, start_ms, preset, protocols, workers, self.runtime.clone())
+            }
+            None => SocketBackend::in_process(preset, protocols, workers, self.runtime.clone()),
         })
+    }
+
+    /// The nodes and links of the run that this one resumes.
+    fn earlier_network(&self) -> Option<SavedNetwork> {
+        self.directory.as_ref()?.description().network
     }
 
     fn speed(&self, preset: &Preset, headless: bool) -> Speed {
@@ -207,10 +250,9 @@ pub(crate) fn exit_code(has_failed: bool, is_missing: bool, reason: Reason) -> E
     }
 }
 
-/// Prepares a process for each node, with data in a temporary directory. Removes the directories of runs that were killed.
-fn start_processes(preset: &Preset) -> Result<SocketBackend, CliError> {
+/// Creates a directory for the data of the nodes' processes. Removes the directories of runs that were killed.
+fn temporary_directory() -> Result<RunDirectory, CliError> {
     let failed = |error: String| CliError::Runtime(format!("--processes: {error}"));
-    let program = std::env::current_exe().map_err(|error| failed(format!("cannot find the path of this program: {error}")))?;
     let parent = std::env::temp_dir();
     let directory = RunDirectory::create(&parent).map_err(|error| match error {
         StoreError::NotWritable { reason, .. } => {
@@ -221,7 +263,7 @@ fn start_processes(preset: &Preset) -> Result<SocketBackend, CliError> {
     for path in directory.remove_abandoned() {
         write_stderr(format_args!("removed {}, left by a run that was killed", path.display()));
     }
-    Ok(SocketBackend::processes(preset, program, directory))
+    Ok(directory)
 }
 
 /// Runs one node of `cluster --processes` until its parent process stops it or ends.

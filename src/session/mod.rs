@@ -4,6 +4,7 @@
 //! delays a node; a simulation waits for them instead. A signal, a key, a closed pipe or a panic triggers the one shutdown.
 
 pub(crate) mod cluster;
+pub(crate) mod cluster_directory;
 pub(crate) mod display;
 mod invitation;
 mod journal;

@@ -27,6 +27,7 @@ use rumormill_node::util::lock;
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::state::model::{Abilities, LogLevel, RunKind, UserCommand};
 use rumormill_scenario::state::{Names, RunEvent, RunInfo, agent_with_name, default_name, diagnosis, tee};
+use rumormill_scenario::values::format::plural;
 use rumormill_scenario::{NodeClients, NodeCommand, node_command, system_time};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -53,9 +54,9 @@ pub(crate) struct OutputArguments {
     /// Send small payments to the peers, this many a second, while the node has more than 10 coins. The key T starts and stops them
     #[arg(long, value_name = "RATE", value_parser = parse_rate, allow_negative_numbers = true)]
     traffic: Option<f64>,
-    /// Join the cluster that this process runs on sockets, and keep everything in memory. Its dashboard shows the number
-    #[arg(long, value_name = "PID")]
-    cluster: Option<u32>,
+    /// Join a cluster on sockets by its data directory or its process id, and keep everything in memory. Its dashboard shows which
+    #[arg(long, value_name = "DIR|PID")]
+    cluster: Option<PathBuf>,
     #[command(flatten)]
     pub display: DisplayArguments,
 }
@@ -147,6 +148,12 @@ async fn run_node(
             Some(command) = commands.recv() => {
                 let text = match command {
                     UserCommand::ToggleTraffic => Some(format!("{name} {}", payments.toggle())),
+                    UserCommand::Mine { blocks, .. } => {
+                        for _ in 0..blocks {
+                            node.command(Command::MineBlock);
+                        }
+                        Some(format!("{name} mines {}", plural(blocks.into(), "block", "blocks")))
+                    }
                     _ => handle_command(&node, &name, &command),
                 };
                 if let Some(text) = text {
@@ -212,8 +219,8 @@ async fn start(
     journal: &mut Option<Keeper>,
 ) -> Result<RunningNode, CliError> {
     let settings = &configuration.settings;
-    let cluster = arguments.cluster.map(invitation::accept).transpose()?;
-    // The chain of a cluster ends with its run.
+    let cluster = arguments.cluster.as_deref().map(invitation::accept).transpose()?;
+    // The node's own data directory has another chain.
     let directory = if settings.ephemeral || cluster.is_some() { None } else { Some(open_directory(settings)?) };
     let keys = match &directory {
         Some(directory) => identity::load_or_create(&directory.key_file())?,
@@ -264,6 +271,9 @@ async fn start(
     if log.is_some() {
         let events = Mutex::new(EventLog::new(names));
         sinks.push(Arc::new(move |event| lock(&events).add(event)));
+    }
+    if cluster.is_none() {
+        sinks.push(invitation::advise(tee(sinks.clone())));
     }
     let miner_threads = NonZeroUsize::new(settings.miner_threads.0 as usize).unwrap_or(NonZeroUsize::MIN);
     let mut config = configuration.protocol();

@@ -3,7 +3,7 @@
 use crate::config::Settings;
 use crate::error::CliError;
 use crate::output::write_stderr;
-use crate::rpc::{self, Endpoint, ListenAddress, RpcDirectory, RpcServer};
+use crate::rpc::{self, Endpoint, ListenAddress, PORT_OFFSET, RpcDirectory, RpcServer};
 use rumormill_node::Node;
 use rumormill_node::proto::{Command, Time};
 use rumormill_scenario::state::RunEvent;
@@ -39,17 +39,52 @@ pub(crate) fn start_for_node(
     }
 }
 
-/// Starts the server of a cluster, and says where it is.
-pub(crate) fn start_for_cluster(port: u16, context: rpc::Context, start: Time) -> Result<RpcServer, CliError> {
+/// Why a cluster has a server.
+#[derive(Clone, Copy)]
+pub(crate) enum ClusterServer {
+    /// `--rpc` has asked for one on this port; 0: on any free one.
+    Requested(u16),
+    /// It follows the rules of a node's server, and the cluster also runs without it.
+    Default,
+}
+
+/// Starts the server of a cluster, and says where it is. `first_port` is that of its first node, if the user has chosen it.
+pub(crate) fn start_for_cluster(
+    server: ClusterServer,
+    first_port: Option<u16>,
+    data_directory: Option<&Path>,
+    context: rpc::Context,
+    start: Time,
+) -> Result<Option<RpcServer>, CliError> {
     let run = context.run.clone();
-    let listen = ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), any_port: false };
-    let failed = |error| CliError::Runtime(format!("--rpc: cannot listen on port {port}: {error}"));
-    let server = RpcServer::start(listen.bind().map_err(failed)?, None, RpcDirectory::temporary(), context);
-    let server = server.map_err(CliError::rpc_files)?;
-    let text = server.describe();
-    write_stderr(format_args!("{text}"));
-    run.control(start, RunEvent::Log { level: LogLevel::Info, node: None, target: "rpc".to_owned(), text });
-    Ok(server)
+    let log = |level, text| run.control(start, RunEvent::Log { level, node: None, target: "rpc".to_owned(), text });
+    let directory = data_directory.map_or_else(RpcDirectory::temporary, RpcDirectory::of_node);
+    let on_loopback = |port, any_port| ListenAddress { address: SocketAddr::from((Ipv4Addr::LOCALHOST, port)), any_port };
+
+    let started = match server {
+        ClusterServer::Requested(port) => {
+            let failed = |error| CliError::Runtime(format!("--rpc: cannot listen on port {port}: {error}"));
+            let listener = on_loopback(port, false).bind().map_err(failed)?;
+            let server = RpcServer::start(listener, None, directory, context).map_err(CliError::rpc_files)?;
+            write_stderr(format_args!("{}", server.describe()));
+            Ok(server)
+        }
+        ClusterServer::Default => {
+            let wanted = first_port.and_then(|port| port.checked_add(PORT_OFFSET)).unwrap_or(0);
+            let listener = on_loopback(wanted, true).bind_for(first_port.unwrap_or(0));
+            let server = listener.and_then(|listener| RpcServer::start(listener, None, directory.unrequested(), context));
+            server.inspect(|server| server.set_wanted_port(wanted, true))
+        }
+    };
+    match &started {
+        Ok(server) => log(LogLevel::Info, server.describe()),
+        Err(error) => {
+            let text = format!("the cluster runs without an RPC server: {error}");
+            write_stderr(format_args!("warning: {text}"));
+            log(LogLevel::Warn, text);
+        }
+    }
+    Ok(started.ok())
 }
 
 /// Where the node can listen for peers. The RPC server of another node does not prevent its start: one of this user leaves the port if

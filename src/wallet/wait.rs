@@ -4,7 +4,7 @@ use super::lookup;
 use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::client::{CallError, Client};
-use crate::rpc::{PaymentInfo, RpcError, TransactionInfo, TransferInfo};
+use crate::rpc::{PaymentInfo, RpcError, SyncStatus, TransactionInfo, TransferInfo};
 use rumormill_node::chain::TxId;
 use rumormill_node::util::sanitize;
 use serde_json::json;
@@ -22,6 +22,25 @@ const MISSES: u32 = 3;
 const RESTART: Duration = Duration::from_secs(600);
 /// How long a node may take to download the blocks before its snapshot. One that keeps only recent blocks never does.
 const OLD_BLOCKS: Duration = Duration::from_secs(600);
+/// Time without a block after which the user is told how to get one: several block times of the lab chain.
+const STANDSTILL: Duration = Duration::from_secs(15);
+
+/// Notices that no blocks arrive.
+#[derive(Default)]
+struct Standstill {
+    /// The height of the tip, and when it was first seen.
+    tip: Option<(u64, Instant)>,
+    was_noticed: bool,
+}
+
+impl Standstill {
+    /// True only once, because a chain with a long block time would repeat it for each block.
+    fn has_just_begun(&mut self, height: u64, now: Instant) -> bool {
+        self.tip.take_if(|(last, _)| *last != height);
+        let (_, since) = *self.tip.get_or_insert((height, now));
+        now - since >= STANDSTILL && !std::mem::replace(&mut self.was_noticed, true)
+    }
+}
 
 /// The transaction in a block that has the nonce of a payment.
 pub(crate) struct Winner {
@@ -54,6 +73,7 @@ pub(crate) async fn wait_for_block(
     wanted: u64,
 ) -> Result<Winner, CliError> {
     let (mut misses, mut shown, mut noted, mut unknown_since) = (0, 0, None, None);
+    let mut standstill = Standstill::default();
     while misses < MISSES {
         let (progress, note) = match poll(&client, id).await {
             Ok(polled) => polled,
@@ -87,6 +107,14 @@ pub(crate) async fn wait_for_block(
             shown = confirmations;
             let whose = if noted.is_some() { " for its rival" } else { "" };
             write_stderr(format_args!("{confirmations} of {wanted} confirmations{}", if shown > 0 { whose } else { "" }));
+        }
+        if let Ok(SyncStatus { height, .. }) = client.call("sync_status", json!({})).await
+            && standstill.has_just_begun(height, Instant::now())
+        {
+            write_stderr(format_args!(
+                "no new block for {} s. If no node mines, press N on a dashboard, or run `rumormill rpc mining_mine`",
+                STANDSTILL.as_secs()
+            ));
         }
         sleep(POLL).await;
     }
@@ -126,13 +154,13 @@ async fn poll_transaction(client: &Client, id: &TxId) -> Result<Progress, CallEr
     })
 }
 
-/// Connects to the same node again. Its server has a new token, and may have another port.
+/// Waits until the same node answers again.
 async fn reconnect(lost: &Client, token: Option<&str>, id: &TxId) -> Result<Client, CliError> {
-    let (node, deadline) = (lost.endpoint.name(), Instant::now() + RESTART);
+    let deadline = Instant::now() + RESTART;
     write_stderr(format_args!("the node has stopped; waiting for it to start again"));
     loop {
         sleep(POLL).await;
-        match Client::connect(Some(&node), token.map(str::to_owned)).await {
+        match lost.reconnect(token.map(str::to_owned)).await {
             Ok(client) => return Ok(client),
             Err(_) if Instant::now() < deadline => {}
             Err(error) => {
@@ -142,5 +170,20 @@ async fn reconnect(lost: &Client, token: Option<&str>, id: &TxId) -> Result<Clie
                 )));
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn standstill_is_noticed_once_and_counts_from_the_last_block() {
+        let start = Instant::now();
+        let mut standstill = Standstill::default();
+        let polls = [(7, 0), (7, 14), (8, 15), (8, 29), (8, 30), (8, 31), (9, 32), (9, 60)];
+        let noticed =
+            polls.into_iter().filter(|(height, second)| standstill.has_just_begun(*height, start + Duration::from_secs(*second)));
+        assert_eq!(noticed.collect::<Vec<_>>(), [(8, 30)]);
     }
 }

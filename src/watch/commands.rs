@@ -4,6 +4,7 @@ use crate::rpc::client::Client;
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::node_command;
 use rumormill_scenario::state::model::{Snapshot, Transfer, UserCommand};
+use rumormill_scenario::values::format::plural;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,12 +31,15 @@ impl NodeCommands {
         };
         let client = self.clients.lock().await.get(&source).cloned().flatten();
         let Some(client) = client else { return Some(format!("{source} does not answer")) };
-        if index > 0 {
-            // A cluster names its nodes by their numbers.
-            parameters["node"] = format!("n{index}").into();
+        if let Some(shown) = snapshot.node(node).filter(|_| index > 0) {
+            // The name on this dashboard need not be the one in its cluster.
+            parameters["node"] = shown.id.as_str().into();
         }
         let name = snapshot.node(node).map_or("", |node| &node.name);
         Some(match client.call::<Value>(method, parameters).await {
+            Ok(_) if let UserCommand::Mine { blocks, .. } = command => {
+                format!("{name} has mined {}", plural((*blocks).into(), "block", "blocks"))
+            }
             Ok(_) => match node_command(command, |_| None) {
                 Some(Ok(command)) => format!("{name} {}", command.description),
                 _ => format!("{name}: done"),
@@ -53,6 +57,7 @@ fn translate(command: &UserCommand) -> Option<(u32, &'static str, Value)> {
         UserCommand::Replace { node, transfer: Transfer { to, amount, fee, nonce, .. } } => {
             (*node, "node_pay", json!({ "to": to, "amount": amount, "fee": fee, "replaces": nonce }))
         }
+        UserCommand::Mine { node, blocks } => (*node, "mining_mine", json!({ "blocks": blocks })),
         UserCommand::Connect { node, address } => (*node, "net_connect", json!({ "address": address })),
         UserCommand::Forget { node, address } => (*node, "net_forget", json!({ "address": address })),
         UserCommand::Disconnect { node, id, .. } => (*node, "net_disconnect", json!({ "peer": id })),

@@ -24,9 +24,15 @@ const END_OF_STATE: (Duration, Duration) = (Duration::from_millis(200), Duration
 /// Interval at which the list of the user's nodes is read.
 const SEARCH: Duration = Duration::from_secs(1);
 
-/// The user's running nodes on this machine, by port. Clusters have their own dashboards.
+/// The user's running nodes on this machine by port, or else the user's clusters. Nodes and clusters are on different chains.
 pub(super) fn own_nodes() -> Vec<String> {
-    let mut nodes: Vec<_> = Endpoint::all().iter().filter(|endpoint| endpoint.node.is_some()).map(Endpoint::name).collect();
+    let (mut servers, mut clusters): (Vec<_>, Vec<_>) = Endpoint::all().into_iter().partition(|server| server.node.is_some());
+    if servers.is_empty() {
+        Endpoint::prefer_requested(&mut clusters, |cluster| cluster);
+        servers = clusters;
+    }
+
+    let mut nodes: Vec<_> = servers.iter().map(Endpoint::name).collect();
     nodes.sort_by_key(|name| (name.len(), name.clone()));
     nodes
 }

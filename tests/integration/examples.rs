@@ -192,13 +192,13 @@ fn commands_work() {
 
 /// Whether a command needs a running node, another machine or another program.
 fn needs_others(words: &[&str]) -> bool {
-    let remote = ["store", "status", "watch", "pay", "balance", "history", "faucet", "bump", "cancel", "web"];
+    let remote = ["store", "status", "watch", "pay", "balance", "history", "faucet", "bump", "cancel", "web", "rpc"];
     let is_elsewhere = |word: &&str| words[0] == "node" && word.contains([':', '@']) && !word.starts_with("127.0.0.1:");
     let has = |flag| words.contains(&flag);
     remote.contains(&words[0])
         || words.iter().any(|word| word.contains("10.0.0.") || is_elsewhere(word))
         || ["--join", "--cluster", "--listen", "--protocol", "--upnp"].into_iter().any(has)
-        || words[0] == "cluster" && has("--transport")
+        || words[0] == "cluster" && (has("--transport") || has("--data-dir") || has("--port"))
 }
 
 fn arguments_are_valid(place: &str, words: &[&str]) {

@@ -30,6 +30,8 @@ mod released_rpc;
 mod remote;
 mod replay;
 mod results;
+mod resumed_cluster;
+mod scripting;
 mod stored_chain;
 mod stories;
 mod sweep;

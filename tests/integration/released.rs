@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 /// The account of `113ffc67/wallet-encrypted`.
 const ACCOUNT: &str = "566f301c8a072c51b49a39e824d90d77240b876a2430eaec0dd5ef8549255333";
 
-fn unpack(from: &Path, to: &Path) {
+pub(crate) fn unpack(from: &Path, to: &Path) {
     std::io::copy(&mut GzDecoder::new(File::open(from).unwrap()), &mut File::create(to).unwrap()).unwrap();
 }
 

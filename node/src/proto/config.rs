@@ -70,6 +70,8 @@ pub struct Config {
     pub plot_divisor: u64,
     /// What custom protocols are told about this node and its cluster.
     pub situation: Option<Arc<Situation>>,
+    /// The node dials only its bootstrap addresses and host names, whatever else its address book has.
+    pub dials_only_given: bool,
 }
 
 /// What a node does about network address translation, for itself and for its peers.
@@ -428,6 +430,7 @@ impl Default for Config {
             max_inbound: 32,
             min_peers: 3,
             neighbors: None,
+            dials_only_given: false,
             ignored: BTreeSet::new(),
             max_per_ip: None,
             address_scope: AddressScope::Any,

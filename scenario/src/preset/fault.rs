@@ -1,7 +1,7 @@
 //! The faults that can be injected into a run.
 
 use super::DoubleSpend;
-use crate::limits::{DEFAULT_FEE, MAX_HASH_POWER, MAX_SIMULATED_NODES};
+use crate::limits::{DEFAULT_FEE, MAX_HASH_POWER, MAX_MINED_BLOCKS, MAX_SIMULATED_NODES};
 use crate::values::units::{clock_skew, coins, node, share};
 use crate::values::{LinkChange, NameTable, Selection, exact, format, format_duration};
 use schemars::JsonSchema;
@@ -122,6 +122,18 @@ pub enum Fault {
         /// Nodes whose clocks are wrong.
         nodes: Selection,
     },
+    /// A node mines blocks at once.
+    #[serde(untagged)]
+    Mine {
+        /// `node` mines this many blocks at once, even if it doesn't mine otherwise. Only with proof of work.
+        #[serde(rename = "mine")]
+        #[schemars(range(min = 1, max = MAX_MINED_BLOCKS))]
+        blocks: u32,
+        /// The miner.
+        #[schemars(schema_with = "node")]
+        node: u32,
+    },
+    // It comes last, because a fault with any keys would pass for one without changes.
     /// The conditions of links change.
     #[serde(untagged)]
     Link {
@@ -174,7 +186,7 @@ impl Fault {
 
     /// The highest index among the nodes that must exist for it.
     pub(crate) fn highest_node(&self) -> Option<u32> {
-        let miner = if let Self::HashPower { node, .. } = self { Some(*node) } else { None };
+        let miner = if let Self::HashPower { node, .. } | Self::Mine { node, .. } = self { Some(*node) } else { None };
         let selected = self.clone().selections_mut().into_iter().filter_map(|nodes| nodes.highest()).max();
         selected.max(miner).max(self.pair().map(|(first, second)| first.max(second)))
     }
@@ -203,6 +215,7 @@ impl Fault {
             Self::Connect { .. }
             | Self::Unlink { .. }
             | Self::HashPower { .. }
+            | Self::Mine { .. }
             | Self::Pay { .. }
             | Self::DoubleSpend { .. }
             | Self::RandomPartition { .. } => Vec::new(),
@@ -242,6 +255,9 @@ impl Fault {
             Self::Connect { from, to } => format!("link {} and {}", names.of(*from), names.of(*to)),
             Self::Unlink { from, to } => format!("unlink {} and {}", names.of(*from), names.of(*to)),
             Self::HashPower { share, node } => format!("{} gets {} of the hash power", names.of(*node), exact::share(*share)),
+            Self::Mine { blocks, node } => {
+                format!("{} mines {}", names.of(*node), format::plural((*blocks).into(), "block", "blocks"))
+            }
             Self::Pay { amount, from, to, fee } => {
                 format!("{} pays {} {}, fee {}", names.of(*from), names.of(*to), format::coins(*amount), format::coins(*fee))
             }

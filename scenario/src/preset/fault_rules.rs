@@ -5,8 +5,8 @@
 
 use super::{Fault, Nodes, Seal, TimedFault};
 use crate::limits::{
-    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MESHED, MAX_RACE_BLOCKS, MIN_BANDWIDTH,
-    MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
+    MAX_BANDWIDTH, MAX_CLOCK_SKEW, MAX_DURATION, MAX_HASH_POWER, MAX_LATENCY, MAX_MESHED, MAX_MINED_BLOCKS, MAX_RACE_BLOCKS,
+    MIN_BANDWIDTH, MIN_CLOCK_SKEW, MIN_FAULT_DURATION,
 };
 use crate::values::{LinkChange, Selection, connects, exact};
 use rumormill_node::link::MILLION;
@@ -59,7 +59,7 @@ impl Fault {
 
     /// Whether it changes the run for good, as a change of its preset would, or is a single act of a node.
     pub fn is_edit(&self) -> bool {
-        matches!(self, Self::Remove(_) | Self::Add { .. } | Self::HashPower { .. }) || self.pair().is_some()
+        matches!(self, Self::Remove(_) | Self::Add { .. } | Self::HashPower { .. } | Self::Mine { .. }) || self.pair().is_some()
     }
 }
 
@@ -84,6 +84,9 @@ impl TimedFault {
                 *millis = if *millis < 0 { -skew } else { skew };
             }
             Fault::HashPower { share, .. } => *share = caps.apply("hash power", *share, 0..=MAX_HASH_POWER, exact::share),
+            Fault::Mine { blocks, .. } => {
+                *blocks = caps.apply("mine", *blocks, 1..=MAX_MINED_BLOCKS, |blocks| blocks.to_string())
+            }
             Fault::DoubleSpend { attempt, .. } => {
                 for (name, blocks) in [("confirmations", &mut attempt.confirmations), ("give_up", &mut attempt.give_up)] {
                     *blocks = caps.apply(name, *blocks, 1..=MAX_RACE_BLOCKS, |blocks| blocks.to_string());
@@ -113,6 +116,10 @@ impl TimedFault {
             Fault::HashPower { .. } if nodes.mining.as_ref().is_none_or(|mining| mining.seal != Seal::Work) => {
                 let what = "only miners with proof of work can change their speed".to_owned();
                 objections.push(Objection::Value("hash_power", what, "use seal = \"work\" in `mining` of [nodes]"));
+            }
+            Fault::Mine { .. } if nodes.mining.as_ref().is_some_and(|mining| mining.seal != Seal::Work) => {
+                let what = "only a block with proof of work can be mined on request".to_owned();
+                objections.push(Objection::Value("mine", what, "use seal = \"work\" in `mining` of [nodes]"));
             }
             Fault::DoubleSpend { .. } if nodes.mining.is_none() => {
                 objections.push(Objection::Value("double_spend", "no node mines".to_owned(), "add `mining` to [nodes]"));

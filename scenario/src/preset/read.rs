@@ -102,7 +102,7 @@ pub fn read_fault(text: &str, nodes: u32) -> Result<TimedFault, String> {
     } else {
         let pair = |word: &str| {
             let (key, value) = word.split_once('=').ok_or_else(|| format!("{word:?}: write KEY=VALUE, as in kill=n3 for=20s"))?;
-            let is_plain = matches!(key, "confirmations" | "give_up" | "one_way" | "cut" | "random_partition");
+            let is_plain = matches!(key, "confirmations" | "give_up" | "one_way" | "cut" | "random_partition" | "mine");
             Ok(format!("{key} = {}", if is_plain { value.to_owned() } else { toml::Value::from(value).to_string() }))
         };
         let pairs = text.split_whitespace().map(pair).collect::<Result<Vec<_>, String>>()?;

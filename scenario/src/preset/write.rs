@@ -509,6 +509,7 @@ mod tests {
             Fault::Connect { from: 1, to: 2 },
             Fault::Unlink { from: 1, to: 2 },
             Fault::HashPower { share: 125_000, node: 3 },
+            Fault::Mine { blocks: 4, node: 3 },
             Fault::Pay { amount: 1_250, from: 1, to: 2, fee: 5 },
             Fault::DoubleSpend { attacker: 1, attempt: crate::preset::DoubleSpend::against(2) },
         ];

@@ -21,6 +21,7 @@ pub struct CommandRequest(Request);
 enum Request {
     Run(UserCommand, Option<oneshot::Sender<Result<String, String>>>),
     Note(u32, Command),
+    Omit(&'static str),
 }
 
 impl CommandRequest {
@@ -32,6 +33,11 @@ impl CommandRequest {
     /// Tells the run of a command that a node has got from its client, so that a saved preset has it too.
     pub fn sent_to(node: u32, command: Command) -> Self {
         Self(Request::Note(node, command))
+    }
+
+    /// Tells the run of a change that no preset can express, so that saving one mentions it.
+    pub fn omitted(what: &'static str) -> Self {
+        Self(Request::Omit(what))
     }
 }
 
@@ -61,6 +67,10 @@ impl ScenarioRunner<'_> {
         let (command, reply) = match request.0 {
             Request::Run(command, reply) => (command, reply),
             Request::Note(node, command) => return self.note_command(node, &command),
+            Request::Omit(what) => {
+                self.journal.omitted.insert(what);
+                return;
+            }
         };
         let Some(result) = self.run_command(&command) else { return };
         // Only programs wait for a reply.
@@ -80,7 +90,7 @@ impl ScenarioRunner<'_> {
         let chains: Result<Vec<_>, _> = self.backend.stores().iter().map(SharedStore::copy).collect();
         let chains = chains.map_err(|error| error.to_string())?;
         if chains.is_empty() {
-            return Err("only nodes in this process have snapshots: omit --processes".to_owned());
+            return Err("only nodes that keep their chains in memory have snapshots: omit --processes and --data-dir".to_owned());
         }
         self.snapshots.push(chains);
         Ok(format!("saved snapshot {}", self.snapshots.len()))
@@ -135,6 +145,7 @@ impl ScenarioRunner<'_> {
             UserCommand::SaveChains => self.save_chains(),
             UserCommand::RestoreChains(number) => self.restore_chains(*number),
             UserCommand::Inject(fault) => self.inject(fault.kind.clone(), fault.duration),
+            &UserCommand::Mine { node, blocks } => self.inject(Fault::Mine { blocks, node }, None),
             UserCommand::Resume(node) => self.change_faults(|faults| faults.resume(elapsed, *node)),
             UserCommand::Undo(number) => self.change_faults(|faults| faults.undo(elapsed, *number)),
             UserCommand::ClearFaults => self.change_faults(|faults| {

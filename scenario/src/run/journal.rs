@@ -4,7 +4,7 @@
 //! RPC, and names those that a preset cannot express.
 
 use super::runner::ScenarioRunner;
-use crate::limits::MAX_HASH_POWER;
+use crate::limits::{MAX_HASH_POWER, MAX_MINED_BLOCKS};
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::format_duration;
 use rumormill_node::chain::{AccountId, PaymentStatus, Transfer};
@@ -17,6 +17,8 @@ use std::time::Duration;
 const MAX_IDLE: Duration = Duration::from_secs(60);
 /// What remains of a longer wait: enough for the nodes to connect and to mine their first blocks.
 const SHORTENED_IDLE: Duration = Duration::from_secs(10);
+/// Blocks that are requested within this time are saved as one entry.
+const SAME_REQUEST: Duration = Duration::from_secs(1);
 
 pub(super) struct Journal {
     /// The commands to nodes that have the effect of a fault.
@@ -41,6 +43,28 @@ impl Journal {
         let script_end = faults.chain(random).chain(scenes).chain(plan.measure_from).max().unwrap_or_default();
         let (entries, omitted, hash_rates, waiting, replaced) = Default::default();
         Self { entries, omitted, hash_rates, waiting, replaced, script_end }
+    }
+
+    /// Adds a block to the last entry, if that has just had the same node mine. Returns whether it has.
+    fn extend_mining(&mut self, miner: u32, now: Duration) -> bool {
+        let Some(TimelineEntry { at, fault }) = self.entries.last_mut() else { return false };
+        match &mut fault.kind {
+            Fault::Mine { blocks, node }
+                if *node == miner && *blocks < MAX_MINED_BLOCKS && now.saturating_sub(*at) < SAME_REQUEST =>
+            {
+                *blocks += 1;
+                true
+            }
+            _ => false,
+        }
+    }
+
+    /// The links that commands to nodes have made, each with the node that dialed.
+    pub(super) fn links(&self) -> impl Iterator<Item = (u32, u32)> {
+        self.entries.iter().filter_map(|entry| match entry.fault.kind {
+            Fault::Connect { from, to } if from != to => Some((from, to)),
+            _ => None,
+        })
     }
 
     /// Follows the versions of the payments that users submit. `is_own` tells whether an account is that of the event's node.
@@ -83,7 +107,8 @@ impl ScenarioRunner<'_> {
                     .ok_or(PEERS)
             }
             Command::Mine(mining) => self.hash_power(node, mining.map_or(0, |mining| mining.tries_per_second)),
-            Command::MineBlock => Err("the blocks that were mined on request"),
+            Command::MineBlock if self.journal.extend_mining(node, self.backend.elapsed()) => return,
+            Command::MineBlock => Ok(Fault::Mine { blocks: 1, node }),
             Command::Publish { .. } | Command::Send { .. } => Err("single messages"),
             Command::PauseSync(_) => Err("the pauses of a synchronization"),
             _ => Err(PEERS),

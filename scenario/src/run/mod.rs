@@ -17,6 +17,7 @@ mod pace;
 mod reorg;
 mod runner;
 mod save;
+mod saved_network;
 mod settings;
 mod shrink;
 mod story;
@@ -33,6 +34,7 @@ pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed
 pub use reorg::reorg;
 pub use runner::{SavePreset, ScenarioRunner};
 pub use save::{preset_with_faults, save_as_new, save_preset};
+pub use saved_network::SavedNetwork;
 pub use settings::{Readers, RunSettings};
 pub use shrink::shrink;
 

@@ -10,6 +10,7 @@ use super::faults::FaultScheduler;
 use super::journal::Journal;
 use super::listener::RunListener;
 use super::pace::Pace;
+use super::saved_network::Keeper;
 use super::settings::{Readers, RunSettings};
 use super::story::{RunView, Story};
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
@@ -86,6 +87,8 @@ pub struct ScenarioRunner<'a> {
     pub(super) listener: Arc<dyn RunListener>,
     pub(super) save: SavePreset,
     pub(super) journal: Journal,
+    /// `None` unless a later run continues this one.
+    pub(super) keeper: Option<Keeper>,
     /// The chains of all nodes at the moments that the user saved.
     pub(super) snapshots: Vec<Vec<Option<Batch>>>,
     /// When the expectations are evaluated. Moves while the nodes do not agree.
@@ -160,6 +163,7 @@ impl<'a> ScenarioRunner<'a> {
             listener,
             save,
             journal: Journal::new(plan),
+            keeper: None,
             snapshots: Vec::new(),
             outcome: None,
             is_play: false,
@@ -260,6 +264,7 @@ impl<'a> ScenarioRunner<'a> {
 
     /// The result of the run, with what the expectations and faults know. The nodes still run afterwards.
     pub fn finish(mut self) -> (Outcome, ExpectationChecker, FaultScheduler) {
+        self.store_network();
         self.process_events();
         self.announce_failures();
         let outcome = self.outcome.take().filter(|_| !self.is_play && !self.has_unjudged_failure()).unwrap_or_else(|| {
@@ -329,6 +334,7 @@ impl<'a> ScenarioRunner<'a> {
             self.checker.set_groups(now, self.faults.groups());
             self.publish_faults();
         }
+        self.store_network();
         self.tell_story(now);
         if self.listener.follows_expectations()
             && let Some(text) = self.story.new_headline(view(&self.checker, &self.faults))
@@ -512,6 +518,7 @@ impl<'a> ScenarioRunner<'a> {
         self.process_events();
         if changes_network {
             self.checker.set_groups(self.backend.elapsed(), self.faults.groups());
+            self.store_network();
         }
     }
 

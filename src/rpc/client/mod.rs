@@ -1,6 +1,8 @@
-//! Calls the server of a running node: finds it by a port, an address or a data directory, and speaks JSON-RPC over a WebSocket.
+//! Calls the server of a running node: finds it by a port, an address, a data directory or its name in a cluster, and speaks
+//! JSON-RPC over a WebSocket.
 
 mod connection;
+mod members;
 
 use super::files::Endpoint;
 use super::limits::PORT_OFFSET;
@@ -34,7 +36,7 @@ pub enum ClientError {
     NoNode,
     #[error("several nodes are running: {}. Name one, as in `rumormill status {}` or `--node {}`", .0.join(", "), .0[0], .0[0])]
     SeveralNodes(Vec<String>),
-    #[error("{node:?} is not a node: write its port, HOST:PORT, or the data directory of a running node")]
+    #[error("{node:?} is not a node: write its port, HOST:PORT, its data directory, or its name in a running cluster")]
     NotANode { node: String },
     #[error("{node} does not answer: {reason}")]
     Unreachable {
@@ -75,15 +77,23 @@ enum ConnectError {
 pub struct Client {
     connection: Connection,
     pub endpoint: Endpoint,
+    /// The node of a cluster that calls are about; `None`: the first or only one.
+    member: Option<String>,
 }
 
 impl Client {
-    /// Connects to a node: its port on this machine, HOST:PORT, or its data directory. Without a name, connects to the only node
-    /// that runs. `token` replaces the one in the data directory.
+    /// Connects to a node: its port on this machine, HOST:PORT, its data directory, or its name in a cluster. Without a name,
+    /// connects to the only node that runs. `token` replaces the one in the data directory.
     pub async fn connect(node: Option<&str>, token: Option<String>) -> Result<Self, ClientError> {
         let Some(node) = node else { return Self::connect_to_only().await };
+        let candidates = candidates(node);
+        let is_known = candidates.iter().flatten().any(|candidate| candidate.port.is_none());
+        if !is_known && let Some(client) = members::find(node, token.as_deref()).await? {
+            return Ok(client);
+        }
+
         // All at once, so that several that do not answer take no longer than one.
-        let opening: Vec<_> = candidates(node)?
+        let opening: Vec<_> = candidates?
             .into_iter()
             .map(|Candidate { mut endpoint, port, is_likely }| {
                 endpoint.token = token.clone().or(endpoint.token);
@@ -125,13 +135,8 @@ impl Client {
     }
 
     async fn connect_to_only() -> Result<Self, ClientError> {
-        // All at once, so that several nodes that hang take no longer than one.
-        let opening: Vec<_> = Endpoint::all().into_iter().map(|endpoint| tokio::spawn(Self::open(endpoint))).collect();
-        let mut clients = Vec::new();
-        for opened in opening {
-            // A node that was killed has left its files.
-            clients.extend(opened.await.ok().and_then(Result::ok));
-        }
+        let mut clients = Self::open_all(Endpoint::all(), None).await;
+        Endpoint::prefer_requested(&mut clients, |client| &client.endpoint);
         match clients.len() {
             0 => Err(ClientError::NoNode),
             1 => Ok(clients.remove(0)),
@@ -139,9 +144,41 @@ impl Client {
         }
     }
 
+    /// Connects to those of the servers that answer. `token` is for those whose own one can't be read.
+    async fn open_all(servers: Vec<Endpoint>, token: Option<&str>) -> Vec<Self> {
+        // All at once, so that several nodes that hang take no longer than one.
+        let open = |mut endpoint: Endpoint| {
+            endpoint.token = endpoint.token.or(token.map(str::to_owned));
+            tokio::spawn(Self::open(endpoint))
+        };
+        let opening: Vec<_> = servers.into_iter().map(open).collect();
+
+        let mut clients = Vec::new();
+        for opened in opening {
+            // A node that was killed has left its files.
+            clients.extend(opened.await.ok().and_then(Result::ok));
+        }
+        clients
+    }
+
+    /// Connects to the same node again after a restart, which may have given its server another port and token.
+    #[cfg(feature = "wallet")]
+    pub(crate) async fn reconnect(&self, token: Option<String>) -> Result<Self, ClientError> {
+        let client = Self::connect(Some(&self.endpoint.name()), token).await?;
+        Ok(Self { member: self.member.clone(), ..client })
+    }
+
+    /// Names the node of a cluster in parameters that name none.
+    fn about_member(&self, mut parameters: Value) -> Value {
+        if let (Some(member), Some(object)) = (&self.member, parameters.as_object_mut()) {
+            object.entry("node").or_insert_with(|| member.as_str().into());
+        }
+        parameters
+    }
+
     async fn open(endpoint: Endpoint) -> Result<Self, ConnectError> {
         let connection = connect(&endpoint.address, endpoint.token.as_deref()).await?;
-        Ok(Self { connection, endpoint })
+        Ok(Self { connection, endpoint, member: None })
     }
 
     /// Calls a method with parameters by name.
@@ -151,7 +188,7 @@ impl Client {
 
     /// The same for a caller that needs the kind of an error.
     pub(crate) async fn try_call<R: DeserializeOwned>(&self, method: &str, parameters: Value) -> Result<R, CallError> {
-        let result = self.connection.call(method, parameters).await?;
+        let result = self.connection.call(method, self.about_member(parameters)).await?;
         let invalid = |error| CallError::Rejected { code: None, message: format!("the node gave an invalid answer: {error}") };
         serde_json::from_str(result.get()).map_err(invalid)
     }
@@ -163,7 +200,7 @@ impl Client {
 
     /// Subscribes to some events.
     pub async fn subscribe(&self, filter: Value) -> Result<Subscription, ClientError> {
-        Ok(self.connection.subscribe(filter).await?)
+        Ok(self.connection.subscribe(self.about_member(filter)).await?)
     }
 }
 
@@ -205,7 +242,9 @@ pub async fn is_server(address: SocketAddr) -> bool {
 
 /// Checks whether a node can have this name.
 pub fn check_name(node: &str) -> Result<(), ClientError> {
-    if Path::new(node).is_dir() { Ok(()) } else { candidates(node).map(drop) }
+    // Only its server can tell the names in a cluster.
+    let (clusters, _) = members::places(node);
+    if Path::new(node).is_dir() || !clusters.is_empty() { Ok(()) } else { candidates(node).map(drop) }
 }
 
 /// Where the server of a node may be.

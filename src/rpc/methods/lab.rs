@@ -28,17 +28,21 @@ pub(super) fn add(methods: &mut Registry) {
     methods.add(
         "lab_snapshot",
         Write,
-        "Saves the chains of all nodes in memory, as a snapshot with a number. Not with `--processes`.",
+        "Saves the chains of all nodes in memory, as a snapshot with a number. Not with `--processes` or `--data-dir`.",
         snapshot,
     );
-    methods.add("lab_revert", Write, "Restarts all nodes with the chains of a snapshot. Not with `--processes`.", revert);
+    methods.add(
+        "lab_revert",
+        Write,
+        "Restarts all nodes with the chains of a snapshot. Not with `--processes` or `--data-dir`.",
+        revert,
+    );
 }
 
 impl<P> Call<P> {
     /// Has the cluster carry out a command. Returns what it did, in words.
     async fn run(&self, command: UserCommand) -> Result<String, RpcError> {
-        let run =
-            self.server.commands.as_ref().ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster --rpc`"))?;
+        let run = self.server.commands.as_ref().ok_or(RpcError::Unsupported("this is a single node: use `rumormill cluster`"))?;
         let (request, reply) = CommandRequest::with_reply(command);
         run(request);
         reply.await.map_err(|_| RpcError::Rejected("the run has ended".to_owned()))?.map_err(RpcError::Rejected)
@@ -199,7 +203,11 @@ struct Depth {
 
 async fn reorg(call: Call<Depth>) -> Result<String, RpcError> {
     let (client, depth) = (call.client()?, call.parameters.depth);
-    rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected).inspect(|_| call.note(Command::MineBlock))
+    let description = rumormill_scenario::run::reorg(&client, depth).await.map_err(RpcError::Rejected)?;
+    if let Some(run) = &call.server.commands {
+        run(CommandRequest::omitted("the reorgs that were made on request"));
+    }
+    Ok(description)
 }
 
 async fn snapshot(call: Call<NoParameters>) -> Result<String, RpcError> {

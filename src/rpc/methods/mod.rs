@@ -13,7 +13,8 @@ pub(super) mod overview;
 pub(super) mod payments;
 mod positions;
 
-pub(super) use events::{Feed, SUBSCRIBE, UNSUBSCRIBE};
+pub(crate) use events::SUBSCRIBE;
+pub(super) use events::{Feed, UNSUBSCRIBE};
 
 use super::Context;
 use super::limits::SUBSCRIPTIONS;
@@ -357,6 +358,11 @@ impl Methods {
         let method = entry.method.as_ref().ok_or(RpcError::Unsupported("this method needs a WebSocket"))?;
         method(Arc::clone(&self.server), node, parameters).await
     }
+}
+
+/// The OpenRPC document of this version.
+pub(crate) fn document() -> Value {
+    methods().1
 }
 
 /// All methods, and the document that describes them.

@@ -49,6 +49,8 @@ struct NodeSummary {
     state: &'static str,
     height: u64,
     peers: usize,
+    /// Where it listens for peers.
+    address: String,
 }
 
 async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
@@ -58,6 +60,7 @@ async fn list(call: Call<NoParameters>) -> Result<Vec<NodeSummary>, RpcError> {
         state: node.state.into(),
         height: node.height,
         peers: ready_peers(node),
+        address: node.address.clone(),
     };
     Ok(call.server.run.snapshot().nodes.iter().map(line).collect())
 }
@@ -348,7 +351,9 @@ async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
             )));
         }
     }
-    call.note(Command::MineBlock);
+    for _ in 0..count {
+        call.note(Command::MineBlock);
+    }
     let mut events = client.events();
     let mined = async {
         let mut ids = Vec::new();

@@ -2,6 +2,7 @@
 
 use super::{TIMEOUT, rumormill, run};
 use rumormill::rpc::client::Client;
+use serde_json::Value;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -55,4 +56,38 @@ pub(crate) fn with_client<T>(home: &Path, work: impl AsyncFnOnce(Client) -> T) -
 pub(crate) fn mine(home: &Path, blocks: u32) {
     let parameters = serde_json::json!({ "blocks": blocks });
     with_client(home, async |client| client.call::<Vec<String>>("mining_mine", parameters).await.unwrap());
+}
+
+/// Runs a command to its end, with `home` as its working directory. Returns the exit code, standard output and standard error.
+pub(crate) fn run_in(home: &Path, line: &str) -> (Option<i32>, String, String) {
+    let mut command = program(home);
+    command.current_dir(home).args(shell_words::split(line).unwrap());
+    run(command)
+}
+
+/// The output of a command that must succeed.
+pub(crate) fn output_of(home: &Path, line: &str) -> String {
+    let (code, output, errors) = run_in(home, line);
+    assert_eq!(code, Some(0), "{line}: {output}{errors}");
+    output
+}
+
+/// Starts a command without a dashboard, with `home` as its working directory.
+pub(crate) fn start_in(home: &Path, line: &str) -> Background {
+    let mut command = program(home);
+    command.current_dir(home).args(shell_words::split(line).unwrap()).arg("--headless");
+    Background(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
+}
+
+/// Calls a method with `rumormill rpc` until its result is the wanted one, and returns that.
+pub(crate) fn result_when(home: &Path, call: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        let (_, output, errors) = run_in(home, &format!("rpc {call}"));
+        match serde_json::from_str(&output) {
+            Ok(result) if is_wanted(&result) => return result,
+            _ => assert!(Instant::now() < deadline, "{call}: {output}{errors}"),
+        }
+        std::thread::sleep(Duration::from_millis(50));
+    }
 }

@@ -350,6 +350,7 @@ impl App {
                 }
             }
             Action::Publish => return Some(UserCommand::Publish(self.ui.node)),
+            Action::Mine => return Some(UserCommand::Mine { node: self.ui.node, blocks: 1 }),
             Action::Traffic => return Some(UserCommand::ToggleTraffic),
             Action::Pay => self.popup = Some(payment::form(&self.ui)),
             Action::NextView => self.open(self.current.step(1, &self.ui.snapshot), false),

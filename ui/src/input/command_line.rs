@@ -11,7 +11,7 @@ use crate::keys::{Action, Requires};
 use crate::state::{RenderContext, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
-use rumormill_scenario::limits::DEFAULT_FEE;
+use rumormill_scenario::limits::{DEFAULT_FEE, MAX_MINED_BLOCKS};
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::read_fault;
 use rumormill_scenario::state::model::{ChainBlock, ClassTopology, UserCommand};
@@ -156,6 +156,13 @@ const COMMANDS: &[Command] = &[
             send(UserCommand::Topology(topology))
         },
     ),
+    command("mine", "[NODE] [BLOCKS]", Requires::Peers, "has a node mine blocks now, as in mine 3", |arguments| {
+        let blocks = arguments.take(Kind::Number, |text, _| text.parse().ok()).unwrap_or(1);
+        if !(1..=MAX_MINED_BLOCKS).contains(&blocks) {
+            return Err(format!("mine takes 1 to {MAX_MINED_BLOCKS} blocks"));
+        }
+        send(UserCommand::Mine { node: arguments.node(), blocks })
+    }),
     command("publish", "[NODE]", Requires::Peers, "publishes a test message from a node", |arguments| {
         send(UserCommand::Publish(arguments.node()))
     }),

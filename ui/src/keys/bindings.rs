@@ -204,6 +204,7 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Publish, "publish", &[ch('M')]).requires(Peers).help(
         "Publishes a test message from the selected node; the Messages view shows its path and the time to reach all nodes",
     ),
+    bind(Action::Mine, "mine", &[ch('N')]).requires(Peers).help("Has the selected node mine a new block now, even if it isn't a miner"),
     hint(Action::Pay, "pay", &[ch('$')])
         .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Payments])
         .requires(Peers)

@@ -131,6 +131,7 @@ pub(crate) enum Action {
     PreviousCandidate,
     PreviousCommand,
     NextCommand,
+    Mine,
 }
 
 impl Action {

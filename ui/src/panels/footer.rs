@@ -30,7 +30,7 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
         Action::Undo => !ctx.snapshot.faults.is_empty(),
         Action::Diagram => ctx.snapshot.sequence.is_some() && !(ctx.snapshot.is_chainless && ctx.ui.shows_diagram()),
-        Action::Pay | Action::DoubleSpend | Action::HashPower => !ctx.snapshot.is_chainless,
+        Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !ctx.snapshot.is_chainless,
         _ => true,
     };
     let is_on_stage = ctx.ui.stage().is_some() && matches!(mode, InputMode::View(_));

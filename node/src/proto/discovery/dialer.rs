@@ -143,7 +143,8 @@ impl Discovery {
             let Some(neighbors) = &neighbors else { return true };
             neighbors.iter().any(|(id, listens)| *listens == Some(address) && !connected.contains(id))
         };
-        let linked = |address: SocketAddr, id: Option<&NodeId>| wanted(address, id) && is_neighbor(address);
+        let uses_book = !cx.config.dials_only_given;
+        let linked = |address: SocketAddr, id: Option<&NodeId>| uses_book && wanted(address, id) && is_neighbor(address);
         let book = &mut self.book;
         let mut due = book.take_anchors(free, &linked);
         cx.metrics.add(Metric::AnchorsDialed, due.len() as u64);

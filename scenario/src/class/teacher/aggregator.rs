@@ -77,7 +77,12 @@ impl SourceTable {
     /// The name of a node on this dashboard. The source is added if another one has a node with this name.
     fn name(&self, source: &SourceName, node: u32) -> String {
         let name = |entry: &Source| entry.names.get(node as usize).cloned();
-        let Some(name) = self.sources.get(source).and_then(name) else { return source.to_string() };
+        let name = match self.sources.get(source).and_then(name) {
+            Some(name) => name,
+            None if node == 0 => return source.to_string(),
+            // It was added to its cluster after the header.
+            None => format!("n{node}"),
+        };
         let is_taken = self.sources.iter().any(|(other, entry)| other != source && entry.names.contains(&name));
         if is_taken { format!("{name} {source}") } else { name }
     }
@@ -150,6 +155,9 @@ impl Aggregator {
         if let Some(entry) = lock(&self.state).sources.get_mut(source) {
             (entry.is_local, entry.has_history) = (is_local, history.is_some());
         }
+        if let Some(first) = nodes.first() {
+            self.give_first_row_to(source, *first);
+        }
         // The latest line is the best measure of the source's clock.
         let now = self.local_time(source, latest);
         let nodes: Vec<u32> = nodes.into_iter().filter_map(|node| self.node(source, node)).collect();
@@ -159,6 +167,18 @@ impl Aggregator {
             let (at, history) = history.take().map_or((now, Value::Null), |(at, history)| (self.local_time(source, at), history));
             (self.output)(Record::Control { at, control: RunEvent::History { node, history } });
         }
+    }
+
+    /// [`Aggregator::add`] expects node 0, but that may have been removed from its cluster, or the user may have named another.
+    fn give_first_row_to(&self, source: &SourceName, node: u32) {
+        let mut state = lock(&self.state);
+        let Some(entry) = state.sources.get_mut(source).filter(|entry| node > 0 && entry.nodes.len() == 1) else { return };
+        let Some(row) = entry.nodes.remove(&0) else { return };
+        entry.nodes.insert(node, row);
+
+        let name = state.name(source, node);
+        drop(state);
+        self.control(RunEvent::Named { node: row, name });
     }
 
     fn read(&self, source: &SourceName, json: &str) -> Option<Record> {

@@ -120,7 +120,10 @@ impl Class {
                 self.member(*node, snapshot)?;
                 Err("the topology decides how members are linked: type :topology ring, or cut a link with c".to_owned())
             }
-            UserCommand::Pay { node, .. } | UserCommand::Replace { node, .. } | UserCommand::Publish(node) => {
+            UserCommand::Pay { node, .. }
+            | UserCommand::Replace { node, .. }
+            | UserCommand::Mine { node, .. }
+            | UserCommand::Publish(node) => {
                 self.member(*node, snapshot)?;
                 Err(format!("only its user can do that: {} runs on another machine", snapshot.node_name(*node)))
             }

@@ -2,24 +2,28 @@
 
 use super::NodeAction;
 use super::sockets::{Launcher, NodeStart, RunningNode};
+use crate::limits::STOP;
 use crate::run::node_factory::{NodeFactory, NodePlan, node_keys};
 use rumormill_node::Node;
 use rumormill_node::chain::NodeId;
 use rumormill_node::net::{NodeClient, StartError, Workers};
 use rumormill_node::proto::{Command, EventSink};
-use rumormill_node::store::{AddressFile, DiskSwitch, SharedStore, Store};
+use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError};
 use rumormill_node::util::lock;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 
 /// Makes the random seeds of a node's runs differ.
 const RUN_SEED_FACTOR: u64 = 0xd1b5_4a32_d192_ed03;
+/// How often a locked data directory is tried.
+const LOCK_RETRY: Duration = Duration::from_millis(20);
 
 /// Where a node keeps its data; outlives the node.
 #[derive(Clone)]
@@ -35,6 +39,27 @@ impl Storage {
         let disk = DiskSwitch::default();
         let store = SharedStore::new(store).with_disk(disk.clone(), path);
         Self { store, addresses: addresses.with_disk(disk.clone()), disk }
+    }
+
+    /// Opens or creates the data directory of a node, and locks it.
+    pub(super) fn open(factory: &NodeFactory, node: u32, path: &Path) -> Result<(Self, DataDirectory), StoreError> {
+        let directory = lock_when_free(path)?;
+        let mut store = DiskStore::open(path, &factory.spec)?;
+        if store.load()?.is_none() {
+            factory.preload(node, &mut store)?;
+        }
+        Ok((Self::new(Box::new(store), AddressFile::in_directory(path), path.to_owned()), directory))
+    }
+}
+
+/// The process of a node outlives a killed launcher for a moment.
+fn lock_when_free(path: &Path) -> Result<DataDirectory, StoreError> {
+    let deadline = Instant::now() + STOP;
+    loop {
+        match DataDirectory::open(path) {
+            Err(StoreError::Locked { .. }) if Instant::now() < deadline => std::thread::sleep(LOCK_RETRY),
+            result => return result,
+        }
     }
 }
 
@@ -145,10 +170,37 @@ pub(super) fn storage(factory: &NodeFactory, node: u32) -> Storage {
     Storage::new(Box::new(factory.store(node)), AddressFile::in_memory(), PathBuf::from(format!("n{node}")))
 }
 
+/// Finds the data of a node, or says why it can't be opened.
+pub(super) type StorageSource = Box<dyn Fn(&NodeFactory, u32) -> Result<Storage, String>>;
+
+pub(super) fn in_memory(all: AllStorage) -> StorageSource {
+    Box::new(move |_, node| all.borrow().get(node as usize).cloned().ok_or_else(|| "the node does not exist".to_owned()))
+}
+
+/// Gives each node a directory within this one. It stays open while the node is down, because a killed node may not have let go yet.
+pub(super) fn on_disk(directory: PathBuf) -> StorageSource {
+    let opened = RefCell::new(BTreeMap::new());
+    Box::new(move |factory, node| {
+        let mut opened = opened.borrow_mut();
+        let (storage, _) = match opened.entry(node) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let storage = Storage::open(factory, node, &node_directory(&directory, node));
+                entry.insert(storage.map_err(|error| error.to_string())?)
+            }
+        };
+        Ok(storage.clone())
+    })
+}
+
+pub(super) fn node_directory(cluster: &Path, node: u32) -> PathBuf {
+    cluster.join(format!("n{node}"))
+}
+
 /// Starts nodes in this process.
-pub(super) fn launcher(storage: AllStorage, clients: NodeClients, workers: Workers, runtime: Handle) -> Launcher {
+pub(super) fn launcher(source: StorageSource, clients: NodeClients, workers: Workers, runtime: Handle) -> Launcher {
     Box::new(move |factory, start, events| {
-        let storage = storage.borrow().get(start.node as usize).cloned().ok_or("the node does not exist")?;
+        let storage = source(factory, start.node)?;
         let node = LocalNode::start(factory, start, events, storage, workers.clone());
         let node = runtime.block_on(node).map_err(|error| error.to_string())?;
         let address = node.handle.address().ok_or("the node does not listen")?;

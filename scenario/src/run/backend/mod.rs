@@ -68,7 +68,12 @@ pub enum Action {
 impl Action {
     /// Whether nodes may reach other ones afterwards than before.
     pub(super) fn changes_network(&self) -> bool {
-        !matches!(self, Self::Transfer(_) | Self::Pay(_) | Self::Control(_, NodeAction::Command(Command::Publish { .. })))
+        !matches!(
+            self,
+            Self::Transfer(_)
+                | Self::Pay(_)
+                | Self::Control(_, NodeAction::Command(Command::Publish { .. } | Command::MineBlock))
+        )
     }
 }
 

@@ -13,7 +13,7 @@ use rumormill_node::net::Workers;
 use rumormill_node::proto::{Command, EventSink, ProtocolFactories, Time};
 use rumormill_node::store::SharedStore;
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -61,15 +61,33 @@ struct Slot {
     shutting_down: bool,
 }
 
-/// Nodes on loopback ports that the system picks, in real time.
+/// Where nodes listen when they first start.
+enum Ports {
+    From(u16),
+    Preferred(Vec<Option<u16>>),
+}
+
+impl Ports {
+    /// `None`: on any free port.
+    fn address(&self, node: u32) -> Option<SocketAddr> {
+        let port = match self {
+            Self::From(first) => first.checked_add(node.try_into().ok()?)?,
+            Self::Preferred(ports) => (*ports.get(node as usize)?)?,
+        };
+        Some(SocketAddr::from((Ipv4Addr::LOCALHOST, port)))
+    }
+}
+
+/// Nodes on loopback ports, in real time.
 ///
-/// Do not use it inside the runtime: it blocks. Dropping it ends all nodes and removes the data of their processes.
+/// Do not use it inside the runtime: it blocks. Dropping it ends all nodes and removes their temporary data.
 pub struct SocketBackend {
     // Dropped before the launcher, which owns the directory of their data.
     nodes: Vec<Slot>,
     launcher: Launcher,
+    ports: Ports,
     factory: NodeFactory,
-    /// Of nodes in this process.
+    /// Of nodes that keep their data in memory.
     storage: Option<AllStorage>,
     stores: Vec<SharedStore>,
     clients: NodeClients,
@@ -82,8 +100,24 @@ impl SocketBackend {
     /// Creates nodes in this process; none of them is running yet.
     pub fn in_process(preset: &Preset, protocols: ProtocolFactories, workers: Workers, runtime: Handle) -> Self {
         let (storage, clients) = (AllStorage::default(), NodeClients::default());
-        let launcher = |_| in_process::launcher(storage.clone(), clients.clone(), workers, runtime);
-        let mut backend = Self::new(preset, Some(storage.clone()), launcher);
+        let launcher = in_process::launcher(in_process::in_memory(storage.clone()), clients.clone(), workers, runtime);
+        let mut backend = Self::new(preset, clock_time().as_millis(), Some(storage), launcher);
+        backend.factory.protocols = protocols;
+        Self { clients, ..backend }
+    }
+
+    /// The same with data that stays in `directory`. `start_ms` is when its first run began; see [`Backend::start_ms`].
+    pub fn in_process_at(
+        directory: PathBuf,
+        start_ms: u64,
+        preset: &Preset,
+        protocols: ProtocolFactories,
+        workers: Workers,
+        runtime: Handle,
+    ) -> Self {
+        let clients = NodeClients::default();
+        let launcher = in_process::launcher(in_process::on_disk(directory), clients.clone(), workers, runtime);
+        let mut backend = Self::new(preset, start_ms, None, launcher);
         backend.factory.protocols = protocols;
         Self { clients, ..backend }
     }
@@ -91,14 +125,30 @@ impl SocketBackend {
     /// Creates nodes that run as processes of `program`, which is this one, and keep their data in `directory`. None of them is
     /// running yet.
     pub fn processes(preset: &Preset, program: PathBuf, directory: RunDirectory) -> Self {
-        Self::new(preset, None, |start_ms| processes::launcher(preset, start_ms, program, directory))
+        let start_ms = clock_time().as_millis();
+        Self::new(preset, start_ms, None, processes::launcher(preset, start_ms, program, directory))
     }
 
-    fn new(preset: &Preset, storage: Option<AllStorage>, launcher: impl FnOnce(u64) -> Launcher) -> Self {
-        let start_ms = clock_time().as_millis();
+    /// The same with data that stays in `directory`, as in [`SocketBackend::in_process_at`].
+    pub fn processes_at(directory: PathBuf, start_ms: u64, preset: &Preset, program: PathBuf) -> Self {
+        Self::new(preset, start_ms, None, processes::launcher(preset, start_ms, program, directory))
+    }
+
+    /// Has the nodes listen on consecutive ports. A node whose port is in use doesn't start.
+    pub fn set_first_port(&mut self, port: u16) {
+        self.ports = Ports::From(port);
+    }
+
+    /// Has each node listen on the port with its index, or else on any free one.
+    pub fn prefer_ports(&mut self, ports: Vec<Option<u16>>) {
+        self.ports = Ports::Preferred(ports);
+    }
+
+    fn new(preset: &Preset, start_ms: u64, storage: Option<AllStorage>, launcher: Launcher) -> Self {
         let mut backend = Self {
             nodes: Vec::new(),
-            launcher: launcher(start_ms),
+            launcher,
+            ports: Ports::Preferred(Vec::new()),
             factory: NodeFactory::new(preset, Some(start_ms)),
             storage,
             stores: Vec::new(),
@@ -126,7 +176,14 @@ impl SocketBackend {
         }
         slot.start.run += 1;
         slot.shutting_down = false;
-        let (running, address) = (self.launcher)(&self.factory, &slot.start, self.events.clone())?;
+
+        let launch = |address| (self.launcher)(&self.factory, &NodeStart { address, ..slot.start.clone() }, self.events.clone());
+        let (running, address) = match (slot.start.address, self.ports.address(node)) {
+            (None, Some(preferred)) if matches!(self.ports, Ports::Preferred(_)) => {
+                launch(Some(preferred)).or_else(|_| launch(None))
+            }
+            (last, first) => launch(last.or(first)),
+        }?;
         slot.running = Some(running);
         slot.start.address = Some(address);
         Ok(())

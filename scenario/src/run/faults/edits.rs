@@ -1,5 +1,5 @@
-//! Faults that change a run for good: added and removed nodes and links, and the speed of miners. Single payments and double
-//! spends begin here too.
+//! Faults that change a run for good: added and removed nodes and links, and the speed of miners. Single payments, blocks on
+//! request and double spends begin here too.
 
 use super::FaultScheduler;
 use crate::limits::{MAX_SIMULATED_NODES, MAX_TRIES};
@@ -8,18 +8,23 @@ use crate::run::backend::{Action, NodeAction};
 use rumormill_node::link::{LinkConditions, MILLION};
 use rumormill_node::proto::{Command, Mining};
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::repeat_n;
 use std::time::Duration;
 
 /// What differs from the plan. A node that starts again has the configuration of the plan, and is told these again.
 pub(super) struct Edits {
     /// Added links, each with the node that dials first.
-    links: BTreeSet<(u32, u32)>,
+    pub(super) links: BTreeSet<(u32, u32)>,
+    /// Nodes that were removed at some time. Those that should run have been added again.
+    pub(super) removed_nodes: BTreeSet<u32>,
     /// Both directions of removed links. They are cut, because their nodes still dial each other.
     pub(super) removed_links: BTreeSet<(u32, u32)>,
     /// Changed hashes per second.
-    hash_rates: BTreeMap<u32, u64>,
+    pub(super) hash_rates: BTreeMap<u32, u64>,
     planned_rates: Vec<u64>,
     has_proof_of_work: bool,
+    /// A chain without miners has proofs of work too.
+    mines_on_request: bool,
     adversaries: BTreeSet<u32>,
     pub(super) added_links: LinkConditions,
 }
@@ -28,10 +33,12 @@ impl Edits {
     pub(super) fn new(plan: &Plan) -> Self {
         Self {
             links: BTreeSet::new(),
+            removed_nodes: BTreeSet::new(),
             removed_links: BTreeSet::new(),
             hash_rates: BTreeMap::new(),
             planned_rates: plan.hash_rates.clone(),
             has_proof_of_work: plan.has_proof_of_work,
+            mines_on_request: plan.has_proof_of_work || plan.block_time.is_zero(),
             adversaries: plan.adversaries.clone(),
             added_links: plan.added_links,
         }
@@ -83,7 +90,12 @@ impl FaultScheduler {
             Fault::DoubleSpend { attacker, .. } if self.edits.hash_rate(attacker) == 0 => {
                 format!("{} does not mine: give it hash power first", name(attacker))
             }
-            Fault::DoubleSpend { attacker: node, .. } | Fault::Pay { from: node, .. } => return self.check_running(node),
+            Fault::Mine { .. } if !self.edits.mines_on_request => {
+                "only a block with proof of work can be mined on request".to_owned()
+            }
+            Fault::DoubleSpend { attacker: node, .. } | Fault::Pay { from: node, .. } | Fault::Mine { node, .. } => {
+                return self.check_running(node);
+            }
             _ => return Ok(()),
         })
     }
@@ -101,6 +113,23 @@ impl FaultScheduler {
         (0..self.count).filter(|other| *other != node && self.is_running(*other)).map(|other| self.edits.hash_rate(other)).sum()
     }
 
+    pub(super) fn open_link(&mut self, from: u32, to: u32) {
+        for pair in [(from, to), (to, from)] {
+            self.default_links.entry(pair).or_insert(self.edits.added_links);
+            self.linked.insert(pair);
+            self.edits.removed_links.remove(&pair);
+        }
+    }
+
+    pub(super) fn remove_link(&mut self, from: u32, to: u32) {
+        for pair in [(from, to), (to, from)] {
+            self.default_links.entry(pair).or_insert(self.edits.added_links);
+            self.linked.remove(&pair);
+            self.edits.links.remove(&pair);
+            self.edits.removed_links.insert(pair);
+        }
+    }
+
     /// Carries out an edit.
     pub(super) fn edit(&mut self, at: Duration, fault: &Fault) {
         match *fault {
@@ -113,15 +142,17 @@ impl FaultScheduler {
                 self.grow(node + 1);
                 self.release(at, &node.into());
             }
-            Fault::Remove(ref nodes) => self.should_run.retain(|node| !nodes.contains(*node)),
+            Fault::Remove(ref nodes) => {
+                self.should_run.retain(|node| !nodes.contains(*node));
+                self.edits.removed_nodes.extend(nodes.iter(self.count));
+            }
             Fault::Unlink { from, to } => {
-                for pair in [(from, to), (to, from)] {
-                    self.actions.push(Action::Disconnect(pair.0, pair.1));
-                    self.default_links.entry(pair).or_insert(self.edits.added_links);
-                    self.linked.remove(&pair);
-                    self.edits.links.remove(&pair);
-                    self.edits.removed_links.insert(pair);
-                }
+                self.actions.extend([Action::Disconnect(from, to), Action::Disconnect(to, from)]);
+                self.remove_link(from, to);
+            }
+            Fault::Mine { blocks, node } => {
+                let mine = Action::Control(node, NodeAction::Command(Command::MineBlock));
+                self.actions.extend(repeat_n(mine, blocks as usize));
             }
             Fault::HashPower { share, node } => {
                 let (others, rest) = (u128::from(self.other_hash_rate(node)), u128::from(MILLION.saturating_sub(share).max(1)));
@@ -136,10 +167,8 @@ impl FaultScheduler {
             _ => {}
         }
         let links = fault.new_links(self.count);
-        for pair in links.iter().flat_map(|&(from, to)| [(from, to), (to, from)]) {
-            self.default_links.entry(pair).or_insert(self.edits.added_links);
-            self.linked.insert(pair);
-            self.edits.removed_links.remove(&pair);
+        for (from, to) in &links {
+            self.open_link(*from, *to);
         }
         self.update_network(fault.changes_links());
         // After the start of a new node, and after the end of a cut.

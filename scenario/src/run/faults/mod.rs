@@ -7,6 +7,7 @@
 mod edits;
 mod network_state;
 mod random;
+mod restore;
 mod status;
 mod traffic;
 

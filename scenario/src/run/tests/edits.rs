@@ -1,6 +1,7 @@
 //! Changes of a running cluster: its nodes, its links and its hash power.
 
 use super::*;
+use crate::preset::TimelineEntry;
 
 fn inject(faults: impl IntoIterator<Item = Fault>) -> Vec<UserCommand> {
     faults.into_iter().map(|fault| UserCommand::inject(fault, None)).collect()
@@ -90,4 +91,25 @@ fn cluster_on_sockets_takes_the_same_changes() {
     let mut backend = SocketBackend::in_process(&preset, ProtocolFactories::default(), Workers::new(2), runtime.handle().clone());
     let run = run(&mut backend, &Plan::new(&preset), Speed::REAL, inject(edits()));
     assert_eq!(run.outcome.tips.groups[0].2, [0, 1, 2, 4], "{}", run.outcome.tips);
+}
+
+#[test]
+fn node_without_hash_power_mines_on_request_and_a_saved_preset_repeats_that() {
+    let mut commands = inject([Fault::Add { node: 4, to: 0.into() }]);
+    commands.push(UserCommand::Mine { node: 4, blocks: 3 });
+    assert_eq!(mined(&simulate(&quiet(), 7, Speed::FULL, commands), 4), 3);
+
+    let entry = |text| TimelineEntry { at: Duration::from_secs(1), fault: crate::read_fault(text, 5).unwrap() };
+    let add = TimelineEntry { at: Duration::ZERO, fault: crate::read_fault("add=n4 to=n0", 4).unwrap() };
+    let (text, remark) = crate::preset_with_faults(&Preset::parse("quiet", &quiet()).unwrap(), &[add, entry("mine=3 node=n4")]);
+    assert_eq!(remark, "");
+    assert_eq!(mined(&simulate(&text, 7, Speed::FULL, Vec::new()), 4), 3);
+}
+
+#[test]
+fn one_request_mines_at_most_a_hundred_blocks() {
+    assert!(crate::read_fault("mine=100 node=n0", 4).is_ok());
+    for beyond in ["mine=101 node=n0", "mine=0 node=n0", "mine=1 node=n4"] {
+        assert!(crate::read_fault(beyond, 4).is_err(), "{beyond}");
+    }
 }

@@ -114,3 +114,16 @@ fn saving_again_repeats_nothing() {
         assert_eq!(save(&once).to_toml(), once.to_toml(), "{name}");
     }
 }
+
+#[test]
+fn blocks_on_request_are_saved() {
+    let (timeline, _) = saved("", |runner| {
+        runner.handle_command(UserCommand::Mine { node: 2, blocks: 3 }.into());
+        for _ in 0..101 {
+            runner.handle_command(CommandRequest::sent_to(1, Command::MineBlock));
+        }
+    });
+    let expected = [(3, 2), (100, 1), (1, 1)]
+        .map(|(blocks, node)| format!(r#"{{ at = "0s", fault = {{ mine = {blocks}, node = "n{node}" }} }}"#));
+    assert_eq!(timeline, expected);
+}

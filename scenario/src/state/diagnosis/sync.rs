@@ -206,8 +206,12 @@ fn refused_chain(node: &Node, peer: &Peer) -> Option<String> {
 fn other_clock(node: &Node, peer: &Peer) -> Option<String> {
     let offset = peer.clock_offset.filter(|_| peer.obstacle.is_none())?;
     let difference = format::duration(Duration::from_secs(offset.unsigned_abs()));
-    let side = if offset > 0 { "ahead of" } else { "behind" };
-    Some(format!("{} reports a clock {difference} {side} {}'s, so one will refuse the other's blocks", peer.name, node.name))
+    let (side, slower, faster) =
+        if offset > 0 { ("ahead of", &node.name, &peer.name) } else { ("behind", &peer.name, &node.name) };
+    Some(format!(
+        "{} reports a clock {difference} {side} {}'s, so {slower} will refuse new blocks from {faster}",
+        peer.name, node.name
+    ))
 }
 
 /// Whether a peer has long been ahead by its own account, and the node has no proof that it is right or wrong.

@@ -106,6 +106,11 @@ pub enum UserCommand {
         /// As typed: `127.0.0.1:8081`, a host name with a port, or the name of a node of the cluster.
         address: String,
     },
+    /// Mine blocks at once, whether the node mines or not.
+    Mine {
+        node: u32,
+        blocks: u32,
+    },
 }
 
 impl UserCommand {

@@ -379,6 +379,10 @@ fn check_run_key(app: &mut App, action: Action) {
             act(app, Action::Show(ViewId::Faults));
             assert_eq!(act(app, action), Some(UserCommand::SavePreset));
         }
+        Action::Mine => {
+            app.ui.node = 3;
+            assert_eq!(act(app, action), Some(UserCommand::Mine { node: 3, blocks: 1 }));
+        }
         Action::Publish => {
             app.ui.node = 3;
             assert_eq!(act(app, action), Some(UserCommand::Publish(3)));

@@ -149,7 +149,7 @@ fn high_fee_that_has_to_wait_is_explained() {
     for (selected, is_explained) in [(1, true), (2, false)] {
         snapshot.next_block = Some((1..=selected).map(|number| TxId([number; 32])).collect());
         let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone()));
-        assert_eq!(shown.contains("░ behind an earlier payment"), is_explained, "{shown}");
+        assert_eq!(shown.contains("▒ after its sender's earlier one"), is_explained, "{shown}");
     }
 }
 

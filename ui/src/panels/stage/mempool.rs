@@ -51,7 +51,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let queue = Queue::new(ctx.snapshot);
     let Queue { transfers: waiting, selected, .. } = &queue;
-    let shade = set.choose("░", "+");
+    let shade = set.choose("▒", "+");
 
     let listed = waiting.len() as u64;
     let unlisted = ctx.snapshot.unlisted_waiting();
@@ -91,7 +91,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
     if fit < waiting.len() {
         writer.column(usize::from(divider + DIVIDER)).put("have to wait", theme.label);
     }
-    let legend = format!("  {shade} behind an earlier payment of its sender");
+    let legend = format!("  {shade} after its sender's earlier one");
     if waiting.iter().any(|transfer| queue.is_held_back(transfer)) && writer.room() >= width(&legend) {
         writer.put(&legend, theme.label);
     }

@@ -292,11 +292,11 @@ fn timelines() {
         ),
         (
             fault("1s", "for = \"3s\""),
-            r#"this entry has no fault | { for = "3s" } | wanted: one of pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, random_partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way"#,
+            r#"this entry has no fault | { for = "3s" } | wanted: one of pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, random_partition, clock_skew, nodes, mine, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way"#,
         ),
         (
             fault("1s", "kil = \"n3\""),
-            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, random_partition, clock_skew, nodes, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way",
+            "unknown key `kil` in [timeline.fault] | kil | did you mean `kill`? | allowed: pause, for, kill, restart, join, leave, disk_full, remove, add, to, link, unlink, hash_power, node, pay, from, fee, double_spend, victim, amount, confirmations, wait, give_up, partition, random_partition, clock_skew, nodes, mine, latency, jitter, loss, bandwidth, reorder, duplicate, corrupt, cut, one_way",
         ),
         (
             fault("1s", "join = \"n3\""),

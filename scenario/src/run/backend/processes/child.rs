@@ -9,7 +9,7 @@ use crate::run::node_factory::NodeFactory;
 use crate::state::{EventQueue, Record};
 use rumormill_node::net::{Workers, catch_up_with};
 use rumormill_node::proto::{Command, Event, EventSink, NodeEvent};
-use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, Store};
+use rumormill_node::store::DataDirectory;
 use std::borrow::Cow;
 use std::error::Error;
 use std::future::Future;
@@ -119,12 +119,7 @@ async fn start(setup: &ChildSetup, workers: Workers, events: EventSink) -> Resul
     catch_up_with(setup.now);
     let preset = Preset::parse(&setup.name, &setup.preset)?;
     let factory = NodeFactory::new(&preset, Some(setup.start_ms));
-    let directory = DataDirectory::open(&setup.directory)?;
-    let mut store = DiskStore::open(directory.path(), &factory.spec)?;
-    if store.load()?.is_none() {
-        factory.preload(setup.start.node, &mut store)?;
-    }
-    let storage = Storage::new(Box::new(store), AddressFile::in_directory(directory.path()), setup.directory.clone());
+    let (storage, directory) = Storage::open(&factory, setup.start.node, &setup.directory)?;
     let node = LocalNode::start(&factory, &setup.start, events, storage, workers).await?;
     Ok((node, directory))
 }

@@ -8,6 +8,7 @@ mod process;
 
 pub use child::{read_setup, run_child};
 
+use super::in_process::node_directory;
 use super::sockets::{Launcher, NodeStart};
 use super::system_time;
 use crate::limits::MAX_CHANNEL_LINE;
@@ -26,10 +27,10 @@ use std::path::{Path, PathBuf};
 pub const CHILD_COMMAND: &str = "_child";
 
 /// Starts each node as a process of `program`, with its data in `directory`. `start_ms` is when the run began.
-pub(super) fn launcher(preset: &Preset, start_ms: u64, program: PathBuf, directory: RunDirectory) -> Launcher {
+pub(super) fn launcher(preset: &Preset, start_ms: u64, program: PathBuf, directory: impl AsRef<Path> + 'static) -> Launcher {
     let (name, preset) = (preset.name.clone(), preset.to_toml());
     Box::new(move |_, start, events| {
-        let data = directory.path.join(format!("n{}", start.node));
+        let data = node_directory(directory.as_ref(), start.node);
         let stderr = data.with_extension("errors");
         let (name, preset, now) = (name.clone(), preset.clone(), system_time());
         let setup = ChildSetup { name, preset, start_ms, now, directory: data, start: start.clone() };
@@ -125,6 +126,13 @@ impl RunDirectory {
         entries.filter(move |entry| entry.file_name().to_string_lossy().starts_with(&prefix)).map(|entry| entry.path())
     }
 
+    /// The directories in `parent` whose runs go on, as far as this user can read them.
+    pub fn in_use(parent: &Path) -> impl Iterator<Item = PathBuf> {
+        let entries = fs::read_dir(parent).into_iter().flatten().flatten();
+        let paths = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX)).map(|entry| entry.path());
+        paths.filter(|path| File::open(path.join(LOCK_FILE)).is_ok_and(|file| file.try_lock_shared().is_err()))
+    }
+
     /// Removes abandoned directories next to this one, and returns their paths.
     pub fn remove_abandoned(&self) -> Vec<PathBuf> {
         let parent = self.path.parent().and_then(|parent| fs::read_dir(parent).ok());
@@ -151,6 +159,12 @@ fn owner(path: &Path) -> Option<u32> {
     return Some(std::os::unix::fs::MetadataExt::uid(&metadata));
     #[cfg(not(unix))]
     return Some(u32::from(metadata.is_symlink()));
+}
+
+impl AsRef<Path> for RunDirectory {
+    fn as_ref(&self) -> &Path {
+        &self.path
+    }
 }
 
 impl Drop for RunDirectory {

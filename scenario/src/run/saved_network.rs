@@ -1,0 +1,113 @@
+//! The nodes and links of a run as they are now, from which a later run continues.
+//!
+//! Only lasting changes count. A fault that can be undone ends with its run.
+
+use super::runner::ScenarioRunner;
+use crate::limits::{MAX_SIMULATED_NODES, MAX_TRIES};
+use crate::preset::Preset;
+use crate::state::RunEvent;
+use crate::state::model::LogLevel;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// What differs from the preset. This is part of the format of a cluster's data directory.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SavedNetwork {
+    pub(super) nodes: Vec<SavedNode>,
+    /// Each with the node that dials first.
+    pub(super) added_links: BTreeSet<(u32, u32)>,
+    /// Each with its lower node first.
+    pub(super) removed_links: BTreeSet<(u32, u32)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct SavedNode {
+    pub state: Membership,
+    /// Where it listened last.
+    pub port: Option<u16>,
+    /// Hashes per second; `None`: those of the preset.
+    pub hash_rate: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Membership {
+    Runs,
+    /// It hasn't joined yet.
+    Waits,
+    Removed,
+}
+
+impl SavedNetwork {
+    /// The port of each node by index, if it should run and has listened before.
+    pub fn ports(&self) -> Vec<Option<u16>> {
+        self.nodes.iter().map(|node| node.port.filter(|_| node.state == Membership::Runs)).collect()
+    }
+
+    /// Whether a run of this preset can have saved it.
+    pub fn fits(&self, preset: &Preset) -> bool {
+        let count = u32::try_from(self.nodes.len()).unwrap_or(u32::MAX);
+        let mut links = self.added_links.iter().chain(&self.removed_links);
+        (preset.nodes.count..=MAX_SIMULATED_NODES).contains(&count)
+            && links.all(|(from, to)| from != to && *from < count && *to < count)
+            && self.nodes.iter().all(|node| node.hash_rate <= Some(MAX_TRIES))
+    }
+}
+
+/// Stores the network durably, or says why it can't.
+type Store = Box<dyn FnMut(&SavedNetwork) -> Result<(), String>>;
+
+pub(super) struct Keeper {
+    stored: Option<SavedNetwork>,
+    store: Store,
+    has_failed: bool,
+}
+
+impl ScenarioRunner<'_> {
+    /// Continues with the network of an `earlier` run, and calls `store` whenever it changes. Call it before the run starts.
+    pub fn keep_network(
+        &mut self,
+        earlier: Option<SavedNetwork>,
+        store: impl FnMut(&SavedNetwork) -> Result<(), String> + 'static,
+    ) {
+        if let Some(earlier) = &earlier {
+            self.faults.restore(earlier);
+            let has_new_rate =
+                |(index, node): (u32, &SavedNode)| node.hash_rate.is_some_and(|rate| rate > 0 || index < self.count);
+            if (0..).zip(&earlier.nodes).any(has_new_rate) {
+                self.journal.omitted.insert("the hash power from earlier runs");
+            }
+        }
+        self.keeper = Some(Keeper { stored: earlier, store: Box::new(store), has_failed: false });
+    }
+
+    /// Stores the network if it has changed. After a failure, each call tries again.
+    pub(super) fn store_network(&mut self) {
+        let now = self.now();
+        let Some(keeper) = &mut self.keeper else { return };
+
+        let mut network = self.faults.network();
+        network.added_links.extend(self.journal.links().filter(|(from, to)| !self.faults.is_removed_link(*from, *to)));
+        for (index, node) in (0..).zip(&mut network.nodes) {
+            let earlier = keeper.stored.as_ref().and_then(|stored| stored.nodes.get(index as usize)?.port);
+            node.port = self.backend.address(index).map(|address| address.port()).or(earlier);
+        }
+        if keeper.stored.as_ref() == Some(&network) {
+            return;
+        }
+
+        match (keeper.store)(&network) {
+            Ok(()) => {
+                keeper.stored = Some(network);
+                keeper.has_failed = false;
+            }
+            Err(_) if keeper.has_failed => {}
+            Err(error) => {
+                keeper.has_failed = true;
+                let text = format!("the cluster's nodes and links aren't saved yet: {error}");
+                self.listener.control(now, RunEvent::Notice { text: text.clone() });
+                self.listener.control(now, RunEvent::Log { level: LogLevel::Warn, node: None, target: "store".to_owned(), text });
+            }
+        }
+    }
+}

@@ -1,0 +1,232 @@
+//! A cluster with a data directory stops, and resumes where it was.
+
+use crate::common::TestNodes;
+use crate::common::background::{Background, output_of, program, result_when, run_in, start_in};
+use crate::released::unpack;
+use rand::rngs::ChaCha8Rng;
+use rand::{RngExt, SeedableRng};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::fs;
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+const ACCOUNT: &str = "abababababababababababababababababababababababababababababababab";
+
+/// Three nodes in a line, of which none mines by itself. The timeline has n0 mine two blocks.
+const QUIET: &str = r#"
+title = "Quiet"
+about = "Nothing happens by itself."
+seed = 5
+nodes = { count = 3 }
+topology = { kind = "line" }
+timeline = [{ at = "0s", fault = { mine = 2, node = "n0" } }]
+"#;
+
+fn home_with_preset() -> tempfile::TempDir {
+    let home = tempfile::tempdir().unwrap();
+    fs::write(home.path().join("quiet.toml"), QUIET).unwrap();
+    home
+}
+
+/// Starts a cluster with the directory `lab`, and waits until it answers.
+fn cluster(home: &Path, arguments: &str) -> Background {
+    let cluster = start_in(home, &format!("cluster --data-dir lab {arguments}"));
+    output_of(home, "status lab --wait");
+    cluster
+}
+
+/// Waits until the cluster has exactly these nodes, each with this number of peers, and all at this height. Returns their addresses.
+fn wait_for_network(home: &Path, peers: &[(&str, u64)], height: u64) -> Vec<String> {
+    let wanted: Vec<Value> = peers.iter().map(|(name, peers)| json!([name, peers, height])).collect();
+    let summary = |node: &Value| json!([node["name"], node["peers"], node["height"]]);
+    let nodes =
+        result_when(home, "node_list --node lab", |nodes| nodes.as_array().unwrap().iter().map(summary).eq(wanted.clone()));
+    nodes.as_array().unwrap().iter().map(|node| node["address"].as_str().unwrap().to_owned()).collect()
+}
+
+/// The content of all files below a directory, except the locks, which name the last process.
+fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let mut found = BTreeMap::new();
+    for path in fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()) {
+        if path.is_dir() {
+            found.extend(files(&path));
+        } else if !path.ends_with("lock") {
+            found.insert(path.clone(), fs::read(path).unwrap());
+        }
+    }
+    found
+}
+
+/// The first of some consecutive free ports, below those that the system hands out.
+fn free_ports(count: u16) -> u16 {
+    let start = 20_000 + (std::process::id() % 400) as u16 * 10;
+    let is_free = |first: &u16| (*first..first + count).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
+    (start..30_000).step_by(10).find(is_free).unwrap()
+}
+
+#[test]
+fn nodes_links_ports_and_chains_survive_a_kill_and_the_timeline_is_not_repeated() {
+    let home = home_with_preset();
+    let home = home.path();
+    let port = free_ports(4);
+    let first = cluster(home, &format!("quiet.toml --port {port}"));
+    wait_for_network(home, &[("n0", 1), ("n1", 2), ("n2", 1)], 2);
+
+    for fault in ["add=n3 to=n0,n2", "remove=n1", "link=n0 to=n2", "unlink=n3 to=n2"] {
+        output_of(home, &format!("rpc lab_fault 'fault={fault}'"));
+    }
+    let network = [("n0", 2), ("n2", 1), ("n3", 1)];
+    let addresses = [0, 2, 3].map(|node| format!("127.0.0.1:{}", port + node));
+    assert_eq!(wait_for_network(home, &network, 2), addresses);
+    // The payment is stored with the blocks before it.
+    output_of(home, &format!("faucet 5 --to {ACCOUNT}"));
+    drop(first);
+
+    for arguments in ["--processes", "quiet.toml"] {
+        let _resumed = cluster(home, arguments);
+        assert_eq!(wait_for_network(home, &network, 2), addresses, "{arguments}");
+    }
+
+    let _last = cluster(home, "");
+    output_of(home, "rpc lab_fault 'fault=mine=1 node=n0'");
+    wait_for_network(home, &network, 3);
+    assert_eq!(output_of(home, &format!("balance {ACCOUNT} --node n3")), "5.00\n");
+}
+
+#[test]
+fn twenty_kills_lose_no_accepted_payment() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let rng = &mut ChaCha8Rng::seed_from_u64(85);
+    let pay = || {
+        let (code, id, _) = run_in(home, &format!("faucet 1 --to {ACCOUNT} --node lab"));
+        (code == Some(0)).then(|| id.trim().to_owned())
+    };
+
+    let mut accepted = Vec::new();
+    for kill in 0..20 {
+        let cluster = start_in(home, "cluster hello --data-dir lab --duration 1h --set nodes.mining.block_time=1s");
+        // The first kills strike during the first start. A slow machine must still get some payments through.
+        let longest = if kill < 8 { 15 * (kill + 1) } else { 300 };
+        if kill >= 8 && kill % 2 == 0 {
+            output_of(home, "status lab --wait");
+            accepted.push(pay().expect("a resumed cluster accepts payments"));
+        }
+
+        let is_killed = AtomicBool::new(false);
+        std::thread::scope(|scope| {
+            let payer = scope
+                .spawn(|| std::iter::from_fn(|| (!is_killed.load(Ordering::Relaxed)).then(pay)).flatten().collect::<Vec<_>>());
+            std::thread::sleep(Duration::from_millis(rng.random_range(0..longest)));
+            drop(cluster);
+            is_killed.store(true, Ordering::Relaxed);
+            accepted.extend(payer.join().unwrap());
+        });
+    }
+
+    let _cluster = cluster(home, "");
+    for id in &accepted {
+        result_when(home, &format!("chain_transaction id={id} --node n2"), |found| found["confirmations"].as_u64() > Some(0));
+    }
+}
+
+#[test]
+fn wrong_directories_and_presets_are_refused_and_nothing_is_overwritten() {
+    let home = home_with_preset();
+    let home = home.path();
+    let refused = |arguments: &str, code, words: &str| {
+        let (found, _, errors) = run_in(home, &format!("cluster {arguments} --headless"));
+        assert!(found == Some(code) && errors.contains(words), "{arguments}: {found:?} {errors}");
+    };
+
+    let running = cluster(home, "quiet.toml");
+    refused("--data-dir lab", 1, "is in use by another process");
+    drop(running);
+
+    fs::create_dir(home.join("notes")).unwrap();
+    fs::write(home.join("notes/todo.txt"), "buy milk").unwrap();
+    let before = files(home);
+    refused("hello --data-dir lab", 2, "another preset");
+    refused("--data-dir lab --seed 6", 2, "another preset");
+    refused("--data-dir lab --set nodes.count=4", 2, "another preset");
+    refused("--data-dir lab --engine simulation", 2, "a simulation can't be resumed");
+    refused("--data-dir lab --port 65534", 2, "the highest is 65535");
+    refused("hello --data-dir notes", 2, "todo.txt");
+    refused("hello --engine simulation --port 9000", 2, "a simulation has no sockets");
+    assert!(files(home) == before && !home.join("notes/lock").exists());
+
+    let description = fs::read_to_string(home.join("lab/cluster.json")).unwrap();
+    for (text, words) in [
+        (description.replace("\"format\": 1", "\"format\": 2"), "it has format 2"),
+        (description.replace("\"added_links\": []", "\"added_links\": [[0, 3]]"), "don't fit its preset"),
+        (description[..40].to_owned(), "cannot use"),
+    ] {
+        fs::write(home.join("lab/cluster.json"), &text).unwrap();
+        refused("quiet.toml --data-dir lab", 1, words);
+        assert_eq!(fs::read_to_string(home.join("lab/cluster.json")).unwrap(), text);
+    }
+}
+
+#[test]
+fn moved_directory_needs_neither_its_files_nor_its_ports() {
+    let (old, new) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let preset = QUIET.replace("{ kind = \"line\" }", "{ kind = \"file\", file = \"links.csv\" }");
+    fs::write(old.path().join("quiet.toml"), preset).unwrap();
+    fs::write(old.path().join("links.csv"), "source,target\nn0,n1\nn1,n2\n").unwrap();
+    let network = [("n0", 1), ("n1", 2), ("n2", 1)];
+
+    let first = cluster(old.path(), "quiet.toml");
+    let addresses = wait_for_network(old.path(), &network, 2);
+    output_of(old.path(), &format!("faucet 5 --to {ACCOUNT}"));
+    drop(first);
+    drop(cluster(old.path(), "quiet.toml"));
+
+    fs::rename(old.path().join("lab"), new.path().join("lab")).unwrap();
+    drop(old);
+    let _taken = TcpListener::bind(&addresses[1]);
+    let _moved = cluster(new.path(), "");
+    assert_ne!(wait_for_network(new.path(), &network, 2)[1], addresses[1]);
+}
+
+#[test]
+fn directory_of_format_1_resumes() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/cluster-format-1");
+    fs::create_dir_all(home.join("lab/n0")).unwrap();
+    fs::copy(fixture.join("cluster.json"), home.join("lab/cluster.json")).unwrap();
+    unpack(&fixture.join("n0/chain.redb.gz"), &home.join("lab/n0/chain.redb"));
+
+    // A block has 50 coins for the account, and a payment of 7 more waits. n3 was added, and has to download the chain.
+    let _cluster = cluster(home, "");
+    result_when(home, &format!("chain_account account={ACCOUNT} --node n3"), |account| account["balance"] == 5_700);
+    let names = result_when(home, "node_list", |_| true);
+    assert!(names.as_array().unwrap().iter().map(|node| &node["name"]).eq(["n0", "n2", "n3"]), "{names}");
+}
+
+#[test]
+fn node_is_told_how_to_join_and_finds_the_cluster_again() {
+    let home = home_with_preset();
+    let home = home.path();
+    let first = cluster(home, "quiet.toml");
+    let addresses = wait_for_network(home, &[("n0", 1), ("n1", 2), ("n2", 1)], 2);
+    let directory = home.join("lab").display().to_string();
+
+    let mut nodes = TestNodes::new();
+    let stranger = nodes.start_by(program(home), &["0", &addresses[2], "--ephemeral", "--no-rpc", "--no-mine"]);
+    let is_advice = |text: &String| text.contains("rumormill node --cluster") && text.contains("/lab");
+    nodes.wait("the advice", |known| known[stranger].warnings.iter().any(is_advice));
+    nodes.kill(stranger);
+
+    let guest = nodes.start_by(program(home), &["0", "--cluster", &directory, "--no-rpc", "--no-mine"]);
+    nodes.wait("the chain of the cluster", |known| known[guest].height() == 2);
+    drop(first);
+
+    let _resumed = cluster(home, "");
+    wait_for_network(home, &[("n0", 2), ("n1", 2), ("n2", 1)], 2);
+    output_of(home, "rpc mining_mine --node n2");
+    nodes.wait("a block of the resumed cluster", |known| known[guest].height() == 3);
+}
