@@ -23,7 +23,7 @@ pub(super) async fn wait(node: Option<&str>, token: Option<String>, limit: Durat
                 Err(error) => Err(error),
             };
             match result {
-                // Waiting changes nothing about these.
+                // Waiting won't make the name any less ambiguous.
                 Ok(_) | Err(ClientError::SeveralNodes(_)) => return result,
                 Err(error) => reason = error.to_string(),
             }

@@ -17,7 +17,7 @@ use std::process::ExitCode;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct WatchArguments {
-    /// Nodes to show: ports on this machine, HOST:PORT, data directories, or names in a cluster [default: all of your nodes on this machine, also those that start later, or else your cluster]
+    /// Nodes to show: ports on this machine, HOST:PORT, data directories, or names in a cluster [default: all of your nodes on this machine, including those that start later, or else your cluster]
     #[arg(value_name = "NODE")]
     nodes: Vec<String>,
     /// Run a node that others can join with `rumormill node --join`, and show all that do. The default port is 8080

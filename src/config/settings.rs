@@ -235,11 +235,16 @@ impl Settings {
         (self.rpc && (cfg!(feature = "rpc") || self.rpc_port.is_some())).then_some(listen)
     }
 
+    /// The peers that the user has named, and that the node dials.
+    fn given_peers(&self) -> impl Iterator<Item = &PeerAddress> {
+        let peers = if self.bootstrap { self.peers.as_slice() } else { &[] };
+        peers.iter().chain(&self.join)
+    }
+
     /// The configuration of the protocol, without the keys that presets have too.
     pub(crate) fn protocol(&self) -> Config {
-        let given = self.peers.iter().filter(|_| self.bootstrap).chain(&self.join);
         let (mut bootstrap, mut pinned, mut hosts) = (Vec::new(), Vec::new(), Vec::new());
-        for peer in given {
+        for peer in self.given_peers() {
             match peer.socket_address() {
                 None => hosts.push(HostPeer { host: peer.host.clone(), port: peer.port, node: peer.id }),
                 Some(address) => {
@@ -295,8 +300,7 @@ impl Settings {
     }
 
     fn slots_warning(&self) -> Option<String> {
-        let given = self.peers.iter().filter(|_| self.bootstrap).chain(&self.join);
-        let given = given.map(|peer| (&peer.host, peer.port)).collect::<BTreeSet<_>>().len() as u64;
+        let given = self.given_peers().map(|peer| (&peer.host, peer.port)).collect::<BTreeSet<_>>().len() as u64;
         let slots = self.max_outbound.0;
         (given > slots)
             .then(|| format!("--max-outbound is {slots}, which leaves no room for all given peers. Raise it to {given}"))

@@ -82,7 +82,7 @@ fn unusable(directory: &Path, reason: impl std::fmt::Display) -> CliError {
 pub(crate) struct ClusterDirectory {
     /// Absolute, so that other processes find it.
     pub path: PathBuf,
-    /// The stored preset.
+    /// Its network file is the copy in this directory.
     pub preset: Preset,
     description: Mutex<Description>,
     _lock: DataDirectory,
@@ -120,7 +120,7 @@ impl ClusterDirectory {
         lock(&self.description).clone()
     }
 
-    /// Changes the description, also on disk.
+    /// Changes the description and saves it.
     pub(crate) fn update(&self, change: impl FnOnce(&mut Description)) -> Result<(), String> {
         let mut description = lock(&self.description);
         change(&mut description);

@@ -31,7 +31,9 @@ impl NodeCommands {
         };
         let client = self.clients.lock().await.get(&source).cloned().flatten();
         let Some(client) = client else { return Some(format!("{source} does not answer")) };
-        if let Some(shown) = snapshot.node(node).filter(|_| index > 0) {
+        if index > 0
+            && let Some(shown) = snapshot.node(node)
+        {
             // The name on this dashboard need not be the one in its cluster.
             parameters["node"] = shown.id.as_str().into();
         }

@@ -172,7 +172,8 @@ fn wrong_directories_and_presets_are_refused_and_nothing_is_overwritten() {
 
 #[test]
 fn moved_directory_needs_neither_its_files_nor_its_ports() {
-    let (old, new) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let old = tempfile::tempdir().unwrap();
+    let new = tempfile::tempdir().unwrap();
     let preset = QUIET.replace("{ kind = \"line\" }", "{ kind = \"file\", file = \"links.csv\" }");
     fs::write(old.path().join("quiet.toml"), preset).unwrap();
     fs::write(old.path().join("links.csv"), "source,target\nn0,n1\nn1,n2\n").unwrap();

@@ -41,7 +41,7 @@ pub(super) enum Membership {
 impl SavedNetwork {
     /// The port of each node by index, if it should run and has listened before.
     pub fn ports(&self) -> Vec<Option<u16>> {
-        self.nodes.iter().map(|node| node.port.filter(|_| node.state == Membership::Runs)).collect()
+        self.nodes.iter().map(|node| if node.state == Membership::Runs { node.port } else { None }).collect()
     }
 
     /// Whether a run of this preset can have saved it.

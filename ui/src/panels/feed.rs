@@ -55,7 +55,10 @@ pub(super) fn is_traced(kind: RelayKind) -> bool {
 }
 
 pub(super) fn payment_of<'a>(ui: &'a UiState, relay: &Relay) -> Option<&'a Payment> {
-    ui.summary.payments.get(&relay.key?).filter(|_| relay.kind == RelayKind::Transaction).map(|payment| &**payment)
+    if relay.kind != RelayKind::Transaction {
+        return None;
+    }
+    ui.summary.payments.get(&relay.key?).map(|payment| &**payment)
 }
 
 /// `is_short`: the list is a summary, whose times need no tenths of a second.

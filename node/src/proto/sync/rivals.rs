@@ -60,7 +60,11 @@ impl Synchronizer {
 
     /// The request that takes the place of one for headers, if the peer is on a rival branch.
     pub(super) fn probe(&self, peer: &mut Peer, now: Time) -> Option<Message> {
-        let final_block = self.ledger.final_block().filter(|_| peer.sync.side != Side::Same)?;
+        if peer.sync.side == Side::Same {
+            return None;
+        }
+        let final_block = self.ledger.final_block()?;
+
         // Only its headers can show that the branch has overtaken the main chain.
         let is_heavier = matches!(peer.sync.refused.as_deref(), Some(RefusedChain::Rival { has_more_work: true, .. }));
         if !is_heavier && now >= peer.sync.next_weighing {

@@ -91,7 +91,9 @@ mod tests {
 
     fn started(preset: &Preset, network: Option<&SavedNetwork>) -> FaultScheduler {
         let mut scheduler = FaultScheduler::new(&Plan::new(preset));
-        network.into_iter().for_each(|network| scheduler.restore(network));
+        if let Some(network) = network {
+            scheduler.restore(network);
+        }
         scheduler.start();
         scheduler
     }

@@ -204,7 +204,12 @@ fn refused_chain(node: &Node, peer: &Peer) -> Option<String> {
 }
 
 fn other_clock(node: &Node, peer: &Peer) -> Option<String> {
-    let offset = peer.clock_offset.filter(|_| peer.obstacle.is_none())?;
+    // `refused_chain` has more to say about such a peer.
+    if peer.obstacle.is_some() {
+        return None;
+    }
+
+    let offset = peer.clock_offset?;
     let difference = format::duration(Duration::from_secs(offset.unsigned_abs()));
     let (side, slower, faster) =
         if offset > 0 { ("ahead of", &node.name, &peer.name) } else { ("behind", &peer.name, &node.name) };

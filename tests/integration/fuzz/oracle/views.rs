@@ -78,7 +78,9 @@ impl Views {
         }
         if node == WATCHED {
             self.current.add(&record);
-            if let Some(watcher) = self.watcher.as_mut().filter(|_| self.is_attached) {
+            if self.is_attached
+                && let Some(watcher) = &mut self.watcher
+            {
                 watcher.update(&record);
             }
         }
@@ -123,7 +125,9 @@ impl Views {
         for (node, state) in self.own.iter_mut().filter(|(node, _)| is_awake(**node)) {
             views.push(view(Viewer::Node, state, Some(*node), now));
         }
-        if let Some(watcher) = self.watcher.as_mut().filter(|_| is_awake(WATCHED)) {
+        if is_awake(WATCHED)
+            && let Some(watcher) = &mut self.watcher
+        {
             views.push(view(Viewer::Watcher, watcher, Some(WATCHED), now));
         }
         views

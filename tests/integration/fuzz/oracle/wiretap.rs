@@ -34,7 +34,7 @@ pub(super) struct CurrentRun {
     pub clock_skew_ms: i64,
 }
 
-/// One connection.
+/// What a connection has carried, as seen from this end.
 #[derive(Default)]
 pub(super) struct Wire {
     pub peer: NodeId,

@@ -49,7 +49,8 @@ pub(super) fn tip(exam: &mut Examination<'_>, Subject { index, shown, real }: Su
 
 /// "all 8 nodes agree on block 120", which the header says if it has nothing else to say.
 pub(super) fn agreement(exam: &mut Examination<'_>) {
-    let (snapshot, truth) = (&exam.view.snapshot, exam.truth);
+    let snapshot = &exam.view.snapshot;
+    let truth = exam.truth;
     if snapshot.fork().is_some()
         || snapshot.nodes.iter().any(|node| matches!(node.state, NodeState::Lagging | NodeState::Syncing))
     {
@@ -74,7 +75,8 @@ struct Parting {
 
 /// "fork since block 80"
 pub(super) fn fork(exam: &mut Examination<'_>) {
-    let (snapshot, truth) = (&exam.view.snapshot, exam.truth);
+    let snapshot = &exam.view.snapshot;
+    let truth = exam.truth;
     let public = snapshot.nodes.iter().filter(|node| !node.hides_blocks());
     let ledgers: Vec<&Ledger> = public.filter_map(|node| truth.node(node.index)).map(|node| node.ledger()).collect();
 
@@ -125,9 +127,13 @@ pub(super) fn split(exam: &mut Examination<'_>) {
 
 /// Each hop of a recent block or payment.
 pub(super) fn paths(exam: &mut Examination<'_>) {
-    let (snapshot, truth) = (&exam.view.snapshot, exam.truth);
+    let snapshot = &exam.view.snapshot;
+    let truth = exam.truth;
     for relay in snapshot.relays.iter().filter(|relay| snapshot.clock.elapsed.saturating_sub(relay.at) <= 2 * SAMPLE) {
-        let Some(key) = relay.key.filter(|_| relay.note.is_empty()) else { continue };
+        if !relay.note.is_empty() {
+            continue;
+        }
+        let Some(key) = relay.key else { continue };
         let start = key.to_le_bytes();
         let mut lowest = [0; 32];
         lowest[..8].copy_from_slice(&start);

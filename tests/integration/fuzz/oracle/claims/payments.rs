@@ -47,10 +47,14 @@ pub(super) fn mempool(exam: &mut Examination<'_>, Subject { index, shown, real }
 
 /// Each payment's status is that of the node that reported it.
 pub(super) fn statuses(exam: &mut Examination<'_>) {
-    let (snapshot, truth) = (&exam.view.snapshot, exam.truth);
+    let snapshot = &exam.view.snapshot;
+    let truth = exam.truth;
     for payment in &snapshot.payments {
         let index = exam.index(payment.node);
-        let Some(node) = truth.node(index).filter(|_| !truth.scenario.is_adversary(index)) else { continue };
+        if truth.scenario.is_adversary(index) {
+            continue;
+        }
+        let Some(node) = truth.node(index) else { continue };
         // A killed node forgets the payments that it only passed on, and says nothing more about them.
         let uptime = truth.now().since(*truth.tape(index).starts.last().unwrap());
         if snapshot.clock.elapsed.saturating_sub(payment.since()) + SAMPLE > uptime {
@@ -68,7 +72,8 @@ pub(super) fn statuses(exam: &mut Examination<'_>) {
 
 /// The stage's panel of waiting payments.
 pub(super) fn next_block(exam: &mut Examination<'_>) {
-    let (snapshot, truth) = (&exam.view.snapshot, exam.truth);
+    let snapshot = &exam.view.snapshot;
+    let truth = exam.truth;
     if snapshot.stage.is_none() {
         return;
     }

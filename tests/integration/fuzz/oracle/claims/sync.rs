@@ -96,7 +96,8 @@ fn stalled(exam: &mut Examination<'_>, Subject { index, shown, real }: Subject<'
 
 /// An average can't exceed the busiest of the last seconds, and means nothing once the blocks have stopped.
 fn speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) {
-    let (truth, sync) = (exam.truth, &shown.sync);
+    let truth = exam.truth;
+    let sync = &shown.sync;
     if sync.blocks_per_second == 0.0 && sync.eta.is_none() {
         return;
     }
@@ -113,7 +114,8 @@ fn speed(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subject<'_>) 
 
 /// "downloaded 120 blocks in 4 s"
 fn downloaded(exam: &mut Examination<'_>, index: u32) {
-    let (truth, view) = (exam.truth, exam.view);
+    let truth = exam.truth;
+    let view = exam.view;
     let tape = truth.tape(index);
     for incident in view.journal.iter().filter(|incident| view.only.is_some() && incident.at > truth.ago(SAMPLE)) {
         let Happening::Downloaded { blocks, time } = incident.what else { continue };
@@ -146,7 +148,8 @@ fn cannot_follow(exam: &mut Examination<'_>, Subject { index, shown, .. }: Subje
 
 /// A better chain that the node has long refused is a problem, and decides the status if most peers are on its side.
 fn refused_chains(exam: &mut Examination<'_>, subject: Subject<'_>) {
-    let (truth, Subject { index, shown, .. }) = (exam.truth, subject);
+    let truth = exam.truth;
+    let Subject { index, shown, .. } = subject;
     let is_from_future = |peer: &u32| {
         truth.has_held_for(Fact::FromTheFuture(index, *peer), CATCHING_UP) && has_been_better(exam, subject, *peer, NEWS)
     };
