@@ -160,3 +160,5 @@ pub const MAX_NODE_NAME: usize = 16;
 
 /// Keys on which the nodes have to agree that a run remembers. They take at most 70 MB, and usually a quarter of that.
 pub(crate) const AGREED_KEYS: usize = 100_000;
+/// Nodes of the largest cluster in which each counts the messages of its peers by kind. That takes half a kilobyte for each connection.
+pub(crate) const DETAILED_NODES: u32 = 64;

@@ -21,6 +21,8 @@ mod remote;
 mod replay;
 #[cfg(feature = "rpc")]
 mod status;
+#[cfg(feature = "rpc")]
+mod stopped;
 mod store;
 mod sweep;
 #[cfg(feature = "wallet")]

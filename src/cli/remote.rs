@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct RemoteArguments {
-    /// The node: its port on this machine, HOST:PORT, its data directory, or its name in a cluster [default: the only one that runs]
+    /// The node: its port on this machine, HOST:PORT, its data directory, or its name [default: the only one that runs]
     #[arg(long, value_name = "NODE")]
     pub node: Option<String>,
     #[command(flatten)]

@@ -1,12 +1,13 @@
 //! `rumormill status`: a running node on one screen, and a health check.
 
-use super::readiness;
 use super::remote::TokenArguments;
+use super::{readiness, stopped};
 use crate::config::values;
 use crate::error::CliError;
 use crate::output::{align, time_zone, write_stdout};
 use crate::rpc::client::Client;
 use crate::rpc::{Endpoint, MissingPeer, NodeStatus, Overview, SyncStatus};
+use crate::session::roster::{self, Stopped};
 use crate::session::start_runtime;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
@@ -23,15 +24,21 @@ use std::time::Duration;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct StatusArguments {
-    /// The node: its port on this machine, HOST:PORT, its data directory, or its name in a cluster [default: the only one that runs]
-    #[arg(value_name = "NODE")]
+    /// The node: its port on this machine, HOST:PORT, its data directory, or its name [default: the only one that runs]
+    #[arg(value_name = "NODE", group = "which")]
     node: Option<String>,
+    /// The same as NODE, as in the other commands
+    #[arg(long = "node", value_name = "NODE", group = "which")]
+    node_option: Option<String>,
     /// Print JSON
     #[arg(long)]
     json: bool,
     /// First wait until the node answers and isn't downloading, for at most this time [default: 1m]
     #[arg(long, value_name = "TIME", value_parser = values::duration, num_args = 0..=1, default_missing_value = "1m", require_equals = true)]
     wait: Option<Duration>,
+    /// Stop listing a node that doesn't run, here and in `watch`, until it starts again
+    #[arg(long, requires = "which", conflicts_with_all = ["json", "wait"])]
+    dismiss: bool,
     #[command(flatten)]
     token: TokenArguments,
 }
@@ -42,7 +49,7 @@ Examples:
   rumormill status 8081                    the node on port 8081
   rumormill status 192.168.1.7:8080 --token-file token
   rumormill status lab --wait=30s          waits for the cluster in the directory lab
-  rumormill status --json | jq .peers
+  rumormill status --json | jq .connections
 
 The exit code is 0 if the node and the network around it are healthy, and otherwise 1. With --wait, it is 1 only if the time runs out.";
 
@@ -65,26 +72,51 @@ struct Peer {
     #[serde(default)]
     height_is_lower_bound: bool,
     silent: Option<u64>,
+    trouble: Option<String>,
 }
 
 pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
-    let node = arguments.node.as_deref();
+    let node = arguments.node.as_deref().or(arguments.node_option.as_deref());
+    if arguments.dismiss {
+        return stopped::dismiss(node.unwrap_or_default());
+    }
+
     let token = arguments.token.read()?;
     start_runtime(1)?.block_on(async {
         let client = match arguments.wait {
             Some(limit) => readiness::wait(node, token, limit).await?,
-            None => Client::connect(node, token).await?,
+            None => match Client::connect(node, token).await {
+                Ok(client) => client,
+                Err(error) => return stopped::explain(error, node, arguments.json),
+            },
         };
         let status: Value = client.call("node_status", json!({})).await?;
         let parsed = serde_json::from_value::<NodeStatus>(status.clone());
         let parsed = parsed.map_err(|error| CliError::Runtime(format!("the node has another version: {error}")))?;
-        write_stdout(&if arguments.json { format!("{status:#}\n") } else { report(&parsed, &client).await });
+        // The nodes on this machine say nothing about one elsewhere.
+        let is_own = Endpoint::all().iter().any(|own| own.address == client.endpoint.address);
+        let crashed = if is_own { roster::crashed(system_time()) } else { Vec::new() };
+
+        write_stdout(&if arguments.json {
+            json_report(status, &client, &crashed).await
+        } else {
+            report(&parsed, &client, &crashed).await
+        });
         Ok(if parsed.healthy || arguments.wait.is_some() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     })
 }
 
+/// The result of `node_status`, followed by that of `net_peers` and the user's nodes that are down.
+async fn json_report(mut status: Value, client: &Client, crashed: &[Stopped]) -> String {
+    if let Some(fields) = status.as_object_mut() {
+        fields.insert("connections".to_owned(), client.call("net_peers", json!({})).await.unwrap_or_default());
+        fields.insert("down_nodes".to_owned(), crashed.iter().map(stopped::to_json).collect());
+    }
+    format!("{status:#}\n")
+}
+
 /// Nodes of earlier versions have no overview.
-async fn report(status: &NodeStatus, client: &Client) -> String {
+async fn report(status: &NodeStatus, client: &Client, crashed: &[Stopped]) -> String {
     let overview: Option<Overview> = client.call("node_overview", json!({})).await.ok();
     let peers: Vec<Peer> = client.call("net_peers", json!({})).await.unwrap_or_default();
     let mut text = describe(status, overview.as_ref(), &client.endpoint.address);
@@ -108,6 +140,7 @@ async fn report(status: &NodeStatus, client: &Client) -> String {
         section("last events", align(&events, |column| column == 0));
     }
     section("problems", status.problems.iter().map(|problem| sanitize(problem) + "\n").collect());
+    section("your other nodes that are down", stopped::table(crashed));
     text
 }
 
@@ -124,11 +157,12 @@ fn peer_table(peers: &[Peer]) -> String {
             format!("{:+}", peer.reputation.round() as i32),
             peer.rate_in.map_or_else(unknown, format::bytes),
             peer.rate_out.map_or_else(unknown, format::bytes),
+            sanitize(peer.trouble.as_deref().unwrap_or_default()),
         ]
     };
-    let titles = ["name", "address", "connected", "height", "ping", "reputation", "in/s", "out/s"].map(str::to_owned);
+    let titles = ["name", "address", "connected", "height", "ping", "reputation", "in/s", "out/s", ""].map(str::to_owned);
     let rows: Vec<_> = [titles.to_vec()].into_iter().chain(peers.iter().filter(|peer| peer.ready).map(row)).collect();
-    if rows.len() > 1 { align(&rows, |column| column > 1) } else { String::new() }
+    if rows.len() > 1 { align(&rows, |column| (2..8).contains(&column)) } else { String::new() }
 }
 
 /// Why a peer is missing, and when it is dialed again.

@@ -4,9 +4,9 @@ use super::remote::TokenArguments;
 use crate::config::values::{self, NodeName};
 use crate::error::CliError;
 use crate::output::guard::Force;
-use crate::rpc::client;
+use crate::rpc::client::{self, ClientError};
 use crate::session::display::DisplayArguments;
-use crate::session::{start_runtime, thread_count};
+use crate::session::{roster, start_runtime, thread_count};
 use crate::shutdown::Shutdown;
 use crate::watch::dashboard::Watch;
 use crate::watch::{operator, teacher};
@@ -17,7 +17,7 @@ use std::process::ExitCode;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct WatchArguments {
-    /// Nodes to show: ports on this machine, HOST:PORT, data directories, or names in a cluster [default: all of your nodes on this machine, including those that start later, or else your cluster]
+    /// Nodes to show: ports on this machine, HOST:PORT, data directories, or names [default: all of your nodes on this machine, including those that have crashed or start later, or else your cluster]
     #[arg(value_name = "NODE")]
     nodes: Vec<String>,
     /// Run a node that others can join with `rumormill node --join`, and show all that do. The default port is 8080
@@ -75,14 +75,21 @@ fn origin(text: &str) -> Result<String, &'static str> {
     Ok(text.strip_suffix(port).unwrap_or(text).to_owned())
 }
 
+/// Checks what the user calls a node. One that doesn't run has no server to ask for its name, so it is followed by its port.
+fn source_of(node: &str) -> Result<String, CliError> {
+    match client::check_name(node) {
+        Ok(()) => Ok(node.to_owned()),
+        Err(error @ ClientError::NotANode { .. }) => Ok(roster::find(node).ok_or(error)?.source()),
+        Err(error) => Err(error.into()),
+    }
+}
+
 pub(super) fn run(arguments: &WatchArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     arguments.display.check()?;
     let token = arguments.token.read()?;
-    for node in &arguments.nodes {
-        client::check_name(node)?;
-    }
+    let nodes = arguments.nodes.iter().map(|node| source_of(node)).collect::<Result<Vec<_>, _>>()?;
     let watch = Watch {
-        nodes: &arguments.nodes,
+        nodes: &nodes,
         token,
         name: &arguments.name.0,
         topology: arguments.topology,

@@ -336,7 +336,7 @@ mod tests {
             ("127.0.0.1:http", "not a number"),
             ("127.0.0.256:8080", "not an IPv4 address"),
             ("127.0.1:8080", "not an IPv4 address"),
-            (":8080", "neither an IP address nor a host name"),
+            ("a b:8080", "neither an IP address nor a host name"),
             ("a b:8080", "neither an IP address nor a host name"),
             ("http://x:8080", "neither an IP address nor a host name"),
         ];

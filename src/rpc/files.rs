@@ -1,6 +1,7 @@
 //! Address and token of a server, in files for other programs of the same user.
 
 use super::limits::MIN_TOKEN;
+use super::names::NodeIdentity;
 use crate::output::is_disk_full;
 use rumormill_node::chain::Hash256;
 use rumormill_node::store::StoreError;
@@ -18,6 +19,8 @@ const TOKEN_FILE: &str = "rpc-token";
 const LOCK_FILE: &str = "lock";
 /// The address of the node, and its data directory.
 const NODE_FILE: &str = "node";
+/// The name and the id of a single node, as JSON.
+const IDENTITY_FILE: &str = "identity";
 /// Exists if the server is that of a cluster which nobody has asked for one.
 const UNREQUESTED_FILE: &str = "unrequested";
 /// Largest file that is read, in bytes. They contain a line or two.
@@ -34,6 +37,7 @@ pub struct RpcDirectory {
     /// The server keeps it when it moves to another port.
     token: Option<String>,
     is_unrequested: bool,
+    identity: Option<NodeIdentity>,
 }
 
 impl RpcDirectory {
@@ -46,12 +50,18 @@ impl RpcDirectory {
 
     /// Creates a directory for a run without a data directory. It is removed at the end.
     pub fn temporary() -> Self {
-        Self { data: None, listed: None, lock: None, token: None, is_unrequested: false }
+        Self { data: None, listed: None, lock: None, token: None, is_unrequested: false, identity: None }
     }
 
     /// Marks the server as one that commands choose only if there is no other.
     pub(crate) fn unrequested(mut self) -> Self {
         self.is_unrequested = true;
+        self
+    }
+
+    /// Lets commands find the server by the name or the id of its node.
+    pub(crate) fn identified_as(mut self, identity: NodeIdentity) -> Self {
+        self.identity = Some(identity);
         self
     }
 
@@ -97,6 +107,9 @@ impl RpcDirectory {
         if let (Some(path), Some(data)) = (&self.listed, self.path()) {
             let node = node.map(|address| reachable(address).to_string()).unwrap_or_default();
             files.push((path.join(NODE_FILE), format!("{node}\n{}", data.display())));
+            if let Some(identity) = &self.identity {
+                files.push((path.join(IDENTITY_FILE), serde_json::to_string(identity)?));
+            }
             if self.is_unrequested {
                 files.push((path.join(UNREQUESTED_FILE), String::new()));
             }
@@ -256,11 +269,26 @@ impl Endpoint {
 
     /// All running servers of this user.
     pub fn all() -> Vec<Self> {
-        let directories = list().ok().and_then(|path| std::fs::read_dir(path).ok());
-        let mut paths: Vec<_> = directories.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
-        paths.sort();
-        paths.iter().filter(|path| !is_dead(path)).filter_map(|path| Self::in_directory(path)).collect()
+        running().iter().filter_map(|path| Self::in_directory(path)).collect()
     }
+
+    /// The servers of this user's single nodes that have this name or id.
+    pub(crate) fn called(text: &str) -> Vec<Self> {
+        let read = |path: &PathBuf| {
+            let identity: NodeIdentity = serde_json::from_str(&read_line(&path.join(IDENTITY_FILE)).ok()?).ok()?;
+            Self::in_directory(path).filter(|server| identity.is_called(text, &server.name()))
+        };
+        running().iter().filter_map(read).collect()
+    }
+}
+
+/// The directories of the running servers.
+fn running() -> Vec<PathBuf> {
+    let directories = list().ok().and_then(|path| std::fs::read_dir(path).ok());
+    let mut paths: Vec<_> = directories.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
+    paths.retain(|path| !is_dead(path));
+    paths.sort();
+    paths
 }
 
 /// The directory with one directory for each running server.

@@ -12,6 +12,7 @@ mod files;
 pub mod limits;
 #[cfg(feature = "rpc")]
 mod methods;
+mod names;
 #[cfg(feature = "rpc")]
 mod server;
 #[cfg(not(feature = "rpc"))]
@@ -38,6 +39,7 @@ pub(crate) use methods::{
     node::SyncStatus,
     overview::{MissingPeer, Overview},
 };
+pub(crate) use names::{NodeIdentity, local_name};
 #[cfg(feature = "rpc")]
 pub use server::{Access, Caller, RpcServer, answer, request_move};
 #[cfg(not(feature = "rpc"))]

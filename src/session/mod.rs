@@ -12,6 +12,8 @@ pub mod log;
 pub(crate) mod node;
 pub(crate) mod open_files;
 pub(crate) mod replay;
+#[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for `watch` and `status`"))]
+pub(crate) mod roster;
 pub(crate) mod rpc;
 mod runtime;
 pub(crate) mod signals;

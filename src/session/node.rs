@@ -3,10 +3,10 @@
 use super::display::DisplayArguments;
 use super::journal::Keeper;
 use super::log::{EventLog, LogGuard};
-use super::rpc::{free_address, start_for_node};
+use super::rpc::{free_address, public_address, start_for_node};
 use super::situation::SituationArguments;
 use super::traffic::{Traffic, parse_rate};
-use super::{RunClock, Session, invitation, open_files, signals, start_runtime, thread_count};
+use super::{RunClock, Session, invitation, open_files, roster, signals, start_runtime, thread_count};
 use crate::config::values::ChainName;
 use crate::config::{Configuration, Settings, chain_spec, data_directories};
 use crate::error::CliError;
@@ -141,13 +141,20 @@ async fn run_node(
     let mut traffic = timer::every(TRAFFIC_INTERVAL, Instant::now());
     let mut statistics = timer::every(STATISTICS_INTERVAL, Instant::now() + STATISTICS_INTERVAL);
     let mut payments = Traffic::new(arguments.traffic);
+    if payments.is_on() {
+        session.outputs.control(RunEvent::SamplePayments { is_on: true });
+    }
     let reason = loop {
         tokio::select! {
             biased;
             reason = &mut shut_down => break reason,
             Some(command) = commands.recv() => {
                 let text = match command {
-                    UserCommand::ToggleTraffic => Some(format!("{name} {}", payments.toggle())),
+                    UserCommand::ToggleTraffic => {
+                        let text = format!("{name} {}", payments.toggle());
+                        session.outputs.control(RunEvent::SamplePayments { is_on: payments.is_on() });
+                        Some(text)
+                    }
                     UserCommand::Mine { blocks, .. } => {
                         for _ in 0..blocks {
                             node.command(Command::MineBlock);
@@ -280,6 +287,7 @@ async fn start(
     // They are read for those who need them.
     config.timing.report = (Duration::ZERO, Duration::ZERO);
     config.reports_transfers = true;
+    config.reports_peer_messages = true;
     if let Some(name) = &settings.name {
         config.agent = agent_with_name(&config.agent, &name.0);
     }
@@ -349,6 +357,20 @@ async fn start(
         }
         None => None,
     };
+
+    if let Some((directory, address)) = data_directory.zip(rpc.as_ref().and(public_address(settings, &node))) {
+        let RunInfo { chain, network, .. } = session.info.clone();
+        let entry = roster::Entry {
+            name: settings.name.as_ref().map(|name| name.0.clone()),
+            id: node.id(),
+            address: rpc::reachable(address),
+            directory: std::path::absolute(&directory).unwrap_or(directory),
+            chain,
+            network,
+        };
+        // The node also runs if the list cannot be written, as in a container with a read-only file system.
+        let _ = entry.add(system_time());
+    }
 
     let client = NodeClient::clone(&node);
     tokio::spawn(async move {

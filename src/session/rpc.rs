@@ -3,7 +3,7 @@
 use crate::config::Settings;
 use crate::error::CliError;
 use crate::output::write_stderr;
-use crate::rpc::{self, Endpoint, ListenAddress, PORT_OFFSET, RpcDirectory, RpcServer};
+use crate::rpc::{self, Endpoint, ListenAddress, NodeIdentity, PORT_OFFSET, RpcDirectory, RpcServer};
 use rumormill_node::Node;
 use rumormill_node::proto::{Command, Time};
 use rumormill_scenario::state::RunEvent;
@@ -21,9 +21,9 @@ pub(crate) fn start_for_node(
     data_directory: Option<&Path>,
 ) -> Result<Option<RpcServer>, CliError> {
     let failed = |error| CliError::Runtime(format!("--rpc-port: cannot listen on {}: {error}", listen.address));
-    let directory = data_directory.map_or_else(RpcDirectory::temporary, RpcDirectory::of_node);
-    // Commands name the node by the port that the user chose.
-    let chosen = Some(settings.listen_address()).filter(|address| address.port() != 0).or(node.address());
+    let identity = NodeIdentity { name: settings.name.as_ref().map(|name| name.0.clone()), id: node.id().to_string() };
+    let directory = data_directory.map_or_else(RpcDirectory::temporary, RpcDirectory::of_node).identified_as(identity);
+    let chosen = public_address(settings, node);
     let listener = listen.bind_for(settings.port).map_err(failed)?;
     match RpcServer::start(listener, chosen, directory, context) {
         Ok(server) => {
@@ -37,6 +37,11 @@ pub(crate) fn start_for_node(
             Ok(None)
         }
     }
+}
+
+/// The address by which commands name a node: that with the port that the user chose.
+pub(super) fn public_address(settings: &Settings, node: &Node) -> Option<SocketAddr> {
+    Some(settings.listen_address()).filter(|address| address.port() != 0).or(node.address())
 }
 
 /// Why a cluster has a server.

@@ -40,6 +40,10 @@ impl Traffic {
         traffic
     }
 
+    pub(super) const fn is_on(&self) -> bool {
+        self.timer.is_some()
+    }
+
     /// Starts or stops the payments. Returns the rest of a sentence about the node.
     pub(super) fn toggle(&mut self) -> String {
         if self.timer.take().is_some() {

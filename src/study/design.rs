@@ -34,6 +34,7 @@ const LEFT_OUT: &[&str] = &[
     HASH,
     "memory_bytes",
     "events_payment",
+    "events_peer_messages",
     "events_relayed",
     "events_balances",
     "events_double_spend",

@@ -31,13 +31,14 @@ impl NodeCommands {
         };
         let client = self.clients.lock().await.get(&source).cloned().flatten();
         let Some(client) = client else { return Some(format!("{source} does not answer")) };
+        let shown = snapshot.networks().find_map(|network| network.node(node));
         if index > 0
-            && let Some(shown) = snapshot.node(node)
+            && let Some(shown) = shown
         {
             // The name on this dashboard need not be the one in its cluster.
             parameters["node"] = shown.id.as_str().into();
         }
-        let name = snapshot.node(node).map_or("", |node| &node.name);
+        let name = shown.map_or("", |node| &node.name);
         Some(match client.call::<Value>(method, parameters).await {
             Ok(_) if let UserCommand::Mine { blocks, .. } = command => {
                 format!("{name} has mined {}", plural((*blocks).into(), "block", "blocks"))

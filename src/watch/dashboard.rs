@@ -5,11 +5,11 @@ use super::{NodeCommands, follow};
 use crate::error::CliError;
 use crate::output::guard::{Files, Force};
 use crate::output::report::ReportArguments;
-use crate::session::Outputs;
 use crate::session::display::DisplayArguments;
+use crate::session::{Outputs, roster};
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::class::{Aggregator, SourceName};
-use rumormill_scenario::state::model::{ClassTopology, UserCommand};
+use rumormill_scenario::state::model::{ClassTopology, NodeState, Snapshot, UserCommand};
 use rumormill_scenario::state::{Record, RunEvent};
 use std::path::Path;
 use std::sync::Arc;
@@ -74,11 +74,32 @@ impl RemoteNodes {
         let aggregator = self.aggregator.clone();
         tokio::spawn(async move {
             let Some(run) = &outputs.state else { return };
-            if let Some(text) = commands.run(&command, &aggregator, &run.snapshot()).await {
+            let snapshot = run.snapshot();
+            let text = match command {
+                UserCommand::Dismiss(node) => dismiss(node, &aggregator, &snapshot, &outputs),
+                _ => commands.run(&command, &aggregator, &snapshot).await,
+            };
+            if let Some(text) = text {
                 outputs.control(RunEvent::Notice { text });
             }
         });
     }
+}
+
+/// Removes a node that doesn't run from this dashboard and from later ones. Returns a message for the user.
+fn dismiss(index: u32, aggregator: &Aggregator, snapshot: &Snapshot, outputs: &Outputs) -> Option<String> {
+    let node = snapshot.networks().find_map(|network| network.node(index))?;
+    if node.state != NodeState::Down {
+        return Some(format!("{} is running: only a node that is down can be dismissed", node.name));
+    }
+
+    let (source, _) = aggregator.find(index)?;
+    let stopped = roster::find(&source.to_string()).and_then(|entry| entry.stopped());
+    outputs.control(RunEvent::Removed { node: index });
+    Some(match stopped.map_or(Ok(()), |node| node.entry.remove()) {
+        Ok(()) => format!("{} is hidden until it starts again; its data stays", node.name),
+        Err(error) => format!("{} is hidden, but only on this dashboard: {error}", node.name),
+    })
 }
 
 /// Passes a record of a followed node on to the session.

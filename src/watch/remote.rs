@@ -3,8 +3,12 @@
 use super::NodeCommands;
 use crate::rpc::Endpoint;
 use crate::rpc::client::{Client, ClientError, Subscription};
-use rumormill_scenario::class::{Aggregator, SourceName};
+use crate::session::{log, roster};
+use rumormill_node::proto::Time;
+use rumormill_scenario::class::{Aggregator, OfflineNode, SourceName};
 use rumormill_scenario::recording::peek;
+use rumormill_scenario::state::Incident;
+use rumormill_scenario::system_time;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -21,10 +25,12 @@ const QUIET: Duration = Duration::from_secs(2);
 const ANSWER: Duration = Duration::from_millis(1_500);
 /// A server without a history does not tell where its current state ends. That is at the first such pause, or else after such a time.
 const END_OF_STATE: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(2));
+/// A crash is dated at the node's last sign of life, which can be this much earlier.
+const LAST_BEAT: Duration = Duration::from_secs(3);
 /// Interval at which the list of the user's nodes is read.
 const SEARCH: Duration = Duration::from_secs(1);
 
-/// The user's running nodes on this machine by port, or else the user's clusters. Nodes and clusters are on different chains.
+/// The user's nodes on this machine by port: those that run, and those that have crashed lately. If none runs, the user's clusters too.
 pub(super) fn own_nodes() -> Vec<String> {
     let (mut servers, mut clusters): (Vec<_>, Vec<_>) = Endpoint::all().into_iter().partition(|server| server.node.is_some());
     if servers.is_empty() {
@@ -33,7 +39,9 @@ pub(super) fn own_nodes() -> Vec<String> {
     }
 
     let mut nodes: Vec<_> = servers.iter().map(Endpoint::name).collect();
+    nodes.extend(roster::crashed(system_time()).iter().map(|node| node.entry.source()));
     nodes.sort_by_key(|name| (name.len(), name.clone()));
+    nodes.dedup();
     nodes
 }
 
@@ -57,7 +65,14 @@ pub(super) async fn follow_new(
 
 /// Follows a node, and connects again whenever the connection is lost.
 pub async fn follow(node: String, token: Option<String>, aggregator: Aggregator, commands: NodeCommands) {
-    let mut watched = Watched { source: SourceName::Server(node.clone()), aggregator, was_local: false, outage: None };
+    let mut watched = Watched {
+        source: SourceName::Server(node.clone()),
+        aggregator,
+        was_local: false,
+        outage: None,
+        attached: None,
+        ended: None,
+    };
     commands.set(&node, None).await;
     let (mut pause, mut last_failure) = (RETRY.0, None);
     loop {
@@ -73,7 +88,11 @@ pub async fn follow(node: String, token: Option<String>, aggregator: Aggregator,
         pause = if failure.is_some() && last_failure.is_some() { (pause * 2).min(RETRY.1) } else { RETRY.0 };
         // A node that starts again has no server for a moment.
         let may_be_starting = matches!(last_failure, Some(Outage::Stopped(_))) && failure != last_failure;
-        failure.iter().filter(|_| !may_be_starting).for_each(|outage| watched.report(outage.clone()));
+        if let Some(outage) = &failure
+            && !may_be_starting
+        {
+            watched.report(outage.clone());
+        }
         last_failure = failure;
         sleep_until(began + pause).await;
     }
@@ -94,6 +113,10 @@ struct Watched {
     was_local: bool,
     /// What the dashboard shows.
     outage: Option<Outage>,
+    /// When the last subscription began.
+    attached: Option<Time>,
+    /// The end of the last run that was read from its data directory.
+    ended: Option<Time>,
 }
 
 impl Watched {
@@ -110,12 +133,39 @@ impl Watched {
     }
 
     fn report(&mut self, outage: Outage) {
+        let outage = self.explain(outage);
         match &outage {
             _ if self.outage.as_ref() == Some(&outage) => {}
             Outage::Stopped(reason) => self.aggregator.on_lost(&self.source, reason),
             Outage::Silent(reason) => self.aggregator.on_silent(&self.source, reason),
         }
         self.outage = Some(outage);
+    }
+
+    /// Shows what the data directory of one of the user's nodes says about an outage, and returns the better reason if it has one.
+    fn explain(&mut self, outage: Outage) -> Outage {
+        let Some(entry) = roster::find(&self.source.to_string()) else { return outage };
+
+        // An earlier run, or an earlier node on this port, is not the one that was watched.
+        if let Some(stopped) = entry.stopped().filter(|stopped| self.attached.is_none_or(|at| stopped.at + LAST_BEAT >= at)) {
+            if self.ended != Some(stopped.at) {
+                self.show_offline(&entry, stopped.journal);
+                self.ended = Some(stopped.at);
+            }
+            return Outage::Stopped(stopped.reason);
+        }
+        // Without this, a node that was frozen all along would not even have a name.
+        if matches!(outage, Outage::Silent(_)) && self.attached.is_none() && self.outage.is_none() {
+            self.show_offline(&entry, entry.journal());
+        }
+        outage
+    }
+
+    fn show_offline(&self, entry: &roster::Entry, incidents: Vec<Incident>) {
+        let has_log = self.attached.is_some() || self.ended.is_some();
+        let log = if has_log { Vec::new() } else { log::last_lines(&entry.directory) };
+        let node = OfflineNode { id: entry.id, address: entry.address, incidents, log };
+        self.aggregator.on_offline(&self.source, entry.run_info(), node);
     }
 
     /// Passes events on until the connection ends, or until the node answers again after a silence: only a new subscription tells what
@@ -128,6 +178,7 @@ impl Watched {
         self.aggregator.attach(&self.source, &state.iter().map(|line| line.get()).collect::<Vec<_>>(), self.was_local);
         drop(state);
         self.outage = None;
+        self.attached = Some(system_time());
         loop {
             match timeout(QUIET, events.next()).await {
                 Ok(Ok(line)) if self.outage.is_none() => self.aggregator.on_line(&self.source, line.get()),

@@ -84,7 +84,7 @@ fn folders_use_only_those_below_them() {
 const STATE: [&str; 8] = ["limits", "model", "records", "topics", "fold", "diagnosis", "wording", "run_state"];
 
 /// Its topics, after the modules that they share.
-const TOPICS: [&str; 14] = [
+const TOPICS: [&str; 15] = [
     "time",
     "bounded",
     "output",
@@ -99,6 +99,7 @@ const TOPICS: [&str; 14] = [
     "chain",
     "payments",
     "messages",
+    "absent_peers",
 ];
 
 #[test]

@@ -2,6 +2,7 @@
 
 #![cfg(unix)]
 
+use crate::common::background::result_when;
 use crate::common::terminal::{PROGRAM, Terminal};
 use crate::common::{TIMEOUT, TestNodes};
 use portable_pty::CommandBuilder;
@@ -56,6 +57,7 @@ fn session_with_every_view_and_faults() {
         terminal.expect(&key.to_string(), &format!("[{key} {name}]"));
     }
     // A terminal sends Alt and a key as Esc and the key, so each Esc needs an answer before the next key.
+    terminal.expect("?", "kill the node");
     terminal.expect("?", "Here, in Cluster");
     terminal.press("/suspend");
     let is_found = |screen: &str| screen.contains("`fg` in the shell") && !screen.contains("Here, in Cluster");
@@ -200,6 +202,24 @@ fn terminal_does_not_stop_a_background_job() {
     let mut terminal = Terminal::start(command);
     terminal.wait(TIMEOUT, "the result", |screen| screen.contains("with 3 nodes ran for 2s"));
     terminal.end();
+}
+
+#[test]
+fn node_runs_on_after_ctrl_z_and_bg() {
+    let home = tempfile::tempdir().unwrap();
+    let mut shell = CommandBuilder::new("sh");
+    // The shell goes on when the job stops, and then waits for a line.
+    shell.args(["-mc", &format!("{PROGRAM} node 0 --ephemeral --no-mine; bg; echo resumed; read line; fg")]);
+    shell.env("XDG_DATA_HOME", home.path());
+    shell.env("XDG_CONFIG_HOME", home.path());
+    let mut terminal = Terminal::start(shell);
+    terminal.expect("", "alone at block 0");
+    terminal.expect("\u{1a}", "resumed");
+
+    result_when(home.path(), "mining_mine", |blocks| blocks.is_array());
+    terminal.expect("\n", "alone at block 1");
+    terminal.press("q");
+    assert!(terminal.end().success());
 }
 
 #[test]

@@ -32,6 +32,7 @@ mod replay;
 mod results;
 mod resumed_cluster;
 mod scripting;
+mod stopped_nodes;
 mod stored_chain;
 mod stories;
 mod sweep;

@@ -52,7 +52,7 @@ fn node_tells_a_crash_from_a_clean_stop() {
     assert!(status.contains("  stopped\n") && !status.contains("crashed"), "{status}");
     drop(second);
     let _third = node(home, "alice", &[]);
-    let status = wait_for(home, &["status", &directory], "crashed or was killed");
+    let status = wait_for(home, &["status", &directory, "--wait"], "crashed or was killed");
     assert_eq!(status.matches("started again after").count(), 2, "{status}");
 }
 
@@ -69,7 +69,7 @@ fn watch_finds_nodes_and_tells_silence_from_an_end() {
     drop(carol);
     wait_for_row(&mut terminal, &["alice", "no answer"]);
     terminal.expect("", "bob stopped");
-    terminal.expect("", "carol is down: its process has ended");
+    terminal.expect("", "carol crashed or was killed");
     terminal.expect("", "alice stopped answering");
     // A node takes a shorter pause for the delay of a busy machine.
     terminal.wait(TIMEOUT, "a long silence", |screen| (7..60).any(|time| screen.contains(&format!(" down {time} s"))));

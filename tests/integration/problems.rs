@@ -49,8 +49,9 @@ fn next(kind: Option<ProblemKind>) -> Option<ProblemKind> {
         Some(PaymentReversed(_)) => CannotFollow,
         Some(CannotFollow) => PeerNotFollowed,
         Some(PeerNotFollowed) => ClockDiffers,
-        // No preset can make a node lie about its height, so the oracle checks `UnprovenHeight`.
-        Some(ClockDiffers | UnprovenHeight) => return None,
+        // No preset can make a node lie about its height, and only real nodes report silent peers and floods. So the oracle
+        // checks `UnprovenHeight`, `PeerSilent` and `PeerFlooding`.
+        Some(ClockDiffers | UnprovenHeight | PeerSilent | PeerFlooding) => return None,
     })
 }
 
@@ -173,7 +174,9 @@ fn case(kind: &ProblemKind) -> Case {
             topology = { kind = "ring" }
             timeline = [{ at = "10s", fault = { clock_skew = "3m", nodes = "n0", for = "20s" } }]"#,
         ),
-        ProblemKind::Unstored | ProblemKind::UnprovenHeight => unreachable!("`next` omits it"),
+        ProblemKind::Unstored | ProblemKind::UnprovenHeight | ProblemKind::PeerSilent | ProblemKind::PeerFlooding => {
+            unreachable!("`next` omits it")
+        }
         ProblemKind::Failure(_) => ends(
             r#"
             duration = "40s"

@@ -36,7 +36,7 @@ impl ViewId {
         match self {
             Self::Cluster => "All nodes: the network, relayed messages, events, bandwidth, the chain",
             Self::Node => "The selected node: peers, relayed messages, events, bandwidth, the chain, mining",
-            Self::Peers => "The selected node's connections, reputations with reasons, bans",
+            Self::Peers => "The selected node's peers and bans; the traffic of each peer, and the reasons for its reputation",
             Self::Messages => {
                 "Relayed messages by kind and node, and the path of each; the sequence diagram of a custom protocol"
             }

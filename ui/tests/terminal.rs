@@ -213,37 +213,48 @@ fn answer(foreground: &str, background: &str) -> String {
 fn status_color(session: &Session) -> vt100::Color {
     session.wait_for_text("n2 is down");
     let parser = session.screen.parser.lock().expect("the screen");
-    (0..80).filter_map(|column| parser.screen().cell(0, column)).find(|cell| cell.contents() == "✗").expect("a status").fgcolor()
+    status_cell(parser.screen()).expect("a status").fgcolor()
+}
+
+fn status_cell(screen: &vt100::Screen) -> Option<&vt100::Cell> {
+    (0..80).filter_map(|column| screen.cell(0, column)).find(|cell| cell.contents() == "✗")
+}
+
+/// Waits until the status has a color of a palette, and returns its brightness.
+fn palette_brightness(session: &Session) -> u32 {
+    session
+        .wait_for("a palette", |screen| status_cell(screen).is_some_and(|cell| matches!(cell.fgcolor(), vt100::Color::Rgb(..))));
+    let vt100::Color::Rgb(red, green, blue) = status_color(session) else { panic!("the palette is gone") };
+    u32::from(red) + u32::from(green) + u32::from(blue)
 }
 
 #[test]
-fn palette_suits_the_background() {
-    let (black, white) = ("0000/0000/0000", "ffff/ffff/ffff");
-    let brightness = |answer: &str| {
-        // On a busy machine, the answer can come too late.
-        (0..50).find_map(|_| {
+fn palette_suits_the_background_however_late_the_answer_is() {
+    let [on_dark, on_light] =
+        [("ffff/ffff/ffff", "0000/0000/0000"), ("0000/0000/0000", "ffff/ffff/ffff")].map(|(text, background)| {
             let mut session = Session::start(80, 24, "rgb");
-            session.wait_for("the dashboard's own screen", vt100::Screen::alternate_screen);
-            thread::sleep(Duration::from_millis(30));
-            session.press(answer);
-            let color = status_color(&session);
-            session.child.kill().expect("it can be killed");
-            session.child.wait().expect("it ends");
-            let vt100::Color::Rgb(red, green, blue) = color else { return None };
-            Some(u32::from(red) + u32::from(green) + u32::from(blue))
-        })
-    };
-    let [on_dark, on_light] = [answer(white, black), answer(black, white)].map(|answer| brightness(&answer).expect("a palette"));
+            assert!(matches!(status_color(&session), vt100::Color::Idx(..16)));
+            session.press(&answer(text, background));
+            let brightness = palette_brightness(&session);
+
+            session.press("q");
+            assert!(session.child.wait().expect("it ends").success());
+            session.wait_for_text("ended [Quit]");
+            brightness
+        });
     assert!(on_dark > on_light, "{on_dark} and {on_light}");
 }
 
 #[test]
-fn late_answer_leaves_sixteen_colors_and_triggers_no_key() {
+fn keys_around_the_answer_are_kept() {
     let mut session = Session::start(80, 24, "rgb");
-    assert!(matches!(status_color(&session), vt100::Color::Idx(..16)));
-    session.press(&(answer("ffff/ffff/ffff", "1111/1111/1b1b") + "q"));
+    session.wait_for("the dashboard's own screen", vt100::Screen::alternate_screen);
+    session.press(&format!("\x1b[B{}N", answer("ffff/ffff/ffff", "1111/1111/1b1b")));
+    palette_brightness(&session);
+
+    session.press("q");
     assert!(session.child.wait().expect("it ends").success());
-    session.wait_for_text("ended [Quit]");
+    session.wait_for_text("ended [Mine { node: 1, blocks: 1 }, Quit]");
 }
 
 #[test]

@@ -143,6 +143,7 @@ impl Member {
         // They are read for those who need them.
         config.timing.report = (Duration::ZERO, Duration::ZERO);
         config.reports_transfers = true;
+        config.reports_peer_messages = true;
         config.agent = agent_with_name(&config.agent, &name);
         let mut simulation =
             Simulation::new(Arc::new(ChainSpec::lab()), u64::from_le_bytes(*seed.first_chunk().unwrap_or(&[0; 8])));

@@ -58,6 +58,8 @@ pub struct Config {
     /// [`Event::Payment`](super::Event::Payment) for the payments of others, [`Event::Relayed`](super::Event::Relayed) and
     /// [`Event::Balances`](super::Event::Balances). For a node whose peers are not observed.
     pub reports_transfers: bool,
+    /// Whether the node counts the messages of each peer by kind, for [`Event::PeerMessages`](super::Event::PeerMessages).
+    pub reports_peer_messages: bool,
     /// Intervals and deadlines.
     pub timing: Timing,
     /// What the node does about routers between it and others.
@@ -441,6 +443,7 @@ impl Default for Config {
             reputation: Reputation::default(),
             preferred_miners: Arc::default(),
             reports_transfers: false,
+            reports_peer_messages: false,
             timing: Timing::LAB,
             traversal: NatTraversal::Off,
             listen: None,

@@ -68,6 +68,13 @@ pub(super) struct Metrics {
     pub(super) messages: MessageCounts,
 }
 
+impl MessageKind {
+    /// Which of the two pongs a peer gets depends only on its version, so counters have one row for both.
+    pub(super) fn counted_as(self) -> Self {
+        if self == Self::TipPong { Self::Pong } else { self }
+    }
+}
+
 /// Sent and received messages by kind.
 #[derive(Default)]
 pub(super) struct MessageCounts {
@@ -113,8 +120,7 @@ impl MessageCounts {
     }
 
     fn kind(&mut self, kind: MessageKind) -> &mut KindCount {
-        // Which of the two a peer gets depends only on its version, so metrics and reports have one row for both.
-        let kind = if kind == MessageKind::TipPong { MessageKind::Pong } else { kind };
+        let kind = kind.counted_as();
         let new = || KindCount { kind: Cow::Borrowed(kind.name()), ..KindCount::default() };
         self.kinds.get_or_insert_with(kind, new)
     }

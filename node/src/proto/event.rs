@@ -619,6 +619,16 @@ pub enum Event {
         /// The transactions in the order of the block; of a very large one, the first ones.
         transactions: Vec<TxId>,
     },
+    /// What a connection has carried, if that has changed. Emitted after [`Event::TrafficStats`] and before [`Event::Disconnected`], only
+    /// with [`Config::reports_peer_messages`](super::Config).
+    PeerMessages {
+        /// The connection.
+        connection: ConnectionId,
+        /// The messages since the connection was made, by kind.
+        kinds: Vec<super::KindTraffic>,
+        /// The requests that the peer has answered in time, and all that it has answered or missed.
+        requests: (u64, u64),
+    },
 }
 
 fn is_zero<T: Default + PartialEq>(value: &T) -> bool {
@@ -630,8 +640,18 @@ impl Event {
     pub const NAMES: &'static [&'static str] = <Self as strum::VariantNames>::VARIANTS;
 
     /// The names of those that [`Event::is_reading`].
-    pub const READINGS: &'static [&'static str] =
-        &["traffic-stats", "loss", "outbox", "statistics", "health", "connectivity", "address-book", "next-block", Self::TRACE];
+    pub const READINGS: &'static [&'static str] = &[
+        "traffic-stats",
+        "loss",
+        "outbox",
+        "statistics",
+        "health",
+        "connectivity",
+        "address-book",
+        "next-block",
+        "peer-messages",
+        Self::TRACE,
+    ];
 
     /// The name of [`Event::ProtocolMessage`].
     pub const TRACE: &'static str = "protocol-message";

@@ -65,7 +65,8 @@ pub use protocols::{
     StorageError,
 };
 pub use readings::{
-    BookEntry, Condition, Counters, DialState, Failure, KindCount, NamedCount, Obstacle, PeerCondition, PeerTraffic, Reachability,
+    BookEntry, Condition, Counters, DialState, Failure, KindCount, KindTraffic, NamedCount, Obstacle, PeerCondition, PeerTraffic,
+    Reachability,
 };
 pub use reason::{
     BanReason, ChainTag, Contribution, Decision, DialError, DisconnectReason, DropReason, Misbehavior, PunchError, Refusal,

@@ -254,6 +254,20 @@ pub struct PeerTraffic {
     /// The peer's reputation, in hundredths. Only in [`Event::TrafficStats`](super::Event::TrafficStats), and not in old recordings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reputation: Option<i32>,
+    /// Milliseconds since anything arrived from the peer; `None` in old recordings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub quiet_ms: Option<u64>,
+}
+
+/// The messages of one kind on one connection.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct KindTraffic {
+    /// The kind's name.
+    pub kind: Cow<'static, str>,
+    /// Messages received and sent.
+    pub messages: (u64, u64),
+    /// Their bytes before compression.
+    pub bytes: (u64, u64),
 }
 
 /// A named counter.

@@ -32,4 +32,4 @@ pub use protocol::{EVENTS, FOLLOWS, FULL, INTERVAL, MAX_MEMBERS, NAMES, ORDERS, 
 #[cfg(feature = "tcp")]
 pub use report::ClassReport;
 #[cfg(feature = "tcp")]
-pub use teacher::{Aggregator, Class, Collector, MAX_NAME, Members, SourceName, is_in_name};
+pub use teacher::{Aggregator, Class, Collector, MAX_NAME, Members, OfflineNode, SourceName, is_in_name};

@@ -366,7 +366,15 @@ impl Measurement {
             }
             What::TransactionsMined => {
                 let (submitted, mined) = facts.transfers();
-                format!("{mined} of {submitted} on the main chain")
+                match self.transfers {
+                    RequiredTransfers::Count(required) if required <= mined && mined < submitted => {
+                        format!(
+                            "{mined} of {submitted} on the main chain; the last {} were too recent to count",
+                            submitted - required
+                        )
+                    }
+                    _ => format!("{mined} of {submitted} on the main chain"),
+                }
             }
             _ => {
                 let format = |value| format_measured(&self.expectation.what, value);

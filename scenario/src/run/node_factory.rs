@@ -2,6 +2,7 @@
 
 use super::adversary::double_spend::{self, Series};
 use super::adversary::{self, ColluderIds};
+use crate::limits::DETAILED_NODES;
 use crate::limits::{AGREEMENT_GRACE, ALLOCATION, MAX_PAYMENT, SETTLING_BLOCKS};
 use crate::preset::link_table::LinkTable;
 use crate::preset::{AttackKind, NetworkProfile, Preset, Seal};
@@ -347,6 +348,8 @@ impl NodeFactory {
                 (true, Some(false)) => NatTraversal::Checks,
                 (true, _) => NatTraversal::Punching,
             },
+            // An attack changes what is sent after the node has counted it.
+            reports_peer_messages: self.preset.nodes.count <= DETAILED_NODES && self.preset.attack(node).is_none(),
             plot_divisor: self.plot_divisor,
             situation: (!self.protocols.is_empty()).then(|| Arc::new(self.situation(node))),
             ..defaults

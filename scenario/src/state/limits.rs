@@ -26,6 +26,14 @@ pub const BLOCK_HOPS: usize = 1_000;
 pub const MOMENTS: usize = 1_000;
 /// Log lines of the level info; as many warnings and errors, and as many about the payments of users.
 pub const LOG_LINES: usize = 600;
+/// Watched nodes that each add room for [`LOG_LINES`] lines of the level info.
+pub(super) const LOGGED_NODES: usize = 16;
+/// The lines of a node that are set aside when it ends: about a screen.
+pub const LAST_LINES: usize = 40;
+/// Those of all nodes together. Only further endings displace them.
+pub(super) const LAST_LINES_OF_ALL: usize = 32 * LAST_LINES;
+/// Networks that a watcher tells apart. The nodes of further ones are shown with the first.
+pub(super) const NETWORKS: usize = 16;
 /// Log lines of the levels debug and trace.
 pub const DEBUG_LOG_LINES: usize = 400;
 /// Seconds over which all rates of traffic are averaged.
@@ -48,11 +56,13 @@ pub(super) const HISTORY_TRANSFERS: usize = 4_096;
 pub(super) const HISTORY_LOG_BYTES: usize = 512 << 10;
 /// Bytes of a history as JSON, which is several times that of a busy node. The watcher of a larger one starts from the present.
 pub(super) const HISTORY_BYTES: usize = 8 << 20;
-/// Time within which the links that a cluster opens or closes are one event, and so are the bans of one peer.
+/// Time within which the links that a cluster opens or closes are one event, and so is what several nodes do alike.
 pub(super) const SAME_MOMENT: Duration = Duration::from_secs(3);
 /// A node that is back within this time was restarted. On sockets, a restart takes some milliseconds.
 pub(super) const RESTART_GAP: Duration = Duration::from_millis(500);
-/// Time within which the penalties of one peer are one event.
+/// Time within which all peers of a frozen node give up on it.
+pub(super) const SAME_LOSS: Duration = Duration::from_secs(15);
+/// Time within which the penalties of one peer are one event, and so are its bans.
 pub(super) const SAME_MISBEHAVIOR: Duration = Duration::from_secs(60);
 /// Round-trip times of each peer.
 pub const RTT_SAMPLES: usize = 32;
@@ -98,6 +108,8 @@ pub const KINDS: usize = 256;
 pub const LAG_BLOCKS: u64 = 2;
 /// Time after which such a node is shown as lagging.
 pub const LAG_GRACE: Duration = Duration::from_secs(3);
+/// The same for a peer, which reports its height with each pong.
+pub(super) const PEER_LAG_GRACE: Duration = Duration::from_secs(10);
 /// Interval at which states that depend on the time are updated.
 pub const TICK: Duration = Duration::from_millis(250);
 /// Updates made up for after a gap: ten minutes. An event far in the future must not block the state of the run.
@@ -128,8 +140,12 @@ pub const SPEEDS: (u32, u32) = (10, 10_000);
 pub const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// Names of peers that are not observed. Anyone can connect with any number of keys.
 pub(super) const LEARNED_NAMES: usize = 1_024;
-/// Peers of a node that are listed although they are not connected.
-pub(super) const ABSENT_PEERS: usize = 6;
+/// Former peers of a node that are listed.
+pub const FORMER_PEERS: usize = 16;
+/// Addresses that are listed beside them, because the node dials them in vain. They are often dead, and must not displace real peers.
+pub(super) const UNREACHED_PEERS: usize = 6;
+/// Reasons for which the reputation of a peer is summed up. The node has fewer.
+pub(super) const REPUTATION_REASONS: usize = 32;
 
 /// Missing blocks from which on a node's balances count as old. A node that follows the chain lacks one or two at times.
 pub(super) const FAR_BEHIND: u64 = 6;

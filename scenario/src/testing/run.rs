@@ -4,8 +4,8 @@ use crate::state::model::{FailureKind, FailureMark, RunFailure, RunKind, Snapsho
 use crate::state::{RunEvent, RunInfo, RunState};
 use rumormill_node::chain::{BlockId, NodeId, TxId};
 use rumormill_node::proto::{
-    Condition, ConnectionId, Direction, DisconnectReason, Event, MessageContent, MessageStep, NodeEvent, PeerTraffic,
-    ProtocolValue, SyncPhase, Time,
+    Condition, ConnectionId, Direction, DisconnectReason, Event, MessageContent, MessageStep, Misbehavior, NodeEvent,
+    PeerTraffic, ProtocolValue, ReputationReason, SyncPhase, Time,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -145,6 +145,15 @@ impl Run {
         let agent = "rumormill/0.1.0".to_owned();
         let (version, height) = (1, 7);
         self.event(millis, node, Event::NewPeer { connection, peer, address, agent, version, height });
+    }
+
+    /// `node` takes five points from `peer` for spam, twice.
+    pub fn penalize(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {
+        let connection = ConnectionId(connection);
+        let reason = ReputationReason::Misbehavior(Misbehavior::Spam);
+        for value in [-500, -1_000] {
+            self.event(millis, node, Event::Reputation { connection, peer: id(peer), delta: -500, value, reason });
+        }
     }
 
     pub fn disconnect(&mut self, millis: u64, node: u32, peer: u32, connection: u64) {

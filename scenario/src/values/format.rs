@@ -108,7 +108,8 @@ pub fn millis(value: Duration) -> String {
     match micros {
         0..9_950 => format!("{}.{} ms", micros / 1000, micros / 100 % 10),
         9_950..999_500 => format!("{} ms", (micros + 500) / 1000),
-        999_500..99_950_000 => format!("{}.{} s", micros / 1_000_000, micros / 100_000 % 10),
+        999_500..1_000_000 => "1.0 s".to_owned(),
+        1_000_000..99_950_000 => format!("{}.{} s", micros / 1_000_000, micros / 100_000 % 10),
         _ => format!("{} s", micros / 1_000_000),
     }
 }

@@ -54,8 +54,10 @@ impl FromStr for PeerAddress {
             let id = id.parse().map_err(|_| format!("{id:?} is not a node id: expected 64 hexadecimal digits before the @"))?;
             return Ok(Self { id: Some(id), ..address.parse()? });
         }
-        if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
-            return format!("{}:{text}", Ipv4Addr::LOCALHOST).parse();
+        // The dashboard calls a node on this machine `:8080`.
+        let port = text.strip_prefix(':').unwrap_or(text);
+        if !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit()) {
+            return format!("{}:{port}", Ipv4Addr::LOCALHOST).parse();
         }
         if let Some(error) = missing_brackets(text) {
             return Err(error);

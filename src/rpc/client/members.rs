@@ -1,7 +1,7 @@
 //! Finds a node within a cluster, which shares its server with the others.
 
 use super::{Client, ClientError};
-use crate::rpc::Endpoint;
+use crate::rpc::{Endpoint, local_name};
 use serde::Deserialize;
 use serde_json::json;
 use std::path::Path;
@@ -33,8 +33,7 @@ pub(super) fn places(node: &str) -> (Vec<Endpoint>, &str) {
 /// Connects to the node of a running cluster that has this name, or listens on this local port.
 pub(super) async fn find(node: &str, token: Option<&str>) -> Result<Option<Client>, ClientError> {
     let (servers, name) = places(node);
-    let port = name.trim_start_matches("localhost:").trim_start_matches("127.0.0.1:");
-    let address = format!("127.0.0.1:{port}");
+    let address = format!("127.0.0.1:{}", local_name(name));
 
     let mut found = Vec::new();
     for client in Client::open_all(servers, token).await {

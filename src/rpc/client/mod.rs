@@ -1,4 +1,4 @@
-//! Calls the server of a running node: finds it by a port, an address, a data directory or its name in a cluster, and speaks
+//! Calls the server of a running node: finds it by a port, an address, a data directory or its name, and speaks
 //! JSON-RPC over a WebSocket.
 
 mod connection;
@@ -36,7 +36,7 @@ pub enum ClientError {
     NoNode,
     #[error("several nodes are running: {}. Name one, as in `rumormill status {}` or `--node {}`", .0.join(", "), .0[0], .0[0])]
     SeveralNodes(Vec<String>),
-    #[error("{node:?} is not a node: write its port, HOST:PORT, its data directory, or its name in a running cluster")]
+    #[error("{node:?} is not a node: write its port, HOST:PORT, its data directory, or the name of a running one")]
     NotANode { node: String },
     #[error("{node} does not answer: {reason}")]
     Unreachable {
@@ -82,14 +82,17 @@ pub struct Client {
 }
 
 impl Client {
-    /// Connects to a node: its port on this machine, HOST:PORT, its data directory, or its name in a cluster. Without a name,
+    /// Connects to a node: its port on this machine, HOST:PORT, its data directory, its name or its id. Without a name,
     /// connects to the only node that runs. `token` replaces the one in the data directory.
     pub async fn connect(node: Option<&str>, token: Option<String>) -> Result<Self, ClientError> {
         let Some(node) = node else { return Self::connect_to_only().await };
-        let candidates = candidates(node);
+        let mut candidates = candidates(node);
         let is_known = candidates.iter().flatten().any(|candidate| candidate.port.is_none());
         if !is_known && let Some(client) = members::find(node, token.as_deref()).await? {
             return Ok(client);
+        }
+        if let Err(error) = candidates {
+            candidates = by_name(node)?.map(|server| vec![server]).ok_or(error);
         }
 
         // All at once, so that several that do not answer take no longer than one.
@@ -244,7 +247,16 @@ pub async fn is_server(address: SocketAddr) -> bool {
 pub fn check_name(node: &str) -> Result<(), ClientError> {
     // Only its server can tell the names in a cluster.
     let (clusters, _) = members::places(node);
-    if Path::new(node).is_dir() || !clusters.is_empty() { Ok(()) } else { candidates(node).map(drop) }
+    if Path::new(node).is_dir() || !clusters.is_empty() || by_name(node)?.is_some() { Ok(()) } else { candidates(node).map(drop) }
+}
+
+/// The server of this user's single node with a name or an id.
+fn by_name(node: &str) -> Result<Option<Candidate>, ClientError> {
+    let mut servers = Endpoint::called(node);
+    if servers.len() > 1 {
+        return Err(ClientError::SeveralNodes(servers.iter().map(Endpoint::name).collect()));
+    }
+    Ok(servers.pop().map(|endpoint| Candidate { endpoint, port: None, is_likely: true }))
 }
 
 /// Where the server of a node may be.
@@ -259,6 +271,8 @@ struct Candidate {
 /// Where the server of a node can be, the most likely place first.
 fn candidates(node: &str) -> Result<Vec<Candidate>, ClientError> {
     let sure = |endpoint| Candidate { endpoint, port: None, is_likely: true };
+    // The dashboard calls a node on this machine `:8081`.
+    let node = node.strip_prefix(':').filter(|port| port.parse::<u16>().is_ok()).unwrap_or(node);
     let (host, port) = match node.rsplit_once(':') {
         Some((host, port)) if !host.is_empty() => (host, port.parse::<u16>().ok()),
         _ => ("127.0.0.1", node.parse().ok()),

@@ -6,7 +6,7 @@ use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{NodeId, decode_hex};
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
 use rumormill_node::wire::limits::MAX_DATA;
-use rumormill_scenario::state::model::{Ban, KnownAddress, Peer};
+use rumormill_scenario::state::model::{Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationTerm};
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::format::short_id;
 use rumormill_scenario::{PeerAddress, system_time};
@@ -73,10 +73,73 @@ struct PeerInfo {
     silent: Option<u64>,
     /// Seconds by which the peer's clock is ahead, if the clocks differ by more than two minutes.
     clock_offset: Option<i64>,
+    /// Seconds since anything arrived from the peer, as of the node's last reading.
+    last_heard: Option<f64>,
+    /// Its messages by kind since the connection was made; `null` if the node doesn't count them.
+    traffic: Option<Vec<KindInfo>>,
+    /// The terms that add up to `reputation`.
+    reputation_terms: Vec<TermInfo>,
+    /// Requests that the peer has answered in time; `null` if the node doesn't count them.
+    requests_answered: Option<u64>,
+    /// Requests that it has answered or missed.
+    requests: Option<u64>,
+    /// The worst that is wrong with it: `silent`, `penalized`, `flooding`, `incompatible` or `behind`.
+    trouble: Option<&'static str>,
+}
+
+/// The messages of one kind on a connection.
+#[derive(Clone, Serialize, JsonSchema)]
+struct KindInfo {
+    kind: String,
+    messages_in: u64,
+    messages_out: u64,
+    bytes_in: u64,
+    bytes_out: u64,
+}
+
+impl From<&KindTraffic> for KindInfo {
+    fn from(traffic: &KindTraffic) -> Self {
+        let (messages_in, messages_out) = traffic.messages;
+        let (bytes_in, bytes_out) = traffic.bytes;
+        Self { kind: traffic.kind.to_string(), messages_in, messages_out, bytes_in, bytes_out }
+    }
+}
+
+/// One term of a reputation.
+#[derive(Clone, Serialize, JsonSchema)]
+struct TermInfo {
+    /// The reason of a penalty or a reward, or else `decay`, `cap`, or `unknown` for changes that weren't observed.
+    reason: String,
+    /// How often the penalty or reward was given.
+    count: Option<u64>,
+    points: f64,
+}
+
+impl From<&ReputationTerm> for TermInfo {
+    fn from(term: &ReputationTerm) -> Self {
+        let (reason, count) = match &term.cause {
+            ReputationCause::Conduct { reason, count } => (reason.as_str(), Some(*count)),
+            ReputationCause::Unknown => ("unknown", None),
+            ReputationCause::Cap => ("cap", None),
+            ReputationCause::Decay => ("decay", None),
+        };
+        Self { reason: reason.to_owned(), count, points: term.points }
+    }
+}
+
+const fn trouble_name(trouble: PeerTrouble) -> &'static str {
+    match trouble {
+        PeerTrouble::Silent(_) => "silent",
+        PeerTrouble::Penalized => "penalized",
+        PeerTrouble::Flooding(_) => "flooding",
+        PeerTrouble::Incompatible => "incompatible",
+        PeerTrouble::Behind(_) => "behind",
+    }
 }
 
 async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
     let snapshot = call.server.run.snapshot();
+    let node = call.find_node(&snapshot)?;
     let info = |peer: &Peer| PeerInfo {
         id: peer.id.clone(),
         name: if peer.has_given_name { &peer.name } else { short_id(&peer.id) }.to_owned(),
@@ -101,8 +164,14 @@ async fn peers(call: Call<NoParameters>) -> Result<Vec<PeerInfo>, RpcError> {
         height_is_lower_bound: peer.is_height_lower_bound,
         silent: peer.silent_since.map(|since| snapshot.clock.elapsed.saturating_sub(since).as_secs()),
         clock_offset: peer.clock_offset,
+        last_heard: peer.heard_at.map(|at| snapshot.clock.elapsed.saturating_sub(at).as_millis() as f64 / 1_000.0),
+        traffic: peer.kinds.as_ref().map(|kinds| kinds.iter().map(KindInfo::from).collect()),
+        reputation_terms: peer.reputation_terms.iter().map(TermInfo::from).collect(),
+        requests_answered: peer.requests.map(|(answered, _)| answered),
+        requests: peer.requests.map(|(_, all)| all),
+        trouble: snapshot.peer_trouble(node, peer).map(trouble_name),
     };
-    Ok(call.find_node(&snapshot)?.peers.iter().map(info).collect())
+    Ok(node.peers.iter().map(info).collect())
 }
 
 /// A ban.

@@ -1,7 +1,7 @@
 //! The journal on disk, and an empty file that exists only while the node runs.
 //!
 //! If a run finds that file, the previous one did not end cleanly, and was last alive when the file was modified. Neither setting that
-//! time nor removing the file needs free space.
+//! time nor removing the file needs free space. The node holds a lock on it, by which others tell a frozen node from a dead one.
 //!
 //! An incident is saved with the time that the system clock showed, and that never changes: nobody can tell whether the clock was wrong
 //! then, or is wrong now.
@@ -11,7 +11,7 @@ use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::state::{Happening, Incident};
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -40,11 +40,12 @@ impl Files {
 
     /// The saved journal, and the crash with which it ends. All of its times are before `start`.
     pub(super) fn earlier_runs(&mut self, start: Time) -> Vec<Incident> {
-        let mut incidents = self.read();
-        if let Ok(alive) = fs::metadata(self.directory.join(RUNNING_FILE)).and_then(|file| file.modified()) {
-            let alive = Time(0) + alive.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-            incidents.push(Incident { at: incidents.last().map_or(alive, |last| last.at.max(alive)), what: Happening::Crashed });
+        let (mut incidents, is_complete) = read(&self.directory);
+        if !is_complete {
+            // The next save would overwrite the rest. If renaming fails, so does that.
+            let _ = fs::rename(self.directory.join(JOURNAL_FILE), self.directory.join(BROKEN_FILE));
         }
+        add_last_beat(&mut incidents, &self.directory, Happening::Crashed);
 
         // An incident from the future is shown just before the one that followed it.
         let mut next = start;
@@ -59,27 +60,18 @@ impl Files {
         incidents
     }
 
-    /// Damaged lines are left out.
-    fn read(&self) -> Vec<Incident> {
-        let path = self.directory.join(JOURNAL_FILE);
-        let mut bytes = Vec::new();
-        let file = File::open(&path).and_then(TextReader::new);
-        let is_complete = match file.and_then(|file| file.take(MAX_FILE as u64 + 1).read_to_end(&mut bytes)) {
-            Ok(length) => length <= MAX_FILE,
-            Err(error) => error.kind() == ErrorKind::NotFound,
-        };
-        if !is_complete {
-            // The next save would overwrite the rest. If renaming fails, so does that.
-            let _ = fs::rename(&path, self.directory.join(BROKEN_FILE));
-        }
-        bytes.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect()
-    }
-
     /// `lead` is how far the times of this run are ahead of the system clock.
     pub(super) fn update(&mut self, journal: Vec<Incident>, lead: Duration) {
         self.save(journal, lead);
-        self.running = self.running.take().or_else(|| File::create(self.directory.join(RUNNING_FILE)).ok());
+        self.running = self.running.take().or_else(|| self.create_running_file());
         self.running.take_if(|file| file.set_modified(SystemTime::now()).is_err());
+    }
+
+    fn create_running_file(&self) -> Option<File> {
+        let file = File::create(self.directory.join(RUNNING_FILE)).ok()?;
+        // Watchers hold the lock for a moment. Without locks in the file system, they go by the node's server alone.
+        let _ = file.lock();
+        Some(file)
     }
 
     /// Returns whether the file is up to date.
@@ -111,6 +103,36 @@ impl Files {
             self.running = None;
             let _ = fs::remove_file(self.directory.join(RUNNING_FILE));
         }
+    }
+}
+
+/// The journal of a node that doesn't answer. It ends with a silence if the node's process still exists, and otherwise with the end
+/// of its last run. Nothing in the directory changes.
+pub(crate) fn inspect(directory: &Path) -> Vec<Incident> {
+    let running = File::open(directory.join(RUNNING_FILE));
+    let is_alive = running.is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)));
+
+    let (mut incidents, _) = read(directory);
+    add_last_beat(&mut incidents, directory, if is_alive { Happening::Silent { time: None } } else { Happening::Crashed });
+    incidents
+}
+
+/// The saved incidents without damaged lines, and whether the file was read to its end.
+fn read(directory: &Path) -> (Vec<Incident>, bool) {
+    let mut bytes = Vec::new();
+    let file = File::open(directory.join(JOURNAL_FILE)).and_then(TextReader::new);
+    let is_complete = match file.and_then(|file| file.take(MAX_FILE as u64 + 1).read_to_end(&mut bytes)) {
+        Ok(length) => length <= MAX_FILE,
+        Err(error) => error.kind() == ErrorKind::NotFound,
+    };
+    (bytes.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect(), is_complete)
+}
+
+/// Adds an incident at the last sign of life, unless the run has ended cleanly.
+fn add_last_beat(incidents: &mut Vec<Incident>, directory: &Path, what: Happening) {
+    if let Ok(alive) = fs::metadata(directory.join(RUNNING_FILE)).and_then(|file| file.modified()) {
+        let alive = Time(0) + alive.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        incidents.push(Incident { at: incidents.last().map_or(alive, |last| last.at.max(alive)), what });
     }
 }
 
@@ -154,6 +176,22 @@ mod tests {
         fs::remove_dir(obstacle).unwrap();
         files.finish(run_at(1), NO_LEAD, true);
         assert_eq!(happenings(directory), [Started, Stopped]);
+    }
+
+    #[test]
+    fn others_tell_a_frozen_node_from_a_dead_one() {
+        let directory = tempfile::tempdir().unwrap();
+        let last = || inspect(directory.path()).pop().unwrap().what;
+        let mut files = Files::new(directory.path());
+        files.update(run_at(1)[..1].to_vec(), NO_LEAD);
+        assert_eq!(last(), Happening::Silent { time: None });
+
+        // Dropping the file would not release the lock while another test's child process is between fork and exec.
+        files.running.as_ref().unwrap().unlock().unwrap();
+        assert_eq!(last(), Crashed);
+
+        files.finish(run_at(1), NO_LEAD, true);
+        assert_eq!(last(), Stopped);
     }
 
     #[test]

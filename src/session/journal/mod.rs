@@ -4,6 +4,8 @@
 
 mod files;
 
+pub(super) use files::inspect;
+
 use super::LiveRun;
 use files::Files;
 use rumormill_node::proto::Time;

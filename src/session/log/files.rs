@@ -72,6 +72,14 @@ fn todays_file(directory: &Path) -> PathBuf {
 
 /// Keeps the last [`LOG_FILES`] files. The appender's own limit would also remove a user's copy such as `rumormill.crash.log`.
 fn remove_old(directory: &Path) {
+    for path in daily_files(directory).iter().rev().skip(LOG_FILES) {
+        // If this fails, it is tried again the next day.
+        let _ = fs::remove_file(path);
+    }
+}
+
+/// The log files in a directory, oldest first.
+pub(super) fn daily_files(directory: &Path) -> Vec<PathBuf> {
     let is_log = |name: &String| {
         let parts: Vec<_> = name.split('.').collect();
         matches!(parts[..], [PREFIX, date, SUFFIX] if humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok())
@@ -79,10 +87,7 @@ fn remove_old(directory: &Path) {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let mut names: Vec<_> = entries.filter_map(|entry| entry.file_name().into_string().ok()).filter(is_log).collect();
     names.sort_unstable();
-    for name in names.iter().rev().skip(LOG_FILES) {
-        // If this fails, it is tried again the next day.
-        let _ = fs::remove_file(directory.join(name));
-    }
+    names.into_iter().map(|name| directory.join(name)).collect()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use super::{ABOUT_SNAPSHOTS, App};
 use crate::canvas::layout::{self, Size};
 use crate::keys::InputMode;
 use crate::panels::{footer, header, popup, position, stage, story};
-use crate::state::RenderContext;
+use crate::state::{DrawnFrame, RenderContext};
 use crate::style::glossary;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -16,6 +16,7 @@ impl App {
         if area.is_empty() {
             return;
         }
+        self.keep_focus_visible();
         let snapshot = Arc::clone(&self.ui.snapshot);
         let (mode, shows_description) = (self.input_mode(), self.shows_description());
         let mut ctx = RenderContext {
@@ -28,6 +29,7 @@ impl App {
             active: true,
             page_rows: self.page_rows,
             selection: None,
+            last_frame: DrawnFrame::default(),
             buf,
         };
         let ctx = &mut ctx;
@@ -48,7 +50,8 @@ impl App {
         if size != Size::Tiny && on_stage.is_none() {
             let (tabs, below) = layout::top(rest, 1);
             header::tabs(ctx, tabs, self.current);
-            rest = story::headline(ctx, below);
+            rest = header::networks(ctx, below);
+            rest = story::headline(ctx, rest);
         }
         // A page has its own slider beside its own notes.
         if let Some(recording) =

@@ -9,7 +9,9 @@ pub(crate) mod options;
 pub(crate) mod playback;
 mod problems;
 mod story;
+mod typing;
 
+use crate::input::arguments::find_address;
 use crate::input::command_line::{self, CommandLine};
 use crate::input::fault_keys::Outcome;
 use crate::input::line::InputLine;
@@ -17,6 +19,7 @@ use crate::input::payment;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, Input, InputMode, Key, KeyCode, KeyMap};
 use crate::panels::problems::Problems;
+use crate::state::peer_rows::PeerRow;
 use crate::state::{Hit, UiState};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
@@ -115,6 +118,12 @@ impl App {
         }
     }
 
+    /// Chooses the colors that suit the terminal's background.
+    #[cfg(any(feature = "terminal", test))]
+    pub(crate) fn set_background(&mut self, background: crate::style::contrast::Rgb, depth: crate::style::palette::ColorDepth) {
+        self.theme = Theme::on_background(background, depth);
+    }
+
     /// Shows a newer snapshot, or keeps it until the screen is unfrozen. Returns whether the screen changes.
     pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
         let snapshot = self.moments.add(snapshot);
@@ -187,15 +196,20 @@ impl App {
                 return None;
             }
             Input::Paste(ref text) => {
-                text.trim_end_matches(['\r', '\n']).chars().for_each(|character| self.type_char(character));
-                return None;
+                self.paste(text);
+                None
             }
         };
         self.finish(command)
     }
 
     /// Shows the effect of what the user did. Returns the command again.
-    fn finish(&mut self, command: Option<UserCommand>) -> Option<UserCommand> {
+    fn finish(&mut self, mut command: Option<UserCommand>) -> Option<UserCommand> {
+        if let Some(UserCommand::Connect { address, .. } | UserCommand::Forget { address, .. }) = &mut command
+            && let Some(known) = find_address(address, &self.ui)
+        {
+            *address = known;
+        }
         if let Some(command) = &command {
             self.awaits_notice = !matches!(command, UserCommand::TogglePause | UserCommand::Speed(_));
             self.show_present();
@@ -246,36 +260,6 @@ impl App {
         self.popup.as_ref().map_or(self.input.is_some(), PopUp::takes_text)
     }
 
-    /// The filter of the panel with the focus, or the search of the help page.
-    fn applied_filter(&mut self) -> Option<&mut String> {
-        match &mut self.help {
-            Some(help) => Some(&mut help.search),
-            None => self.views[self.ui.page(self.current)].filter(&self.ui),
-        }
-    }
-
-    /// Changes the command or the filter, if the user types one.
-    fn edit(&mut self, change: impl FnOnce(&mut InputLine)) {
-        match self.input {
-            Some(InputMode::Command) => self.command_line.edit(change),
-            Some(_) => {
-                change(&mut self.filter);
-                let text = self.filter.text().to_owned();
-                if let Some(filter) = self.applied_filter() {
-                    *filter = text;
-                }
-            }
-            None => {}
-        }
-    }
-
-    fn type_char(&mut self, character: char) {
-        match &mut self.popup {
-            Some(popup) => popup.type_char(character),
-            None => self.edit(|line| line.insert(character)),
-        }
-    }
-
     fn handle_key(&mut self, key: Key) -> Option<UserCommand> {
         let character = match key.code {
             KeyCode::Char(character) if !key.control => Some(character),
@@ -319,27 +303,10 @@ impl App {
         self.leave_stage_for(action);
         match action {
             Action::Quit => return Some(UserCommand::Quit),
-            Action::Confirm => {
-                self.message = self.popup.as_ref().and_then(PopUp::incomplete);
-                if self.message.is_none() {
-                    let popup = self.popup.take()?;
-                    if popup.is_form {
-                        let outcome = payment::submit(&popup, &self.ui);
-                        // A mistake can be corrected.
-                        self.popup = outcome.is_err().then_some(popup);
-                        return self.apply(outcome.unwrap_or_else(Outcome::Rejected));
-                    }
-                    if popup.command().is_none() {
-                        self.message = self.views[self.ui.page(self.current)].choose(&popup, &self.ui).err();
-                        self.popup = self.message.is_some().then_some(popup);
-                        return None;
-                    }
-                    return popup.command();
-                }
-            }
+            Action::Confirm => return self.confirm(),
             Action::Cancel => self.popup = None,
             _ if let Some(popup) = &mut self.popup => popup.perform(action),
-            Action::Help => self.help = if self.help.is_some() { None } else { Some(Help::default()) },
+            Action::Help => self.next_help(),
             Action::Problems => (self.help, self.problems) = (None, Some(Problems::default())),
             // See `is_for_terminal`.
             Action::Suspend | Action::Redraw => {}
@@ -352,7 +319,13 @@ impl App {
             Action::Publish => return Some(UserCommand::Publish(self.ui.node)),
             Action::Mine => return Some(UserCommand::Mine { node: self.ui.node, blocks: 1 }),
             Action::Traffic => return Some(UserCommand::ToggleTraffic),
-            Action::Pay => self.popup = Some(payment::form(&self.ui)),
+            Action::Pay => {
+                let peer = self.views[self.ui.page(self.current)].selected_peer(&self.ui).and_then(PeerRow::connected);
+                self.popup = Some(payment::form(&self.ui, peer));
+            }
+            Action::Dismiss => return Some(UserCommand::Dismiss(self.ui.node)),
+            Action::NextNetwork if self.ui.next_network() => {}
+            Action::NextNetwork => self.message = Some("all watched nodes are on one network".to_owned()),
             Action::NextView => self.open(self.current.step(1, &self.ui.snapshot), false),
             Action::PreviousView => self.open(self.current.step(ViewId::ALL.len() - 1, &self.ui.snapshot), false),
             Action::Show(view) => self.open(view, true),
@@ -378,9 +351,7 @@ impl App {
             Action::Complete | Action::PreviousCandidate => self.command_line.complete(&self.ui, action == Action::Complete),
             _ if self.input.is_some() => self.edit(|line| line.edit(action)),
             Action::NextPanel | Action::PreviousPanel if self.help.is_none() => {
-                let count = self.current.panels();
-                self.ui.focus = (self.ui.focus + if action == Action::NextPanel { 1 } else { count - 1 }) % count;
-                self.views[self.ui.page(self.current)].focused(&mut self.ui);
+                self.move_focus(if action == Action::NextPanel { 1 } else { self.current.panels() - 1 });
             }
             Action::Enlarge => self.ui.enlarged = !self.ui.enlarged,
             // In the Messages view, it closes the open path first.
@@ -457,6 +428,32 @@ impl App {
             }
         }
         None
+    }
+
+    /// Opens the short help, goes on to the full one, or closes that.
+    fn next_help(&mut self) {
+        let can_filter = self.views[self.ui.page(self.current)].filter(&self.ui).is_some();
+        self.help = match &self.help {
+            None => Some(Help { can_filter, ..Help::default() }),
+            Some(help) if !help.is_full => Some(Help { is_full: true, ..Help::default() }),
+            Some(_) => None,
+        };
+    }
+
+    /// Moves the focus in steps of `by` panels, to the first one that this run has.
+    fn move_focus(&mut self, by: Panel) {
+        let view = &mut self.views[self.ui.page(self.current)];
+        let count = self.current.panels();
+        let mut panels = (1..=count).map(|steps| (self.ui.focus + steps * by) % count);
+        self.ui.focus = panels.find(|panel| view.has_panel(&self.ui, *panel)).unwrap_or(0);
+        view.focused(&mut self.ui);
+    }
+
+    /// The panel with the focus can lose what it shows.
+    fn keep_focus_visible(&mut self) {
+        if !self.views[self.ui.page(self.current)].has_panel(&self.ui, self.ui.focus) {
+            self.move_focus(1);
+        }
     }
 
     fn copy(&mut self, text: Option<String>) {

@@ -18,9 +18,8 @@ impl App {
             }
             _ if self.popup.is_some() => {}
             Hit::Tab(view) => return self.act(Action::Show(view)),
-            Hit::Node(_) | Hit::Peer(_) | Hit::Column(_) | Hit::Row(_) if self.problems.is_some() => self.problems = None,
+            Hit::Node(_) | Hit::Column(_) | Hit::Row(_) if self.problems.is_some() => self.problems = None,
             Hit::Node(index) => self.ui.select_node(index),
-            Hit::Peer(connection) => self.ui.connection = Some(connection),
             Hit::Column(column) => {
                 if let Some(table) = self.views[self.ui.page(self.current)].table(&self.ui) {
                     table.sort_by(column);

@@ -88,17 +88,23 @@ impl PlaybackControl {
     }
 }
 
-/// Snapshots of nodes that are kept: a minute of 40 nodes at four snapshots a second. Each node takes a few kilobytes.
-const NODES: usize = 10_000;
-/// The most and the fewest snapshots.
-const SNAPSHOTS: (usize, usize) = (20, 240);
+/// Nodes and peers in all snapshots that are kept. Each takes a few kilobytes.
+const ROWS: usize = 10_000;
+/// How many snapshots back the history goes: a minute at four snapshots a second.
+const SPAN: usize = 240;
 /// How far one step goes back: five seconds at four snapshots a second, whatever the speed of the run is.
 const STEP: usize = 20;
+/// The fewest snapshots that are kept, however large they are.
+const MIN_SNAPSHOTS: usize = 3;
 
+/// The last minute of a run. Of large snapshots, only some are kept, so the past has fewer frames.
 #[derive(Default)]
 pub(crate) struct History {
-    /// Oldest first.
-    snapshots: VecDeque<Arc<Snapshot>>,
+    /// With their numbers, oldest first.
+    kept: VecDeque<(usize, Arc<Snapshot>)>,
+    latest: Option<Arc<Snapshot>>,
+    /// The number of the latest one.
+    count: usize,
     /// How many snapshots the shown one is behind the latest.
     behind: usize,
 }
@@ -110,36 +116,53 @@ impl History {
             // A recording can be played from any moment.
             return snapshot;
         }
-        let most = (NODES / snapshot.nodes.len().max(1)).clamp(SNAPSHOTS.0, SNAPSHOTS.1);
-        self.snapshots.push_back(Arc::clone(&snapshot));
-        while self.snapshots.len() > most {
-            self.snapshots.pop_front();
+        self.count += 1;
+        self.latest = Some(Arc::clone(&snapshot));
+
+        let rows: usize = snapshot.networks().flat_map(|network| &network.nodes).map(|node| 1 + node.peers.len()).sum();
+        let most = (ROWS / rows.max(1)).clamp(MIN_SNAPSHOTS, SPAN);
+        let interval = SPAN.div_ceil(most).min(STEP);
+        if self.kept.back().is_none_or(|(number, _)| self.count - number >= interval) {
+            self.kept.push_back((self.count, Arc::clone(&snapshot)));
         }
-        self.shown().unwrap_or(snapshot)
+        while self.kept.len() > most || self.kept.front().is_some_and(|(number, _)| self.count - number >= SPAN) {
+            self.kept.pop_front();
+        }
+
+        self.behind = self.behind.min(self.reach());
+        self.shown().cloned().unwrap_or(snapshot)
     }
 
-    fn shown(&mut self) -> Option<Arc<Snapshot>> {
-        let last = self.snapshots.len().checked_sub(1)?;
-        self.behind = self.behind.min(last);
-        self.snapshots.get(last - self.behind).cloned()
+    /// How many snapshots the oldest one is behind the latest.
+    fn reach(&self) -> usize {
+        self.kept.front().map_or(0, |(oldest, _)| self.count - oldest)
+    }
+
+    fn shown(&self) -> Option<&Arc<Snapshot>> {
+        if self.behind == 0 {
+            return self.latest.as_ref();
+        }
+        self.kept.iter().rfind(|(number, _)| number + self.behind <= self.count).map(|(_, snapshot)| snapshot)
     }
 
     /// Goes back or towards the present. Returns what to show then; `None` if it cannot go further.
     pub(crate) fn step(&mut self, back: bool) -> Option<Arc<Snapshot>> {
-        let before = self.behind;
-        self.behind = if back { before + STEP } else { before.saturating_sub(STEP) };
-        let shown = self.shown();
-        shown.filter(|_| self.behind != before)
+        let behind = if back { (self.behind + STEP).min(self.reach()) } else { self.behind.saturating_sub(STEP) };
+        if behind == self.behind {
+            return None;
+        }
+        self.behind = behind;
+        self.shown().cloned()
     }
 
     /// Returns to the present, with what to show then; `None` if it is shown already.
     pub(crate) fn end(&mut self) -> Option<Arc<Snapshot>> {
-        (std::mem::take(&mut self.behind) > 0).then(|| self.shown()).flatten()
+        if std::mem::take(&mut self.behind) > 0 { self.latest.clone() } else { None }
     }
 
     /// How long ago that happened which is shown, in time of the run; `None` for the present.
     pub(crate) fn age(&self) -> Option<Duration> {
-        let (latest, shown) = (self.snapshots.back()?, self.snapshots.iter().rev().nth(self.behind)?);
+        let (latest, shown) = self.latest.as_ref().zip(self.shown())?;
         (self.behind > 0).then(|| latest.clock.elapsed.saturating_sub(shown.clock.elapsed))
     }
 }
@@ -147,7 +170,7 @@ impl History {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_scenario::state::model::Clock;
+    use rumormill_scenario::state::model::{Clock, Node, Peer};
     use rumormill_scenario::testing::snapshots;
 
     fn seek(seconds: u64) -> Option<UserCommand> {
@@ -219,6 +242,20 @@ mod tests {
         assert_eq!(history.step(false).unwrap().generation, 101);
         assert!(history.step(false).is_none());
         assert_eq!(history.age(), None);
+    }
+
+    #[test]
+    fn large_snapshots_reach_as_far_back_with_fewer_frames() {
+        let node = Node { peers: vec![Peer::default(); 12], ..Node::default() };
+        let mut history = History::default();
+        for now in 0..1_000 {
+            let snapshot = Snapshot { nodes: vec![node.clone(); 13], ..Snapshot::clone(&snapshot_at(now)) };
+            assert_eq!(history.add(Arc::new(snapshot)).generation, now);
+        }
+        assert!(history.kept.len() * 13 * 13 <= ROWS);
+
+        let oldest = std::iter::from_fn(|| history.step(true)).last().unwrap();
+        assert!((760..770).contains(&oldest.generation), "{}", oldest.generation);
     }
 
     #[test]

@@ -4,8 +4,9 @@ use super::App;
 use crate::keys::Action;
 use crate::panels::problems::node_of;
 use crate::view_id::ViewId;
+use crate::views::logs::is_watched_and_down;
 use crate::widgets::list::row_step;
-use rumormill_scenario::state::model::{Subject, UserCommand};
+use rumormill_scenario::state::model::{ProblemKind, Subject, UserCommand};
 
 impl App {
     /// The view in which the keys work that problems name.
@@ -31,12 +32,18 @@ impl App {
                 self.ui.focus = 0;
                 selected.as_ref().and_then(node_of).into_iter().for_each(|node| self.ui.select_node(node));
                 self.ui.link_to = None;
+                if let Some(ProblemKind::Banned(id)) = selected.as_ref().map(|problem| &problem.kind) {
+                    self.ui.peer = Some(id.clone());
+                    return self.perform(if action == Action::Enter { Action::Show(ViewId::Peers) } else { action });
+                }
+
                 let subject = selected.map(|problem| problem.subject).unwrap_or_default();
                 if let Subject::Peer { connection, .. } = subject {
-                    self.ui.connection = Some(connection);
+                    self.ui.select_connection(connection);
                 }
                 return self.perform(match (action, subject) {
                     (Action::Enter, Subject::Cluster) => Action::Show(self.first_view()),
+                    (Action::Enter, Subject::Node(_)) if self.ui.selected_node().is_some_and(is_watched_and_down) => action,
                     (Action::Enter, Subject::Node(_)) => Action::Show(ViewId::Node),
                     (Action::Enter, Subject::Peer { .. }) => Action::Show(ViewId::Peers),
                     _ => action,

@@ -1,7 +1,6 @@
 //! Divides the screen into areas.
 
 use ratatui::layout::{Margin, Rect};
-use std::ops::Range;
 
 /// The layout for the size of the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,8 +64,8 @@ pub(crate) fn row(area: Rect, index: usize) -> Rect {
 }
 
 /// Successive rows of a list, each with the position of its item.
-pub(crate) fn rows(list: Rect, positions: Range<usize>) -> impl Iterator<Item = (Rect, usize)> {
-    positions.enumerate().map(move |(index, position)| (row(list, index), position))
+pub(crate) fn rows(list: Rect, positions: impl IntoIterator<Item = usize>) -> impl Iterator<Item = (Rect, usize)> {
+    positions.into_iter().enumerate().map(move |(index, position)| (row(list, index), position))
 }
 
 pub(crate) fn share(whole: u16, percent: u16) -> u16 {

@@ -2,12 +2,13 @@
 
 use super::fault_keys::{LINK_FAULT, Outcome};
 use crate::state::UiState;
+use crate::state::peer_rows::PeerRow;
 use rumormill_scenario::preset::Fault;
 use rumormill_scenario::state::address_name;
 use rumormill_scenario::state::model::{Peer, UserCommand};
 use rumormill_scenario::values::parse_node_range;
 use rumormill_scenario::values::{self, LinkChange};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 /// What a command expects of a word.
@@ -105,6 +106,7 @@ impl<'a> Arguments<'a> {
     pub(super) fn address(&mut self, command: &str) -> Result<String, String> {
         match self.words.pop() {
             Some(text) if text.contains(':') || text.starts_with('n') || text.parse::<u16>().is_ok() => Ok(text.to_owned()),
+            Some(text) if find_address(text, self.ui).is_some() => Ok(text.to_owned()),
             Some(text) => Err(format!("{text} has no port: write an address such as 127.0.0.1:8081")),
             None => Err(format!("{command} needs an address, as in {command} n0 127.0.0.1:8081")),
         }
@@ -167,10 +169,31 @@ fn is_name(text: &str, name: &str) -> bool {
     name.eq_ignore_ascii_case(text) || name.strip_prefix(':') == Some(text)
 }
 
+/// Whether a text is an address, or the port of one on loopback.
+fn is_address(text: &str, address: &str) -> bool {
+    let is_port = |address: SocketAddr| address.ip().is_loopback() && is_name(text, &address_name(address));
+    text == address || address.parse().is_ok_and(is_port)
+}
+
 pub(super) fn find_node(text: &str, ui: &UiState) -> Option<u32> {
     let nodes = &ui.snapshot.nodes;
-    let named = nodes.iter().find(|node| is_name(text, &node.name));
-    named.or_else(|| nodes.iter().find(|node| starts_id(text, &node.id) || node.address == text)).map(|node| node.index)
+    let is_single = ui.snapshot.is_single();
+    let named = nodes.iter().find(|node| is_name(text, &node.name) || is_single && text == "you");
+
+    // Nodes behind tunnels can all have the same address. On a single node's dashboard, a bare port means a peer.
+    let addressed: Vec<_> =
+        nodes.iter().filter(|node| if is_single { node.address == text } else { is_address(text, &node.address) }).collect();
+    let addressed = if let [only] = addressed[..] { Some(only) } else { None };
+    named.or(addressed).or_else(|| nodes.iter().find(|node| starts_id(text, &node.id))).map(|node| node.index)
+}
+
+/// What a node can dial for the name of another node, or of one of its present or former peers. A cluster knows its own names.
+pub(crate) fn find_address(text: &str, ui: &UiState) -> Option<String> {
+    if let Some(node) = ui.snapshot.nodes.iter().find(|node| node.name.eq_ignore_ascii_case(text)) {
+        return Some(if ui.snapshot.seed.is_some() { &node.name } else { node.address_or_name() }.to_owned());
+    }
+    let row = PeerRow::all(ui.selected_node()?).into_iter().find(|row| row.name().eq_ignore_ascii_case(text))?;
+    row.address().map(str::to_owned)
 }
 
 /// A node, or a range of nodes as in a preset: `n3..n6`
@@ -182,8 +205,10 @@ fn find_nodes(text: &str, ui: &UiState) -> Option<Vec<u32>> {
 /// A peer of the selected node. A port comes first, because it is easy to find a key whose id begins with its digits.
 pub(super) fn find_peer<'a>(text: &str, ui: &'a UiState) -> Option<&'a Peer> {
     let peers = &ui.selected_node()?.peers;
-    let matches = |peer: &&Peer| is_name(text, &peer.name) || peer.address == text || starts_id(text, &peer.id);
-    port_name(text).and_then(|name| peers.iter().find(|peer| peer.name == name)).or_else(|| peers.iter().find(matches))
+    let name = port_name(text).unwrap_or_else(|| text.to_owned());
+    let named = peers.iter().find(|peer| peer.name == name);
+    let addressed = || peers.iter().find(|peer| is_address(text, &peer.address));
+    named.or_else(addressed).or_else(|| peers.iter().find(|peer| is_name(text, &peer.name) || starts_id(text, &peer.id)))
 }
 
 /// What a node without a name is called that listens on this port of this machine.

@@ -175,7 +175,8 @@ const COMMANDS: &[Command] = &[
             // The start of an id can look like an amount. So can a port, which is the receiver if no other word can be.
             let number =
                 |text: &str, ui: &UiState| parse_coins(text).filter(|_| text.len() < 8 || find_receiver(text, ui).is_none());
-            let has_name = arguments.words.iter().any(|word| number(word, arguments.ui).is_none());
+            let is_name = |word: &str| !is_numeric(word) || find_receiver(word, arguments.ui).is_some();
+            let has_name = arguments.words.iter().any(|word| number(word, arguments.ui).is_none() && is_name(word));
             let coins = |text: &str, ui: &UiState| number(text, ui).filter(|_| has_name || find_by_port(text, ui).is_none());
             let (amount, fee) = (arguments.take(Kind::Coins, coins), arguments.take(Kind::Coins, coins));
             let ui = arguments.ui;
@@ -258,7 +259,7 @@ pub(crate) fn run(text: &str, ui: &mut UiState) -> Result<Outcome, String> {
         return open(ViewId::Node);
     }
     if let Some(connection) = find_peer(first, ui).map(|peer| peer.connection) {
-        ui.connection = Some(connection);
+        ui.select_connection(connection);
         return open(ViewId::Peers);
     }
     if let Some(block) = find_block(first, ui).map(|block| block.id.clone()) {
@@ -389,6 +390,7 @@ impl CommandLine {
         let inside = ctx.floating_frame(layout::bottom(area, rows).1, "Go to, or run", "", true);
         let selected = self.candidate.as_ref().map(|(_, position)| *position);
         let first = selected.map_or(0, |selected| (selected + 1).saturating_sub(inside.height.into()));
+        ctx.mark_cut(&(first..first + usize::from(inside.height)), candidates.len());
         for (row, (position, (text, help))) in candidates.iter().enumerate().skip(first).take(inside.height.into()).enumerate() {
             let at = layout::row(inside, row);
             ctx.line(at).skip(1).left(names, text, theme.accent).put(help, theme.label);
@@ -479,7 +481,7 @@ mod tests {
         let mut ui = self::ui();
         Arc::make_mut(&mut ui.snapshot).nodes[0].peers[0].name = "other".into();
         assert_eq!(run("other", &mut ui), Ok(Outcome::Open(ViewId::Peers)));
-        assert_eq!(ui.connection, Some(ui.snapshot.nodes[0].peers[0].connection));
+        assert_eq!(ui.peer.as_ref(), Some(&ui.snapshot.nodes[0].peers[0].id));
     }
 
     #[test]

@@ -6,7 +6,7 @@ use crate::style::theme::Theme;
 use tui_input::{Input, InputRequest};
 
 /// Longest text in characters; anything longer is an accidental paste.
-pub(crate) const MAX_TEXT: usize = 128;
+pub(crate) const MAX_TEXT: usize = 512;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct InputLine(Input);
@@ -29,12 +29,18 @@ impl InputLine {
         self.0.value()
     }
 
-    /// Inserts a character at the cursor. Tabs and line breaks of a paste become spaces.
-    pub(crate) fn insert(&mut self, character: char) {
-        let character = if character.is_whitespace() { ' ' } else { character };
-        if !character.is_control() && self.text().chars().count() < MAX_TEXT {
+    /// Inserts a text at the cursor, with spaces for its tabs and line breaks. Returns false and inserts nothing if it doesn't fit.
+    pub(crate) fn insert(&mut self, text: &str) -> bool {
+        let characters = text.chars().map(|character| if character.is_whitespace() { ' ' } else { character });
+        let characters = characters.filter(|character| !character.is_control());
+        if self.text().chars().count() + characters.clone().count() > MAX_TEXT {
+            return false;
+        }
+
+        for character in characters {
             self.0.handle(InputRequest::InsertChar(character));
         }
+        true
     }
 
     /// Moves the cursor or deletes. Does nothing for other actions.

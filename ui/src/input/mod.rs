@@ -3,7 +3,7 @@
 //! The key of a fault gives a command for the selected node or link, or opens a pop-up that asks for the details.
 //! The command line takes the same commands as text.
 
-mod arguments;
+pub(crate) mod arguments;
 pub(crate) mod command_line;
 pub(crate) mod edit_keys;
 pub(crate) mod fault_keys;

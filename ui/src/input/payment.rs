@@ -2,10 +2,10 @@
 
 use super::arguments::{find_node, find_peer, port_name, starts_id};
 use super::fault_keys::Outcome;
-use super::popup::PopUp;
+use super::popup::{Mistake, PopUp};
 use crate::state::UiState;
 use rumormill_scenario::limits::DEFAULT_FEE;
-use rumormill_scenario::state::model::{Payment, Snapshot, SyncPhase, Transfer, UserCommand};
+use rumormill_scenario::state::model::{Payment, Peer, Snapshot, SyncPhase, Transfer, UserCommand};
 use rumormill_scenario::state::{fee_warning, lag_warning};
 use rumormill_scenario::values::{self, format};
 
@@ -87,12 +87,15 @@ fn unknown_receiver(ui: &UiState, name: &str) -> String {
     format!("{mistake}: name a node or peer{example}, or an account of 64 digits")
 }
 
-/// The form for a payment of the selected node.
-pub(crate) fn form(ui: &UiState) -> PopUp {
-    let fields = [("receiver", String::new()), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
+/// The form for a payment of the selected node. It proposes a peer as the receiver.
+pub(crate) fn form(ui: &UiState, peer: Option<&Peer>) -> PopUp {
+    let receiver = peer.map(|peer| peer.name.clone()).unwrap_or_default();
+    let fields = [("receiver", receiver), ("amount", String::new()), ("fee", format::coins(DEFAULT_FEE))];
     let balance = ui.selected_node().map_or(0, |node| node.balance);
     let title = format!("Pay from {}, balance {}", ui.snapshot.node_name(ui.node), format::coins(balance));
-    PopUp::form(title, "The receiver is a name, a port or an account. Tab: next field", None, fields)
+    let mut form = PopUp::form(title, "The receiver is a name, a port or an account", None, fields);
+    form.fields[0].is_proposal = peer.is_some();
+    form
 }
 
 /// The form for a higher fee.
@@ -153,17 +156,23 @@ fn replacement(snapshot: &Snapshot, payment: &Payment, verb: &str) -> Result<(u3
 }
 
 /// Carries out what was typed into the [`form`] for a payment or for a [`bump`].
-///
-/// # Errors
-/// A message for the user.
-pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, String> {
-    let coins = |name| parse_coins(form.text(name)).ok_or_else(|| format!("the {name} is a number of coins, such as 12.50"));
-    let Some(UserCommand::Replace { node, transfer: lowest }) = form.command() else {
-        return pay(ui, ui.node, form.text("receiver"), coins("amount")?, coins("fee")?);
+pub(crate) fn submit(form: &PopUp, ui: &UiState) -> Result<Outcome, Mistake> {
+    let mistake = |field, text| Mistake { field: Some(field), text };
+    let coins = |name| {
+        parse_coins(form.text(name)).ok_or_else(|| mistake(name, format!("the {name} is a number of coins, such as 12.50")))
     };
+
+    let Some(UserCommand::Replace { node, transfer: lowest }) = form.command() else {
+        let receiver = form.text("receiver");
+        if find_receiver(receiver, ui).is_none() {
+            return Err(mistake("receiver", unknown_receiver(ui, receiver)));
+        }
+        return pay(ui, ui.node, receiver, coins("amount")?, coins("fee")?).map_err(|text| mistake("amount", text));
+    };
+
     let fee = coins("fee")?;
     if fee < lowest.fee {
-        return Err(format!("the lowest fee that replaces the payment is {}", format::coins(lowest.fee)));
+        return Err(mistake("fee", format!("the lowest fee that replaces the payment is {}", format::coins(lowest.fee))));
     }
     let command = UserCommand::Replace { node, transfer: Transfer { fee, ..lowest } };
     let warnings = warnings(&ui.snapshot, node, lowest.amount, Some(fee).filter(|fee| *fee > lowest.fee));

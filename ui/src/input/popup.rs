@@ -1,6 +1,6 @@
 //! Pop-ups that ask for details of a command: an amount, a duration or an address.
 
-use super::line::InputLine;
+use super::line::{InputLine, MAX_TEXT};
 use crate::keys::Action;
 use crate::widgets::table::Table;
 use rumormill_scenario::limits::{MAX_LATENCY, MAX_RACE_BLOCKS};
@@ -51,6 +51,18 @@ pub(crate) struct Field {
     /// The value was typed. The first digit replaces a default, the next ones are appended.
     typed: bool,
     pub line: InputLine,
+    /// Its text is a proposal, which typing replaces.
+    pub is_proposal: bool,
+    /// What is wrong with it, until it is changed.
+    pub error: Option<String>,
+}
+
+/// What is wrong with a pop-up.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Mistake {
+    /// The name of the field; `None` for the selected one.
+    pub field: Option<&'static str>,
+    pub text: String,
 }
 
 /// Packet loss is counted in parts per million.
@@ -58,7 +70,7 @@ const PARTS_PER_PERCENT: u32 = 10_000;
 
 impl Field {
     fn new(name: impl Into<Cow<'static, str>>, unit: Unit, value: Option<u64>) -> Self {
-        Self { name: name.into(), unit, value, typed: false, line: InputLine::default() }
+        Self { name: name.into(), unit, value, typed: false, line: InputLine::default(), is_proposal: false, error: None }
     }
 
     pub(crate) fn is_text(&self) -> bool {
@@ -104,16 +116,47 @@ impl Field {
     }
 
     fn type_char(&mut self, character: char) {
+        self.error = None;
         if self.is_text() {
-            // No field has several words, and a pasted account often ends with a line break.
+            // No field has several words.
             if !character.is_whitespace() {
-                self.line.insert(character);
+                self.insert(character.encode_utf8(&mut [0; 4]));
             }
         } else if let Some(digit) = character.to_digit(10) {
             let before = self.value.filter(|_| self.typed).unwrap_or(0);
             self.value = Some((before * 10 + u64::from(digit)).min(self.unit.values().1));
             self.typed = true;
         }
+    }
+
+    fn insert(&mut self, text: &str) {
+        if std::mem::take(&mut self.is_proposal) {
+            self.line = InputLine::default();
+        }
+        if !self.line.insert(text) {
+            self.error = Some(format!("too long, so nothing was added: a field holds {MAX_TEXT} characters"));
+        }
+    }
+
+    /// Takes all of a text or nothing, because leaving out a space or a decimal point would change its meaning.
+    fn paste(&mut self, text: &str) {
+        let text = text.trim();
+        let (_, highest) = self.unit.values();
+        self.error = None;
+        if self.is_text() && text.contains(char::is_whitespace) {
+            self.error = Some(format!("nothing was pasted: the {} is one word", self.name));
+        } else if self.is_text() {
+            self.insert(text);
+        } else if let Some(value) = text.parse().ok().filter(|value| *value <= highest) {
+            self.value = Some(value);
+            self.typed = true;
+        } else {
+            self.error = Some(format!("nothing was pasted: this takes a whole number up to {}", format::exact(highest)));
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.is_text() && self.line.text().is_empty()
     }
 
     fn delete_digit(&mut self) {
@@ -178,19 +221,19 @@ impl PopUp {
             UserCommand::ClearFaults => ("Restarts killed nodes and restores links", None),
             UserCommand::Connect { .. } => {
                 let address = Field::new("address", Unit::Text, None);
-                ("An address with a port, such as 127.0.0.1:8081; in a cluster also n5", Some(address))
+                ("An address such as 127.0.0.1:8081, a port, or the name of a known node", Some(address))
             }
             UserCommand::Forget { address, .. } => {
                 let address = Field { line: InputLine::new(address), ..Field::new("address", Unit::Text, None) };
                 ("It is not dialed again; an open connection stays", Some(address))
             }
-            UserCommand::Ban { .. } => ("Disconnected, and refused until the ban ends", None),
+            UserCommand::Ban { .. } => ("Automatic: 10 s, 1 min, then 10 min; if public, 10 min, 1 day, 7 days", None),
             UserCommand::Pay { .. } => ("A payment that is in a block cannot be taken back", None),
             UserCommand::Replace { .. } => ("An earlier version can still win, if a miner has it already", None),
             // The other commands have no details.
             _ => ("", None),
         };
-        let unlimited = if matches!(command, UserCommand::Ban { .. }) { "longer each time" } else { "until undone" };
+        let unlimited = if matches!(command, UserCommand::Ban { .. }) { "automatic" } else { "until undone" };
         let lasts = command
             .duration_mut()
             .map(|duration| Field::new("lasts", Unit::Seconds(unlimited), duration.map(|duration| duration.as_secs())));
@@ -240,6 +283,10 @@ impl PopUp {
     pub(crate) fn perform(&mut self, action: Action) {
         let count = self.fields.len();
         let Some(field) = self.fields.get_mut(self.selected) else { return };
+        if !matches!(action, Action::PreviousField | Action::NextField) {
+            field.error = None;
+            field.is_proposal = false;
+        }
         match action {
             Action::PreviousField => self.selected = (self.selected + count - 1) % count,
             Action::NextField => self.selected = (self.selected + 1) % count,
@@ -261,10 +308,41 @@ impl PopUp {
         }
     }
 
-    /// Why the pop-up cannot be confirmed yet.
-    pub(crate) fn incomplete(&self) -> Option<String> {
-        let empty = self.fields.iter().find(|field| field.is_text() && field.text().is_empty())?;
-        Some(format!("type the {} first, or cancel with Esc", empty.name))
+    pub(crate) fn paste(&mut self, text: &str) {
+        if let Some(field) = self.fields.get_mut(self.selected) {
+            field.paste(text);
+        }
+    }
+
+    /// Selects the next text that is still empty, or asks for the selected one. Returns false if all are filled in.
+    pub(crate) fn go_to_empty_field(&mut self) -> bool {
+        let count = self.fields.len();
+        let mut positions = (0..count).map(|steps| (self.selected + steps) % count);
+        let Some(position) = positions.find(|position| self.fields[*position].is_empty()) else { return false };
+
+        if position == self.selected {
+            let field = &mut self.fields[position];
+            field.error = Some(format!("type the {} first, or cancel with Esc", field.name));
+        }
+        self.selected = position;
+        true
+    }
+
+    /// Shows a mistake at its field, and selects that.
+    pub(crate) fn reject(&mut self, mistake: Mistake) {
+        for field in &mut self.fields {
+            field.error = None;
+        }
+        let named = self.fields.iter().position(|field| Some(&*field.name) == mistake.field);
+        self.selected = named.unwrap_or(self.selected);
+        if let Some(field) = self.fields.get_mut(self.selected) {
+            field.error = Some(mistake.text);
+        }
+    }
+
+    /// What is wrong with one of its fields.
+    pub(crate) fn error(&self) -> Option<&str> {
+        self.fields.iter().find_map(|field| field.error.as_deref())
     }
 
     /// The value of a field, at least 1.
@@ -305,7 +383,8 @@ impl PopUp {
     pub(crate) fn line(&self) -> String {
         let fields: Vec<_> = self.fields.iter().map(|field| format!("{} {}", field.name, field.text())).collect();
         let separator = if fields.is_empty() { "" } else { ": " };
-        let warnings: String = self.warnings.iter().flat_map(|warning| [" ", warning]).collect();
+        let warnings: String =
+            self.warnings.iter().map(String::as_str).chain(self.error()).flat_map(|warning| [" ", warning]).collect();
         format!("{}{separator}{}?{warnings}", self.title.trim_end_matches('?'), fields.join(", "))
     }
 }

@@ -163,6 +163,7 @@ pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: 
             Faster,
             DoubleSpend,
             Enter,
+            Dismiss,
             CommandLine,
             Latency,
             HashPower,
@@ -190,7 +191,7 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::NextPanel, "panel", &[ch('l')]).views(&[ViewId::Faults]).help("Goes to the next panel"),
     bind(Action::Right, "node", &[ch('l')]).views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs]).help("Shows the next node"),
     hint(Action::Enter, "open", &[key(KeyCode::Enter)]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Messages, ViewId::Sync, ViewId::Chain]).help(
-        "Opens the selected item: a node, the subject of a problem, a peer and then its own node, the path of a message, a block, a reorg",
+        "Opens the selected item: a node, the subject of a problem, a peer and then its own node, the path of a message, a block, a reorg, or the log at the time of an event",
     ),
     hint(Action::Topology, "network", &[ch('t')]).views(&[ViewId::Cluster]).help("Shows only the network, or the whole view again"),
     hint(Action::Ranking, "ranking", &[ch('R')])
@@ -208,7 +209,7 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Pay, "pay", &[ch('$')])
         .views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Payments])
         .requires(Peers)
-        .help("Opens a form to pay from the account of the selected node"),
+        .help("Opens a form to pay from the account of the selected node; proposes the selected peer"),
     payment(Action::Bump, "bump", &[ch('b')]).help("Offers a higher fee for the selected payment of a node; asks for the fee"),
     payment(Action::CancelPayment, "cancel", &[ch('c')]).help("Cancels the selected payment of a node, after confirmation"),
     hint(Action::Traffic, "traffic", &[ch('T')])
@@ -223,7 +224,7 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Forget, "forget", &[ch('F')])
         .views(&[ViewId::Node, ViewId::Peers])
         .requires(Peers)
-        .help("Removes an address from the address book; proposes that of the first missing peer"),
+        .help("Removes an address from the address book; proposes that of a missing peer"),
     fault(Action::Kill, "kill", &[ch('x')]).requires(Cluster).help("Kills the selected node, like kill -9"),
     fault(Action::Restart, "restart", &[ch('r')]).requires(Cluster).help("Restarts the selected node with its own store"),
     fault(Action::Cut, "cut", &[ch('c')]).help("Cuts the selected link, or all links of the selected node"),
@@ -240,6 +241,11 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Mark, "mark", &[ch('v')]).faults(&[ViewId::Cluster]).help("Marks the selected node for p, A, L and !, or unmarks it"),
     edit(Action::AddNode, "add", &[ch('A')]).help("Adds a node with links to the selected node and the marked ones"),
     edit(Action::RemoveNode, "remove", &[ch('D')]).help("Removes the selected node from the run, after confirmation"),
+    hint(Action::Dismiss, "dismiss", &[ch('D')])
+        .views(&[ViewId::Cluster, ViewId::Node])
+        .requires(Requires::Operator)
+        .help("Hides the selected node if it is down, here and in `rumormill status`, until it starts again"),
+    bind(Action::NextNetwork, "network", &[ch('o')]).requires(Requires::Watch).help("Shows the next network, if the watched nodes are on several"),
     edit(Action::ToggleLink, "link", &[ch('L')]).help("Links the selected node and the marked one, or removes their link"),
     edit(Action::HashPower, "hash power", &[ch('H')]).help("Gives the selected node a share of the hash power"),
     edit(Action::DoubleSpend, "double spend", &[ch('!')])
@@ -310,9 +316,9 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Stage, "stage", &[ch('V')])
         .requires(Requires::Stage)
         .help("Returns to the stage of a demo or a lesson: its note and its large panels"),
-    hint(Action::Help, "help", &[ch('?')]).help("Explains the words on the dashboard, and all keys"),
+    hint(Action::Help, "help", &[ch('?')]).help("Lists the keys that work here; again, all keys and the words on the dashboard"),
     bind(Action::Redraw, "redraw", &[ctrl('l')]).help("Draws the screen again, as after another program has written to the terminal"),
-    bind(Action::Suspend, "suspend", &[ctrl('z')]).help("Suspends the program; `fg` in the shell resumes it"),
+    bind(Action::Suspend, "suspend", &[ctrl('z')]).help("Suspends the program; `fg` in the shell resumes it, and `bg` lets it run without the dashboard"),
     hint(Action::Quit, "quit", &[ch('q'), ctrl('c')]).help("Ends the run"),
     hint(Action::Complete, "complete", &[key(KeyCode::Tab)])
         .scope(Scope::CommandLine)
@@ -344,7 +350,7 @@ static TABLE: &[KeyBinding] = &[
         .scope(Number)
         .help("Increases the value; after the longest duration: until undone"),
     bind(Action::DeleteCharacter, "erase", BACKSPACE).scope(Number).help("Deletes the last digit"),
-    hint(Action::Confirm, "apply", &[key(KeyCode::Enter)]).scope(PopUp).help("Applies the pop-up"),
+    hint(Action::Confirm, "apply", &[key(KeyCode::Enter)]).scope(PopUp).help("Goes to the next empty field, or applies the pop-up"),
     hint(Action::Cancel, "cancel", &[key(KeyCode::Esc)]).scope(PopUp).help("Closes the pop-up without a change"),
     bind(Action::Quit, "quit", &[ctrl('c')]).scope(PopUp).help("Ends the run"),
 ];

@@ -2,12 +2,13 @@
 //! change the keys.
 
 mod bindings;
+mod summaries;
 
 use crate::style::glyphs::GlyphSet;
 use crate::view_id::ViewId;
 use bindings::KEY_BINDINGS;
 pub(crate) use bindings::main_actions;
-use rumormill_scenario::state::model::{Abilities, Recording, Snapshot};
+use rumormill_scenario::state::model::{Abilities, Recording, RunKind, Snapshot};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::str::FromStr;
@@ -132,6 +133,9 @@ pub(crate) enum Action {
     PreviousCommand,
     NextCommand,
     Mine,
+    /// Removes a watched node that is down from the dashboard.
+    Dismiss,
+    NextNetwork,
 }
 
 impl Action {
@@ -180,6 +184,10 @@ pub(crate) enum Requires {
     /// The same while they can be changed.
     Members,
     Stage,
+    /// Nodes in other processes, also in a replay.
+    Watch,
+    /// The same while they are followed.
+    Operator,
 }
 
 impl Requires {
@@ -200,13 +208,15 @@ impl Requires {
             Self::Class => snapshot.ranking.is_some(),
             Self::Members => snapshot.ranking.is_some() && !is_replay,
             Self::Stage => snapshot.stage.is_some(),
+            Self::Watch => matches!(snapshot.kind, RunKind::Watch),
+            Self::Operator => matches!(snapshot.kind, RunKind::Watch) && !is_replay,
         }
     }
 
     /// Why it is not met, and where it is.
     pub(crate) const fn reason(self, snapshot: &Snapshot) -> &'static str {
         match self {
-            Self::Faults | Self::Cluster | Self::Peers | Self::SingleNode | Self::Traffic | Self::Members
+            Self::Faults | Self::Cluster | Self::Peers | Self::SingleNode | Self::Traffic | Self::Members | Self::Operator
                 if snapshot.recording.is_some() =>
             {
                 "a replay cannot be changed"
@@ -219,6 +229,7 @@ impl Requires {
             Self::SingleNode => "only in Peers",
             Self::Replay => "only in a replay",
             Self::Class | Self::Members => "only in a class (watch --listen)",
+            Self::Watch | Self::Operator => "only in `rumormill watch`",
             Self::Live => "not in a replay",
             Self::Stage => "only for a preset with a stage, such as a demo",
             Self::Nothing => "",
@@ -284,6 +295,7 @@ impl KeyBinding {
             Scope::Everywhere if self.requires == Requires::Replay => "replay".to_owned(),
             Scope::Everywhere if self.requires == Requires::Live => "live run".to_owned(),
             Scope::Everywhere if self.requires == Requires::Stage => "run with a stage".to_owned(),
+            Scope::Everywhere if self.requires == Requires::Watch => "watch".to_owned(),
             Scope::Everywhere => "everywhere".to_owned(),
             Scope::Input => "filter, command line".to_owned(),
             Scope::Text => "text input".to_owned(),
@@ -468,6 +480,7 @@ impl KeyMap {
         let single = Snapshot { controls: Abilities { faults: false, ..controls }, ..Snapshot::default() };
         let class = Snapshot { ranking: Some(Vec::new()), ..run.clone() };
         let replay = Snapshot { recording: Some(Recording::default()), ..class.clone() };
+        let watch = Snapshot { kind: RunKind::Watch, ..single.clone() };
         let modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
             InputMode::Help,
             InputMode::Filter,
@@ -475,7 +488,9 @@ impl KeyMap {
             InputMode::PopUp,
             InputMode::Form,
         ]);
-        for (mode, snapshot) in modes.flat_map(|mode| [(mode, &run), (mode, &single), (mode, &class), (mode, &replay)]) {
+        for (mode, snapshot) in
+            modes.flat_map(|mode| [(mode, &run), (mode, &single), (mode, &class), (mode, &replay), (mode, &watch)])
+        {
             let mut seen: Vec<(Key, usize)> = Vec::new();
             for (index, binding) in self.0.iter().enumerate().filter(|(_, binding)| binding.is_enabled(mode, snapshot)) {
                 for key in binding.keys {

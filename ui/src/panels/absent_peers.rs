@@ -1,33 +1,39 @@
-//! The rows below the table of peers: those that a node dials, those that left, and how to get one.
+//! The last rows of the table of peers: those that a node dials, has lost or has banned, and how to get one.
 
 use super::peer_table::name_columns;
 use crate::canvas::layout;
 use crate::keys::{Action, Requires};
 use crate::state::RenderContext;
+use crate::state::peer_rows::{PeerRow, Standing};
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Absence, AbsentPeer, Node};
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{Absence, Node, NodeState, RunKind};
 use rumormill_scenario::values::format;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-/// Draws as many as fit.
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
-    let advice = if node.peers.is_empty() { advice(ctx, node) } else { Vec::new() };
+/// Says how to get a peer, below room for the `listed` rows. Returns the area for these.
+pub(super) fn draw_advice(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, listed: usize) -> Rect {
+    let theme = ctx.theme;
+    let advice = advice(ctx, node);
     // The first peer that is missing matters more than the advice, and the advice more than the others.
     let room = area.height.saturating_sub(rows(advice.len(), 0)).max(1);
-    let (absent, rest) = layout::top(area, rows(node.absent_peers.len(), 0).min(room));
-    for (row, peer) in node.absent_peers.iter().enumerate() {
-        draw_peer(ctx, layout::row(absent, row), node, peer);
-    }
-    let (theme, rest) = (ctx.theme, layout::top(rest, rest.height.saturating_sub(rows(advice.len(), 0)).div_ceil(2)).1);
+    let (list, rest) = layout::top(area, rows(listed, 0).min(room));
+
+    let rest = layout::top(rest, rest.height.saturating_sub(rows(advice.len(), 0)).div_ceil(2)).1;
     for (row, (text, typed)) in advice.iter().enumerate() {
         ctx.line(layout::row(rest, row)).skip(3).put(text, theme.text).put(typed, theme.accent.bold());
     }
+    list
 }
 
 /// Ways to get a peer, each with what the user has to type.
 fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<(&'static str, String)> {
+    let is_awaited = node.state == NodeState::Starting && ctx.snapshot.kind == RunKind::Watch;
+    if is_awaited || node.is_silent {
+        return vec![("The node has not answered.", String::new())];
+    }
     if !node.is_running() {
         return vec![("The node is not running.", String::new())];
     }
@@ -43,23 +49,52 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<(&'static str, String)> {
     command.into_iter().chain(key).collect()
 }
 
-fn draw_peer(ctx: &mut RenderContext<'_>, row: Rect, node: &Node, peer: &AbsentPeer) {
-    let (theme, glyphs, now) = (ctx.theme, ctx.glyphs, ctx.snapshot.clock.elapsed);
-    let ban = node.bans.iter().find(|ban| Some(&ban.id) == peer.id.as_ref());
-    let (state, reason) = match (ban, &peer.absence) {
-        (Some(ban), _) => (format!("banned for another {}", format::duration(ban.until.saturating_sub(now))), Some(&ban.reason)),
-        (_, Absence::Dialing) => ("dialing".to_owned(), None),
-        (_, Absence::Refused(reason)) => ("not reached".to_owned(), Some(reason)),
-        (_, Absence::Left(reason)) => (format!("left {} ago", format::duration(now.saturating_sub(peer.since))), Some(reason)),
-    };
-    let (symbol, style) = if ban.is_some() { (glyphs.down, theme.bad) } else { (glyphs.external_peer, theme.label) };
-    let mut writer = ctx.line(layout::inset(row));
-    writer.left(2, symbol, style).left(name_columns(node) - 3, &peer.name, style).skip(1).put(&state, theme.label);
+/// What has become of a peer that isn't connected, and why.
+pub(super) fn absence<'a>(ctx: &RenderContext<'_>, node: &'a Node, row: PeerRow<'a>) -> (String, Option<&'a str>) {
+    let now = ctx.snapshot.clock.elapsed;
+    if let Some(ban) = row.ban(node) {
+        return (format!("banned for another {}", format::duration(ban.until.saturating_sub(now))), Some(&ban.reason));
+    }
+    let PeerRow::Absent(peer) = row else { return (String::new(), None) };
+    match &peer.absence {
+        Absence::Dialing => ("dialing".to_owned(), None),
+        Absence::Refused(reason) => ("not reached".to_owned(), Some(reason)),
+        Absence::Left(reason) => {
+            let verb = if peer.was_lost { "lost" } else { "left" };
+            (format!("{verb} {} ago", format::duration(now.saturating_sub(peer.since))), Some(reason))
+        }
+    }
+}
+
+/// When the node dials a peer again: `in 12 s`
+pub(super) fn next_attempt(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Option<String> {
+    let PeerRow::Absent(peer) = row else { return None };
+    let wait = peer.next_attempt?.saturating_sub(ctx.snapshot.clock.elapsed);
+    (!wait.is_zero() && row.ban(node).is_none()).then(|| format!("in {}", format::duration(wait.max(Duration::from_secs(1)))))
+}
+
+/// The symbol and the style of a row.
+pub(super) fn marks(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> (&'static str, Style) {
+    match row.standing(ctx.snapshot, node) {
+        Standing::Banned => (ctx.glyphs.down, ctx.theme.bad),
+        Standing::Lost => (ctx.glyphs.down, ctx.theme.warn),
+        _ => (ctx.glyphs.external_peer, ctx.theme.label),
+    }
+}
+
+pub(super) fn draw_row(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, row: PeerRow<'_>) {
+    let (symbol, style) = marks(ctx, node, row);
+    let (mut text, reason) = absence(ctx, node, row);
+    if let Some(next) = next_attempt(ctx, node, row) {
+        text = format!("{text}, next attempt {next}");
+    }
     // The reason comes last, because it may be too long for the row.
-    if let Some(at) = peer.next_attempt.filter(|at| *at > now && ban.is_none()) {
-        writer.put(&format!(", next attempt in {}", format::duration((at - now).max(Duration::from_secs(1)))), theme.label);
-    }
     if let Some(reason) = reason {
-        writer.put(": ", theme.label).put(reason, theme.label);
+        text = format!("{text}: {reason}");
     }
+    ctx.line(layout::inset(area))
+        .left(2, symbol, style)
+        .left(name_columns(node) - 3, row.name(), style)
+        .skip(1)
+        .put(&text, style);
 }

@@ -3,7 +3,7 @@
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
-use crate::widgets::list::rows;
+use crate::widgets::list::{Scroll, rows};
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{AddressBook, DialState, KnownAddress, Node};
@@ -12,24 +12,28 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The counters get the rows that the addresses leave.
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll: &mut Scroll) {
     let entries = node.address_book.as_ref().map_or(&[][..], |book| &book.entries);
     // The node reports these numbers less often than the entries.
     let known = u64::from(node.known_addresses).max(entries.len() as u64);
     let reached = u64::from(node.tried_addresses).max(entries.iter().filter(|entry| entry.has_answered).count() as u64);
-    let inside = ctx.frame(area, "Address book", &format!("{} known, {} reached", format::exact(known), format::exact(reached)));
+    let counts = format!("{} known, {} verified by dialing", format::exact(known), format::exact(reached));
+    let inside = ctx.frame(area, "Address book", &counts);
     match node.address_book.as_deref().filter(|_| node.is_running() && !entries.is_empty()) {
         Some(book) => {
             let (list, rest) = layout::top(inside, rows(entries.len(), 1));
-            draw_entries(ctx, list, book);
-            counters(ctx, layout::top(rest, 1).1, node);
+            draw_entries(ctx, list, book, scroll);
+            let rest = layout::top(rest, 1).1;
+            if !rest.is_empty() {
+                counters(ctx, rest, node, &mut Scroll::default());
+            }
         }
         None if node.connectivity.iter().all(|(_, count)| *count == 0) => ctx.placeholder(inside, "nothing yet"),
-        None => counters(ctx, inside, node),
+        None => counters(ctx, inside, node, scroll),
     }
 }
 
-fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, book: &AddressBook) {
+fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, book: &AddressBook, scroll: &mut Scroll) {
     let (theme, passed) = (ctx.theme, ctx.snapshot.clock.elapsed.saturating_sub(book.at));
     let longest = |text: fn(&KnownAddress) -> &str| book.entries.iter().map(|entry| width(text(entry))).max().unwrap_or(0);
     let addresses = Column::text(0, "address", longest(|entry| &entry.address).clamp(14, 30) + 2);
@@ -56,9 +60,11 @@ fn draw_entries(ctx: &mut RenderContext<'_>, area: Rect, book: &AddressBook) {
     let (columns, _) = table::fit(&cells(ctx, first), &BTreeSet::new(), usize::from(area.width).saturating_sub(1));
     let (header, list) = layout::top(area, 1);
     table::header(ctx, header, 1, &columns, None);
-    for (row, entry) in book.entries.iter().take(list.height.into()).enumerate() {
-        let cells = cells(ctx, entry);
-        table::row(ctx.line(layout::row(list, row)).skip(1), theme, &columns, cells);
+    let visible = scroll.visible(list.height.into(), book.entries.len());
+    ctx.mark_cut(&visible, book.entries.len());
+    for (at, position) in layout::rows(list, visible) {
+        let cells = cells(ctx, &book.entries[position]);
+        table::row(ctx.line(at).skip(1), theme, &columns, cells);
     }
 }
 
@@ -76,13 +82,15 @@ fn next_attempt(wait: Duration) -> String {
 }
 
 /// The counters that are not zero, in as many columns as fit.
-fn counters(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+fn counters(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, scroll: &mut Scroll) {
     let theme = ctx.theme;
     let counters: Vec<_> = node.connectivity.iter().filter(|(_, count)| *count > 0).collect();
     let names = counters.iter().map(|(name, _)| width(name)).max().unwrap_or(0).clamp(8, 25);
     let columns = names + 9;
     let rows = usize::from(area.height);
-    for (position, (name, count)) in counters.iter().take((usize::from(area.width) / columns).max(1) * rows).enumerate() {
+    let visible = scroll.visible((usize::from(area.width) / columns).max(1) * rows, counters.len());
+    ctx.mark_cut(&visible, counters.len());
+    for (position, (name, count)) in counters[visible].iter().enumerate() {
         let mut writer = ctx.line(layout::row(area, position % rows));
         writer.skip(position / rows * columns + 1).left(names, name, theme.label).right(7, &format::count(*count), theme.text);
     }

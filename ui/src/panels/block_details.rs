@@ -20,11 +20,13 @@ const AMOUNT: usize = 14;
 /// Smallest number of rows for transactions. With fewer, their titles are omitted.
 const MIN_ROWS: u16 = 3;
 
+/// It is open if it has the focus, and otherwise a preview beside the list.
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, block: &ChainBlock, scroll: &mut Scroll) {
     let (theme, snapshot, separator) = (ctx.theme, ctx.snapshot, ctx.glyphs.separator);
     let arrows = ctx.glyphs.set.choose("←→", "Left/Right");
     let title = format!("Block {} {}", block.height, block.id);
-    let inside = ctx.frame(area, &title, &format!("{arrows} other blocks {separator} Esc goes back"));
+    let note = if ctx.active { format!("{arrows} other blocks {separator} Esc goes back") } else { "Enter opens".to_owned() };
+    let inside = ctx.frame(area, &title, &note);
     let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
     let position = snapshot.chain.iter().position(|other| other.hashes.0 == block.hashes.0);
     let label = |block: &ChainBlock| format!("{} {}", block.height, block.id);

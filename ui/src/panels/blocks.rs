@@ -59,6 +59,7 @@ impl Blocks {
         let (header, list) = layout::top(inside, u16::from(Size::of(ctx.buf.area) != Size::Tiny));
         write_row(&mut ctx.line(header), ["height", "id", "miner", "payments", "size", "age", "from"], [theme.label; 7]);
         let (selected, visible) = self.0.visible(list.height.into(), &node.blocks, id);
+        ctx.mark_cut(&visible, node.blocks.len());
         for (at, position) in layout::rows(list, visible) {
             let block = &node.blocks[position];
             let from = match (&block.from, block.accepted) {

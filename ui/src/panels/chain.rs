@@ -114,12 +114,10 @@ impl Chain {
         self.cursor.selected.clone_from(&ctx.ui.block);
         let (selected, visible) = self.cursor.visible(rows.into(), &matching, id);
 
-        let note = ctx.join([
-            (visible.start > 0).then(|| format!("{} newer above", visible.start)),
-            ctx.ui.shown_node().map(|node| format!("chain of {}", snapshot.node_name(node))),
-            filter_note(&self.filter),
-        ]);
+        let note = ctx
+            .join([ctx.ui.shown_node().map(|node| format!("chain of {}", snapshot.node_name(node))), filter_note(&self.filter)]);
         let inside = ctx.frame(area, "Blocks", &note);
+        ctx.mark_cut(&visible, matching.len());
         if matching.is_empty() {
             let text = match ctx.ui.one_node {
                 _ if !self.filter.is_empty() => "no match; Esc clears the filter",
@@ -262,7 +260,9 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
         &format!("   {:>heights$} {:<9}{title:>columns$}{:gap$}nodes", "height", "id", ""),
         "",
     );
-    for (at, position) in layout::rows(inside, scroll.visible(inside.height.into(), tips.len())) {
+    let visible = scroll.visible(inside.height.into(), tips.len());
+    ctx.mark_cut(&visible, tips.len());
+    for (at, position) in layout::rows(inside, visible) {
         let tip = tips[position];
         let (symbol, style) = marker(theme, ctx.glyphs.set, tip.place);
         let mut writer = ctx.line(at);

@@ -174,11 +174,14 @@ pub(crate) fn peer_cells<'a>(node: &'a Node) -> impl Fn(&RenderContext<'_>, &'a 
         let (theme, color) = (ctx.theme, ctx.name_style(&peer.name));
         let (requested, window) = peer.requested_blocks;
         let (ping, ping_style) = peer_details::ping(theme, peer);
+        let trouble = ctx.snapshot.peer_trouble(node, peer);
+        let symbol = if trouble.is_some() { (ctx.glyphs.lagging, theme.warn) } else { (ctx.glyphs.ok, color) };
         let when_downloading = |columns| if is_downloading { columns } else { 0 };
         let item = |item: &Option<String>| format!("  {}", item.as_deref().unwrap_or_default());
         [
-            Column::text(0, "  peer", names).marked((ctx.glyphs.ok, color), &peer.name, color.bold()),
-            Column::number(1, "height", heights).cell(peer_details::height(ctx, peer), theme.text),
+            Column::text(0, "  peer", names).marked(symbol, &peer.name, color.bold()),
+            Column::number(1, "height", heights)
+                .cell(peer_details::height(ctx, peer), peer_details::height_style(theme, trouble)),
             Column::number(1, "window", when_downloading(8)).cell(format!("{requested}/{window}"), theme.text),
             Column::number(4, "", when_downloading(9)).bar(requested.into(), window.into(), color),
             Column::number(2, "blocks", 8).cell(format::count(peer.received_blocks), theme.text),

@@ -16,6 +16,10 @@ fn key(event: &&RecentEvent) -> Time {
 
 /// The events of the run, or those that the shown node takes part in.
 fn matching(ui: &UiState) -> Vec<&RecentEvent> {
+    if let Some(own) = ui.shown_node().and_then(|node| ui.snapshot.node(node)?.events.as_ref()) {
+        return own.iter().map(|event| &**event).collect();
+    }
+
     let is_shown =
         |event: &&RecentEvent| event.nodes.is_empty() || ui.shown_node().is_none_or(|node| event.nodes.contains(&node));
     ui.snapshot.events.iter().map(|event| &**event).filter(is_shown).collect()
@@ -46,11 +50,17 @@ impl Events {
         self.0.step(by, &matching(ui), key);
     }
 
-    /// Opens the selected reorg, or else the log, which has the details of all other events.
+    /// Opens the selected reorg, or else the log of the node that has reported the event, at its time.
     pub(crate) fn open(&self, ui: &mut UiState) -> Outcome {
-        let Some(reorg) = self.selected(ui).map(|event| event.reorg.clone()) else { return Outcome::Nothing };
-        ui.reorg = reorg;
-        Outcome::Open(if ui.reorg.is_some() { ViewId::Chain } else { ViewId::Logs })
+        let Some(event) = self.selected(ui).cloned() else { return Outcome::Nothing };
+        if event.reorg.is_some() {
+            ui.reorg = event.reorg;
+            return Outcome::Open(ViewId::Chain);
+        }
+        if ui.snapshot.clock.origin.is_some_and(|origin| event.time < origin) {
+            return Outcome::Rejected("that was in an earlier run: see the logs in the node's data directory".to_owned());
+        }
+        Outcome::Open(ui.open_log(event.reporter, event.at))
     }
 
     /// The newest events get a second row if they need it, as long as three events remain visible. Whoever looks at real nodes may
@@ -73,7 +83,13 @@ impl Events {
         if events.is_empty() {
             return ctx.placeholder(rest, "none yet");
         }
+        let first = visible.first().copied().unwrap_or(0);
+        let mut end = first;
         for position in visible {
+            if rest.is_empty() {
+                break;
+            }
+            end = position + 1;
             let event = events[position];
             let first = wrap(&event.text, columns)[0];
             let second = event.text.trim()[first.len()..].trim_start();
@@ -95,6 +111,10 @@ impl Events {
                 }
             }
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
+        }
+        // The note counts a selection of events.
+        if now.is_none() {
+            ctx.mark_cut(&(first..end), events.len());
         }
     }
 }

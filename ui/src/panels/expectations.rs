@@ -27,7 +27,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     let visible = usize::from(inside.height);
     // Two rows for each if all fit: the expectation, and the measured value.
     let rows = if visible >= lines.len() * 2 { 2 } else { 1 };
-    for (position, line) in lines[scroll.visible(visible / rows, lines.len())].iter().enumerate() {
+    let visible = scroll.visible(visible / rows, lines.len());
+    ctx.mark_cut(&visible, lines.len());
+    for (position, line) in lines[visible].iter().enumerate() {
         let (symbol, word, style) = match line.verdict {
             Verdict::Pending => (ctx.glyphs.starting, "pending", theme.busy),
             Verdict::Met => (ctx.glyphs.ok, "met", theme.ok),

@@ -50,6 +50,7 @@ pub(crate) fn list(ctx: &mut RenderContext<'_>, area: Rect, cursor: &mut Cursor<
     // With enough room, each fault has a second row for its line in a preset.
     let height = if usize::from(inside.height) >= faults.len() * 2 { 2 } else { 1 };
     let (selected, visible) = cursor.visible(usize::from(inside.height) / height, faults, |fault| fault.number);
+    ctx.mark_cut(&visible, faults.len());
     for (row, position) in visible.enumerate() {
         let at = layout::row(inside, row * height);
         draw_fault(ctx, at, &faults[position]);

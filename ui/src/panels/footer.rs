@@ -6,10 +6,10 @@ use crate::canvas::line_writer::width;
 use crate::input::line::InputLine;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, InputMode, KeyBinding, main_actions};
-use crate::state::{Hit, RenderContext};
+use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{ClockMode, Problem, ProblemKind, RunKind, Severity};
+use rumormill_scenario::state::model::{ClockMode, NodeState, Problem, ProblemKind, RunKind, Severity};
 use rumormill_scenario::values::format;
 
 /// What a stage offers. The other keys of the first view work there too.
@@ -18,6 +18,23 @@ const STAGE_ACTIONS: &[Action] = {
     &[Pause, Show(ViewId::Cluster), Slower, Faster, SeekBack, SeekForward, Help, Quit]
 };
 
+/// Whether an action that the run supports would do anything at the moment.
+pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
+    let snapshot = &ui.snapshot;
+    match action {
+        Action::Left | Action::Right | Action::AllNodes => !snapshot.is_single(),
+        Action::Show(view) => view.applies_to(snapshot),
+        Action::Undo | Action::UndoSelected | Action::ClearFaults => !snapshot.faults.is_empty(),
+        Action::Unban => ui.selected_node().is_some_and(|node| !node.bans.is_empty()),
+        Action::Dismiss => ui.selected_node().is_some_and(|node| node.state == NodeState::Down),
+        Action::NextNetwork => !ui.networks.list.is_empty(),
+        Action::Describe => !snapshot.about.is_empty() || !snapshot.story.is_empty(),
+        Action::Diagram => snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram()),
+        Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
+        _ => true,
+    }
+}
+
 /// As many key hints as fit. Help and quit, the last two, take precedence.
 pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, popup: Option<&PopUp>) {
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
@@ -25,13 +42,9 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
     let enabled =
         || ctx.keys.bindings().iter().filter(|binding| !binding.keys.is_empty() && binding.is_enabled(mode, ctx.snapshot));
     let has_use = |binding: &&KeyBinding| match binding.action {
-        Action::Left | Action::Right | Action::AllNodes => !ctx.snapshot.is_single(),
         Action::Decrease | Action::Increase => popup.is_some_and(|popup| !popup.fields.is_empty()),
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
-        Action::Undo => !ctx.snapshot.faults.is_empty(),
-        Action::Diagram => ctx.snapshot.sequence.is_some() && !(ctx.snapshot.is_chainless && ctx.ui.shows_diagram()),
-        Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !ctx.snapshot.is_chainless,
-        _ => true,
+        action => has_use(ctx.ui, action),
     };
     let is_on_stage = ctx.ui.stage().is_some() && matches!(mode, InputMode::View(_));
     let name = |binding: &KeyBinding| match binding.action {

@@ -10,6 +10,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rumormill_scenario::state::model::{Clock, ClockMode, Node, Reachability, Severity};
 use rumormill_scenario::values::format;
+use std::cmp::Reverse;
 use std::time::Duration;
 
 /// Columns between the parts of a line.
@@ -56,6 +57,37 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, frozen: bool, age: O
     title_line(ctx, area, if title.is_empty() { "rumormill" } else { title }, &details, status, &right);
 }
 
+fn status_mark(ctx: &RenderContext<'_>, status: &Status) -> (&'static str, Style) {
+    match status.severity {
+        None => (ctx.glyphs.ok, ctx.theme.ok),
+        Some(Severity::Notice) => (ctx.glyphs.syncing, ctx.theme.busy),
+        Some(severity) => ctx.severity(severity),
+    }
+}
+
+/// Names the network that is shown and the others with their status, if several are watched. Returns the rest of the area.
+pub(crate) fn networks(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
+    let theme = ctx.theme;
+    let list = &ctx.ui.networks.list;
+    let (line, rest) = layout::top(area, u16::from(!list.is_empty()));
+    let shown = ctx.snapshot.network.as_deref().unwrap_or_default();
+
+    // The worst come first, in case there is no room for all.
+    let mut others: Vec<_> =
+        list.iter().filter(|(name, _)| name != shown).map(|(name, status)| (name, status, status_mark(ctx, status))).collect();
+    others.sort_by_key(|(_, status, _)| Reverse(status.severity));
+    let key = ctx.key_label(Action::NextNetwork).unwrap_or_default();
+
+    let mut writer = ctx.line(line);
+    writer.skip(1).put("network ", theme.label).put(shown, theme.title).skip(GAP);
+    let button = writer.area_of(|writer| writer.put(&key, theme.title).put(" switches to", theme.label));
+    for (name, status, (symbol, style)) in others {
+        writer.skip(1).put(name, theme.text).skip(1).put(symbol, style).skip(1).put(&status.text, style).skip(GAP - 1);
+    }
+    ctx.hit(button, Hit::Action(Action::NextNetwork));
+    rest
+}
+
 /// Draws a title with as many details as fit, a status, and texts at the right edge, of which the last ones matter most.
 pub(crate) fn title_line(
     ctx: &mut RenderContext<'_>,
@@ -65,12 +97,9 @@ pub(crate) fn title_line(
     status: &Status,
     mut right: &[(String, Style)],
 ) {
-    let (theme, glyphs, area) = (ctx.theme, ctx.glyphs, layout::inset(area));
-    let (symbol, style) = match status.severity {
-        None => (glyphs.ok, theme.ok),
-        Some(Severity::Notice) => (glyphs.syncing, theme.busy),
-        Some(severity) => ctx.severity(severity),
-    };
+    let theme = ctx.theme;
+    let area = layout::inset(area);
+    let (symbol, style) = status_mark(ctx, status);
     let columns = |parts: &[(String, Style)]| parts.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
     let shortest = width(title).min(MIN_TITLE);
     let mut room = usize::from(area.width).saturating_sub(width(&status.text) + 2);
@@ -107,6 +136,9 @@ pub(super) fn clock(ctx: &RenderContext<'_>, frozen: bool, age: Option<Duration>
         .map(|node| (format!("balance {}", format::coins(node.balance)), theme.text))
         .into_iter()
         .collect();
+    if snapshot.sends_sample_payments {
+        parts.push(("traffic on".to_owned(), theme.busy));
+    }
     let mode = match clock.mode {
         _ if age.is_some() => ctx.key_label(Action::SeekForward).map(|key| (format!("{key} forward"), theme.label)),
         ClockMode::Paused => Some((format!("{} paused", ctx.glyphs.paused), theme.busy)),
@@ -136,17 +168,21 @@ pub(crate) fn tabs(ctx: &mut RenderContext<'_>, area: Rect, current: ViewId) {
     let stage = ctx.key_label(Action::Stage).map(|key| format!(" {key} Stage "));
     // Whether all names fit, with this many columns around each.
     let others = 2 + stage.as_deref().map_or(0, width);
-    let fits = |around: usize| views.iter().map(|view| view.name().len() + around).sum::<usize>() + others <= area.width.into();
+    let fits = |around: usize| {
+        views.iter().map(|view| view.title(ctx.snapshot).len() + around).sum::<usize>() + others <= area.width.into()
+    };
     let (has_names, padding, gap) = (fits(3), if fits(4) { " " } else { "" }, usize::from(fits(6)));
     // Not all terminals with few colors show reversed text.
     let [open, close] = if theme.has_palette { [" ", " "] } else { ["[", "]"] };
     let faults = ctx.snapshot.faults.len() as u64;
+    let snapshot = ctx.snapshot;
+    let is_indented = !has_names || fits(4);
     let mut writer = ctx.line(area);
-    writer.skip(usize::from(!has_names || fits(4)));
+    writer.skip(usize::from(is_indented));
     let mut hits = Vec::new();
     hits.extend(stage.map(|text| (writer.area_of(|writer| writer.put(&text, theme.accent)), Hit::Action(Action::Stage))));
     for view in views.iter().copied() {
-        let (digit, name) = (view.digit(), view.name());
+        let (digit, name) = (view.digit(), view.title(snapshot));
         let (text, style) = match view == current {
             true => (format!("{open}{digit} {name}{close}"), theme.tab),
             false if has_names => (format!(" {digit} {name}{padding}"), theme.label),

@@ -65,7 +65,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     }
     let max_rate = kinds.iter().map(|kind| kind.rate).max().unwrap_or(0);
     let lines: Vec<_> = lines(kinds).collect();
-    for (row, (kind, has_reasons)) in lines[scroll.visible(usize::from(list.height), lines.len())].iter().enumerate() {
+    let visible = scroll.visible(usize::from(list.height), lines.len());
+    ctx.mark_cut(&visible, lines.len());
+    for (row, (kind, has_reasons)) in lines[visible].iter().enumerate() {
         if *has_reasons {
             let reasons = kind.dropped.iter().map(|(reason, count)| format!("{} {reason}", format::count(*count)));
             let reasons = format!("dropped: {}", reasons.collect::<Vec<_>>().join(", "));

@@ -12,6 +12,9 @@ use std::array;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+/// The titles of the columns that only a preset or a fault fills.
+const CONFIGURED_COLUMNS: [&str; 7] = ["latency", "loss", "lost", "limit/s", "corrupt", "reorder", "twice"];
+
 /// Limits above this are not noticeable: a full block takes less than eight seconds.
 const NOTICEABLE_LIMIT: u64 = 1_000_000;
 
@@ -114,18 +117,26 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll)
     let mut links: Vec<(Change, &Link)> = snapshot.links.iter().map(|link| (change(link, &baseline), link)).collect();
     links.sort_by_key(|(change, _)| *change);
     let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
-    let note =
-        format!("configured and measured {} {changed} of {} links are worse than usual", ctx.glyphs.separator, links.len());
+    // Nobody configures the links between an operator's nodes.
+    let is_measured_only = !snapshot.controls.faults && snapshot.links.iter().all(|link| link.configured.is_none());
+    let note = if is_measured_only {
+        format::plural(links.len() as u64, "link", "links")
+    } else {
+        format!("configured and measured {} {changed} of {} links are worse than usual", ctx.glyphs.separator, links.len())
+    };
     let inside = ctx.frame(area, "Links", &note);
     if links.is_empty() {
         return ctx.placeholder(inside, "none");
     }
     let names = snapshot.links.iter().map(|link| width(&name(snapshot, link))).max().unwrap_or(0).clamp(5, 11) + 1;
     let cells = |ctx: &RenderContext<'_>, position: usize| cells(ctx, links[position].1, links[position].0, names);
-    let (columns, _) = table::fit(&cells(ctx, 0), &BTreeSet::new(), usize::from(inside.width).saturating_sub(1));
+    let hidden = if is_measured_only { CONFIGURED_COLUMNS.into() } else { BTreeSet::new() };
+    let (columns, _) = table::fit(&cells(ctx, 0), &hidden, usize::from(inside.width).saturating_sub(1));
     let (header, list) = layout::top(inside, u16::from(inside.height > 2));
     table::header(ctx, header, 1, &columns, None);
-    for (at, position) in layout::rows(list, scroll.visible(usize::from(list.height), links.len())) {
+    let visible = scroll.visible(usize::from(list.height), links.len());
+    ctx.mark_cut(&visible, links.len());
+    for (at, position) in layout::rows(list, visible) {
         let (theme, cells) = (ctx.theme, cells(ctx, position));
         table::row(ctx.line(at).skip(1), theme, &columns, cells);
     }

@@ -10,6 +10,7 @@ use crate::widgets::frame::filter_note;
 use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use rumormill_scenario::state::model::{Node, NodeState, RunKind, Snapshot};
 use rumormill_scenario::values::format::{self, short_id};
 use std::collections::BTreeSet;
@@ -43,7 +44,7 @@ const TITLES: &[&str] = &[
     "power",
     "balance",
     "group",
-    "block",
+    "block id",
     "up",
     "restarts",
 ];
@@ -118,7 +119,8 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
             Column::number(0, "restarts", 10 * watched)
                 .cell(started(format!("{restarts}{more}")), if restarts > 0 { theme.warn } else { theme.label }),
             Column::number(0, "height", (heights + watched) * chain).cell(started(format::exact(node.height)), numbers),
-            Column::number(11, "behind", 8 * chain).cell(started(unless_zero(node.lag, format::count(node.lag))), numbers),
+            Column::number(if is_watch { 1 } else { 11 }, "behind", 8 * chain)
+                .cell(started(unless_zero(node.lag, format::count(node.lag))), numbers),
             Column::number(2, "peers", 7).cell(running(node.peers.len().to_string()), numbers),
             Column::number(2, "hostile", if has_adversaries { 8 } else { 0 })
                 .cell(unless_zero(hostile, hostile.to_string()), theme.bad),
@@ -134,8 +136,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
                 .cell(unless_zero(tries(node), power), numbers),
             Column::number(9, "balance", 10 * chain).cell(started(format::coins(node.balance)), numbers),
             Column::text(6, "  group", groups).cell(format!("  {}", node.group.as_deref().unwrap_or_default()), theme.label),
-            Column::text(10, "  block", 8 * unwatched * chain)
-                .cell(format!("  {}", short_id(&node.tip).get(..4).unwrap_or_default()), tip_style),
+            Column::text(10, "  block id", 11 * unwatched * chain).cell(format!("  {}", short_id(&node.tip)), tip_style),
         ]
     }
 }
@@ -143,11 +144,56 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
 /// Columns for the last half hour of watched nodes, with its margins.
 fn strip_columns(ctx: &RenderContext<'_>, area: Rect) -> u16 {
     /// What the table needs without traffic, and with it.
-    const TABLE: [u16; 2] = [54, 74];
+    const TABLE: [u16; 2] = [62, 82];
     let least = track_record::TITLE.len() as u16 + 2;
     let spare = TABLE.map(|table| area.width.saturating_sub(table));
     let columns = if spare[1] >= least + 6 { spare[1] } else { spare[0] };
     if ctx.snapshot.kind == RunKind::Watch && columns >= least { columns.min(track_record::MAX_COLUMNS as u16 + 2) } else { 0 }
+}
+
+/// How many nodes have each kind of trouble: `1 down`, `2 behind`
+fn trouble_counts(ctx: &RenderContext<'_>) -> Vec<(String, Style)> {
+    let mut counts: Vec<(Condition<'_>, u64)> = Vec::new();
+    for condition in ctx.snapshot.nodes.iter().map(|node| ctx.condition(node)).filter(|condition| condition.is_trouble()) {
+        match counts.iter_mut().find(|(known, _)| *known == condition) {
+            Some((_, count)) => *count += 1,
+            None => counts.push((condition, 1)),
+        }
+    }
+
+    let describe = |(condition, count)| {
+        let (_, word, style) = ctx.describe(condition);
+        (format!("{} {word}", format::exact(count)), style)
+    };
+    let mut parts: Vec<(String, Style)> = counts.into_iter().map(describe).collect();
+    // A narrow frame leaves out the last ones.
+    parts.sort_by_key(|(_, style)| *style != ctx.theme.bad);
+    parts
+}
+
+/// Says why a watched node is in trouble, in place of numbers that it doesn't have or that miss the point.
+fn draw_cause(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
+    if ctx.snapshot.kind != RunKind::Watch {
+        return;
+    }
+
+    let condition = ctx.condition(node);
+    let since = ctx.ui.date_and_time(node.state_since);
+    let cause = match (condition, ctx.ui.summary.complaints.about(node)) {
+        (Condition::Stopped, _) => format!("at {since}"),
+        (Condition::Silent, _) if !node.id.is_empty() => format!("since {since}"),
+        (Condition::Silent | Condition::State(NodeState::Down), _) => match node.reason.as_deref().unwrap_or_default() {
+            // Nobody knows since when.
+            reason if node.id.is_empty() => reason.to_owned(),
+            reason => format!("{since} {reason}"),
+        },
+        (Condition::Charged(_), Some(complaint)) => complaint.describe(),
+        _ => return,
+    };
+
+    let style = ctx.describe(condition).2;
+    ctx.clear(area);
+    ctx.line(area).put(&cause, style);
 }
 
 pub(crate) struct Nodes(pub Table);
@@ -192,16 +238,15 @@ impl Nodes {
 
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
         let (ui, snapshot) = (ctx.ui, ctx.snapshot);
-        let count = snapshot.nodes.len();
-        let note = ctx.join([
+        let notes = [
             ui.link_to.map(|to| format!("link {}-{}", snapshot.node_name(ui.node), snapshot.node_name(to))),
             filter_note(&self.0.filter),
             (!ui.marked.is_empty()).then(|| format!("{} marked", ui.marked.len())),
-            (Self::height(count, Size::of(ctx.buf.area)) > area.height)
-                .then(|| format!("{} in all", format::exact(count as u64))),
             self.0.order(ctx.glyphs.set),
-        ]);
-        let inside = ctx.frame(area, "Nodes", &note);
+        ];
+        let mut parts: Vec<_> = notes.into_iter().flatten().map(|note| (note, ctx.theme.title)).collect();
+        parts.extend(trouble_counts(ctx));
+        let inside = ctx.frame_with_counts(area, "Nodes", parts);
         self.draw_rows(ctx, inside);
     }
 
@@ -230,15 +275,21 @@ impl Nodes {
         if rows.is_empty() {
             return ctx.placeholder(list, "no match; Esc clears the filter");
         }
-        let visible = self.0.scroll.visible_with(selected_row(&rows, ui), usize::from(list.height), rows.len());
-        for (at, position) in layout::rows(list, visible) {
+        let is_trouble: Vec<bool> = rows.iter().map(|(node, _)| ctx.condition(node).is_trouble()).collect();
+        let folded = self.0.scroll.fold(selected_row(&rows, ui), list.height.into(), &is_trouble);
+        ctx.mark_hidden(folded.hidden);
+        for (at, position) in layout::rows(list, folded.shown) {
             let index = rows[position].0.index;
             let cells = cells(ctx, rows[position]);
             let mut writer = ctx.line(at);
             writer.skip(SIGN);
             table::row(&mut writer, theme, &columns, cells);
             values.row(&mut writer, theme, rows[position].0);
-            rows[position].0.record.iter().for_each(|record| track_record::draw(ctx, strip_at(at), record));
+            if let Some(record) = &rows[position].0.record {
+                track_record::draw(ctx, strip_at(at), record);
+            }
+            let numbers = layout::left(at, (SIGN + columns[0].width + columns[1].width) as u16).1;
+            draw_cause(ctx, numbers, rows[position].0);
             ctx.finish_row(at.union(Rect { y: at.y, height: 1, ..strips }), index == ui.node, Hit::Node(index));
             let sign = if ui.marked.contains(&index) { Some("*") } else { (ui.link_to == Some(index)).then_some("=") };
             if let Some((cell, sign)) = ctx.buf.cell_mut(at.as_position()).zip(sign) {

@@ -104,6 +104,7 @@ impl Payments {
         let (header, list) = layout::top(inside, u16::from(inside.height > 1));
         draw_row(ctx, header, ["time", "id", "from", "to", "amount", "fee", "state"], [theme.label; 7]);
         let (selected, visible) = self.cursor.visible(list.height.into(), &payments, |payment| payment.id);
+        ctx.mark_cut(&visible, payments.len());
         // The first version of the selected payment is the one that counts, so it stays in sight.
         let first = payments.iter().position(|payment| nonce(payment) == nonce(payments[selected])).unwrap_or(selected);
         let hidden = visible.start.saturating_sub(first).min(visible.end.saturating_sub(selected + 1));
@@ -231,6 +232,7 @@ impl Balances {
         let names = usize::from(inside.width).saturating_sub(BALANCE + 3);
         let selected = snapshot.position(ctx.ui.node).unwrap_or(0);
         let visible = self.0.visible_with(selected, inside.height.into(), snapshot.nodes.len());
+        ctx.mark_cut(&visible, snapshot.nodes.len());
         for (at, position) in layout::rows(inside, visible) {
             let node = &snapshot.nodes[position];
             let (name, color) = ctx.name(&node.name);

@@ -5,14 +5,15 @@ use super::peer_details;
 use super::relays::contains;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
+use crate::state::peer_rows::{PeerRow, Standing};
 use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
-use crate::widgets::list;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::MAX_NAME;
-use rumormill_scenario::state::model::{Direction, Node, Obstacle, Peer};
+use rumormill_scenario::state::limits::FORMER_PEERS;
+use rumormill_scenario::state::model::{Direction, Node, Obstacle, Peer, PeerTrouble};
 use rumormill_scenario::values::format::{self, id_prefix};
 use std::borrow::Cow;
 use std::time::Duration;
@@ -38,17 +39,21 @@ const REMARK: usize = 11;
 /// Smallest and largest width of the reputation with its bar.
 const MIN_REPUTATION: usize = 16;
 const MAX_REPUTATION: usize = 25;
+/// Columns of a remark, and those that it gets beyond them before the bar for the reputation grows.
+const REMARK_COLUMNS: usize = 26;
+const SPARE_REMARK: usize = 12;
 /// How long the reason of a penalty stands beside a peer whose reputation is still good.
 const RECENT_PENALTY: Duration = Duration::from_secs(30);
 
 /// Columns of the names of a node's peers, with their symbols. Most names fit, so that a new peer does not move the others.
 pub(super) fn name_columns(node: &Node) -> usize {
-    let names = node.peers.iter().map(|peer| &peer.name).chain(node.absent_peers.iter().map(|peer| &peer.name));
+    let absent = node.absent_peers.iter().map(|peer| &peer.name).chain(node.bans.iter().map(|ban| &ban.name));
+    let names = node.peers.iter().map(|peer| &peer.name).chain(absent);
     names.map(|name| width(name)).max().unwrap_or(0).clamp(8, MAX_NAME) + 3
 }
 
 /// Why the node and a peer don't accept each other's blocks.
-fn trouble(peer: &Peer) -> Option<String> {
+pub(super) fn incompatibility(peer: &Peer) -> Option<String> {
     match (peer.obstacle, peer.clock_offset) {
         (Some(Obstacle::FinalBlock { .. }), _) => Some("lacks the final block".to_owned()),
         (_, Some(offset)) => {
@@ -60,18 +65,63 @@ fn trouble(peer: &Peer) -> Option<String> {
     }
 }
 
-/// What is unusual about a peer: a handshake, trouble with its blocks, a penalty that it has not made up for, or how the node has reached it.
-fn remark<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> Option<(Cow<'a, str>, Style)> {
+/// What is unusual about a peer: a handshake, trouble, a recent penalty, or how the node has reached it.
+fn remark<'a>(ctx: &RenderContext<'_>, node: &Node, peer: &'a Peer) -> Option<(Cow<'a, str>, Style)> {
     let theme = ctx.theme;
-    let adversary = peer.node.and_then(|index| ctx.snapshot.node(index)).and_then(|node| node.adversary.as_deref());
-    let is_current = |at: Duration| peer.reputation <= -1.0 || ctx.snapshot.clock.elapsed.saturating_sub(at) < RECENT_PENALTY;
-    match (peer.reputation_history.iter().find(|change| change.delta < 0.0 && is_current(change.at)), adversary) {
-        _ if !peer.is_ready => Some(("handshake".into(), theme.busy)),
-        _ if let Some(trouble) = trouble(peer) => Some((trouble.into(), theme.warn)),
-        (Some(penalty), _) => Some((penalty.reason.as_str().into(), theme.warn)),
-        (_, Some(behavior)) => Some((format!("adversary: {behavior}").into(), theme.bad)),
-        _ => peer.is_punched.then(|| ("hole punching".into(), theme.label)),
+    if !peer.is_ready {
+        return Some(("handshake".into(), theme.busy));
     }
+    if let Some(trouble) = ctx.snapshot.peer_trouble(node, peer) {
+        let text = match trouble {
+            PeerTrouble::Silent(time) => format!("silent for {}", format::duration(time)),
+            PeerTrouble::Penalized => peer.worst_penalty().unwrap_or("poor reputation").to_owned(),
+            PeerTrouble::Flooding(rate) => format!("flood: {} messages/s", format::count(rate)),
+            PeerTrouble::Incompatible => incompatibility(peer)?,
+            PeerTrouble::Behind(blocks) => format!("{} behind", format::plural(blocks, "block", "blocks")),
+        };
+        return Some((text.into(), theme.warn));
+    }
+
+    let is_current = |at: Duration| peer.reputation <= -1.0 || ctx.snapshot.clock.elapsed.saturating_sub(at) < RECENT_PENALTY;
+    if let Some(penalty) = peer.reputation_history.iter().find(|change| change.delta < 0.0 && is_current(change.at)) {
+        return Some((penalty.reason.as_str().into(), theme.warn));
+    }
+    match peer.node.and_then(|index| ctx.snapshot.node(index)).and_then(|node| node.adversary.as_deref()) {
+        Some(behavior) => Some((format!("adversary: {behavior}").into(), theme.bad)),
+        None => peer.is_punched.then(|| ("hole punching".into(), theme.label)),
+    }
+}
+
+/// How many peers a node has, and how many have each kind of trouble.
+fn counts(ctx: &RenderContext<'_>, node: &Node) -> Vec<(String, Style)> {
+    let theme = ctx.theme;
+    let standings: Vec<Standing> = PeerRow::all(node).into_iter().map(|row| row.standing(ctx.snapshot, node)).collect();
+    let count = |is_it: fn(&Standing) -> bool| standings.iter().filter(|standing| is_it(standing)).count() as u64;
+
+    let connected = node.peers.iter().filter(|peer| peer.is_ready).count();
+    let limit = if connected > 0 && connected >= node.max_peers as usize { ", the limit" } else { "" };
+    let mut parts = vec![(format!("{connected} connected{limit}"), theme.label)];
+
+    let adversaries = ctx.snapshot.adversary_peers(node) as u64;
+    // The node has forgotten any that left before.
+    let is_cut = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count() >= FORMER_PEERS;
+    let kinds = [
+        (count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Silent(_)))), " silent", theme.warn),
+        (count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Behind(_)))), " behind", theme.warn),
+        (count(|standing| *standing == Standing::Troubled(PeerTrouble::Penalized)), " penalized", theme.warn),
+        (count(|standing| matches!(standing, Standing::Troubled(PeerTrouble::Flooding(_)))), " flooding", theme.warn),
+        (count(|standing| *standing == Standing::Troubled(PeerTrouble::Incompatible)), " incompatible", theme.warn),
+        (adversaries, if adversaries == 1 { " adversary" } else { " adversaries" }, theme.bad),
+        (node.ban_count(), " banned", theme.bad),
+        (
+            count(|standing| matches!(standing, Standing::Lost | Standing::Left)),
+            if is_cut { "+ gone" } else { " gone" },
+            if standings.contains(&Standing::Lost) { theme.warn } else { theme.label },
+        ),
+    ];
+    let present = kinds.into_iter().filter(|(count, ..)| *count > 0);
+    parts.extend(present.map(|(count, word, style)| (format!("{}{word}", format::exact(count)), style)));
+    parts
 }
 
 /// Returns a function for the cells of a peer. Their columns have room for those of all peers. Its last argument is the columns that
@@ -85,23 +135,26 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
     let detail = move |columns| if is_short { 0 } else { columns };
     move |ctx, peer, shown| {
         let (theme, glyphs, color) = (ctx.theme, ctx.glyphs, ctx.name_style(&peer.name));
+        let trouble = ctx.snapshot.peer_trouble(node, peer);
         let symbol = match peer.node.and_then(|index| ctx.snapshot.node(index)) {
             _ if !peer.is_ready => (glyphs.syncing, theme.busy),
             Some(node) if node.adversary.is_some() => (glyphs.adversary, theme.bad),
+            _ if trouble.is_some() => (glyphs.lagging, theme.warn),
             _ => (if peer.is_punched { glyphs.router } else { glyphs.ok }, color),
         };
         let (ping, ping_style) = peer_details::ping(theme, peer);
         let direction = if peer.direction == Direction::Inbound { "in" } else { "out" };
         let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
         let (remark, remark_style) =
-            remark(ctx, peer).map_or_else(Default::default, |(text, style)| (format!("  {text}"), style));
-        let last_minute = Column::text(3, "  last minute", table::SPARKLINE + 3);
+            remark(ctx, node, peer).map_or_else(Default::default, |(text, style)| (format!("  {text}"), style));
+        let last_minute = Column::text(2, "  last minute", table::SPARKLINE + 3);
         // A remark matters more than the traffic.
         let is_displaced = !remark.is_empty() && shown.get(REMARK).is_some_and(|column| column.width == 0);
         [
             Column::text(0, "  peer", names).marked(symbol, &peer.name, color.bold()),
-            Column::text(2, "connected", 12).cell(format!("{direction:<4}{age:>7}"), theme.text),
-            Column::number(0, "height", heights).cell(peer_details::height(ctx, peer), theme.text),
+            Column::text(3, "connected", 12).cell(format!("{direction:<4}{age:>7}"), theme.text),
+            Column::number(0, "height", heights)
+                .cell(peer_details::height(ctx, peer), peer_details::height_style(theme, trouble)),
             Column::number(0, "ping", format::MILLIS_WIDTH + 2).cell(ping, ping_style),
             Column::number(0, "reputation", MIN_REPUTATION)
                 .centered(peer.reputation, peer_details::reputation_style(theme, peer.reputation)),
@@ -114,8 +167,8 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
             },
             Column::text(5, "  address", detail(addresses)).cell(format!("  {}", peer.address), theme.label),
             Column::text(5, " id", detail(10)).cell(format!(" {}", id_prefix(&peer.id)), theme.label),
-            Column::text(5, " version", detail(17)).cell(format!(" {}", peer.agent), theme.label),
-            Column::text(4, "  remark", 26).untitled().cell(remark, remark_style),
+            Column::text(5, " version", detail(17)).cell(format!(" {}", peer_details::agent(ctx, peer)), theme.label),
+            Column::text(4, "  remark", REMARK_COLUMNS).untitled().cell(remark, remark_style),
         ]
     }
 }
@@ -123,10 +176,12 @@ fn cells<'a>(node: &'a Node, is_short: bool) -> impl Fn(&RenderContext<'_>, &'a 
 /// Gives the free width to the bar for the reputation, and to the column that has the remarks.
 fn stretch(columns: &mut [Column; 12], free: usize) {
     let remarks = [REMARK, LAST_MINUTE].into_iter().find(|column| columns[*column].width > 0);
-    let wanted = if remarks == Some(LAST_MINUTE) { free.saturating_sub(12) } else { free };
+    let wanted = if remarks.is_some() { free.saturating_sub(SPARE_REMARK) } else { free };
     let bar = if columns[REPUTATION].width > 0 { wanted.min(MAX_REPUTATION - MIN_REPUTATION) } else { 0 };
     columns[REPUTATION].width += bar;
-    remarks.into_iter().for_each(|column| columns[column].width += free - bar);
+    if let Some(column) = remarks {
+        columns[column].width += free - bar;
+    }
 }
 
 /// The titles of the columns that can be hidden.
@@ -136,8 +191,6 @@ const TITLES: &[&str] =
 pub(crate) struct Peers {
     pub table: Table,
     sort_keys: &'static [SortKey<SortValue>],
-    /// The node and the id of the peer that is highlighted on the screen. It stays selected when it reconnects.
-    highlighted: Option<(u32, String)>,
 }
 
 impl Default for Peers {
@@ -148,70 +201,52 @@ impl Default for Peers {
 
 impl Peers {
     pub(crate) fn new(name: &'static str, titles: &'static [&'static str], sort_keys: &'static [SortKey<SortValue>]) -> Self {
-        Self { table: Table::new(name, titles, sort_keys), sort_keys, highlighted: None }
+        Self { table: Table::new(name, titles, sort_keys), sort_keys }
     }
 
-    /// The peers in the order of the rows: nodes of the cluster by number, then external peers in the order in which they connected,
-    /// unless the user sorts them.
-    pub(crate) fn rows<'a>(&self, node: &'a Node) -> Vec<&'a Peer> {
-        let mut rows: Vec<&Peer> = node.peers.iter().filter(|peer| self.matches(peer)).collect();
-        rows.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
-        self.table.sort(self.sort_keys, &mut rows, |value, peer| value(peer));
+    /// The rows that the filter shows. The user can sort the connected ones, which stay above the others.
+    fn rows<'a>(&self, node: &'a Node) -> Vec<PeerRow<'a>> {
+        let mut rows = PeerRow::all(node);
+        rows.retain(|row| self.matches(*row));
+        let connected = rows.iter().take_while(|row| row.connected().is_some()).count();
+        self.table.sort(self.sort_keys, &mut rows[..connected], |value, row| row.connected().map_or(0.0, value));
         rows
     }
 
-    /// Whether the filter shows a peer.
-    fn matches(&self, peer: &Peer) -> bool {
-        [&peer.name, &peer.id, &peer.address, &peer.agent].into_iter().any(|text| contains(text, &self.table.filter))
+    fn matches(&self, row: PeerRow<'_>) -> bool {
+        let agent = row.last_seen().map(|peer| peer.agent.as_str());
+        let mut texts = [row.name(), row.key()].into_iter().chain(row.address()).chain(agent);
+        texts.any(|text| contains(text, &self.table.filter))
     }
 
-    /// The selected peer, or else the one that was highlighted, or else the first one. Keys must not apply to a hidden peer.
-    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<&'a Peer> {
-        let node = ui.selected_node()?;
-        let selected = ui.connection.and_then(|connection| node.peer(connection));
-        let highlighted = || {
-            let (_, id) = self.highlighted.as_ref().filter(|(index, _)| *index == node.index)?;
-            node.peers.iter().find(|peer| peer.id == *id)
-        };
-        let visible = selected.or_else(highlighted).filter(|peer| self.matches(peer));
-        visible.or_else(|| self.rows(node).first().copied())
+    /// The selected peer, or the first one if the filter hides that. Keys must not apply to a hidden peer.
+    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<PeerRow<'a>> {
+        let rows = self.rows(ui.selected_node()?);
+        rows.get(selected_row(ui, &rows)).copied()
     }
 
-    /// Whether the highlighted peer has disconnected since the last frame. Keys must not affect another peer in its place.
-    pub(crate) fn has_disconnected(&self, node: &Node) -> bool {
-        let highlighted = self.highlighted.as_ref().filter(|(index, _)| *index == node.index);
-        highlighted.is_some_and(|(_, id)| node.peers.iter().all(|peer| peer.id != *id))
+    /// Selects a peer `by` rows away.
+    pub(crate) fn step(&self, ui: &mut UiState, by: isize) {
+        let Some(node) = ui.selected_node() else { return };
+        let position = selected_row(ui, &self.rows(node));
+        self.select(ui, position.saturating_add_signed(by));
     }
 
-    fn selected_row(&self, ui: &UiState, rows: &[&Peer]) -> usize {
-        let connection = self.selected(ui).map(|peer| peer.connection);
-        rows.iter().position(|peer| Some(peer.connection) == connection).unwrap_or(0)
-    }
-
-    /// Selects a peer `by` rows away. Returns false if the last row was selected already.
-    pub(crate) fn step(&mut self, ui: &mut UiState, by: isize) -> bool {
-        let snapshot = std::sync::Arc::clone(&ui.snapshot);
-        let Some(node) = snapshot.node(ui.node) else { return false };
+    /// Selects the peer in a row, or in the last one.
+    pub(crate) fn select(&self, ui: &mut UiState, position: usize) {
+        let Some(node) = ui.selected_node() else { return };
         let rows = self.rows(node);
-        let row = self.selected_row(ui, &rows);
-        let next = row.saturating_add_signed(by).min(rows.len().saturating_sub(1));
-        if let Some(peer) = rows.get(next) {
-            self.highlighted = Some((node.index, peer.id.clone()));
-            ui.connection = Some(peer.connection);
+        if let Some(row) = rows.get(position).or(rows.last()) {
+            ui.peer = Some(row.key().to_owned());
         }
-        by < 0 || next > row
     }
 
-    /// Draws the table of a node. The selected peer is highlighted if the panel has the focus. `is_short` leaves out the details.
+    /// Draws the table of a node. `is_short` leaves out the details.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, is_short: bool) {
-        let rest = self.draw_columns(ctx, area, node, cells(node, is_short), stretch);
-        if self.table.filter.is_empty() {
-            absent_peers::draw(ctx, rest, node);
-        }
+        self.draw_columns(ctx, area, node, cells(node, is_short), stretch);
     }
 
     /// The same with other columns. `cells` returns those of a peer, and `stretch` makes columns wider if there is a free width.
-    /// Returns the area below the rows.
     pub(crate) fn draw_columns<'a, const N: usize>(
         &mut self,
         ctx: &mut RenderContext<'_>,
@@ -219,38 +254,49 @@ impl Peers {
         node: &'a Node,
         cells: impl Fn(&RenderContext<'_>, &'a Peer, &[Column]) -> [Cell<'a>; N],
         stretch: fn(&mut [Column; N], usize),
-    ) -> Rect {
-        self.highlighted = self.selected(ctx.ui).map(|peer| (node.index, peer.id.clone()));
-        let (connected, adversaries) =
-            (node.peers.iter().filter(|peer| peer.is_ready).count(), ctx.snapshot.adversary_peers(node));
-        let is_full = connected > 0 && connected >= node.max_peers as usize;
-        let note = ctx.join([
-            Some(format!("{connected} connected{}", if is_full { ", the limit" } else { "" })),
-            (adversaries > 0).then(|| format::plural(adversaries as u64, "adversary", "adversaries")),
-            filter_note(&self.table.filter),
-            self.table.order(ctx.glyphs.set),
-        ]);
-        let inside = ctx.frame(area, &ctx.title_of("Peers", node), &note);
+    ) {
+        let theme = ctx.theme;
+        let choices = [filter_note(&self.table.filter), self.table.order(ctx.glyphs.set)];
+        let mut notes: Vec<_> = choices.into_iter().flatten().map(|note| (note, theme.title)).collect();
+        notes.extend(counts(ctx, node));
+        let mut list = ctx.frame_with_counts(area, &ctx.title_of("Peers", node), notes);
+
         let rows = self.rows(node);
-        let Some(first) = rows.first() else {
-            if !node.peers.is_empty() {
-                ctx.placeholder(inside, "no match; Esc clears the filter");
-            }
-            return inside;
-        };
-        let room = usize::from(inside.width).saturating_sub(SIGN + 1);
-        let (mut columns, free) = table::fit(&cells(ctx, first, &[]), &self.table.hidden, room);
-        stretch(&mut columns, free);
-        let (header, list) = layout::top(inside, u16::from(inside.height > 1 && Size::of(ctx.buf.area) != Size::Tiny));
-        table::header(ctx, header, SIGN, &columns, self.table.sorted_column());
-        let selected = self.selected_row(ctx.ui, &rows);
-        let visible = self.table.scroll.visible_with(selected, usize::from(list.height), rows.len());
-        for (at, position) in layout::rows(list, visible) {
-            let (theme, peer) = (ctx.theme, rows[position]);
-            let cells = cells(ctx, peer, &columns);
-            table::row(ctx.line(at).skip(SIGN), theme, &columns, cells);
-            ctx.finish_row(at, ctx.active && position == selected, Hit::Peer(peer.connection));
+        if rows.is_empty() && !self.table.filter.is_empty() {
+            return ctx.placeholder(list, "no match; Esc clears the filter");
         }
-        layout::top(list, list::rows(rows.len(), 0)).1
+        if node.peers.is_empty() {
+            list = absent_peers::draw_advice(ctx, list, node, rows.len());
+        }
+
+        let mut columns = None;
+        if let Some(first) = rows.first().and_then(|row| row.connected()) {
+            let room = usize::from(list.width).saturating_sub(SIGN + 1);
+            let (mut fitting, free) = table::fit(&cells(ctx, first, &[]), &self.table.hidden, room);
+            stretch(&mut fitting, free);
+            let (header, below) = layout::top(list, u16::from(list.height > 1 && Size::of(ctx.buf.area) != Size::Tiny));
+            table::header(ctx, header, SIGN, &fitting, self.table.sorted_column());
+            columns = Some(fitting);
+            list = below;
+        }
+
+        let selected = selected_row(ctx.ui, &rows);
+        let is_trouble: Vec<bool> = rows.iter().map(|row| row.standing(ctx.snapshot, node).is_trouble()).collect();
+        let folded = self.table.scroll.fold(selected, list.height.into(), &is_trouble);
+        ctx.mark_hidden(folded.hidden);
+        for (at, position) in layout::rows(list, folded.shown) {
+            match rows[position].connected().zip(columns.as_ref()) {
+                Some((peer, columns)) => {
+                    let cells = cells(ctx, peer, columns);
+                    table::row(ctx.line(at).skip(SIGN), theme, columns, cells);
+                }
+                None => absent_peers::draw_row(ctx, at, node, rows[position]),
+            }
+            ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
+        }
     }
+}
+
+fn selected_row(ui: &UiState, rows: &[PeerRow<'_>]) -> usize {
+    rows.iter().position(|row| Some(row.key()) == ui.peer.as_deref()).unwrap_or(0)
 }

@@ -91,7 +91,9 @@ impl Problems {
         let Some(chosen) = problems.get(selected) else { return ctx.placeholder(rest, "none") };
         let rows = usize::from(rest.height).saturating_sub(height(chosen) - 1).max(1);
         let mut spare_rows = rows.saturating_sub(problems.len());
-        for position in self.scroll.visible_with(selected, rows, problems.len()) {
+        let visible = self.scroll.visible_with(selected, rows, problems.len());
+        ctx.mark_cut(&visible, problems.len());
+        for position in visible {
             let (problem, text) = (&problems[position], problems[position].text_with_keys());
             let mut lines = wrap(&text, columns);
             if position != selected {

@@ -59,12 +59,15 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, &'a Node) -> [Cel
             SyncPhase::Synced => "",
             phase => format::phase(phase),
         };
+        // A watcher knows nothing about the chain of a node that has not answered it.
+        let is_unknown = !node.is_running() && node.tip.is_empty();
+        let height = if is_unknown { String::new() } else { format::exact(node.height) };
         let when_syncing = |text: String| if is_syncing(node) { text } else { String::new() };
         [
             name.marked(ctx.node_symbol(node), &node.name, ctx.name_style(&node.name)),
             state.cell(word, state_style),
             Column::text(6, "phase", 11).cell(phase, style),
-            Column::number(3, "height", heights).cell(format::exact(node.height), theme.text),
+            Column::number(3, "height", heights).cell(height, theme.text),
             Column::number(3, "target", heights).cell(when_syncing(format::exact(sync.target.max(node.height))), style),
             Column::number(0, "sync", 6).cell(percent.map(|percent| format!("{percent}%")).unwrap_or_default(), theme.text),
             Column::number(1, "", 11).bar(percent.unwrap_or(0) as f64, 100.0, bar_style),
@@ -117,8 +120,10 @@ impl Progress {
             return ctx.placeholder(list, "no match; Esc clears the filter");
         }
         let selected = rows.iter().position(|node| node.index == ctx.ui.node).unwrap_or(0);
-        let visible = self.0.scroll.visible_with(selected, usize::from(list.height), rows.len());
-        for (at, position) in layout::rows(list, visible) {
+        let is_trouble: Vec<bool> = rows.iter().map(|node| ctx.condition(node).is_trouble()).collect();
+        let folded = self.0.scroll.fold(selected, list.height.into(), &is_trouble);
+        ctx.mark_hidden(folded.hidden);
+        for (at, position) in layout::rows(list, folded.shown) {
             let (theme, node) = (ctx.theme, rows[position]);
             let cells = cells(ctx, node);
             table::row(ctx.line(at).skip(SIGN), theme, &columns, cells);

@@ -63,6 +63,7 @@ impl Ranking {
             Some(selected) => self.scroll.visible_with(selected, rows, places.len()),
             None => self.scroll.visible(rows, places.len()),
         };
+        ctx.mark_cut(&visible, places.len());
         for (at, position) in layout::rows(list, visible) {
             let standing = &places[position];
             let cells = cells(ctx, standing);

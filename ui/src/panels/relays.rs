@@ -9,7 +9,8 @@ use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use rumormill_scenario::state::model::{Node, NodeState, Payment, Relay, RelayKind, Snapshot};
-use rumormill_scenario::values::format;
+use std::borrow::Cow;
+use std::iter::successors;
 
 /// Whether a text contains another, ignoring the case of ASCII letters. It does not allocate, since it runs for each row and
 /// frame.
@@ -30,6 +31,25 @@ fn is_notable(snapshot: &Snapshot, payment: &Payment) -> bool {
     let is_attacker = payment.sent_by.and_then(|node| snapshot.node(node)).is_some_and(Node::hides_blocks);
     let is_for_user = payment.is_received && payment.transfer.amount > MAX_SAMPLE_PAYMENT;
     payment.is_kept || is_attacker || snapshot.is_single() && (is_for_user || payment.status.is_open())
+}
+
+/// If one of several nodes is shown, a message has the path by which it got there.
+fn as_seen<'a>(ui: &UiState, relay: &'a Relay) -> Cow<'a, Relay> {
+    let hop_of = |node: u32| relay.hops.iter().find(|hop| hop.node == node);
+    let Some(arrival) = ui.shown_node().and_then(hop_of) else { return Cow::Borrowed(relay) };
+    if ui.snapshot.is_single() {
+        return Cow::Borrowed(relay);
+    }
+
+    // Hops can refer to each other in a circle.
+    let hops = successors(Some(arrival), |hop| hop_of(hop.from?)).take(relay.hops.len());
+    let mut path: Vec<String> = hops.map(|hop| ui.snapshot.node_name(hop.node).into_owned()).collect();
+    if let Some(origin) = relay.path.first().filter(|origin| !path.contains(origin)) {
+        path.extend([Relay::GAP.to_owned(), origin.clone()]);
+    }
+    path.dedup();
+    path.reverse();
+    Cow::Owned(Relay { path, ..relay.clone() })
 }
 
 /// The id, or what else the row shows.
@@ -124,12 +144,12 @@ impl Relays {
         let rows = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows());
         let (selected, visible) = self.cursor.visible(rows.into(), &matching, |relay| relay_key(relay));
         let note = ctx.join([
-            (visible.start > 0).then(|| format!("{} newer above", format::exact(visible.start as u64))),
             self.kind.map(|kind| kind.into_str().to_owned()),
             ctx.ui.shown_node().filter(|_| !snapshot.is_single()).map(|node| format!("through {}", snapshot.node_name(node))),
             filter_note(&self.filter),
         ]);
         let inside = ctx.frame(area, "Relayed messages", &note);
+        ctx.mark_cut(&visible, matching.len());
         if matching.is_empty() {
             let can_pay = Requires::Traffic.is_met(snapshot) && ctx.ui.selected_node().is_some_and(|node| !node.peers.is_empty());
             let is_filtered = !self.filter.is_empty() || self.kind.is_some();
@@ -141,7 +161,7 @@ impl Relays {
             return ctx.placeholder(inside, if is_filtered { "no match; Esc clears the filter" } else { none });
         }
         for (at, index) in layout::rows(inside, visible) {
-            feed::draw_row(ctx, at, matching[index], self.is_short);
+            feed::draw_row(ctx, at, &as_seen(ctx.ui, matching[index]), self.is_short);
             ctx.finish_row(at, ctx.active && index == selected, Hit::Row(index));
         }
     }

@@ -74,6 +74,7 @@ impl Reorgs {
         let fits = |reorg: &&Arc<Reorg>| TIME + width(&who(snapshot, reorg)) + 1 + width(&reorg.change()) <= inside.width.into();
         let is_wide = reorgs.iter().all(fits);
         let (selected, visible) = self.cursor.visible(inside.height.into(), &reorgs, |reorg| key(reorg));
+        ctx.mark_cut(&visible, reorgs.len());
         for (at, position) in layout::rows(inside, visible) {
             let reorg = reorgs[position];
             let who = who(snapshot, reorg);
@@ -112,6 +113,7 @@ impl Reorgs {
         let (dropped, adopted) = layout::left(lists, lists.width / 2);
         let count = reorg.old.blocks.len().max(reorg.new.blocks.len());
         let visible = self.scroll.visible(usize::from(lists.height.saturating_sub(1)), count);
+        ctx.mark_cut(&visible, count);
         for (area, word, branch, name) in [(dropped, "dropped", &reorg.old, old), (adopted, "adopted", &reorg.new, new)] {
             let style = branch.number.map_or(theme.text, |number| theme.branch(number).1);
             draw_branch(ctx, area, branch, (word, name, style), visible.start);
@@ -128,10 +130,12 @@ fn who(snapshot: &Snapshot, reorg: &Reorg) -> String {
     reorg.who(|node| snapshot.node_name(node))
 }
 
-/// `4 deep, A→B`, where there is no room for [`Reorg::change`].
+/// `4 deep, A→B` or `4 deep`, where there is no room for [`Reorg::change`].
 fn short_change(reorg: &Reorg, glyphs: &Glyphs) -> String {
-    let [old, new] = reorg.names();
-    format!("{} deep, {old}{}{new}", reorg.deepest, glyphs.arrow)
+    match reorg.letters() {
+        Some([old, new]) => format!("{} deep, {old}{}{new}", reorg.deepest, glyphs.arrow),
+        None => format!("{} deep", reorg.deepest),
+    }
 }
 
 /// Draws the blocks of a branch, the lowest first.

@@ -39,6 +39,7 @@ impl Reports {
             return ctx.placeholder(inside, "the protocol has made none");
         }
         let (selected, visible) = self.0.visible(inside.height.into(), &reports, key);
+        ctx.mark_cut(&visible, reports.len());
         let (time, names) = (ctx.time_columns(), ctx.snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0));
         for (at, position) in layout::rows(inside, visible) {
             let (when, entry) = (ctx.ui.time(reports[position].at), &reports[position].entry);

@@ -31,7 +31,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, offset: &mut isize) 
     let centered = now_row.saturating_sub(visible / 2).min(last_first);
     let first = centered.saturating_add_signed(*offset).min(last_first);
     *offset = first as isize - centered as isize;
-    for row in first..count.min(first + visible) {
+    let shown = first..count.min(first + visible);
+    ctx.mark_cut(&shown, count);
+    for row in shown {
         let at = layout::row(inside, row - first);
         match row.cmp(&now_row) {
             Ordering::Less => draw_entry(ctx, at, &lines[row], false),

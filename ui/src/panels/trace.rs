@@ -2,10 +2,10 @@
 
 use super::feed;
 use super::peer_details::drops;
-use crate::canvas::layout;
+use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
-use crate::widgets::list::Scroll;
+use crate::widgets::list::{self, Scroll};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Hop, Relay, Snapshot};
 use rumormill_scenario::values::format;
@@ -72,6 +72,14 @@ fn missing(snapshot: &Snapshot, relay: &Relay) -> String {
     names[..names.len().min(MAX_NAMES)].join(", ") + &more
 }
 
+/// The rows that the details of a message fill, with their frame. There is room for all nodes, so that it doesn't grow.
+pub(crate) fn height(ctx: &RenderContext<'_>, relay: &Relay) -> u16 {
+    /// The summary, the titles, a gap and a note; and all that is known about a message at a single node.
+    const OTHER_ROWS: usize = 6;
+    let hops = if ctx.snapshot.is_single() || relay.hops.is_empty() { 0 } else { ctx.snapshot.nodes.len().max(relay.hops.len()) };
+    list::rows(hops + OTHER_ROWS, Size::of(ctx.buf.area).border_rows())
+}
+
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scroll: &mut Scroll) {
     let theme = ctx.theme;
     let height = relay.height.map(|height| format!("{height} ")).unwrap_or_default();
@@ -107,7 +115,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, scrol
     let height = u16::try_from(branches.len()).unwrap_or(u16::MAX).saturating_add(2);
     let (left, below) = layout::top(left, height.min(left.height - note_height));
     let visible = usize::from(left.height.saturating_sub(1));
-    let first = scroll.visible(visible, branches.len()).start;
+    let visible = scroll.visible(visible, branches.len());
+    ctx.mark_cut(&visible, branches.len());
+    let first = visible.start;
     draw_tree(ctx, left, &branches, first, relay.hops.len() >= relay.seen.0 as usize);
     if note_height > 0 {
         ctx.line(below).skip(1).put(label, label_style).put(&nodes, theme.text);

@@ -14,6 +14,8 @@ pub(super) const MAX_COLUMNS: usize = 60;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Period {
     Unknown,
+    /// It had been asked to stop.
+    Stopped,
     /// With its worst trouble, if there was one.
     Known(Option<Severity>),
 }
@@ -25,7 +27,14 @@ fn periods(record: &TrackRecord, now: Duration, columns: u32) -> impl Iterator<I
         let first = (now.as_secs() / step).saturating_sub(back) * step;
         let [from, until] = [first, first.saturating_add(step)].map(Duration::from_secs);
         let troubles = record.troubles.iter().filter(|trouble| trouble.from < until && trouble.until >= from);
-        if until <= record.since { Period::Unknown } else { Period::Known(troubles.map(|trouble| trouble.severity).max()) }
+        let worst = troubles.clone().filter(|trouble| !trouble.is_planned).map(|trouble| trouble.severity).max();
+        if until <= record.since {
+            Period::Unknown
+        } else if worst.is_none() && troubles.count() > 0 {
+            Period::Stopped
+        } else {
+            Period::Known(worst)
+        }
     })
 }
 
@@ -34,6 +43,7 @@ fn symbol(ctx: &RenderContext<'_>, period: Period) -> (&'static str, Style) {
     let [unknown, well, notice, warning, critical] = ctx.glyphs.set.choose(["·", "▁", "▃", "▅", "▇"], [".", "_", "-", "!", "#"]);
     match period {
         Period::Unknown => (unknown, theme.border),
+        Period::Stopped => (unknown, theme.label),
         Period::Known(None) => (well, theme.ok),
         Period::Known(Some(Severity::Notice)) => (notice, theme.busy),
         Period::Known(Some(Severity::Warning)) => (warning, theme.warn),
@@ -71,7 +81,7 @@ mod tests {
     #[test]
     fn column_shows_the_worst_of_its_time() {
         let minutes = |count: u64| Duration::from_secs(count * 60);
-        let trouble = |from, until, severity| Trouble { from: minutes(from), until: minutes(until), severity };
+        let trouble = |from, until, severity| Trouble { from: minutes(from), until: minutes(until), severity, is_planned: false };
         let troubles = vec![trouble(16, 21, Severity::Warning), trouble(22, 22, Severity::Critical)];
         let record = TrackRecord { since: minutes(12), troubles, ..TrackRecord::default() };
         let (unknown, [well, warning, critical]) =

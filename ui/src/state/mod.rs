@@ -1,5 +1,9 @@
 //! State shared by all views (the snapshot and the selection), and what panels need to draw.
 
+pub(crate) mod complaints;
+mod networks;
+pub(crate) mod peer_rows;
+mod room;
 pub(crate) mod spread;
 pub(crate) mod status;
 pub(crate) mod time_zone;
@@ -11,9 +15,13 @@ use crate::keys::{Action, KeyMap};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
+use complaints::{Charge, Complaints};
+use networks::Networks;
+use peer_rows::PeerRow;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use room::Room;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{
@@ -29,6 +37,9 @@ use std::time::Duration;
 use time_zone::TimeZone;
 use tints::Tints;
 
+/// Former peers for which a table grows.
+const ROOM_FOR_FORMER_PEERS: usize = 4;
+
 #[derive(Default)]
 pub(crate) struct UiState {
     pub snapshot: Arc<Snapshot>,
@@ -37,8 +48,8 @@ pub(crate) struct UiState {
     pub summary: Summary,
     /// Index of the selected node.
     pub node: u32,
-    /// Number of the selected connection of that node.
-    pub connection: Option<u64>,
+    /// The [key](PeerRow::key) of the selected peer of that node.
+    pub peer: Option<String>,
     /// The other end of the selected link; `None` selects all links of the selected node.
     pub link_to: Option<u32>,
     /// Nodes marked for a partition.
@@ -53,6 +64,8 @@ pub(crate) struct UiState {
     pub traced_elsewhere: bool,
     /// The Messages view has the relayed messages, although there is a diagram.
     pub lists_relays: bool,
+    /// The place at which the Logs view opens.
+    pub log_place: Option<LogPlace>,
     /// The row that the diagram opens.
     pub opened_row: Option<SequenceRow>,
     /// The panel that the keys apply to.
@@ -65,11 +78,22 @@ pub(crate) struct UiState {
     pub has_left_stage: bool,
     pub spread: Spread,
     pub tints: Tints,
-    /// The number of nodes that the run began with. Panels and colors depend on it, so that a node that is added moves nothing.
+    /// The number of nodes that the run began with. The network and the colors depend on it, so that a node that is added moves nothing.
     pub planned: usize,
+    pub node_room: Room,
+    /// For the node with the most peers, so that going from node to node moves no panel.
+    pub peer_room: Room,
+    pub networks: Networks,
     pub time_zone: TimeZone,
     /// The totals and the messages by kind when the counters were reset.
     counted_before: Option<(Totals, Vec<MessageCount>)>,
+}
+
+/// A moment in the log of a node, or in that of the whole run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LogPlace {
+    pub node: Option<u32>,
+    pub at: Duration,
 }
 
 /// Identifies a message from snapshot to snapshot: by its id, or else by its path and note.
@@ -95,6 +119,7 @@ pub(crate) struct Summary {
     pub cut_off: BTreeSet<u32>,
     /// The nodes of each side while the network is split.
     pub sides: Vec<Vec<u32>>,
+    pub complaints: Complaints,
 }
 
 impl Summary {
@@ -113,6 +138,7 @@ impl Summary {
             has_fork: snapshot.fork().is_some(),
             cut_off: snapshot.cut_off_nodes(),
             sides: snapshot.sides(),
+            complaints: Complaints::new(snapshot),
         }
     }
 }
@@ -124,13 +150,15 @@ impl UiState {
 
     /// Makes the counters start from zero.
     pub(crate) fn reset_counters(&mut self) {
-        self.counted_before = Some((self.latest.totals, self.latest.messages.clone()));
+        let shown = self.networks.update(&self.latest);
+        self.counted_before = Some((shown.totals, shown.messages.clone()));
         self.show(Arc::clone(&self.latest));
     }
 
     /// Shows another snapshot and keeps the selection as far as possible.
-    pub(crate) fn show(&mut self, mut snapshot: Arc<Snapshot>) {
-        self.latest = Arc::clone(&snapshot);
+    pub(crate) fn show(&mut self, latest: Arc<Snapshot>) {
+        let mut snapshot = self.networks.update(&latest);
+        self.latest = latest;
         if let Some((totals, messages)) = &self.counted_before {
             let snapshot = Arc::make_mut(&mut snapshot);
             snapshot.totals.subtract(totals);
@@ -148,9 +176,13 @@ impl UiState {
             }
         }
         self.summary = Summary::new(&snapshot);
-        if self.planned == 0 {
+        // Nobody plans the nodes that a watcher finds.
+        if self.planned == 0 || snapshot.kind == RunKind::Watch {
             self.planned = snapshot.nodes.len();
         }
+        let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
+        self.node_room.update(snapshot.nodes.len(), snapshot.clock.elapsed);
+        self.peer_room.update(most_peers, snapshot.clock.elapsed);
         self.tints.update(&snapshot, self.planned);
         if let Some(traced) = &mut self.traced {
             let key = relay_key(traced);
@@ -162,6 +194,44 @@ impl UiState {
         if self.snapshot.node(self.node).is_none() {
             self.node = self.snapshot.nodes.first().map_or(0, |node| node.index);
         }
+        self.keep_a_peer_selected();
+    }
+
+    /// Shows the next of the watched networks. Returns false if there is only one.
+    pub(crate) fn next_network(&mut self) -> bool {
+        if !self.networks.choose_next(&self.snapshot) {
+            return false;
+        }
+        self.counted_before = None;
+        self.traced = None;
+        self.node_room = Room::default();
+        self.peer_room = Room::default();
+        self.show(Arc::clone(&self.latest));
+        true
+    }
+
+    /// A peer stays selected as long as it has a row. Otherwise the first one in trouble is, or else the first that is connected.
+    fn keep_a_peer_selected(&mut self) {
+        let Some(node) = self.snapshot.node(self.node) else { return };
+        let rows = PeerRow::all(node);
+        let is_selected =
+            |row: &&PeerRow<'_>| self.peer.as_deref().is_some_and(|key| row.key() == key || row.address() == Some(key));
+        let in_trouble = || rows.iter().find(|row| row.standing(&self.snapshot, node).is_trouble());
+        let connected = || rows.iter().find(|row| row.connected().is_some());
+        self.peer = rows.iter().find(is_selected).or_else(in_trouble).or_else(connected).map(|row| row.key().to_owned());
+    }
+
+    /// Selects the peer on a connection of the selected node.
+    pub(crate) fn select_connection(&mut self, connection: u64) {
+        if let Some(peer) = self.snapshot.node(self.node).and_then(|node| node.peer(connection)) {
+            self.peer = Some(peer.id.clone());
+        }
+    }
+
+    /// Opens the log at a moment.
+    pub(crate) const fn open_log(&mut self, node: Option<u32>, at: Duration) -> ViewId {
+        self.log_place = Some(LogPlace { node, at });
+        ViewId::Logs
     }
 
     /// The stage, while it is shown in place of the views.
@@ -192,8 +262,9 @@ impl UiState {
     pub(crate) fn select_node(&mut self, index: u32) {
         if self.node != index {
             self.node = index;
-            self.connection = None;
+            self.peer = None;
             self.link_to = None;
+            self.keep_a_peer_selected();
         }
     }
 
@@ -246,6 +317,12 @@ impl UiState {
     }
 }
 
+/// The rows that a node's table should have room for. Addresses that it dials come and go too often to count.
+fn listed_peers(node: &Node) -> usize {
+    let former = node.absent_peers.iter().filter(|peer| peer.id.is_some()).count();
+    node.peers.len() + former.max(node.bans.len()).min(ROOM_FOR_FORMER_PEERS)
+}
+
 /// What a mouse event can hit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hit {
@@ -253,8 +330,6 @@ pub(crate) enum Hit {
     Tab(ViewId),
     /// Index of a node.
     Node(u32),
-    /// Number of a connection.
-    Peer(u64),
     /// Position of a row in the panel's own list.
     Row(usize),
     /// Position of a column in the panel's table.
@@ -273,7 +348,7 @@ pub(crate) enum Hit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Condition<'a> {
     State(NodeState),
-    /// A watched node has ended.
+    /// A watched node has shut down in order.
     Stopped,
     /// A watched node does not answer.
     Silent,
@@ -290,6 +365,28 @@ pub(crate) enum Condition<'a> {
     /// How it misbehaves.
     Adversary(&'a str),
     Branch(u8),
+    /// What its peers hold against it.
+    Charged(Charge),
+}
+
+impl Condition<'_> {
+    /// Whether a table that is too small shows the node before the others.
+    pub(crate) const fn is_trouble(self) -> bool {
+        match self {
+            Self::State(state) => matches!(state, NodeState::Lagging | NodeState::Down),
+            Self::Stopped | Self::Adversary(_) | Self::Branch(_) => false,
+            _ => true,
+        }
+    }
+}
+
+/// Where the parts of a frame are.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct DrawnFrame {
+    pub area: Rect,
+    pub has_bottom: bool,
+    pub title: Rect,
+    pub note: Rect,
 }
 
 /// Everything that a panel needs to draw itself.
@@ -307,6 +404,8 @@ pub(crate) struct RenderContext<'a> {
     pub page_rows: u16,
     /// The selected row, without its mark.
     pub selection: Option<Rect>,
+    /// The frame of the panel that is being drawn.
+    pub last_frame: DrawnFrame,
     pub buf: &'a mut Buffer,
 }
 
@@ -315,6 +414,8 @@ pub(crate) const fn state_word(state: NodeState, snapshot: &Snapshot) -> &'stati
         NodeState::Ok if snapshot.is_chainless => "running",
         NodeState::Ok => "in sync",
         NodeState::Lagging => "behind",
+        // It may well run, but has not answered the watcher yet.
+        NodeState::Starting if matches!(snapshot.kind, RunKind::Watch) => "connecting",
         NodeState::Starting => "to start",
         _ => state.into_str(),
     }
@@ -364,15 +465,13 @@ impl RenderContext<'_> {
         self.keys.label(action, self.snapshot, self.glyphs.set)
     }
 
-    /// The number of nodes that tables leave room for: some more than the run began with.
+    /// The number of nodes that tables leave room for. A cluster has room for one more than it began with, and then grows in steps.
     pub(crate) fn expected_nodes(&self) -> usize {
-        if self.snapshot.kind == RunKind::Watch {
-            self.snapshot.nodes.len().max(4)
-        } else if self.snapshot.controls.joining || self.snapshot.ranking.is_some() {
-            self.ui.planned.max(7) + 1
-        } else {
-            self.ui.planned + 1
-        }
+        let snapshot = self.snapshot;
+        let room = self.ui.node_room.rows();
+        let is_open = snapshot.controls.joining || snapshot.ranking.is_some();
+        let planned = if is_open { self.ui.planned.max(7) + 1 } else { self.ui.planned + 1 };
+        if snapshot.kind == RunKind::Watch || snapshot.nodes.len() > planned { room.max(snapshot.nodes.len()) } else { planned }
     }
 
     /// Columns of the times of this run in whole seconds.
@@ -423,23 +522,23 @@ impl RenderContext<'_> {
 
     /// What matters most about a node.
     pub(crate) fn condition<'a>(&self, node: &'a Node) -> Condition<'a> {
+        let charge = self.ui.summary.complaints.charge(node);
         match &node.adversary {
             _ if node.is_silent => Condition::Silent,
-            _ if node.state == NodeState::Down && self.snapshot.kind == RunKind::Watch && !node.id.is_empty() => {
-                Condition::Stopped
-            }
+            _ if node.has_stopped_cleanly => Condition::Stopped,
             _ if node.state == NodeState::Down => Condition::State(node.state),
             _ if node.is_paused => Condition::Paused,
             Some(behavior) => Condition::Adversary(behavior),
             None if self.ui.summary.cut_off.contains(&node.index) => Condition::CutOff,
+            None if charge == Some(Charge::Banned) => Condition::Charged(Charge::Banned),
             None if !node.peers.is_empty() && self.snapshot.adversary_peers(node) == node.peers.len() => Condition::Eclipsed,
             None if node.sync_status() == SyncStatus::Stalled => Condition::Stalled,
             None if node.sync_status() == SyncStatus::CannotFollow => Condition::Stuck,
             None if node.state != NodeState::Ok => Condition::State(node.state),
             None if diagnosis::has_no_peers(self.snapshot, node) => Condition::NoPeers,
-            None => match node.branch.filter(|_| self.ui.summary.has_fork) {
-                Some(branch) => Condition::Branch(branch),
-                None => Condition::State(node.state),
+            None => match node.branch {
+                Some(branch) if self.ui.summary.has_fork => Condition::Branch(branch),
+                _ => charge.map_or(Condition::State(node.state), Condition::Charged),
             },
         }
     }
@@ -448,7 +547,10 @@ impl RenderContext<'_> {
     pub(crate) fn describe<'a>(&self, condition: Condition<'a>) -> (&'static str, &'a str, Style) {
         match condition {
             Condition::State(state) => self.state(state),
-            Condition::Stopped => (self.glyphs.down, "stopped", self.theme.bad),
+            Condition::Stopped => (self.glyphs.external_peer, "stopped", self.theme.label),
+            Condition::Charged(Charge::Flooding) => (self.glyphs.lagging, "flooding", self.theme.warn),
+            Condition::Charged(Charge::Banned) => (self.glyphs.adversary, "banned", self.theme.bad),
+            Condition::Charged(Charge::Penalized) => (self.glyphs.lagging, "penalized", self.theme.warn),
             Condition::Silent => (self.glyphs.lagging, "no answer", self.theme.warn),
             Condition::Paused => (self.glyphs.paused, "paused", self.theme.warn),
             Condition::NoPeers => (self.glyphs.lagging, "no peers", self.theme.warn),
@@ -479,7 +581,10 @@ impl RenderContext<'_> {
         let condition = self.condition(node);
         let explained = match condition {
             Condition::State(state) => state.into_str(),
-            Condition::Stopped => "down",
+            Condition::Stopped => "stopped",
+            Condition::Charged(Charge::Banned) => "ban",
+            Condition::Charged(Charge::Flooding) => "flooding",
+            Condition::Charged(Charge::Penalized) => "penalized",
             Condition::Silent => "no answer",
             Condition::Paused => "paused",
             Condition::NoPeers => "no peers",

@@ -1,7 +1,8 @@
 //! The state of a run in one short sentence, for the header.
 
+use super::complaints::{Charge, Complaints};
 use rumormill_scenario::state::diagnosis::{describe_sync, has_no_peers};
-use rumormill_scenario::state::model::{Node, NodeState, RunFailure, Severity, Snapshot, SyncStatus, Verdict};
+use rumormill_scenario::state::model::{Node, NodeState, RunFailure, RunKind, Severity, Snapshot, SyncStatus, Verdict};
 use rumormill_scenario::values::format::{duration, exact, plural};
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,6 +11,8 @@ use std::time::Duration;
 const RECENT: Duration = Duration::from_secs(1);
 /// Characters of a status that contains a text of a protocol, so that the clock has room on a small screen.
 const MAX_STATUS: usize = 44;
+/// Findings about a cluster that the status has room for.
+const NAMED_FINDINGS: usize = 2;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Status {
@@ -60,6 +63,7 @@ fn of_node(snapshot: &Snapshot, node: &Node) -> (Option<Severity>, String) {
         SyncStatus::InSync => None,
         SyncStatus::Downloading => Some(Notice),
         SyncStatus::NotRunning if node.state == NodeState::Starting => Some(Notice),
+        SyncStatus::NotRunning if node.has_stopped_cleanly => return (Some(Notice), "stopped".to_owned()),
         SyncStatus::NotRunning => Some(Critical),
         // The first node of a network waits for others, and a new one has not dialed yet.
         SyncStatus::Alone if node.is_first || !has_no_peers(snapshot, node) => Some(Notice),
@@ -75,7 +79,7 @@ fn silence(snapshot: &Snapshot, node: &Node) -> String {
 fn of_cluster(snapshot: &Snapshot) -> (Option<Severity>, String) {
     use Severity::{Critical, Notice, Warning};
     // What the others do to an adversary is no problem.
-    let honest: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.adversary.is_none()).collect();
+    let honest: Vec<&Node> = snapshot.nodes.iter().filter(|node| node.adversary.is_none() && !node.has_stopped_cleanly).collect();
     let some = |severity, [one, many]: [&str; 2], applies: &dyn Fn(&Node) -> bool| {
         let nodes: Vec<_> = honest.iter().filter(|node| applies(node)).collect();
         match nodes[..] {
@@ -85,6 +89,7 @@ fn of_cluster(snapshot: &Snapshot) -> (Option<Severity>, String) {
         }
     };
     let parts = snapshot.parts();
+    let complaints = Complaints::new(snapshot);
     let missed = snapshot.expectations.iter().filter(|line| line.verdict == Verdict::Missed).count();
     let findings = [
         some(Critical, ["is down", "are down"], &|node| node.state == NodeState::Down && !node.is_silent),
@@ -95,27 +100,35 @@ fn of_cluster(snapshot: &Snapshot) -> (Option<Severity>, String) {
         }),
         snapshot.fork().map(|fork| (Warning, format!("fork since block {}", exact(fork.since)))),
         some(Warning, ["is paused", "are paused"], &|node| node.is_running() && node.is_paused),
+        some(Warning, ["is banned", "are banned"], &|node| complaints.charge(node) == Some(Charge::Banned)),
         some(Warning, ["has no peers", "have no peers"], &|node| has_no_peers(snapshot, node)),
         some(Warning, ["has stalled", "have stalled"], &|node| node.sync_status() == SyncStatus::Stalled),
         some(Warning, ["is behind", "are behind"], &|node| {
             let is_explained = matches!(node.sync_status(), SyncStatus::CannotFollow | SyncStatus::Stalled);
             node.state == NodeState::Lagging && !is_explained && !node.is_paused && !has_no_peers(snapshot, node)
         }),
+        some(Warning, ["is penalized", "are penalized"], &|node| complaints.charge(node) == Some(Charge::Penalized)),
+        some(Warning, ["floods its peers", "flood their peers"], &|node| complaints.charge(node) == Some(Charge::Flooding)),
         (missed > 0).then(|| (Warning, plural(missed as u64, "expectation", "expectations") + " missed")),
         some(Notice, ["downloads blocks", "download blocks"], &|node| {
             node.state == NodeState::Syncing && node.sync_status() == SyncStatus::Downloading
         }),
     ];
-    let findings: Vec<_> = findings.into_iter().flatten().take(2).collect();
+    let findings: Vec<_> = findings.into_iter().flatten().collect();
     if let Some((severity, _)) = findings.first() {
-        return (Some(*severity), findings.iter().map(|(_, text)| text.as_str()).collect::<Vec<_>>().join(", "));
+        let named: Vec<&str> = findings.iter().take(NAMED_FINDINGS).map(|(_, text)| text.as_str()).collect();
+        return (Some(*severity), named.join(", "));
     }
     let running: Vec<&Node> = honest.iter().copied().filter(|node| node.is_running()).collect();
     let count = exact(running.len() as u64);
     let who = match running.len() {
+        0 if honest.is_empty() && snapshot.kind == RunKind::Watch => return (Some(Notice), "stopped".to_owned()),
         0 => return (Some(Notice), "starting".to_owned()),
         1 => return of_node(snapshot, running[0]),
+        2 if snapshot.nodes.len() == 2 => "both nodes".to_owned(),
         all if all == snapshot.nodes.len() => format!("all {count} nodes"),
+        _ if snapshot.nodes.iter().any(|node| node.has_stopped_cleanly) => format!("{count} of {} nodes", snapshot.nodes.len()),
+        2 if honest.len() == 2 => "both honest nodes".to_owned(),
         all if all == honest.len() => format!("all {count} honest nodes"),
         _ => format!("{count} of {}", plural(snapshot.nodes.len() as u64, "node", "nodes")),
     };

@@ -48,6 +48,14 @@ impl UiState {
         of_day.map_or_else(|| format::seconds(at), |(time, origin)| format!("{time}.{:03}", millis(origin)))
     }
 
+    /// A moment that can be days ago.
+    pub(crate) fn date_and_time(&self, at: Duration) -> String {
+        let clock = self.snapshot.clock;
+        clock
+            .origin
+            .map_or_else(|| format::minutes(at), |origin| self.time_zone.date_and_time(origin + at, origin + clock.elapsed))
+    }
+
     /// Events can be days old.
     pub(crate) fn event_time(&self, event: &RecentEvent) -> String {
         let clock = self.snapshot.clock;

@@ -2,12 +2,13 @@
 
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
-use rumormill_scenario::state::model::{Node, Snapshot};
+use rumormill_scenario::state::model::{AccountId, Node, RunKind, Snapshot};
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 
 /// In larger clusters, so many nodes would share a color that it tells nothing.
 const MAX_COLORED_NODES: usize = 2 * NODE_COLORS;
-/// Peers of a single node whose color is remembered after they have left.
+/// Real peers whose color is remembered after they have left.
 const REMEMBERED_PEERS: usize = 256;
 
 /// The colors by name, because paths and sentences have only names.
@@ -21,31 +22,41 @@ impl Tints {
 
     /// `planned` is the number of nodes that the run began with. Nodes that are added do not change the colors of the others.
     pub(crate) fn update(&mut self, snapshot: &Snapshot, planned: usize) {
-        match snapshot.nodes.first().filter(|_| snapshot.is_single()) {
-            Some(node) => self.add_peers(node),
-            None => self.0 = of_cluster(&snapshot.nodes, planned),
+        if !snapshot.is_single() && snapshot.kind != RunKind::Watch {
+            self.0 = of_cluster(&snapshot.nodes, planned);
+            return;
+        }
+
+        if self.0.len() > REMEMBERED_PEERS + snapshot.nodes.iter().map(|node| node.peers.len() + 1).sum::<usize>() {
+            self.0.clear();
+        }
+        for node in &snapshot.nodes {
+            self.add(&node.name, &node.id, &node.address);
+        }
+        // A node that listens on all interfaces has the color that its peers give it.
+        for node in &snapshot.nodes {
+            for peer in node.peers.iter().filter(|peer| peer.is_ready) {
+                self.add(&peer.name, &peer.id, &peer.address);
+            }
+            for peer in &node.absent_peers {
+                self.add(&peer.name, peer.id.as_deref().unwrap_or_default(), &peer.address);
+            }
+        }
+        if snapshot.is_single() {
+            self.0.extend(snapshot.nodes.iter().map(|node| (node.name.clone(), Tint::Own)));
         }
     }
 
-    /// A new peer gets the color that the fewest connected peers have, and of those the one that the fewest ever had.
-    fn add_peers(&mut self, node: &Node) {
-        let peers: Vec<&String> = node.peers.iter().filter(|peer| peer.is_ready).map(|peer| &peer.name).collect();
-        // A replay can begin after they have left.
-        let former = node.absent_peers.iter().filter(|peer| peer.id.is_some()).map(|peer| &peer.name);
-        if self.0.len() > REMEMBERED_PEERS + peers.len() {
-            self.0.retain(|name, _| peers.contains(&name));
-        }
-        self.0.insert(node.name.clone(), Tint::Own);
-        for name in peers.iter().copied().chain(former) {
-            if !self.0.contains_key(name) {
-                let uses = |tint: &Tint| {
-                    let connected = peers.iter().filter(|peer| self.get(peer) == *tint).count();
-                    (connected, self.0.values().filter(|other| *other == tint).count())
-                };
-                let tint = (0..NODE_COLORS).map(Tint::Numbered).min_by_key(uses).unwrap_or_default();
-                self.0.insert(name.clone(), tint);
-            }
-        }
+    /// The color of a real node depends only on that node, so that it is the same on every dashboard. On this machine it comes from
+    /// the port, which keeps neighbors apart. Elsewhere all nodes may have the same port.
+    fn add(&mut self, name: &str, id: &str, address: &str) {
+        let Ok(id) = id.parse::<AccountId>() else { return };
+        let number = match address.parse::<SocketAddr>() {
+            Ok(address) if address.ip().is_loopback() => usize::from(address.port()),
+            Ok(address) if address.ip().is_unspecified() && self.0.contains_key(name) => return,
+            _ => usize::from(id.0[id.0.len() - 1]),
+        };
+        self.0.insert(name.to_owned(), Tint::Numbered(number % NODE_COLORS));
     }
 }
 
@@ -64,21 +75,27 @@ fn of_cluster(nodes: &[Node], planned: usize) -> BTreeMap<String, Tint> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rumormill_scenario::state::model::Direction;
+    use rumormill_scenario::testing::run::{Run, id};
     use rumormill_scenario::testing::snapshots;
 
     #[test]
-    fn peer_keeps_its_color_while_others_come_and_go() {
-        let (mut snapshot, mut tints) = (snapshots::single_node(snapshots::TICK), Tints::default());
-        let all = snapshot.nodes[0].peers.clone();
-        let mut colors = |connected: &[usize]| {
-            snapshot.nodes[0].peers = connected.iter().map(|peer| all[*peer].clone()).collect();
-            tints.update(&snapshot, 1);
-            connected.iter().map(|peer| tints.get(&all[*peer].name)).collect::<Vec<_>>()
+    fn peer_has_one_color_on_every_dashboard_whoever_comes_and_goes() {
+        let colors = |kind, order: &[u32]| {
+            let mut run = Run::of_kind(kind, if kind == RunKind::Node { &["ann"] } else { &["ann", "ben"] }, 1_700_000_000);
+            run.started(0, 0, 0);
+            let mut tints = Tints::default();
+            for peer in order {
+                run.connect_end(100, 0, id(*peer), (*peer).into(), Direction::Inbound);
+                tints.update(&run.snapshot(200), 1);
+            }
+            [":8003", ":8004"].map(|name| tints.get(name))
         };
-        assert_eq!(colors(&[3, 4]), [0, 1].map(Tint::Numbered));
-        assert_eq!(colors(&[0, 4]), [2, 1].map(Tint::Numbered), "the blocks of the peer that left still have its color");
-        assert_eq!(colors(&[0, 3, 4]), [2, 0, 1].map(Tint::Numbered));
-        assert_eq!(tints.get("n0"), Tint::Own);
+
+        let on_own_screen = colors(RunKind::Node, &[3, 4]);
+        assert_ne!(on_own_screen[0], on_own_screen[1]);
+        assert_eq!(colors(RunKind::Node, &[7, 4, 3]), on_own_screen);
+        assert_eq!(colors(RunKind::Watch, &[4, 3]), on_own_screen);
     }
 
     #[test]

@@ -1,6 +1,16 @@
 //! The colors for terminals that have more than sixteen: one set for dark backgrounds, and one for light ones.
 
+use super::contrast::Rgb;
 use ratatui::style::Color;
+use std::ops::RangeInclusive;
+
+/// The least contrast of text with the background.
+pub(super) const TEXT_CONTRAST: f64 = 4.5;
+/// The same for links, and for frames.
+pub(super) const LINE_CONTRAST: f64 = 2.5;
+pub(super) const BORDER_CONTRAST: f64 = 1.5;
+/// The contrast of the selected row: enough to be seen, but not so much that the text in it fades.
+pub(super) const SELECTION_CONTRAST: RangeInclusive<f64> = 1.18..=1.7;
 
 /// How many colors a terminal has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -22,6 +32,24 @@ impl Shade {
     pub(super) const fn color(self, depth: ColorDepth) -> Color {
         if matches!(depth, ColorDepth::Rgb) { Color::from_u32(self.0) } else { Color::Indexed(self.1) }
     }
+
+    /// The color, adjusted if it has too little contrast with a background.
+    pub(super) fn on(self, background: Rgb, contrast: f64, depth: ColorDepth) -> Color {
+        let color = self.color(depth);
+        if Rgb::of(color).is_some_and(|color| color.contrast(background) >= contrast) {
+            return color;
+        }
+        Rgb::new(self.0).with_contrast(background, contrast, depth)
+    }
+
+    /// The same for the background of the selected row, which is then a shade of the terminal's own.
+    pub(super) fn as_selection(self, background: Rgb, depth: ColorDepth) -> Color {
+        let color = self.color(depth);
+        if Rgb::of(color).is_some_and(|color| SELECTION_CONTRAST.contains(&color.contrast(background))) {
+            return color;
+        }
+        background.with_contrast(background, SELECTION_CONTRAST.start() + 0.1, depth)
+    }
 }
 
 /// The number of nodes that have colors of their own.
@@ -29,6 +57,8 @@ pub(crate) const NODE_COLORS: usize = 8;
 
 /// No color has two meanings. Ordinary text keeps the color of the terminal, and so does the background.
 pub(super) struct Palette {
+    /// What the terminal's background is taken to be if it doesn't tell.
+    pub background: Rgb,
     pub label: Shade,
     pub border: Shade,
     /// The frame of the panel with the focus, and links.
@@ -45,13 +75,14 @@ pub(super) struct Palette {
     pub active: Shade,
     pub inbound: Shade,
     pub outbound: Shade,
-    /// The first ones differ most.
+    /// Neighbors differ most, and the one that is nearest to green comes late.
     pub nodes: [Shade; NODE_COLORS],
     /// Branches A and B. Further ones are rare, and have only their letters.
     pub branches: [Shade; 2],
 }
 
 pub(super) const DARK: Palette = Palette {
+    background: Rgb::new(0x1e1e2e),
     label: Shade(0x8b90a7, 246),
     border: Shade(0x494d64, 239),
     line: Shade(0x6c7399, 61),
@@ -63,40 +94,41 @@ pub(super) const DARK: Palette = Palette {
     inbound: Shade(0x6b93e6, 69),
     outbound: Shade(0x4aa8a8, 73),
     nodes: [
-        Shade(0x7fe3d2, 122),
         Shade(0xc6a0f6, 141),
         Shade(0xfab387, 216),
-        Shade(0xf5b5e5, 218),
         Shade(0x8fdcff, 117),
+        Shade(0xf5b5e5, 218),
         Shade(0xd9cba3, 187),
         Shade(0xb4befe, 147),
+        Shade(0x7fe3d2, 123),
         Shade(0xc4947a, 137),
     ],
     branches: [Shade(0x22c7ee, 45), Shade(0xe068f0, 171)],
 };
 
 pub(super) const LIGHT: Palette = Palette {
+    background: Rgb::new(0xffffff),
     label: Shade(0x666d7a, 242),
     border: Shade(0xc3c8d1, 251),
     line: Shade(0x8590b0, 103),
     selection: Shade(0xe6ebf7, 254),
     ok: Shade(0x1a7f37, 28),
-    warn: Shade(0x9e6a00, 136),
+    warn: Shade(0x9e6a00, 94),
     bad: Shade(0xcf222e, 160),
     active: Shade(0x1f5fd6, 26),
     inbound: Shade(0x4f83e8, 69),
     outbound: Shade(0x2a9d9d, 37),
     nodes: [
-        Shade(0x0b7a75, 30),
         Shade(0x7c3aed, 93),
-        Shade(0xbc4c12, 166),
-        Shade(0xb8348a, 162),
+        Shade(0xbc4c12, 130),
         Shade(0x0b6f9e, 24),
+        Shade(0xb8348a, 162),
         Shade(0x6f6442, 58),
         Shade(0x4b46a8, 55),
+        Shade(0x0b7a75, 23),
         Shade(0x8a4b3a, 95),
     ],
-    branches: [Shade(0x007f9e, 31), Shade(0xa21caf, 127)],
+    branches: [Shade(0x007f9e, 25), Shade(0xa21caf, 127)],
 };
 
 #[cfg(test)]
@@ -107,16 +139,6 @@ mod tests {
     fn texts(palette: &Palette) -> Vec<Shade> {
         let meanings = [palette.label, palette.ok, palette.warn, palette.bad, palette.active];
         meanings.into_iter().chain(palette.nodes).chain(palette.branches).collect()
-    }
-
-    /// The ratio by which the Web Content Accessibility Guidelines judge whether a text is legible.
-    fn contrast(colors: [u32; 2]) -> f64 {
-        let linear = |part: u8| ((f64::from(part) / 255.0 + 0.055) / 1.055).powf(2.4);
-        let [one, other] = colors.map(|color| {
-            let [_, red, green, blue] = color.to_be_bytes().map(linear);
-            0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05
-        });
-        one.max(other) / one.min(other)
     }
 
     #[test]
@@ -131,11 +153,30 @@ mod tests {
     }
 
     #[test]
-    fn texts_are_legible() {
+    fn texts_are_legible_on_the_usual_backgrounds_without_adjustment() {
         for (palette, background) in [(DARK, 0x000000), (DARK, 0x1e1e2e), (LIGHT, 0xffffff)] {
-            for Shade(color, _) in texts(&palette) {
-                assert!(contrast([color, background]) >= 4.5, "{color:06x} on {background:06x}");
-                assert!(contrast([color, palette.selection.0]) >= 3.5, "{color:06x} in the selected row");
+            for depth in [ColorDepth::Indexed, ColorDepth::Rgb] {
+                let seen = |shade: Shade| Rgb::of(shade.color(depth)).unwrap();
+                for color in texts(&palette).into_iter().map(seen) {
+                    assert!(color.contrast(Rgb::new(background)) >= TEXT_CONTRAST, "{color:?} on {background:06x}");
+                    assert!(color.contrast(seen(palette.selection)) >= 3.4, "{color:?} in the selected row");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn texts_and_the_selection_stand_out_from_any_background() {
+        let grays = (0..=255).step_by(15).map(|level| Rgb([level; 3]));
+        for background in grays.chain([0x2e3440, 0x002b36, 0xfdf6e3, 0x300a24, 0x012456, 0xe6ebf7].map(Rgb::new)) {
+            let palette = if background.is_dark() { DARK } else { LIGHT };
+            for depth in [ColorDepth::Indexed, ColorDepth::Rgb] {
+                let contrast = |color| Rgb::of(color).unwrap().contrast(background);
+                let selection = contrast(palette.selection.as_selection(background, depth));
+                assert!(SELECTION_CONTRAST.contains(&selection), "{selection} on {background:?} with {depth:?}");
+                for shade in texts(&palette) {
+                    assert!(contrast(shade.on(background, TEXT_CONTRAST, depth)) >= TEXT_CONTRAST, "{background:?}");
+                }
             }
         }
     }

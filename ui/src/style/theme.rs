@@ -4,7 +4,8 @@
 //! sixteen colors. Of these, white, black, yellow and bright black are not used for text, because they are illegible on some common
 //! backgrounds.
 
-use super::palette::{self, ColorDepth, NODE_COLORS, Palette};
+use super::contrast::Rgb;
+use super::palette::{self, BORDER_CONTRAST, ColorDepth, LINE_CONTRAST, NODE_COLORS, Palette, TEXT_CONTRAST};
 use ratatui::style::{Color, Modifier, Style};
 use rumormill_scenario::state::model::branch_letter;
 use std::str::FromStr;
@@ -90,23 +91,30 @@ impl Theme {
     pub(crate) fn new(name: ThemeName, depth: ColorDepth) -> Self {
         match name {
             _ if depth == ColorDepth::Sixteen => Self::with_sixteen_colors(name),
-            ThemeName::Dark => Self::with_palette(&palette::DARK, depth),
-            ThemeName::Light => Self::with_palette(&palette::LIGHT, depth),
+            ThemeName::Dark => Self::with_palette(&palette::DARK, palette::DARK.background, depth),
+            ThemeName::Light => Self::with_palette(&palette::LIGHT, palette::LIGHT.background, depth),
             _ => Self::with_sixteen_colors(name),
         }
     }
 
-    fn with_palette(palette: &Palette, depth: ColorDepth) -> Self {
-        let style = |shade: palette::Shade| Style::new().fg(shade.color(depth));
+    /// The palette that suits a terminal with more than sixteen colors, once that has told its background.
+    #[cfg(any(feature = "terminal", test))]
+    pub(crate) fn on_background(background: Rgb, depth: ColorDepth) -> Self {
+        Self::with_palette(if background.is_dark() { &palette::DARK } else { &palette::LIGHT }, background, depth)
+    }
+
+    fn with_palette(palette: &Palette, background: Rgb, depth: ColorDepth) -> Self {
+        let adjusted = |shade: palette::Shade, contrast| Style::new().fg(shade.on(background, contrast, depth));
+        let style = |shade| adjusted(shade, TEXT_CONTRAST);
         let (bold, [first, second]) = (Style::new().bold(), palette.branches.map(|shade| style(shade).bold()));
         Self {
             has_palette: true,
             text: Style::new(),
             label: style(palette.label),
-            border: style(palette.border),
+            border: adjusted(palette.border, BORDER_CONTRAST),
             title: bold,
             accent: style(palette.active),
-            focus: style(palette.line),
+            focus: adjusted(palette.line, LINE_CONTRAST),
             tab: style(palette.active).bold().reversed(),
             ok: style(palette.ok),
             busy: style(palette.active),
@@ -114,11 +122,11 @@ impl Theme {
             bad: style(palette.bad),
             inbound: style(palette.inbound),
             outbound: style(palette.outbound),
-            link: style(palette.line),
+            link: adjusted(palette.line, LINE_CONTRAST),
             hot: style(palette.inbound),
             branches: [first, second, bold, first.underlined(), second.underlined()],
             nodes: palette.nodes.map(style),
-            selection: Style::new().bg(palette.selection.color(depth)),
+            selection: Style::new().bg(palette.selection.as_selection(background, depth)),
             cursor: Style::new().reversed(),
         }
     }

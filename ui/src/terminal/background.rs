@@ -1,26 +1,179 @@
-//! Asks the terminal whether its background is dark or light.
+//! Asks the terminal for the color of its background, and picks the answer out of the keys.
+//!
+//! The answer is `ESC ] 11;rgb:1e1e/1e1e/2e2e`, and then a bell or `ESC \`. It shares the input with the user, and can arrive late or
+//! in pieces. So it is read from the same stream of events as the keys: none of its characters acts as a key, and no key is lost.
 
 use crate::app::options::Options;
+use crate::style::contrast::Rgb;
 use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
-use std::time::Duration;
-use terminal_colorsaurus::{QueryOptions, ThemeMode};
+use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
+use std::io::{self, Write as _};
+use std::time::{Duration, Instant};
 
-/// How long the answer may take. Most terminals that cannot tell their colors say so at once, so few users ever wait this long.
-const TIMEOUT: Duration = Duration::from_millis(150);
-/// The same over a network.
-const REMOTE_TIMEOUT: Duration = Duration::from_millis(500);
+const QUESTION: &[u8] = b"\x1b]11;?\x1b\\";
+/// How long the first frame waits for the answer. A later one still applies.
+pub(super) const WAIT: Duration = Duration::from_millis(150);
+/// Longest pause within an answer. After that, characters are keys again.
+const MAX_PAUSE: Duration = Duration::from_secs(3);
 
-/// The theme that suits the terminal, unless the user has chosen one. Call it in raw mode, so that a late answer is not echoed.
-pub(super) fn theme(options: &Options) -> ThemeName {
-    if options.theme != ThemeName::Default || options.colors == ColorDepth::Sixteen {
-        return options.theme;
+/// Asks, unless the user has chosen a theme or the answer would be of no use. Returns whether it has.
+pub(super) fn ask(options: &Options) -> io::Result<bool> {
+    // GNU screen passes the question on to all of its terminals, and Eterm prints it.
+    let cannot_answer = std::env::var("TERM").is_ok_and(|term| term.starts_with("screen.") || term.starts_with("Eterm"));
+    if options.theme != ThemeName::Default || options.colors == ColorDepth::Sixteen || cannot_answer {
+        return Ok(false);
     }
-    let mut query = QueryOptions::default();
-    query.timeout = if std::env::var_os("SSH_CONNECTION").is_some() { REMOTE_TIMEOUT } else { TIMEOUT };
-    match terminal_colorsaurus::theme_mode(query) {
-        Ok(ThemeMode::Dark) => ThemeName::Dark,
-        Ok(ThemeMode::Light) => ThemeName::Light,
-        Err(_) => ThemeName::Default,
+
+    let mut out = io::stdout();
+    out.write_all(QUESTION)?;
+    out.flush()?;
+    Ok(true)
+}
+
+#[derive(Default)]
+enum State {
+    #[default]
+    Keys,
+    /// The last event was Esc, which may be the first byte of an answer.
+    AfterEscape,
+    /// The text of an answer so far.
+    Answer(String),
+    /// An answer has ended with Esc, so a backslash follows.
+    AfterAnswer,
+}
+
+/// Takes the terminal's answers out of its events.
+#[derive(Default)]
+pub(super) struct Answers {
+    state: State,
+    last_event: Option<Instant>,
+    /// The background that the terminal has told, until it is taken.
+    pub(super) background: Option<Rgb>,
+    has_answered: bool,
+}
+
+impl Answers {
+    /// Returns the event, unless it is a part of an answer.
+    pub(super) fn filter(&mut self, event: Event, now: Instant) -> Option<Event> {
+        let Some(key) = event.as_key_press_event() else { return Some(event) };
+        let is_late = self.last_event.replace(now).is_some_and(|last| now.duration_since(last) > MAX_PAUSE);
+        if is_late {
+            self.state = State::Keys;
+        }
+        (!self.consume(key)).then_some(event)
+    }
+
+    fn consume(&mut self, KeyEvent { code, modifiers, .. }: KeyEvent) -> bool {
+        let has_alt = modifiers.contains(KeyModifiers::ALT);
+        let is_bell = code == KeyCode::Char('g') && modifiers.contains(KeyModifiers::CONTROL);
+        let (state, is_consumed) = match (std::mem::take(&mut self.state), code) {
+            (_, KeyCode::Char(']')) if has_alt => (State::Answer(String::new()), true),
+            // Once the terminal has answered, these two are the user's keys.
+            (State::AfterEscape, KeyCode::Char(']')) if !self.has_answered => (State::Answer(String::new()), true),
+            (State::AfterAnswer, KeyCode::Char('\\')) => (State::Keys, true),
+
+            (State::Answer(text), _) if is_bell || has_alt && code == KeyCode::Char('\\') => {
+                self.read(&text);
+                (State::Keys, true)
+            }
+            (State::Answer(text), KeyCode::Esc) if parse(&text).is_some() => {
+                self.read(&text);
+                (State::AfterAnswer, true)
+            }
+            (State::Answer(mut text), KeyCode::Char(character)) if can_follow(&text, character) => {
+                text.push(character);
+                (State::Answer(text), true)
+            }
+            // Alt-] was no answer. Otherwise the user has typed between two pieces of one.
+            (State::Answer(text), _) if !text.is_empty() => (State::Answer(text), false),
+
+            (_, KeyCode::Esc) => (State::AfterEscape, false),
+            _ => (State::Keys, false),
+        };
+        self.state = state;
+        is_consumed
+    }
+
+    fn read(&mut self, text: &str) {
+        if text.starts_with("11;") {
+            self.has_answered = true;
+            self.background = parse(text);
+        }
+    }
+}
+
+/// Whether a character continues an answer about a color: `11;rgb:` or `11;rgba:`, and groups of hex digits with slashes between them.
+fn can_follow(text: &str, character: char) -> bool {
+    if let Some((_, color)) = text.split_once(':') {
+        return color.len() < "0000/0000/0000/0000".len() && (character.is_ascii_hexdigit() || character == '/');
+    }
+    let longer = format!("{text}{character}");
+    ["10;rgb:", "10;rgba:", "11;rgb:", "11;rgba:"].iter().any(|start| start.starts_with(&longer))
+}
+
+/// Each part has one to four digits.
+fn parse(text: &str) -> Option<Rgb> {
+    let part = |digits: &str| {
+        let highest = [0xf, 0xff, 0xfff, 0xffff].get(digits.len().checked_sub(1)?)?;
+        u8::try_from(u32::from_str_radix(digits, 16).ok()? * 255 / highest).ok()
+    };
+    let mut parts = text.split_once(':')?.1.split('/').map(part);
+    Some(Rgb([parts.next()??, parts.next()??, parts.next()??]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NORD: Option<Rgb> = Some(Rgb([0x2e, 0x34, 0x40]));
+
+    /// Feeds a text in which `<` and `>` stand for `ESC ]` and `ESC \` in one piece, `~` for Esc, and `|` for a pause that is too long.
+    /// Returns the keys that are left, and the background.
+    fn filtered(text: &str) -> (String, Option<Rgb>) {
+        let mut answers = Answers::default();
+        let mut now = Instant::now();
+        let mut keys = String::new();
+        for character in text.chars() {
+            let key = match character {
+                '<' => KeyEvent::new(KeyCode::Char(']'), KeyModifiers::ALT),
+                '>' => KeyEvent::new(KeyCode::Char('\\'), KeyModifiers::ALT),
+                '\x07' => KeyEvent::new(KeyCode::Char('g'), KeyModifiers::CONTROL),
+                '~' => KeyCode::Esc.into(),
+                '|' => {
+                    now += Duration::from_millis(1);
+                    continue;
+                }
+                _ => KeyCode::Char(character).into(),
+            };
+            now += MAX_PAUSE;
+            keys.extend(answers.filter(Event::Key(key), now).map(|_| character));
+        }
+        (keys, answers.background)
+    }
+
+    #[test]
+    fn answer_is_no_key_and_loses_none() {
+        for answer in ["<11;rgb:2e2e/3434/4040>", "<11;rgb:2E/34/40\x07", "<11;rgba:2e2e/3434/4040/ffff~\\"] {
+            assert_eq!(filtered(&format!("3j{answer}q")), ("3jq".to_owned(), NORD), "{answer:?}");
+        }
+    }
+
+    #[test]
+    fn answer_can_arrive_in_pieces_with_keys_between_them() {
+        assert_eq!(filtered("~]11;rgjb:2e2e/34k34/4040>q"), ("~jkq".to_owned(), NORD));
+    }
+
+    #[test]
+    fn only_the_background_counts() {
+        assert_eq!(filtered("<11;rgb:2e2e/3434/4040><10;rgb:ffff/ffff/ffff>"), (String::new(), NORD));
+        assert_eq!(filtered("<11;rgb:2e2e2/34/40>"), (String::new(), None));
+    }
+
+    #[test]
+    fn keys_that_look_like_an_answer_stay_keys() {
+        assert_eq!(filtered("<q1").0, "q1");
+        assert_eq!(filtered("<11;rgb:2e|3").0, "3");
+        assert_eq!(filtered("<11;rgb:0/0/0>~]1").0, "~]1");
     }
 }

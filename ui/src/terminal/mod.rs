@@ -1,12 +1,15 @@
 //! Runs the dashboard on a terminal, and restores the terminal however it ends.
 
 mod background;
+mod job_control;
 mod sequences;
 
 use crate::app::App;
 use crate::app::options::Options;
 use crate::keys::{Action, Input, Key, KeyCode};
+use crate::style::palette::ColorDepth;
 use crate::style::theme::ThemeName;
+use background::Answers;
 use ratatui::Terminal;
 use ratatui::backend::CrosstermBackend;
 use ratatui::crossterm::event::{
@@ -53,7 +56,8 @@ static ACTIVE: AtomicBool = AtomicBool::new(false);
 /// Restores the terminal if the dashboard has changed it. Can be called from any thread and several times. The program's panic hook
 /// has to call it before it prints, since the dashboard would hide the message.
 pub fn restore_terminal() {
-    if !ACTIVE.swap(false, Ordering::SeqCst) {
+    // In the background, the terminal is the shell's, and changing it would stop this process.
+    if !ACTIVE.swap(false, Ordering::SeqCst) || job_control::is_in_background() {
         return;
     }
     let mut out = io::stdout();
@@ -117,7 +121,7 @@ fn enter(has_mouse: bool) -> io::Result<()> {
 ///
 /// `latest` returns a new snapshot, if there is one, without blocking. `on_command` receives the commands of the user,
 /// [`UserCommand::Quit`] last. `on_suspend` is called when the user presses Ctrl-Z, with the terminal restored. It has to raise
-/// SIGTSTP and returns when the process continues.
+/// SIGTSTP and returns when the process continues. If that is in the background, the dashboard waits until it is in the foreground.
 ///
 /// # Errors
 /// If standard input or output is not a terminal, or if the terminal is closed or fails.
@@ -157,9 +161,10 @@ fn run_until_quit(
     let has_mouse = options.mouse;
     let frame = Duration::from_secs(1) / options.frame_rate.max(1);
     enter(has_mouse)?;
-    // Keys that were typed ahead go into the queue of events, where the question about the background does not discard them.
-    event::poll(NEXT_EVENT)?;
-    let options = Options { theme: background::theme(&options), ..options };
+    let mut answers = Answers::default();
+    let mut inputs = if background::ask(&options)? { await_answer(&mut answers)? } else { Vec::new() };
+    let colors = options.colors;
+    let adapts_theme = options.theme == ThemeName::Default && colors != ColorDepth::Sixteen;
     // Not dropped: that shows the cursor, which `restore_terminal` does already, and prints an error if it fails, which panics when
     // standard error is the closed terminal.
     let mut screen = ManuallyDrop::new(Terminal::new(CrosstermBackend::new(io::stdout()))?);
@@ -177,8 +182,17 @@ fn run_until_quit(
             needs_redraw |= app.animate(animated.elapsed());
             animated = Instant::now();
         }
+        if let Some(background) = answers.background.take()
+            && adapts_theme
+        {
+            app.set_background(background, colors);
+            needs_redraw = true;
+        }
         check_terminal()?;
         if RESUMED.swap(false, Ordering::SeqCst) {
+            if !job_control::wait_for_foreground(should_stop) {
+                break;
+            }
             // Crossterm enables raw mode only if it was disabled before.
             restore_terminal();
             enter(has_mouse)?;
@@ -214,15 +228,21 @@ fn run_until_quit(
         if poll_start.elapsed() > wait + SUSPENDED {
             resume();
         }
-        if !has_event {
+        if has_event {
+            inputs.extend(read_inputs(&mut answers)?);
+        }
+        if inputs.is_empty() {
             continue;
         }
         last_activity = Instant::now();
         needs_redraw = true;
-        for input in read_inputs()? {
+        for input in std::mem::take(&mut inputs) {
             if app.is_suspend(&input) {
                 restore_terminal();
                 on_suspend();
+                if !job_control::wait_for_foreground(should_stop) {
+                    return Ok(());
+                }
                 RESUMED.store(false, Ordering::SeqCst);
                 enter(has_mouse)?;
                 size = CLEAR;
@@ -246,12 +266,27 @@ fn run_until_quit(
     Ok(())
 }
 
+/// Gives the terminal a moment to tell its background, so that the first frame has the right colors. Returns the keys typed meanwhile.
+fn await_answer(answers: &mut Answers) -> io::Result<Vec<Input>> {
+    let deadline = Instant::now() + background::WAIT;
+    let mut inputs = Vec::new();
+    while answers.background.is_none()
+        && let Some(wait) = deadline.checked_duration_since(Instant::now())
+        && event::poll(wait)?
+    {
+        inputs.extend(read_inputs(answers)?);
+    }
+    Ok(inputs)
+}
+
 /// Reads the events that are waiting, at least one.
-fn read_inputs() -> io::Result<Vec<Input>> {
+fn read_inputs(answers: &mut Answers) -> io::Result<Vec<Input>> {
     let mut next = || event::poll(sequences::REST_TIMEOUT)?.then(event::read).transpose();
     let mut inputs = Vec::new();
     for _ in 0..MAX_EVENTS {
-        inputs.extend(sequences::complete(event::read()?, &mut next)?.into_iter().filter_map(input_of));
+        for event in sequences::complete(event::read()?, &mut next)? {
+            inputs.extend(answers.filter(event, Instant::now()).and_then(input_of));
+        }
         if !event::poll(NEXT_EVENT)? {
             break;
         }

@@ -1,9 +1,9 @@
-//! Escape sequences that arrive in two parts, as over a slow connection, and late answers of the terminal.
+//! Escape sequences that arrive in two parts, as over a slow connection.
 //!
 //! Crossterm takes an escape byte without a successor for the Esc key, and the rest of the sequence for typed characters. The `M`
 //! or the `A` at its end would then act as a key.
 
-use ratatui::crossterm::event::{Event, KeyCode, KeyModifiers};
+use ratatui::crossterm::event::{Event, KeyCode};
 use std::io;
 use std::time::Duration;
 
@@ -12,9 +12,6 @@ pub(crate) const REST_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Returns the events that begin with `first`. After Esc it calls `next`, which returns `None` if no event follows in time.
 pub(crate) fn complete(first: Event, next: &mut impl FnMut() -> io::Result<Option<Event>>) -> io::Result<Vec<Event>> {
-    if has_modifier(&first, KeyModifiers::ALT, ']') {
-        return skip_answer(next);
-    }
     let mut events = vec![first];
     while events.last().and_then(code) == Some(KeyCode::Esc) {
         let Some(event) = next()? else { break };
@@ -26,23 +23,6 @@ pub(crate) fn complete(first: Event, next: &mut impl FnMut() -> io::Result<Optio
         events.push(event);
     }
     Ok(events)
-}
-
-fn has_modifier(event: &Event, modifier: KeyModifiers, character: char) -> bool {
-    event.as_key_event().is_some_and(|key| key.code == KeyCode::Char(character) && key.modifiers.contains(modifier))
-}
-
-/// Reads the rest of an answer about a color, such as `11;rgb:1111/1111/1b1b`, whose letters would act as keys. Returns the next
-/// event instead if it is no such answer.
-fn skip_answer(next: &mut impl FnMut() -> io::Result<Option<Event>>) -> io::Result<Vec<Event>> {
-    match next()? {
-        Some(event) if code(&event) == Some(KeyCode::Char('1')) => {}
-        other => return Ok(Vec::from_iter(other)),
-    }
-    // It ends with a bell or with an escape and a backslash.
-    let is_end = |event: &Event| has_modifier(event, KeyModifiers::CONTROL, 'g') || code(event) == Some(KeyCode::Char('\\'));
-    while next()?.is_some_and(|event| !is_end(&event)) {}
-    Ok(Vec::new())
 }
 
 fn code(event: &Event) -> Option<KeyCode> {
@@ -78,7 +58,6 @@ fn read_rest(next: &mut impl FnMut() -> io::Result<Option<Event>>) -> io::Result
 mod tests {
     use super::*;
     use KeyCode::{Char, Esc, PageDown, Up};
-    use ratatui::crossterm::event::KeyEvent;
 
     /// The keys of a text whose bytes crossterm has reported one by one.
     fn keys(text: &str) -> Vec<KeyCode> {
@@ -100,17 +79,6 @@ mod tests {
     #[test]
     fn split_key_still_moves_the_selection() {
         assert_eq!(keys("\x1b[A\x1bOA\x1b[6~"), [Up, Up, PageDown]);
-    }
-
-    #[test]
-    fn late_answer_about_a_color_triggers_no_key() {
-        let key = |character, modifiers| Event::Key(KeyEvent::new(Char(character), modifiers));
-        for end in [key('g', KeyModifiers::CONTROL), key('\\', KeyModifiers::ALT)] {
-            let answer = "11;rgb:1111/1111/1b1b".chars().map(|character| key(character, KeyModifiers::NONE));
-            let mut events = answer.chain([end, key('q', KeyModifiers::NONE)]);
-            assert_eq!(complete(key(']', KeyModifiers::ALT), &mut || Ok(events.next())).unwrap(), []);
-            assert_eq!(events.next().as_ref().and_then(code), Some(Char('q')));
-        }
     }
 
     #[test]

@@ -17,6 +17,10 @@ use std::sync::Arc;
 const BLOCKS: Panel = 0;
 const TIPS: Panel = 1;
 const REORGS: Panel = 2;
+/// The selected block beside the list. It never has the focus.
+const PREVIEW: Panel = 3;
+/// Rows for the reorgs, once there are any.
+const REORG_ROWS: usize = 4;
 /// Rows for the tips: those of a fork, and of a node that is behind on each branch.
 const TIP_ROWS: usize = 4;
 
@@ -44,6 +48,15 @@ impl View for Chain {
         if let Some(reorg) = ui.reorg.take() {
             ui.focus = REORGS;
             self.open = Some(Detail::Reorg(reorg));
+        }
+    }
+
+    fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
+        match panel {
+            // A single node has one tip.
+            TIPS => !ui.snapshot.is_single(),
+            REORGS => !ui.snapshot.reorgs.is_empty() || matches!(self.open, Some(Detail::Reorg(_))),
+            _ => panel == BLOCKS,
         }
     }
 
@@ -112,19 +125,22 @@ impl View for Chain {
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        // A single node has one tip.
-        let tips = if ctx.snapshot.is_single() { 0 } else { rows(TIP_ROWS, Size::of(ctx.buf.area).border_rows() + 1) };
         if self.open.is_some() {
-            vec![(ctx.ui.focus, area)]
-        } else if Size::of(ctx.buf.area) == Size::Full {
-            let (blocks, side) = layout::left(area, area.width - layout::share(area.width, 40).min(64));
-            let (tips, reorgs) = layout::top(side, tips);
-            vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)]
-        } else {
-            let (rest, reorgs) = layout::bottom(area, if area.height < 15 { 0 } else { area.height / 6 + 1 });
-            let (blocks, tips) = layout::bottom(rest, tips.min(rest.height / 4));
-            vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)]
+            return vec![(ctx.ui.focus, area)];
         }
+
+        let size = Size::of(ctx.buf.area);
+        let height = |panel, count| if self.has_panel(ctx.ui, panel) { rows(count, size.border_rows() + 1) } else { 0 };
+        if size == Size::Full {
+            let (blocks, side) = layout::left(area, area.width - layout::share(area.width, 40).min(64));
+            let (tips, rest) = layout::top(side, height(TIPS, TIP_ROWS));
+            let (preview, reorgs) = layout::bottom(rest, height(REORGS, REORG_ROWS.max(usize::from(rest.height) / 4)));
+            return vec![(BLOCKS, blocks), (TIPS, tips), (PREVIEW, preview), (REORGS, reorgs)];
+        }
+
+        let (rest, reorgs) = layout::bottom(area, if area.height < 15 { 0 } else { height(REORGS, 2) });
+        let (blocks, tips) = layout::bottom(rest, height(TIPS, TIP_ROWS).min(rest.height / 4));
+        vec![(BLOCKS, blocks), (TIPS, tips), (REORGS, reorgs)]
     }
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
@@ -140,6 +156,13 @@ impl View for Chain {
                 let reorg = Arc::clone(reorg);
                 self.reorgs.draw_one(ctx, area, &reorg);
             }
+            (_, PREVIEW) => match self.blocks.selected(ctx.ui) {
+                Some(block) => block_details::draw(ctx, area, block, &mut Scroll::default()),
+                None => {
+                    let inside = ctx.frame(area, "Block", "");
+                    ctx.placeholder(inside, "none yet");
+                }
+            },
             (_, TIPS) => chain::draw_tips(ctx, area, &mut self.tips),
             (_, REORGS) => self.reorgs.draw(ctx, area),
             _ => self.blocks.draw(ctx, area),

@@ -1,6 +1,7 @@
 //! All nodes on one page.
 
 use super::View;
+use super::logs::{is_watched_and_down, open_last_lines};
 use super::stack::{Stack, beside};
 use crate::canvas::layout::{self, Size};
 use crate::input::edit_keys;
@@ -32,6 +33,12 @@ const CHAIN: Panel = 5;
 /// Rows of a list with one item, with its frame.
 const MIN_LIST: u16 = 3;
 
+/// Rows that watched nodes leave for their events, on small and on large screens.
+const MIN_WATCHED_EVENTS: (u16, u16) = (5, 10);
+/// Rows below them from which the chain gets its full height, and the rows that it gets otherwise.
+const ROOM_FOR_BRANCHES: u16 = 24;
+const LOW_CARDS: u16 = 6;
+
 /// Rows of a topology that is about as high as wide, in percent of its columns.
 const TOPOLOGY_ROWS: u16 = 40;
 /// Columns that the table of nodes needs on a small screen, and the least that the topology needs beside it.
@@ -55,8 +62,8 @@ impl Default for Cluster {
     }
 }
 
-/// The topology above the messages on the left; nodes, events and bandwidth on the right; and the chain below them. The sizes depend
-/// only on the screen and on the nodes that the run began with.
+/// The topology above the messages on the left; nodes, events and bandwidth on the right; and the chain below them.
+/// The sizes depend only on the screen and on the room for the nodes.
 fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
     let topology_rows = upper.height - (upper.height * 3 / 10).clamp(5, 12).min(upper.height);
@@ -72,7 +79,7 @@ fn full_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 
 /// One list below the other. The topology is beside the nodes or above them, if there is room for it.
 fn compact_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-    let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, 48);
+    let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, layout::share(area.height, 48));
     let (topology, nodes) = match top.width.saturating_sub(TABLE_COLUMNS + 1) {
         columns @ MIN_TOPOLOGY.. if top.height >= 7 => beside(top, columns),
         _ => layout::top(top, if top.height >= 14 { top.height * 3 / 5 } else { 0 }),
@@ -105,9 +112,17 @@ fn protocol_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
 /// Watched nodes are above all else, and their events have the most room: an operator asks what has happened.
 fn watch_areas(ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
     let size = Size::of(ctx.buf.area);
-    let (upper, chain) = layout::bottom(area, cards::height(ctx, area));
-    let (nodes, rest) = layout::top(upper, Nodes::height(ctx.expected_nodes(), size).min(layout::share(upper.height, 45)));
-    let (upper, lower) = layout::bottom(rest, (rest.height / 3).clamp(4, 12).min(rest.height.saturating_sub(MIN_LIST)));
+    let min_events = if size == Size::Full { MIN_WATCHED_EVENTS.1 } else { MIN_WATCHED_EVENTS.0 };
+    let table = Nodes::height(ctx.expected_nodes(), size).min(area.height.saturating_sub(min_events));
+    let (nodes, rest) = layout::top(area, table);
+
+    // The other panels appear as far as the events have rows to spare.
+    let if_room = |rest: Rect, rows: u16| if rest.height >= min_events + rows { rows } else { 0 };
+    let cards = cards::height(ctx, area);
+    let cards = if rest.height < ROOM_FOR_BRANCHES { cards.min(LOW_CARDS) } else { cards };
+    let (rest, chain) = layout::bottom(rest, if_room(rest, cards));
+    let (upper, lower) = layout::bottom(rest, if_room(rest, (rest.height / 3).clamp(4, 12)));
+
     let side_by_side = |area, columns| if size == Size::Full { layout::left(area, columns) } else { beside(area, columns) };
     let columns = layout::share(area.width, 46);
     let (topology, events) = if area.width >= 100 { side_by_side(upper, columns) } else { layout::left(upper, 0) };
@@ -125,6 +140,10 @@ impl View for Cluster {
         if ui.focus == NODES {
             self.nodes.step(ui, 0);
         }
+    }
+
+    fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
+        panel != CHAIN || !ui.snapshot.is_chainless || is_of_protocol(ui)
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
@@ -148,6 +167,9 @@ impl View for Cluster {
                 return ui.trace(self.relays.selected(ui).cloned()).map_or(Outcome::Nothing, Outcome::Open);
             }
             Action::Enter if ui.focus == EVENTS => return self.events.open(ui),
+            Action::Enter if ui.focus != CHAIN && ui.selected_node().is_some_and(is_watched_and_down) => {
+                return Outcome::Open(open_last_lines(ui));
+            }
             Action::Enter => return Outcome::Open(if ui.focus == CHAIN { ViewId::Chain } else { ViewId::Node }),
             Action::Topology | Action::Ranking => {
                 let panel = if action == Action::Topology { TOPOLOGY } else { BANDWIDTH };

@@ -9,7 +9,7 @@ use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{FaultLine, UserCommand};
+use rumormill_scenario::state::model::{FaultLine, RunKind, UserCommand};
 
 const FAULTS: Panel = 0;
 const TIMELINE: Panel = 1;
@@ -39,6 +39,16 @@ impl View for Faults {
         ui.focus = EXPECTATIONS;
     }
 
+    fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
+        let snapshot = &ui.snapshot;
+        match panel {
+            FAULTS => snapshot.kind == RunKind::Experiment,
+            TIMELINE => !snapshot.timeline.is_empty(),
+            EXPECTATIONS => !snapshot.expectations.is_empty(),
+            _ => true,
+        }
+    }
+
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus {
             FAULTS => self.faults.step(by, &ui.snapshot.faults, |fault| fault.number),
@@ -58,6 +68,7 @@ impl View for Faults {
             Action::UndoSelected if let Some(fault) = self.selected(ui) => {
                 return Outcome::Send(UserCommand::Undo(Some(fault.number)));
             }
+            Action::Back if !self.has_panel(ui, FAULTS) => return Outcome::Leave,
             Action::Back if ui.focus != FAULTS => (ui.focus, self.timeline) = (FAULTS, 0),
             Action::Back => return Outcome::Back,
             _ => return fault_keys::outcome(action, ui, Ok(None)),
@@ -82,21 +93,23 @@ impl View for Faults {
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let size = Size::of(ctx.buf.area);
-        let expectations = ctx.snapshot.expectations.len().max(1);
+        let expectations = ctx.snapshot.expectations.len();
+        let if_present = |panel, length| if self.has_panel(ctx.ui, panel) { length } else { 0 };
         let [faults, timeline, expectations, links] = if size == Size::Full {
             // The lines for presets need the whole width.
-            let (faults, rest) = layout::top(area, (area.height / 4).max(5));
-            let (timeline, right) = layout::left(rest, layout::share(rest.width, 46));
+            let (faults, rest) = layout::top(area, if_present(FAULTS, (area.height / 4).max(5)));
+            let (timeline, right) = layout::left(rest, if_present(TIMELINE, layout::share(rest.width, 46)));
             // An expectation and its measured value take a row each.
             let room = right.height.saturating_sub(MIN_LINKS).max(right.height / 2);
-            let (expectations, links) = layout::top(right, rows(expectations * 2 + 1, 2).clamp(5, room));
+            let (expectations, links) = layout::top(right, if_present(EXPECTATIONS, rows(expectations * 2 + 1, 2).min(room)));
             [faults, timeline, expectations, links]
         } else {
-            let (faults, rest) = layout::top(area, (area.height / 5).max(2));
+            let (faults, rest) = layout::top(area, if_present(FAULTS, (area.height / 5).max(2)));
             let half = rest.height / 2;
-            let with_values = Some(rows((ctx.snapshot.expectations.len() * 2).max(1), 1)).filter(|rows| *rows <= half);
-            let (expectations, rest) = layout::top(rest, with_values.unwrap_or(rows(expectations, 1)).min(half).max(2));
-            let (timeline, links) = layout::top(rest, rest.height.div_ceil(2));
+            let with_values = Some(rows(expectations * 2, 1)).filter(|rows| *rows <= half);
+            let needed = with_values.unwrap_or(rows(expectations, 1)).min(half).max(2);
+            let (expectations, rest) = layout::top(rest, if_present(EXPECTATIONS, needed));
+            let (timeline, links) = layout::top(rest, if_present(TIMELINE, rest.height.div_ceil(2)));
             [faults, timeline, expectations, links]
         };
         vec![(FAULTS, faults), (TIMELINE, timeline), (EXPECTATIONS, expectations), (LINKS, links)]

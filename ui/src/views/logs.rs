@@ -6,19 +6,23 @@ use crate::canvas::line_writer::{width, wrap};
 use crate::input::fault_keys::Outcome;
 use crate::keys::Action;
 use crate::panels::relays::contains;
-use crate::state::{RenderContext, UiState};
-use crate::view_id::Panel;
+use crate::state::{Hit, RenderContext, UiState};
+use crate::view_id::{Panel, ViewId};
 use crate::widgets::frame::filter_note;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Scrollbar, ScrollbarOrientation, ScrollbarState, StatefulWidget as _};
-use rumormill_scenario::state::model::{LogLevel, LogLine};
+use rumormill_scenario::state::model::{LogLevel, LogLine, Node, NodeState};
+use std::cmp::Reverse;
+use std::time::Duration;
 
 const LEVELS: [LogLevel; 5] = [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug, LogLevel::Trace];
 
 /// Columns before the name of the node.
-const TIME_AND_LEVEL: usize = 15;
+const TIME_AND_LEVEL: usize = 16;
 /// Columns of what the line is about.
 const TARGET: usize = 10;
+/// A line within this time of an event belongs to it.
+const NEAR: Duration = Duration::from_secs(3);
 
 pub(crate) struct Logs {
     /// The most verbose level shown.
@@ -32,11 +36,35 @@ pub(crate) struct Logs {
     following: bool,
     /// The number of the newest matching line in the last frame.
     newest: Option<u64>,
+    /// The moment at which it was opened. The line that is nearest to it is marked.
+    moment: Option<Duration>,
+    /// That line is kept in view until the user scrolls. Lines of nodes that attach later can be inserted anywhere.
+    seeks_moment: bool,
+}
+
+/// Whether a node has nothing to show but its last lines.
+pub(crate) fn is_watched_and_down(node: &Node) -> bool {
+    node.record.is_some() && node.state == NodeState::Down
+}
+
+/// Opens the log of the selected node where it ends.
+pub(super) fn open_last_lines(ui: &mut UiState) -> ViewId {
+    let last = ui.snapshot.logs.iter().rfind(|line| line.node == Some(ui.node));
+    ui.open_log(Some(ui.node), last.map_or(ui.snapshot.clock.elapsed, |line| line.at))
 }
 
 impl Default for Logs {
     fn default() -> Self {
-        Self { level: LogLevel::Info, filter: String::new(), lines_below: 0, rows: 0, following: true, newest: None }
+        Self {
+            level: LogLevel::Info,
+            filter: String::new(),
+            lines_below: 0,
+            rows: 0,
+            following: true,
+            newest: None,
+            moment: None,
+            seeks_moment: false,
+        }
     }
 }
 
@@ -45,6 +73,15 @@ impl Logs {
         line.level <= self.level
             && (!ui.one_node || line.node == Some(ui.node))
             && (contains(&line.text, &self.filter) || contains(&line.target, &self.filter))
+    }
+
+    /// The position of the line for the moment at which the log was opened. Of those at the same time, a warning says most.
+    fn marked_line(&self, matching: &[&LogLine]) -> Option<usize> {
+        let moment = self.moment?;
+        (0..matching.len()).min_by_key(|position| {
+            let line = matching[*position];
+            (line.at.abs_diff(moment), line.level, Reverse(*position))
+        })
     }
 
     /// Keeps the visible lines in place when new ones arrive.
@@ -60,14 +97,26 @@ impl Logs {
 }
 
 impl View for Logs {
-    fn opened(&mut self, _ui: &mut UiState) {
+    fn opened(&mut self, ui: &mut UiState) {
+        let place = ui.log_place.take();
         self.lines_below = 0;
-        self.following = true;
+        self.following = place.is_none();
+        self.moment = place.map(|place| place.at);
+        self.seeks_moment = place.is_some();
+
+        let Some(place) = place else { return };
+        self.filter.clear();
+        self.level = self.level.max(LogLevel::Info);
+        if let Some(node) = place.node.filter(|node| ui.snapshot.node(*node).is_some()) {
+            ui.select_node(node);
+            ui.one_node = true;
+        }
     }
 
     fn step(&mut self, _ui: &mut UiState, by: isize) {
         self.lines_below = self.lines_below.saturating_add_signed(by.saturating_neg());
         self.following = self.lines_below == 0;
+        self.seeks_moment = false;
     }
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
@@ -75,11 +124,16 @@ impl View for Logs {
             Action::Left | Action::Right => {
                 ui.choose_node(action);
                 self.lines_below = 0;
+                self.seeks_moment = self.moment.is_some();
             }
-            Action::AllNodes => ui.choose_node(action),
+            Action::AllNodes => {
+                ui.choose_node(action);
+                self.seeks_moment = self.moment.is_some();
+            }
             Action::NextLevel => self.level = LEVELS.into_iter().find(|level| *level > self.level).unwrap_or(LogLevel::Error),
             Action::Follow => {
                 self.following = !self.following;
+                self.seeks_moment = false;
                 if self.following {
                     self.lines_below = 0;
                 }
@@ -108,7 +162,12 @@ impl View for Logs {
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, _panel: Panel) {
         let (theme, glyphs, snapshot) = (ctx.theme, ctx.glyphs, ctx.snapshot);
+        let matching: Vec<&LogLine> =
+            snapshot.logs.iter().map(|line| &**line).filter(|line| self.matches(line, ctx.ui)).collect();
+        let marked = self.marked_line(&matching);
+        let is_too_early = |moment: &Duration| matching.first().is_none_or(|first| moment.saturating_add(NEAR) < first.at);
         let note = ctx.join([
+            self.moment.filter(is_too_early).map(|moment| format!("no lines from {} are kept", ctx.ui.date_and_time(moment))),
             (!snapshot.is_single())
                 .then(|| ctx.ui.shown_node().map_or("all nodes".into(), |node| snapshot.node_name(node)).into_owned()),
             Some(format!("{} and above", self.level.into_str())),
@@ -116,16 +175,21 @@ impl View for Logs {
             filter_note(&self.filter),
         ]);
         let inside = ctx.frame(area, "Logs", &note);
-        let matching: Vec<&LogLine> =
-            snapshot.logs.iter().map(|line| &**line).filter(|line| self.matches(line, ctx.ui)).collect();
         self.hold_position(&matching);
+        if let Some(marked) = marked
+            && self.seeks_moment
+        {
+            // Most of the screen is for what led up to it.
+            self.lines_below = (matching.len() - 1 - marked).saturating_sub(usize::from(inside.height) / 4);
+        }
         if matching.is_empty() {
             let filtered = "no match: press v for the next level, a for all nodes, Esc to clear the filter";
             return ctx.placeholder(inside, if snapshot.logs.is_empty() { "no log lines yet" } else { filtered });
         }
-        let names = snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0).clamp(4, 12) + 1;
-        let inside =
-            ctx.column_titles(inside, matching.len(), &format!("    time level {:<names$}{:<10}text", "node", "topic"), "");
+        let longest = snapshot.nodes.iter().map(|node| width(&node.name)).max().unwrap_or(0);
+        let names = if snapshot.is_single() { 0 } else { longest.clamp(4, 12) + 1 };
+        let titles = format!("     time level {:<names$}{:<TARGET$}text", if names > 0 { "node" } else { "" }, "topic");
+        let inside = ctx.column_titles(inside, matching.len(), &titles, "");
         let (mut list, scrollbar) = layout::left(inside, inside.width.saturating_sub(1));
         let (height, columns) = (usize::from(list.height), usize::from(list.width));
         let columns = columns.saturating_sub(TIME_AND_LEVEL + names + TARGET);
@@ -142,10 +206,12 @@ impl View for Logs {
         let shown = &matching[..matching.len() - self.lines_below];
         let first = shown.len() - count_fitting(&mut shown.iter().rev());
         self.rows = shown.len() - first;
-        for line in &shown[first..] {
+        ctx.mark_cut(&(first..shown.len()), matching.len());
+        for (position, line) in shown.iter().enumerate().skip(first) {
             let texts = wrap(&line.text, columns);
             let (at, below) = layout::top(list, texts.len() as u16);
             draw_line(ctx, at, line, &texts, names);
+            ctx.finish_row(at, marked == Some(position), Hit::Row(position));
             list = below;
         }
         if hidden > 0 {
@@ -178,8 +244,11 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, line: &LogLine, texts: &[&
     let node = line.node.map_or("-".into(), |index| snapshot.node_name(index));
     let (color, time) = (ctx.name_style(&node), ctx.ui.moment(line.at));
     let mut writer = ctx.line(area);
-    writer.right(8, &time, theme.label).skip(1).left(6, &line.level.into_str().to_uppercase(), level);
-    writer.left(names - 1, &node, color.bold()).skip(1).left(TARGET, &line.target, theme.label);
+    writer.skip(1).right(8, &time, theme.label).skip(1).left(6, &line.level.into_str().to_uppercase(), level);
+    if names > 0 {
+        writer.left(names - 1, &node, color.bold()).skip(1);
+    }
+    writer.left(TARGET, &line.target, theme.label);
     for (row, part) in texts.iter().enumerate() {
         ctx.put_with_names(layout::left(layout::row(area, row), (TIME_AND_LEVEL + names + TARGET) as u16).1, part, text);
     }

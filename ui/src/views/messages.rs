@@ -16,6 +16,10 @@ use strum::VariantArray;
 const LIST: Panel = 0;
 const KINDS: Panel = 1;
 const TRAFFIC: Panel = 2;
+/// The list above an open message. It never has the focus.
+const CONTEXT: Panel = 3;
+/// Fewest rows for which that list is drawn.
+const MIN_CONTEXT: u16 = 6;
 /// Width from which the paths have enough room beside the kinds.
 const ROOM_FOR_SIDE: u16 = 120;
 /// Smallest height of the traffic chart.
@@ -35,6 +39,10 @@ impl View for Messages {
         self.relays.cursor.selected = None;
         self.trace = Scroll::default();
         ui.focus = LIST;
+    }
+
+    fn has_panel(&self, _ui: &UiState, panel: Panel) -> bool {
+        panel != CONTEXT
     }
 
     fn step(&mut self, ui: &mut UiState, by: isize) {
@@ -89,8 +97,13 @@ impl View for Messages {
     }
 
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
-        if ctx.ui.traced.is_some() {
-            return vec![(ctx.ui.focus, area)];
+        if let Some(relay) = &ctx.ui.traced {
+            let (list, details) = layout::bottom(area, trace::height(ctx, relay));
+            return if list.height < MIN_CONTEXT {
+                vec![(ctx.ui.focus, area)]
+            } else {
+                vec![(CONTEXT, list), (ctx.ui.focus, details)]
+            };
         }
         if Size::of(ctx.buf.area) != Size::Full || area.width < ROOM_FOR_SIDE {
             let (list, kinds) = layout::bottom(area, if area.height < 14 { 3 } else { area.height * 2 / 5 });
@@ -103,6 +116,7 @@ impl View for Messages {
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         match panel {
+            CONTEXT => self.relays.draw(ctx, area),
             _ if let Some(relay) = &ctx.ui.traced => trace::draw(ctx, area, relay, &mut self.trace),
             LIST => self.relays.draw(ctx, area),
             KINDS => kinds::draw(ctx, area, &mut self.kinds),

@@ -19,11 +19,12 @@ use crate::canvas::layout::Size;
 use crate::input::fault_keys::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
-use crate::state::{Hit, RenderContext, UiState};
+use crate::state::peer_rows::PeerRow;
+use crate::state::{DrawnFrame, Hit, RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::Snapshot;
+use rumormill_scenario::state::model::{RunKind, Snapshot};
 
 /// A page of panels. It keeps their scroll positions and sort orders; the focus and the selected items are in the [`UiState`].
 pub(crate) trait View {
@@ -33,6 +34,14 @@ pub(crate) trait View {
     fn show_failure(&mut self, _ui: &mut UiState) {}
     /// Called after the focus moved to another panel, or a filter was accepted.
     fn focused(&mut self, _ui: &mut UiState) {}
+    /// Whether a panel has anything to show in this run. The others get neither room nor the focus.
+    fn has_panel(&self, _ui: &UiState, _panel: Panel) -> bool {
+        true
+    }
+    /// The peer that the user sees as selected.
+    fn selected_peer<'a>(&self, _ui: &'a UiState) -> Option<PeerRow<'a>> {
+        None
+    }
     /// Moves the selection by some rows in the panel with the focus.
     fn step(&mut self, ui: &mut UiState, by: isize);
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome;
@@ -84,6 +93,7 @@ pub(crate) trait View {
         for (panel, area) in areas.into_iter().filter(|(_, area)| !area.is_empty()) {
             ctx.hit(area, Hit::Panel(panel));
             ctx.active = panel == focus;
+            ctx.last_frame = DrawnFrame::default();
             self.draw_panel(ctx, area, panel);
         }
     }
@@ -112,6 +122,11 @@ impl ViewId {
     /// Whether the run has anything for it to show.
     pub(crate) fn applies_to(self, snapshot: &Snapshot) -> bool {
         !matches!(self, Self::Cluster | Self::Faults) || !snapshot.is_single()
+    }
+
+    /// What its tab says. Nobody can inject faults into watched nodes, which leaves only their links.
+    pub(crate) fn title(self, snapshot: &Snapshot) -> &'static str {
+        if self == Self::Faults && snapshot.kind == RunKind::Watch { "Links" } else { self.name() }
     }
 
     /// The next view that applies, in steps of `by` places; after the last one comes the first.

@@ -1,6 +1,7 @@
 //! One node: its peers, relayed messages, bandwidth, events and chain.
 
 use super::View;
+use super::logs::{is_watched_and_down, open_last_lines};
 use super::peer_keys;
 use super::stack::Stack;
 use crate::canvas::layout::{self, Size};
@@ -10,13 +11,15 @@ use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
 use crate::panels::relays::Relays;
 use crate::panels::{bandwidth, cards, downloads, header, mining, values};
+use crate::state::peer_rows::PeerRow;
 use crate::state::status::Status;
-use crate::state::{RenderContext, UiState};
+use crate::state::{Condition, RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
+use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::limits::HISTORY_BLOCKS;
-use rumormill_scenario::state::model::{Node, NodeState};
+use rumormill_scenario::state::model::{Node, NodeState, Severity};
 
 const PEERS: Panel = 0;
 const RELAYS: Panel = 1;
@@ -27,6 +30,8 @@ const MINING: Panel = 5;
 /// It only appears during a download, and never has the focus.
 const DOWNLOAD: Panel = 6;
 
+/// Rows that the peers leave for the messages, and for the bandwidth and the events beside them.
+const MIN_MIDDLE: u16 = 9;
 /// Rows of the bandwidth and the events together, from which there is room for the mining below them.
 const ROOM_FOR_MINING: u16 = 22;
 
@@ -47,12 +52,23 @@ fn has_long_download(node: &Node) -> bool {
     node.state == NodeState::Syncing && node.sync.target.saturating_sub(node.sync.start) > HISTORY_BLOCKS
 }
 
+/// A node that misbehaves is in sync by its own account, so what the others say about it comes first.
+fn status(ctx: &RenderContext<'_>, node: &Node) -> Status {
+    match (ctx.condition(node), ctx.ui.summary.complaints.about(node)) {
+        (condition @ Condition::Charged(_), Some(complaint)) => {
+            let (_, word, _) = ctx.describe(condition);
+            Status { severity: Some(Severity::Warning), text: format!("{word} {}", complaint.describe()) }
+        }
+        _ => Status::of_node(ctx.snapshot, node),
+    }
+}
+
 impl View for NodePage {
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus {
             RELAYS => self.relays.step(by, ui),
             EVENTS => self.events.step(by, ui),
-            _ => drop(self.peers.step(ui, by)),
+            _ => self.peers.step(ui, by),
         }
     }
 
@@ -64,13 +80,14 @@ impl View for NodePage {
             }
             Action::Enter if ui.focus == EVENTS => return self.events.open(ui),
             Action::Enter if ui.focus == CHAIN => return Outcome::Open(ViewId::Chain),
+            Action::Enter if ui.selected_node().is_some_and(is_watched_and_down) => return Outcome::Open(open_last_lines(ui)),
             Action::Enter => {
-                ui.connection = self.peers.selected(ui).map(|peer| peer.connection);
+                self.peers.step(ui, 0);
                 return Outcome::Open(ViewId::Peers);
             }
             Action::Back => return Outcome::Back,
             Action::Connect | Action::Ban | Action::Forget => {
-                return peer_keys::outcome(action, ui, &self.peers, ui.focus == PEERS);
+                return peer_keys::outcome(action, ui, self.selected_peer(ui));
             }
             _ => return fault_keys::outcome(action, ui, Ok(None)),
         }
@@ -87,7 +104,19 @@ impl View for NodePage {
         match ui.focus {
             RELAYS => self.relays.select(row, ui),
             EVENTS => self.events.select(row, ui),
-            _ => {}
+            _ => self.peers.select(ui, row),
+        }
+    }
+
+    fn selected_peer<'a>(&self, ui: &'a UiState) -> Option<PeerRow<'a>> {
+        if ui.focus == PEERS { self.peers.selected(ui) } else { None }
+    }
+
+    fn has_panel(&self, ui: &UiState, panel: Panel) -> bool {
+        match panel {
+            CHAIN => !ui.snapshot.is_chainless,
+            MINING => ui.selected_node().is_some_and(|node| node.mining.is_some() || node.blocks_mined > 0),
+            _ => true,
         }
     }
 
@@ -97,7 +126,7 @@ impl View for NodePage {
 
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         match ui.focus {
-            PEERS => self.peers.selected(ui).map(|peer| peer.address.clone()),
+            PEERS => self.peers.selected(ui).map(|row| row.address().unwrap_or(row.key()).to_owned()),
             RELAYS => self.relays.selection_text(ui),
             EVENTS => self.events.selected(ui).map(|event| event.text.clone()),
             _ => ui.selected_node().map(|node| node.address_or_name().to_owned()),
@@ -119,7 +148,7 @@ impl View for NodePage {
         let mut details = header::address_details(node);
         details.extend([&node.adversary, &node.group].into_iter().flatten().cloned());
         let position = [(ctx.node_position(node), theme.label)];
-        header::title_line(ctx, line, &node.name, &details, &Status::of_node(ctx.snapshot, node), &position);
+        header::title_line(ctx, line, &node.name, &details, &status(ctx, node), &position);
         let (line, rest) = layout::top(rest, u16::from(!node.values.is_empty()));
         let names = values::names(ctx.snapshot);
         let mut writer = ctx.line(line);
@@ -137,16 +166,18 @@ impl View for NodePage {
     fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
         let is_downloading = ctx.ui.selected_node().is_some_and(has_long_download);
         let [large, low] = if is_downloading { [DOWNLOAD, RELAYS] } else { [RELAYS, CHAIN] };
-        if Size::of(ctx.buf.area) != Size::Full {
-            let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, 30);
+        let size = Size::of(ctx.buf.area);
+        let table = rows(ctx.ui.peer_room.rows(), size.border_rows() + 1);
+        if size != Size::Full {
+            let Stack { top, relays, events, bandwidth, chain } = Stack::new(ctx, area, table);
             return vec![(PEERS, top), (large, relays), (EVENTS, events), (BANDWIDTH, bandwidth), (low, chain)];
         }
         let (rest, chain) = layout::bottom(area, cards::height(ctx, area));
-        let (peers, middle) = layout::top(rest, 3 + ctx.buf.area.height / 7);
+        let (peers, middle) = layout::top(rest, table.min(rest.height.saturating_sub(MIN_MIDDLE)));
         let (relays, side) = layout::left(middle, middle.width - layout::share(middle.width, 40).min(80));
         let (side, mining) = layout::bottom(
             side,
-            if side.height >= ROOM_FOR_MINING + mining::ROWS && !ctx.snapshot.is_chainless { mining::ROWS } else { 0 },
+            if side.height >= ROOM_FOR_MINING + mining::ROWS && self.has_panel(ctx.ui, MINING) { mining::ROWS } else { 0 },
         );
         // With an even number of rows, both directions have the same room.
         let (bandwidth, events) = layout::top(side, (side.height + 2) / 4 * 2);

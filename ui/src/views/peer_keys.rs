@@ -1,34 +1,57 @@
-//! The keys that connect a node to a peer, disconnect or ban the selected peer, or forget an address.
+//! The keys that connect a node to a peer, disconnect, ban or unban the selected peer, or forget an address.
 
 use crate::input::fault_keys::Outcome;
 use crate::input::popup::PopUp;
 use crate::keys::Action;
-use crate::panels::peer_table::Peers;
 use crate::state::UiState;
-use rumormill_scenario::state::model::UserCommand;
+use crate::state::peer_rows::PeerRow;
+use rumormill_scenario::state::model::{Node, UserCommand};
 
-/// Handles one of these keys. `has_focus`: the user sees which peer of the table is selected.
-pub(super) fn outcome(action: Action, ui: &UiState, table: &Peers, has_focus: bool) -> Outcome {
+/// Handles one of these keys. `selected` is `None` unless the user sees which peer that is.
+pub(super) fn outcome(action: Action, ui: &UiState, selected: Option<PeerRow<'_>>) -> Outcome {
     let Some(node) = ui.selected_node() else { return Outcome::Nothing };
-    if action == Action::Connect {
-        let command = UserCommand::Connect { node: node.index, address: String::new() };
-        return Outcome::Prompt(PopUp::new(format!("Connect {} to a peer", node.name), command));
+    match action {
+        Action::Connect => {
+            let command = UserCommand::Connect { node: node.index, address: String::new() };
+            Outcome::Prompt(PopUp::new(format!("Connect {} to a peer", node.name), command))
+        }
+        Action::Forget => forget(node, selected),
+        Action::Unban => unban(node, selected),
+        _ => match selected {
+            None => Outcome::Rejected("select a peer first".to_owned()),
+            Some(row) if action == Action::Ban => ban(node, row),
+            Some(PeerRow::Connected(peer)) => {
+                Outcome::Send(UserCommand::Disconnect { node: node.index, id: peer.id.clone(), name: peer.name.clone() })
+            }
+            Some(row) => Outcome::Rejected(format!("{} is not connected", row.name())),
+        },
     }
-    if action == Action::Forget {
-        let address = node.absent_peers.first().map(|peer| peer.address.clone()).unwrap_or_default();
-        let command = UserCommand::Forget { node: node.index, address };
-        return Outcome::Prompt(PopUp::new(format!("Let {} forget an address", node.name), command));
-    }
-    let Some(peer) = table.selected(ui).filter(|_| has_focus) else {
-        return Outcome::Rejected("select a peer first".to_owned());
+}
+
+/// Proposes the selected peer if it is missing, and otherwise the first one that is.
+fn forget(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
+    let address = match selected {
+        Some(PeerRow::Absent(peer)) => peer.address.clone(),
+        _ => node.absent_peers.first().map(|peer| peer.address.clone()).unwrap_or_default(),
     };
-    let (id, name) = (peer.id.clone(), peer.name.clone());
-    if table.has_disconnected(node) {
-        Outcome::Rejected("that peer has just disconnected: select another".to_owned())
-    } else if action == Action::Ban {
-        let title = format!("Ban {} on {}", peer.name, node.name);
-        Outcome::Prompt(PopUp::new(title, UserCommand::Ban { node: node.index, id, name, duration: None }))
-    } else {
-        Outcome::Send(UserCommand::Disconnect { node: node.index, id, name })
+    Outcome::Prompt(PopUp::new(format!("Let {} forget an address", node.name), UserCommand::Forget { node: node.index, address }))
+}
+
+fn ban(node: &Node, row: PeerRow<'_>) -> Outcome {
+    if row.ban(node).is_some() {
+        return Outcome::Rejected(format!("{} is already banned", row.name()));
+    }
+    if row.address() == Some(row.key()) {
+        return Outcome::Rejected(format!("{} has never answered, so its id is unknown", row.name()));
+    }
+    let command = UserCommand::Ban { node: node.index, id: row.key().to_owned(), name: row.name().to_owned(), duration: None };
+    Outcome::Prompt(PopUp::new(format!("Ban {} on {}", row.name(), node.name), command))
+}
+
+fn unban(node: &Node, selected: Option<PeerRow<'_>>) -> Outcome {
+    let only = if let [only] = &node.bans[..] { Some(only) } else { None };
+    match selected.and_then(|row| row.ban(node)).or(only) {
+        Some(ban) => Outcome::Send(UserCommand::Unban { node: node.index, id: ban.id.clone(), name: ban.name.clone() }),
+        None => Outcome::Rejected("select a ban first: bans are listed below the peers".to_owned()),
     }
 }

@@ -8,8 +8,8 @@ use crate::keys::Action;
 use crate::panels::blocks::Blocks;
 use crate::panels::peer_table::Peers;
 use crate::panels::progress::{Progress, is_syncing};
-use crate::panels::{absent_peers, bandwidth, chain, downloads};
-use crate::state::{RenderContext, UiState};
+use crate::panels::{bandwidth, chain, downloads};
+use crate::state::{RenderContext, UiState, state_word};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
@@ -88,7 +88,7 @@ impl View for SyncPage {
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus {
             BLOCKS => self.blocks.step(by, ui),
-            _ if ui.one_node => drop(self.peers.step(ui, by)),
+            _ if ui.one_node => self.peers.step(ui, by),
             _ => self.nodes.step(ui, by),
         }
     }
@@ -99,7 +99,7 @@ impl View for SyncPage {
             Action::Left | Action::Right | Action::Enter if !ui.one_node => self.show_node(ui, true),
             Action::Left | Action::Right => ui.choose_node(action),
             Action::Enter => {
-                ui.connection = self.peers.selected(ui).map(|peer| peer.connection);
+                self.peers.step(ui, 0);
                 return Outcome::Open(ViewId::Peers);
             }
             Action::Back if self.from_table && ui.focus == LIST && self.peers.table.filter.is_empty() => {
@@ -112,7 +112,7 @@ impl View for SyncPage {
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        self.blocks.select(row, ui);
+        if ui.focus == BLOCKS { self.blocks.select(row, ui) } else { self.peers.select(ui, row) }
     }
 
     fn table(&mut self, ui: &UiState) -> Option<&mut Table> {
@@ -121,8 +121,8 @@ impl View for SyncPage {
 
     fn selection_text(&self, ui: &UiState) -> Option<String> {
         let node = ui.selected_node()?;
-        let peer = self.peers.selected(ui).filter(|_| ui.one_node);
-        Some(peer.map_or(node.address_or_name(), |peer| &peer.address).to_owned())
+        let peer = if ui.one_node { self.peers.selected(ui) } else { None };
+        Some(peer.and_then(|row| row.address()).unwrap_or(node.address_or_name()).to_owned())
     }
 
     fn explained(&self, ctx: &RenderContext<'_>) -> Option<(String, &'static str)> {
@@ -157,9 +157,9 @@ impl View for SyncPage {
             let (blocks, traffic) = layout::top(rest, if has_chart { block_rows } else { rest.height });
             return vec![(LIST, nodes), (BLOCKS, blocks), (TRAFFIC, traffic)];
         }
-        let peer_rows = table_rows(usize::from(ctx.buf.area.height / 6));
+        let peer_rows = table_rows(ctx.ui.peer_room.rows());
         if size != Size::Full {
-            let (blocks, peers) = layout::bottom(area, peer_rows.clamp(3, area.height / 2));
+            let (blocks, peers) = layout::bottom(area, peer_rows.min(area.height.saturating_sub(MIN_BLOCKS)).max(3));
             return vec![(BLOCKS, blocks), (LIST, peers)];
         }
         let (blocks, rest) = layout::top(area, block_rows);
@@ -172,10 +172,7 @@ impl View for SyncPage {
         let Some(node) = ctx.ui.selected_node() else { return };
         match panel {
             LIST if !ctx.ui.one_node => self.nodes.draw(ctx, area),
-            LIST => {
-                let rest = self.peers.draw_columns(ctx, area, node, downloads::peer_cells(node), downloads::stretch_window);
-                absent_peers::draw(ctx, rest, node);
-            }
+            LIST => self.peers.draw_columns(ctx, area, node, downloads::peer_cells(node), downloads::stretch_window),
             BLOCKS if is_syncing(node) && node.sync.target > node.height => downloads::map(ctx, area, node),
             BLOCKS => self.blocks.draw(ctx, area, node),
             _ => bandwidth::draw(ctx, area, Some(node)),
@@ -219,8 +216,14 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
         (glyphs.lagging, theme.warn, with_status(SyncStatus::CannotFollow), "stuck"),
         (glyphs.starting, theme.label, with_status(SyncStatus::Alone), "without peers"),
         (glyphs.paused, theme.warn, with_status(SyncStatus::Paused), "paused"),
-        (glyphs.starting, theme.label, count(&|node| node.state == NodeState::Starting), "to start"),
-        (glyphs.down, theme.bad, count(&|node| node.state == NodeState::Down), "down"),
+        (
+            glyphs.starting,
+            theme.label,
+            count(&|node| node.state == NodeState::Starting),
+            state_word(NodeState::Starting, ctx.snapshot),
+        ),
+        (glyphs.lagging, theme.warn, count(&|node| node.is_silent), "no answer"),
+        (glyphs.down, theme.bad, count(&|node| node.state == NodeState::Down && !node.is_silent), "down"),
     ];
     let mut writer = ctx.line(area);
     writer.skip(1);

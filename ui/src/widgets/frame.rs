@@ -1,10 +1,14 @@
 //! Frames of panels.
 
+use super::list::Hidden;
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
-use crate::state::RenderContext;
+use crate::state::{DrawnFrame, RenderContext};
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use ratatui::widgets::{Block, Borders, Clear, Widget as _};
+use rumormill_scenario::values::format;
+use std::ops::Range;
 
 /// A note with the filter of a list, if there is one.
 pub(crate) fn filter_note(filter: &str) -> Option<String> {
@@ -13,6 +17,8 @@ pub(crate) fn filter_note(filter: &str) -> Option<String> {
 
 /// Minimum number of rows of a long list below the column titles.
 const MIN_ROWS: usize = 6;
+/// Columns of the usual mark of a list that is cut off.
+const CUT_MARK: usize = 14;
 
 impl RenderContext<'_> {
     /// Draws a frame with a title on the left and a note on the right, and returns the area inside. The frame of the panel with
@@ -25,6 +31,67 @@ impl RenderContext<'_> {
             self.page_rows = inside.height;
         }
         inside
+    }
+
+    /// The same with a note whose parts have their own styles. If there is no room for all, the gray ones go first, and then the last.
+    pub(crate) fn frame_with_counts(&mut self, area: Rect, title: &str, mut parts: Vec<(String, Style)>) -> Rect {
+        let inside = self.frame(area, title, "");
+        let DrawnFrame { area, title, has_bottom, .. } = self.last_frame;
+        let label = self.theme.label;
+        let separator = format!(" {} ", self.glyphs.separator);
+        let columns = |parts: &[(String, Style)]| parts.iter().map(|(text, _)| width(text) + width(&separator)).sum::<usize>();
+
+        let free = Rect { x: title.right(), width: area.right().saturating_sub(title.right() + 2), ..title };
+        let room = usize::from(free.width).saturating_sub(if has_bottom { 0 } else { CUT_MARK });
+        while columns(&parts) > room {
+            let least = parts.iter().rposition(|(_, style)| *style == label).unwrap_or(parts.len() - 1);
+            parts.remove(least);
+        }
+        if parts.is_empty() {
+            return inside;
+        }
+
+        // A space at each end takes the place of the last separator.
+        self.last_frame.note = self.line(free).end_at(columns(&parts) - 1).area_of(|writer| {
+            for (position, (text, style)) in parts.iter().enumerate() {
+                writer.put(if position == 0 { " " } else { &separator }, label).put(text, *style);
+            }
+            writer.put(" ", label)
+        });
+        inside
+    }
+
+    /// Says in the last frame that its list has more rows than the `visible` ones of `count`.
+    pub(crate) fn mark_cut(&mut self, visible: &Range<usize>, count: usize) {
+        self.mark_hidden(Hidden::around(visible, count));
+    }
+
+    /// The mark is in the lower border. Without one, it follows the title.
+    pub(crate) fn mark_hidden(&mut self, hidden: Hidden) {
+        let [up, down] = self.glyphs.set.choose(["↑", "↓"], ["^", "v"]);
+        let counts = [(up, hidden.above), (down, hidden.below)].into_iter().filter(|(_, count)| *count > 0);
+        let counts: Vec<String> = counts.map(|(arrow, count)| format!("{arrow} {}", format::exact(count as u64))).collect();
+        if counts.is_empty() {
+            return;
+        }
+        let (text, style) = match hidden.in_trouble {
+            0 => (format!(" {} more ", counts.join(" ")), self.theme.label),
+            count => (format!(" {} more, {} in trouble ", counts.join(" "), format::exact(count as u64)), self.theme.warn),
+        };
+
+        let DrawnFrame { area, has_bottom, title, note } = self.last_frame;
+        if has_bottom {
+            let border = layout::inset(layout::inset(layout::bottom(area, 1).1));
+            self.line(border).end_at(width(&text)).put(&text, style);
+            return;
+        }
+        if !note.is_empty() && usize::from(title.right()) + width(&text) > usize::from(note.x) {
+            let line = self.glyphs.border.horizontal_top.repeat(note.width.into());
+            let border = self.theme.border;
+            self.line(note).put(&line, border);
+        }
+        self.line(Rect { x: title.right(), width: area.right().saturating_sub(title.right()), ..title })
+            .put(text.trim_start(), style);
     }
 
     /// Joins notes for the frame of a panel.
@@ -40,6 +107,7 @@ impl RenderContext<'_> {
 
     fn draw_frame(&mut self, area: Rect, borders: Borders, title: &str, note: &str, active: bool) -> Rect {
         let area = area.intersection(self.buf.area);
+        self.last_frame = DrawnFrame::default();
         if area.is_empty() {
             return area;
         }
@@ -50,11 +118,14 @@ impl RenderContext<'_> {
         let inside = block.inner(area);
         block.render(area, self.buf);
         let mut writer = self.line(Rect { x: area.x.saturating_add(2), width: area.width.saturating_sub(4), height: 1, ..area });
-        writer.put(" ", style).put(title, title_style).put(" ", style);
+        let title = writer.area_of(|writer| writer.put(" ", style).put(title, title_style).put(" ", style));
         let note_columns = width(note) + 2;
-        if !note.is_empty() && writer.room() > note_columns {
-            writer.end_at(note_columns).put(" ", style).put(note, theme.label).put(" ", style);
-        }
+        let note = if !note.is_empty() && writer.room() > note_columns {
+            writer.end_at(note_columns).area_of(|writer| writer.put(" ", style).put(note, theme.label).put(" ", style))
+        } else {
+            Rect::ZERO
+        };
+        self.last_frame = DrawnFrame { area, has_bottom: borders == Borders::ALL, title, note };
         inside
     }
 

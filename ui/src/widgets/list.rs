@@ -53,6 +53,58 @@ impl Scroll {
     }
 }
 
+/// The rows of a table that are shown.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct Folded {
+    /// Their positions, in order.
+    pub shown: Vec<usize>,
+    pub hidden: Hidden,
+}
+
+/// The rows that a list has no room for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Hidden {
+    pub above: usize,
+    pub below: usize,
+    /// How many of both are in trouble.
+    pub in_trouble: usize,
+}
+
+impl Hidden {
+    /// Those of `count` rows that are outside a range.
+    pub(crate) const fn around(visible: &Range<usize>, count: usize) -> Self {
+        Self { above: visible.start, below: count.saturating_sub(visible.end), in_trouble: 0 }
+    }
+}
+
+impl Scroll {
+    /// Chooses up to `room` rows of a table: the selected one, those in trouble, and a window of the others in the rest.
+    pub(crate) fn fold(&mut self, selected: usize, room: usize, is_trouble: &[bool]) -> Folded {
+        let (troubled, healthy): (Vec<usize>, Vec<usize>) = (0..is_trouble.len()).partition(|row| is_trouble[*row]);
+        let (mut shown, scrolling) = if troubled.len() < room {
+            (troubled, healthy)
+        } else {
+            (Vec::new(), (0..is_trouble.len()).filter(|row| is_trouble[*row] || *row == selected).collect())
+        };
+
+        let room = room - shown.len();
+        let window = match scrolling.binary_search(&selected) {
+            Ok(position) => self.visible_with(position, room, scrolling.len()),
+            Err(_) => self.visible(room, scrolling.len()),
+        };
+        shown.extend(&scrolling[window]);
+        shown.sort_unstable();
+
+        let mut hidden = Hidden::default();
+        for row in (0..is_trouble.len()).filter(|row| shown.binary_search(row).is_err()) {
+            hidden.above += usize::from(row < selected);
+            hidden.below += usize::from(row >= selected);
+            hidden.in_trouble += usize::from(is_trouble[row]);
+        }
+        Folded { shown, hidden }
+    }
+}
+
 /// The selected row of a list with the newest items first. It keeps its item while others appear and disappear.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cursor<K> {
@@ -115,6 +167,29 @@ mod tests {
         assert_eq!(visible_with(95, 99, 10, 100), 90..100);
         assert_eq!(visible_with(5, 2, 0, 3), 0..0);
         assert_eq!(visible_with(0, 2, 10, 3), 0..3);
+    }
+
+    /// Folds ten rows into four.
+    fn folded(selected: usize, troubled: &[usize]) -> Folded {
+        let is_trouble: Vec<bool> = (0..10).map(|row| troubled.contains(&row)).collect();
+        Scroll::default().fold(selected, 4, &is_trouble)
+    }
+
+    #[test]
+    fn healthy_rows_are_folded_away_first() {
+        assert_eq!(folded(0, &[7, 9]), Folded { shown: vec![0, 1, 7, 9], hidden: Hidden { above: 0, below: 6, in_trouble: 0 } });
+        assert_eq!(folded(5, &[0, 9]), Folded { shown: vec![0, 4, 5, 9], hidden: Hidden { above: 3, below: 3, in_trouble: 0 } });
+        assert_eq!(folded(9, &[9]).shown, [0, 1, 2, 9]);
+    }
+
+    #[test]
+    fn trouble_that_has_no_room_is_counted() {
+        assert_eq!(folded(0, &[6, 7, 8]).hidden.in_trouble, 0);
+        assert_eq!(
+            folded(0, &[6, 7, 8, 9]),
+            Folded { shown: vec![0, 6, 7, 8], hidden: Hidden { above: 0, below: 6, in_trouble: 1 } }
+        );
+        assert_eq!(Scroll::default().fold(0, 0, &[true]).hidden.in_trouble, 1);
     }
 
     #[test]

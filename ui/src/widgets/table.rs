@@ -12,7 +12,8 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 /// Titles of earlier releases, which configurations may contain, with the columns that now have their content.
-const FORMER_TITLES: [(&str, &str); 10] = [
+const FORMER_TITLES: [(&str, &str); 11] = [
+    ("block", "block id"),
     ("tip", "height"),
     ("lag", "behind"),
     ("adv", "hostile"),

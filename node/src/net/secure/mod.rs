@@ -155,6 +155,9 @@ pub enum SecureError {
     /// A simulated link has changed a record of QUIC.
     #[error("the encryption failed: a record was changed")]
     Changed,
+    /// The answer is that of a web server.
+    #[error("it answers with HTTP: this may be a node's RPC port, rather than its port for peers")]
+    Http,
 }
 
 /// What a node secures its connections with.

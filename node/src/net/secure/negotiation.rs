@@ -83,6 +83,9 @@ pub(super) async fn read_dialer(stream: &mut impl ByteStream, ours: Transport) -
 pub(super) async fn read_listener(stream: &mut (impl AsyncRead + Unpin), ours: Transport) -> Result<[u8; 2], SecureError> {
     let mut first = [0; 2];
     stream.read_exact(&mut first).await?;
+    if first == *b"HT" {
+        return Err(SecureError::Http);
+    }
     if first != *b"re" {
         return Ok(first);
     }

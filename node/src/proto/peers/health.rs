@@ -24,13 +24,15 @@ pub(crate) struct Health {
     pongs: u32,
     /// Share of requests answered in time.
     answers: u32,
+    /// The requests that were answered in time, and all that were answered or given up.
+    pub(super) requests: (u64, u64),
     score: u8,
     reported: Option<u8>,
 }
 
 impl Default for Health {
     fn default() -> Self {
-        Self { pongs: ONE, answers: ONE, score: score(None, None, ONE, ONE), reported: None }
+        Self { pongs: ONE, answers: ONE, requests: (0, 0), score: score(None, None, ONE, ONE), reported: None }
     }
 }
 
@@ -41,7 +43,9 @@ impl Health {
     }
 
     /// A request was answered in time, or not.
-    pub(crate) fn note_request(&mut self, answered: bool) {
+    pub(super) fn note_request(&mut self, answered: bool) {
+        self.requests.0 += u64::from(answered);
+        self.requests.1 += 1;
         self.answers = averaged(self.answers, answered);
     }
 

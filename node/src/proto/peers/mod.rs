@@ -11,6 +11,7 @@
 //! | `ping` | round-trip times, clocks, dead connections, unanswered requests |
 //! | `tips` | the heights that peers report, for display |
 //! | `health` | how well a peer serves, in percent |
+//! | `kinds` | the messages on a connection by kind, for display |
 //! | `shortage` | lost and replaced peers |
 //! | `reputation` | what changes a reputation, and its consequences |
 //! | `bans` | banned node ids and IP addresses |
@@ -19,6 +20,7 @@ mod bans;
 mod eviction;
 mod handshake;
 mod health;
+mod kinds;
 mod peer;
 mod ping;
 pub(crate) mod reputation;
@@ -160,6 +162,9 @@ impl Peers {
                 }
                 peer.traffic.bytes_out += bytes;
                 peer.traffic.messages_out += 1;
+                if cx.config.reports_peer_messages {
+                    peer.kinds.add_sent(message.kind(), bytes);
+                }
             }
         }
         cx.out.push(Output::Send { to, message: Arc::new(message), priority });
@@ -171,6 +176,10 @@ impl Peers {
         cx.metrics.messages.replace_sent(message, &sent);
         if let Some(peer) = self.connections.get_mut(&connection) {
             peer.traffic.bytes_out = (peer.traffic.bytes_out + size(cx, &sent)).saturating_sub(size(cx, message));
+            if cx.config.reports_peer_messages {
+                peer.kinds.remove_sent(message.kind(), size(cx, message));
+                peer.kinds.add_sent(sent.kind(), size(cx, &sent));
+            }
         }
     }
 
@@ -254,6 +263,13 @@ impl Peers {
             ..peer.traffic(*connection, now)
         };
         reported.map(with_reputation).collect()
+    }
+
+    /// Reports the messages by kind of each connection that has carried some since the last report.
+    pub(super) fn report_messages(&mut self, cx: &mut Context) {
+        for (connection, peer) in self.connections.iter_mut() {
+            peer.report_messages(cx, *connection);
+        }
     }
 
     /// Disconnects all matching peers.

@@ -1,16 +1,18 @@
 //! One connection and the node at its other end.
 
 use super::health::Health;
+use super::kinds::Kinds;
 use super::ping::PingState;
 use super::tips::ReportedTip;
 use crate::chain::NodeId;
+use crate::proto::context::Context;
 use crate::proto::limits::{
     ANSWER_TIMEOUT, FIND_NODE_BURST, FIND_NODE_PAUSE, PING_BURST, PING_RATE, SERVED_BURST, SERVED_RATE, SPAM_BURST, SPAM_RATE,
     UNKNOWN_MESSAGES,
 };
 use crate::proto::peer_data::{PeerDiscovery, PeerRelay, PeerSync};
 use crate::proto::scope::Range;
-use crate::proto::{ConnectionId, Contribution, Direction, DisconnectReason, HostPeer, PeerTraffic, Time};
+use crate::proto::{ConnectionId, Contribution, Direction, DisconnectReason, Event, HostPeer, PeerTraffic, Time};
 use crate::util::{Rate, TokenBucket};
 use crate::wire::{Capabilities, GoodbyeReason, Message, MessageKind, Unrequested};
 use std::net::SocketAddr;
@@ -124,6 +126,7 @@ pub(crate) struct Peer {
     pub(crate) ended_by: Option<EndedBy>,
     pub(crate) capabilities: Capabilities,
     pub(super) traffic: PeerTraffic,
+    pub(super) kinds: Kinds,
     pub(crate) times: Times,
     pub(crate) ping: PingState,
     /// `None` until the handshake completes.
@@ -151,6 +154,7 @@ impl Peer {
             ended_by: None,
             capabilities: Capabilities(0),
             traffic: PeerTraffic::default(),
+            kinds: Kinds::default(),
             times: Times { connected: now, received: now, useful: now, ..Times::default() },
             ping: PingState::default(),
             tip: None,
@@ -235,11 +239,14 @@ impl Peer {
     }
 
     /// A message arrived.
-    pub(crate) fn note_message(&mut self, kind: MessageKind, bytes: usize, now: Time) {
+    pub(crate) fn note_message(&mut self, cx: &Context, kind: MessageKind, bytes: usize) {
         self.count_received(bytes);
-        self.times.received = now;
+        self.times.received = cx.now;
         if kind.is_request() {
-            self.note_use(now);
+            self.note_use(cx.now);
+        }
+        if cx.config.reports_peer_messages {
+            self.kinds.add_received(kind, bytes as u64);
         }
     }
 
@@ -272,7 +279,7 @@ impl Peer {
     /// The peer answered a request in time.
     pub(crate) fn note_answer(&mut self, now: Time) {
         self.times.answered = Some(now);
-        self.health.note_request(true);
+        self.note_request(true);
     }
 
     /// Whether the connection was useful within `period`, and not only when it was made.
@@ -300,7 +307,24 @@ impl Peer {
 
     /// The counters of the connection.
     pub(crate) fn traffic(&self, connection: ConnectionId, now: Time) -> PeerTraffic {
-        PeerTraffic { connection: connection.0, rate_used: self.rate_used(now), ..self.traffic }
+        let quiet_ms = u64::try_from(now.since(self.times.received).as_millis()).ok();
+        PeerTraffic { connection: connection.0, rate_used: self.rate_used(now), quiet_ms, ..self.traffic }
+    }
+
+    /// Emits [`Event::PeerMessages`] if it has anything new to say.
+    pub(crate) fn report_messages(&mut self, cx: &mut Context, connection: ConnectionId) {
+        if !cx.config.reports_peer_messages || !self.purpose.is_reported() {
+            return;
+        }
+        if let Some(kinds) = self.kinds.take_news() {
+            cx.event(Event::PeerMessages { connection, kinds, requests: self.health.requests });
+        }
+    }
+
+    /// A request was answered in time, or not.
+    pub(crate) fn note_request(&mut self, is_answered: bool) {
+        self.health.note_request(is_answered);
+        self.kinds.has_news = true;
     }
 
     /// Used percentage of the limit for unrequested messages.

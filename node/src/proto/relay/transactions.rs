@@ -61,7 +61,7 @@ impl Relay {
             && cx.now >= deadline
         {
             if let Some(peer) = peers.get_mut(&peer) {
-                peer.health.note_request(false);
+                peer.note_request(false);
             }
             self.request_elsewhere(cx, peers, id, peer);
         }
@@ -160,7 +160,7 @@ impl Relay {
             if let Some(peer) = peers.get_mut(&requested_from) {
                 peer.relay.requested = peer.relay.requested.saturating_sub(1);
                 if Some(requested_from) == from {
-                    peer.health.note_request(true);
+                    peer.note_request(true);
                 }
             }
         }

@@ -249,7 +249,7 @@ impl State {
         self.release_requests(connection);
         let Self { cx, peers, discovery, .. } = self;
         self.traversal.on_disconnected(discovery, connection);
-        let Some(peer) = peers.remove(&connection) else { return };
+        let Some(mut peer) = peers.remove(&connection) else { return };
         let Phase::Closing(reason) = &peer.phase else { return };
         let mut reason = reason.clone();
         if peer.id == cx.id && peer.purpose != Purpose::Check && !peer.was_dismissed() && !cx.stopping {
@@ -265,6 +265,7 @@ impl State {
         }
         peers.update_shortage(cx);
         peers.update_admission(cx);
+        peer.report_messages(cx, connection);
         let (query, traffic) = (peer.purpose == Purpose::InboundQuery, peer.traffic(connection, cx.now));
         cx.event(Event::Disconnected { connection, peer: peer.id, address: peer.address, reason, query, traffic });
         discovery.on_disconnected(cx, peers, &peer);

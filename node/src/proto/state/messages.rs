@@ -13,7 +13,7 @@ impl State {
     pub(super) fn on_received(&mut self, connection: ConnectionId, message: &Message, bytes: usize) {
         let Self { cx, peers, .. } = self;
         let Some(peer) = peers.get_mut(&connection) else { return };
-        peer.note_message(message.kind(), bytes, cx.now);
+        peer.note_message(cx, message.kind(), bytes);
         cx.metrics.messages.add_received(message, bytes);
         if peer.is_closing() {
             return;

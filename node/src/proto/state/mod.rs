@@ -368,6 +368,7 @@ impl State {
         }
         if counters == Counters::Traffic {
             report.report_traffic(cx, peers, &sync.ledger, mempool);
+            peers.report_messages(cx);
             report.report_address_book(cx, discovery, peers);
         }
     }

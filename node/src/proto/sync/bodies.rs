@@ -390,7 +390,7 @@ impl Synchronizer {
         if sync.knows_block(&id) && sync.overdue_blocks.len() < KNOWN_BLOCKS_PER_PEER && sync.overdue_blocks.insert(id) {
             cx.set_timer(ANSWER_TIMEOUT, Timer::OverdueBlock(id, connection));
         }
-        peer.health.note_request(false);
+        peer.note_request(false);
     }
 
     /// Requests the block that is validated next from another peer if it takes much longer than others. It delays all blocks after

@@ -354,7 +354,7 @@ impl Synchronizer {
             return self.ask_another_peer(cx, peers, connection);
         }
         peer.sync.headers_request = None;
-        peer.health.note_request(false);
+        peer.note_request(false);
         self.end_claim(cx, peers, connection);
         peers.on_request_timeout(cx, connection);
         self.schedule(cx, peers);

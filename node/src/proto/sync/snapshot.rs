@@ -205,7 +205,7 @@ impl Synchronizer {
         let late: BTreeSet<ConnectionId> = late.map(|(_, (connection, _))| connection).collect();
         for connection in &late {
             if let Some(peer) = peers.get_mut(connection) {
-                peer.health.note_request(false);
+                peer.note_request(false);
             }
         }
         // If everyone is late, this node's own connection is slow.

@@ -2,13 +2,14 @@
 
 use crate::state::limits::NODES;
 use crate::state::model::LogLevel;
-use crate::state::{Record, RunEvent, RunInfo};
+use crate::state::{Incident, Record, RunEvent, RunInfo};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use rumormill_node::util::{lock, sanitize};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -17,6 +18,9 @@ const CLOCK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A server on this machine has its clock if events arrive within this time. A simulation has not.
 const SAME_CLOCK: Duration = Duration::from_secs(3);
+
+/// The same for a single node, which is never simulated. On a busy machine, its history can take many seconds to arrive.
+const SAME_CLOCK_OF_NODE: Duration = Duration::from_secs(60);
 
 /// Where events come from.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,6 +68,29 @@ struct Source {
     is_local: bool,
     /// It is a single node that has sent its history.
     has_history: bool,
+    /// The network of its nodes, if it tells.
+    network: Option<String>,
+}
+
+/// What a node has left in its data directory.
+#[derive(Clone, Debug)]
+pub struct OfflineNode {
+    pub id: NodeId,
+    pub address: SocketAddr,
+    /// Its journal, oldest first.
+    pub incidents: Vec<Incident>,
+    /// The last lines of its log file.
+    pub log: Vec<(Time, LogLevel, String)>,
+}
+
+/// The name of a source's network. Each cluster is one, and the members of a class all share their teacher's.
+fn network_of(source: &SourceName, run: &RunInfo) -> Option<String> {
+    let SourceName::Server(server) = source else { return None };
+    match (&run.chain, &run.network) {
+        (Some(chain), Some(network)) => Some(format!("{chain}/{network}")),
+        (Some(chain), None) => Some(chain.clone()),
+        (None, _) => run.seed.map(|_| format!("cluster {server}")),
+    }
 }
 
 /// All sources of a dashboard.
@@ -84,7 +111,7 @@ impl SourceTable {
             None => format!("n{node}"),
         };
         let is_taken = self.sources.iter().any(|(other, entry)| other != source && entry.names.contains(&name));
-        if is_taken { format!("{name} {source}") } else { name }
+        if is_taken { format!("{name}#{source}") } else { name }
     }
 }
 
@@ -229,13 +256,35 @@ impl Aggregator {
         let entry = state.sources.entry(source.clone()).or_default();
         (entry.start, entry.offsets) = (run.start, [None; 2]);
         entry.names = run.nodes.iter().map(|name| sanitize(name)).collect();
+        entry.network = network_of(source, &run);
+        let network = entry.network.clone();
         for (node, index) in state.sources.get(source).map(|entry| entry.nodes.clone()).into_iter().flatten() {
             names.push((index, state.name(source, node)));
         }
         drop(state);
         for (node, name) in names {
-            self.control(RunEvent::Named { node, name });
+            self.introduce(node, name, network.clone());
         }
+    }
+
+    fn introduce(&self, node: u32, name: String, network: Option<String>) {
+        self.control(RunEvent::Named { node, name });
+        if let Some(name) = network {
+            self.control(RunEvent::Network { node, name });
+        }
+    }
+
+    /// Shows a single node that cannot be reached by what it has left on this machine. `run` describes its last run.
+    pub fn on_offline(&self, source: &SourceName, run: RunInfo, offline: OfflineNode) {
+        self.on_header(source, run);
+        let Some(node) = self.node(source, 0) else { return };
+
+        let OfflineNode { id, address, incidents, log } = offline;
+        for (at, level, text) in log {
+            let control = RunEvent::Log { level, node: Some(node), target: "log file".to_owned(), text: sanitize(&text) };
+            (self.output)(Record::Control { at: at.min((self.now)()), control });
+        }
+        self.control(RunEvent::Offline { node, id, address, incidents });
     }
 
     /// Shows a log line about the first node of a source.
@@ -281,9 +330,10 @@ impl Aggregator {
         let index = *count;
         *count += 1;
         entry.nodes.insert(node, index);
+        let network = entry.network.clone();
         let name = state.name(source, node);
         drop(state);
-        self.control(RunEvent::Named { node: index, name });
+        self.introduce(index, name, network);
         Some(index)
     }
 
@@ -300,7 +350,8 @@ impl Aggregator {
         source.offsets[0] = Some(source.offsets[0].map_or(difference, |least| least.min(difference)));
         let offset = source.offsets.into_iter().flatten().min().unwrap_or(difference);
         // A measured offset contains the way of the events, which would distort the times from node to node.
-        let offset = if source.is_local && (0..SAME_CLOCK.as_micros() as i64).contains(&offset) { 0 } else { offset };
+        let longest_way = if source.has_history { SAME_CLOCK_OF_NODE } else { SAME_CLOCK };
+        let offset = if source.is_local && (0..longest_way.as_micros() as i64).contains(&offset) { 0 } else { offset };
         Time(at.0.saturating_add_signed(offset).min(now.0))
     }
 }
@@ -350,7 +401,7 @@ mod tests {
         assert!(names.iter().any(|name| name.contains("node: 1, name: \"alice\"")), "{names:?}");
         aggregator.on_line(&server("three:8080"), run("alice").to_json().get());
         aggregator.add(&server("three:8080"));
-        assert!(matches!(&lock(&controls)[..], [.., RunEvent::Named { node: 4, name }] if name == "alice three:8080"));
+        assert!(matches!(&lock(&controls)[..], [.., RunEvent::Named { node: 4, name }] if name == "alice#three:8080"));
         assert!(!names.concat().contains('\u{1b}') && !names.concat().contains("\\u{1b}"), "{names:?}");
         assert_eq!(aggregator.find(2), Some((server("two:8080"), 0)));
         aggregator.on_lost(&server("one:8080"), "gone");
@@ -406,7 +457,7 @@ mod tests {
             aggregator.add(&source);
         }
         let names = lock(&controls).iter().map(|control| format!("{control:?}")).collect::<Vec<_>>().join("\n");
-        assert!(names.contains(&format!("\"alice {path}\"")) && names.contains("\"alice abababab\""), "{names}");
+        assert!(names.contains(&format!("\"alice#{path}\"")) && names.contains("\"alice#abababab\""), "{names}");
     }
 
     #[test]
@@ -424,6 +475,30 @@ mod tests {
                 lock(&controls)[..],
                 [.., RunEvent::Attached { node: 1 }, RunEvent::History { node: 1, history: Value::Null }]
             ));
+        }
+    }
+
+    #[test]
+    fn late_history_of_a_local_node_is_not_taken_for_a_slow_clock() {
+        const NOW: Time = Time(1_000_000_000);
+        for (delay, expected_age) in [(59, 59), (61, 0)] {
+            let events = Received::default();
+            let sink = Arc::clone(&events);
+            let output = move |record| {
+                if let Record::Event(event) = record {
+                    lock(&sink).push(event);
+                }
+            };
+
+            let at = Time(NOW.0 - delay * 1_000_000);
+            let lines = [
+                RunInfo::default().to_json(),
+                Record::Event(NodeEvent { at, node: 0, event: Event::Stopped }).to_json(Time(0)),
+                Record::Control { at, control: RunEvent::History { node: 0, history: Value::Null } }.to_json(Time(0)),
+            ];
+            Aggregator::new(output, 0, || NOW).attach(&server("8080"), &lines.each_ref().map(|line| line.get()), true);
+
+            assert_eq!(NOW.since(lock(&events)[0].at).as_secs(), expected_age);
         }
     }
 

@@ -6,7 +6,7 @@ mod collector;
 mod links;
 mod members;
 
-pub use aggregator::{Aggregator, SourceName};
+pub use aggregator::{Aggregator, OfflineNode, SourceName};
 pub use collector::Collector;
 pub use members::{MAX_NAME, Members, is_in_name};
 

@@ -19,6 +19,7 @@ mod fork;
 pub(super) mod payment_status;
 pub(super) mod payment_warnings;
 mod payments;
+mod peers;
 mod sync;
 
 pub(crate) use agreement::partitions;
@@ -76,6 +77,8 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     }
     expectations(snapshot, &mut problems);
     sync::odd_peers(snapshot, &mut problems);
+    peers::silent(snapshot, &mut problems);
+    peers::flooding(snapshot, &mut problems);
     warnings(snapshot, &mut problems);
     // The sort is stable, so that lines do not jump.
     problems.sort_by_key(|problem| Reverse(problem.severity));
@@ -86,7 +89,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
 pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
     let problems = diagnose(snapshot);
     // What the others do to an adversary is no problem.
-    let honest = || snapshot.nodes.iter().filter(|node| node.adversary.is_none());
+    let honest = || snapshot.nodes.iter().filter(|node| node.adversary.is_none() && !node.has_stopped_cleanly);
     let count = |state: NodeState| honest().filter(|node| node.state == state).count();
     let (down, lagging, partitions) = (count(NodeState::Down), count(NodeState::Lagging), partitions(snapshot));
     let fork = snapshot.fork();
@@ -107,6 +110,10 @@ pub fn health(snapshot: &Snapshot) -> (Option<Severity>, String) {
         return match (honest().filter(is_starting).count(), count(NodeState::Syncing)) {
             (0, 0) => (None, "HEALTHY".to_owned()),
             (0, syncing) => (None, format!("HEALTHY {syncing} syncing")),
+            // A watcher only knows that they have not answered yet.
+            _ if snapshot.kind == RunKind::Watch && count(NodeState::Starting) > 0 => {
+                (Some(Severity::Notice), format!("CONNECTING to {} of {}", count(NodeState::Starting), snapshot.nodes.len()))
+            }
             // Some join later.
             (starting, _) if starting == count(NodeState::Starting) && starting * 2 < snapshot.nodes.len() => {
                 (None, format!("HEALTHY {starting} to start"))
@@ -207,7 +214,7 @@ fn paused(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 }
 
 fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Down) {
+    for node in snapshot.nodes.iter().filter(|node| node.state == NodeState::Down && !node.has_stopped_cleanly) {
         let reason = node.reason.as_deref().unwrap_or("unknown reason");
         let fault = snapshot.active_fault(FaultKind::Kill, node.index);
         let back = fault.and_then(|fault| fault.time_left(snapshot.clock.elapsed));
@@ -215,6 +222,9 @@ fn nodes_down(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
         // Members of a class run on other machines.
         let keys = if snapshot.controls.faults && snapshot.ranking.is_none() {
             "Press r to restart it".to_owned()
+        } else if snapshot.kind == RunKind::Watch && !snapshot.is_single() {
+            let dismiss = if snapshot.controls.peers && !node.is_silent { ", and D dismisses it" } else { "" };
+            format!("Enter shows its last log lines{dismiss}")
         } else {
             in_log(snapshot, "its last log lines")
         };

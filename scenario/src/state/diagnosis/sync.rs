@@ -157,11 +157,19 @@ pub(super) fn lagging(snapshot: &Snapshot, partitions: &[Vec<&Node>], problems: 
         }
 
         let (cause, keys) = match (ahead, node.peers.len()) {
+            _ if node.sync_status() == SyncStatus::Paused => {
+                ("its download was paused; the RPC method sync_resume continues it".to_owned(), String::new())
+            }
             (0, 0) => ("it has no peers".to_owned(), String::new()),
             (0, _) => ("its peers report nothing newer; it needs another peer".to_owned(), String::new()),
             (_, peers) => (format!("{ahead} of its {peers} peers have newer blocks, but none arrive"), in_peers("them")),
         };
-        let text = format!("{} lagging, {} for {}: {cause}", node.name, behind(node.lag), time_since(snapshot, node.state_since));
+        // A watcher does not know for how long the node was behind before it looked.
+        let time = match snapshot.kind {
+            RunKind::Watch => String::new(),
+            _ => format!(" for {}", time_since(snapshot, node.state_since)),
+        };
+        let text = format!("{} lagging, {}{time}: {cause}", node.name, behind(node.lag));
         report_with_keys(problems, ProblemKind::Lagging, Severity::Warning, Subject::Node(node.index), text, &keys);
     }
 }

@@ -4,6 +4,7 @@ use crate::state::model::{
     BlockLine, BlockPlace, ChainBlock, Clock, Fork, Link, LinkEnd, Load, Mining, ReputationChange, Stall, Sync, SyncPhase,
 };
 use crate::testing::snapshots;
+use rumormill_node::proto::KindTraffic;
 
 const NOW: u64 = 1000;
 
@@ -304,6 +305,35 @@ fn lagging_node_is_reported_with_the_state_of_its_peers() {
     assert!(found.text.starts_with("n1 lagging, 6 blocks behind for 30 s: 2 of its 2 peers have newer blocks"), "{}", found.text);
     snapshot.nodes[1].peers.iter_mut().for_each(|peer| peer.height = 94);
     assert!(problem(&snapshot).text.contains("nothing newer"));
+}
+
+#[test]
+fn watcher_names_a_paused_download_and_not_how_long_it_has_seen_the_lag() {
+    let mut snapshot = Snapshot { kind: RunKind::Watch, ..healthy() };
+    let node = &mut snapshot.nodes[1];
+    node.state = NodeState::Lagging;
+    node.lag = 6;
+    node.sync.phase = SyncPhase::Paused;
+    assert!(problem(&snapshot).text.starts_with("n1 lagging, 6 blocks behind: its download was paused"));
+}
+
+#[test]
+fn flood_is_reported_once_with_its_kind() {
+    let mut snapshot = healthy();
+    let traffic = |kind: &'static str, received| KindTraffic { kind: kind.into(), messages: (received, 0), bytes: (0, 0) };
+    let kinds = Some([traffic("ping", 10), traffic("custom", 11)].into());
+    let flooder =
+        Peer { connection: 99, id: "ab".repeat(32), name: "dave".to_owned(), node: None, ..snapshot.nodes[0].peers[0].clone() };
+    let flooder = Peer { message_rate: 1_500, kinds, ..flooder };
+    for node in &mut snapshot.nodes {
+        node.peers.push(flooder.clone());
+    }
+    assert_no_problems(&snapshot);
+
+    snapshot.kind = RunKind::Watch;
+    let found = problem(&snapshot);
+    assert_eq!(found.text, "dave floods n0 with 1,500 messages a second; most of its messages were of the kind \"custom\"");
+    assert_eq!(found.subject, Subject::Peer { node: 0, connection: 99 });
 }
 
 #[test]

@@ -13,7 +13,7 @@ impl Fold {
         let context = &Context { at, node: index, id: node.lifecycle.id().unwrap_or_default(), names: &self.names };
 
         // These need a connection that the event may close.
-        node.absent_peers.apply(context, event, &node.connections);
+        node.absent_peers.apply(context, event, &node.connections, &node.traffic);
         node.discovery.apply(context, event, &node.connections);
 
         node.lifecycle.apply(context, event);

@@ -28,6 +28,7 @@ use links::Links;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, Time};
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 #[derive(Clone, Default)]
@@ -98,6 +99,12 @@ impl Fold {
         fold
     }
 
+    /// An empty fold with the same clock, for the watched nodes of another network.
+    pub(crate) fn sibling(&self) -> Self {
+        let run = RunInfo { kind: self.kind, start: self.start + self.began.output(), ..RunInfo::default() };
+        Self { ticks: self.ticks, ..Self::new(&run) }
+    }
+
     pub(crate) const fn start(&self) -> Time {
         self.start
     }
@@ -123,16 +130,9 @@ impl Fold {
         match event {
             Event::Started { id, .. } => {
                 self.recognize_run(at, index, *id);
-                if self.names.set_id(index, *id) {
-                    self.names.name_by_id(index, *id);
-                    self.rename([*id]);
-                }
+                self.learn_id(index, *id);
             }
-            Event::Listening { address } => {
-                if let Some(id) = self.names.name_by_port(index, *address, !can_others_join) {
-                    self.rename([id]);
-                }
-            }
+            Event::Listening { address } => self.learn_address(index, *address, can_others_join),
             Event::NewPeer { peer, agent, address, .. } => {
                 let has_new_name = self.names.learn(*peer, agent, *address);
                 if has_new_name {
@@ -140,6 +140,19 @@ impl Fold {
                 }
             }
             _ => {}
+        }
+    }
+
+    pub(crate) fn learn_id(&mut self, index: u32, id: NodeId) {
+        if self.names.set_id(index, id) {
+            self.names.name_by_id(index, id);
+            self.rename([id]);
+        }
+    }
+
+    pub(crate) fn learn_address(&mut self, index: u32, address: SocketAddr, can_others_join: bool) {
+        if let Some(id) = self.names.name_by_port(index, address, !can_others_join) {
+            self.rename([id]);
         }
     }
 
@@ -185,12 +198,29 @@ impl Fold {
         if was_running {
             self.sequence.stop(at.output(), &self.names.node(index), last_values, reason);
         }
+        self.log.keep_last_lines(index);
         self.tree.remove_tip(index);
         self.count_running();
     }
 
+    /// Leaves a node and its events out of snapshots, until it starts again.
+    pub(crate) fn remove(&mut self, at: RunTime, index: u32) {
+        self.stop(at, index, "removed");
+        if let Some(node) = self.node_mut(index) {
+            node.lifecycle.remove();
+        }
+        self.journals.remove(&index);
+        self.revision += 1;
+    }
+
+    /// Called whenever a node has started or stopped.
     fn count_running(&mut self) {
         self.running = saturating_u32(self.running_nodes().count());
+        // A watcher can outlast the chain that it began with.
+        if self.kind == RunKind::Watch {
+            self.tree.forget_abandoned_chain();
+            self.log.make_room_for(self.nodes.len());
+        }
     }
 
     fn running_nodes(&self) -> impl Iterator<Item = &NodeTopics> {

@@ -1,12 +1,13 @@
 //! The topics that each node has for itself.
 
 use crate::state::model::{Node, NodeState, NodeValues};
+use crate::state::topics::absent_peers::AbsentPeers;
 use crate::state::topics::chain::NodeChain;
 use crate::state::topics::condition::Condition;
 use crate::state::topics::lifecycle::Lifecycle;
 use crate::state::topics::messages::{Traffic, Values};
 use crate::state::topics::payments::NodePayments;
-use crate::state::topics::peers::{AbsentPeers, Bans, Connections, Discovery};
+use crate::state::topics::peers::{Bans, Connections, Discovery};
 use crate::state::topics::sync::SyncState;
 use crate::state::topics::time::RunTime;
 use serde::{Deserialize, Serialize};

@@ -49,8 +49,11 @@ impl Fold {
             let name = self.names.node(index).into_owned();
             let mut node = Node { index, name, is_unnamed: self.names.is_unnamed(index), ..Node::default() };
             topics.fill(&mut node, now, goal(ends.get(&index), best));
-            if self.kind == RunKind::Watch {
-                node.record = self.journals.get(&index).map(|journal| journal.record(self.began.output(), now.output()));
+            if self.kind == RunKind::Watch
+                && let Some(journal) = self.journals.get(&index)
+            {
+                node.record = Some(journal.record(self.began.output(), now.output()));
+                node.has_stopped_cleanly = topics.lifecycle.is_down() && !node.is_silent && journal.ends_cleanly();
             }
             nodes.push(node);
         }

@@ -166,19 +166,24 @@ impl Reorg {
         }
     }
 
-    /// What both branches are called: `A` and `B`, or else the start of their ids.
+    /// What both branches are called: `A` and `B`, or else their short ids.
     pub fn names(&self) -> [&str; 2] {
-        match (self.old.number, self.new.number) {
-            (Some(old), Some(new)) if old != new => [old, new].map(branch_letter),
-            _ => [&self.old.id, &self.new.id].map(|id| id.get(..4).unwrap_or(id)),
-        }
+        self.letters().unwrap_or([&self.old.id, &self.new.id])
+    }
+
+    /// The letters of the old and the new branch, if the dashboard has shown them as a fork.
+    pub fn letters(&self) -> Option<[&'static str; 2]> {
+        let (old, new) = self.old.number.zip(self.new.number)?;
+        (old != new).then(|| [old, new].map(branch_letter))
     }
 
     /// `switched from A to B, deepest 4`
     pub fn change(&self) -> String {
-        let [old, new] = self.names();
         let depth = if self.nodes.len() > 1 { "deepest" } else { "depth" };
-        format!("switched from {old} to {new}, {depth} {}", self.deepest)
+        match self.letters() {
+            Some([old, new]) => format!("switched from {old} to {new}, {depth} {}", self.deepest),
+            None => format!("switched after block {}, {depth} {}", self.fork, self.deepest),
+        }
     }
 }
 

@@ -111,6 +111,8 @@ pub enum UserCommand {
         node: u32,
         blocks: u32,
     },
+    /// Remove a watched node that doesn't run from the dashboard, until it starts again.
+    Dismiss(u32),
 }
 
 impl UserCommand {

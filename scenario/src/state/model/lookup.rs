@@ -42,6 +42,11 @@ impl Snapshot {
         nodes == 1 && self.seed.is_none() && self.ranking.is_none() && !self.controls.faults && !self.controls.joining
     }
 
+    /// This snapshot, and those of the [other networks](Self::other_networks).
+    pub fn networks(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(self.other_networks.iter().map(|other| &**other))
+    }
+
     /// The index after the highest one.
     pub fn next_index(&self) -> u32 {
         self.nodes.last().map_or(0, |node| node.index.saturating_add(1))
@@ -251,7 +256,9 @@ impl Node {
         match self.sync.phase {
             _ if !self.is_running() => None,
             // Lagging or paused. A lag of one block is usual.
-            SyncPhase::Synced if self.lag > 1 => Some(format::percent(self.height, self.height.saturating_add(self.lag)).min(99)),
+            SyncPhase::Synced | SyncPhase::Paused if self.lag > 1 => {
+                Some(format::percent(self.height, self.height.saturating_add(self.lag)).min(99))
+            }
             SyncPhase::Synced => Some(100),
             SyncPhase::State => self.sync.state.map(u64::from),
             _ if self.sync.target > self.height => Some(format::percent(self.height, self.sync.target).min(99)),

@@ -22,8 +22,10 @@ mod ids;
 mod link;
 mod lookup;
 mod payment;
+mod peer_trouble;
 mod problem;
 mod recent_event;
+mod reputation;
 mod sequence;
 mod sync_status;
 
@@ -39,11 +41,13 @@ pub(crate) use ids::{replace_ids, with_short_ids};
 pub use link::{Link, LinkEnd};
 pub use lookup::{Fork, total_blocks, total_work};
 pub use payment::{Payment, PaymentStep};
+pub use peer_trouble::PeerTrouble;
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
 pub use recent_event::{RecentEvent, TrackRecord, Trouble};
+pub use reputation::{ReputationCause, ReputationTerm};
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
-pub use rumormill_node::proto::{DialState, Direction, Obstacle, ProtocolValue, Reachability, SyncPhase, Time};
+pub use rumormill_node::proto::{DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time};
 pub use sequence::{Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
 pub use sync_status::SyncStatus;
 
@@ -122,6 +126,12 @@ pub struct Snapshot {
     pub unlisted_scenes: usize,
     /// The payments that a miner has selected for its next block, in order; `None` unless the stage shows them.
     pub next_block: Option<Arc<[TxId]>>,
+    /// The network of the watched nodes, if they tell it.
+    pub network: Option<String>,
+    /// The watched nodes of other networks, which have their own chains.
+    pub other_networks: Vec<Arc<Snapshot>>,
+    /// The single node sends small payments to its peers.
+    pub sends_sample_payments: bool,
 }
 
 /// What a run observes.
@@ -280,6 +290,11 @@ pub struct Node {
     pub next_block: Option<u64>,
     /// A protocol has had it build a block.
     pub has_built_blocks: bool,
+    /// It is watched, and is down because it was asked to stop.
+    pub has_stopped_cleanly: bool,
+    /// The events that its own dashboard lists, if it is one of several watched nodes.
+    #[serde(skip)]
+    pub events: Option<Arc<[Arc<RecentEvent>]>>,
 }
 
 /// Ordered from good to bad.
@@ -440,6 +455,16 @@ pub struct Peer {
     pub clock_offset: Option<i64>,
     /// Why the node cannot follow its chain.
     pub obstacle: Option<Obstacle>,
+    /// When anything last arrived from it, as of the node's last report; `None` if the node doesn't tell.
+    pub heard_at: Option<Duration>,
+    /// Its messages by kind since the connection was made; `None` if the node doesn't count them.
+    pub kinds: Option<Arc<[KindTraffic]>>,
+    /// The requests that it has answered in time, and all that it has answered or missed; `None` if the node doesn't count them.
+    pub requests: Option<(u64, u64)>,
+    /// The terms that add up to its [`reputation`](Self::reputation), the penalties first.
+    pub reputation_terms: Vec<ReputationTerm>,
+    /// Messages per second from it.
+    pub message_rate: u64,
 }
 
 /// Messages that wait for a peer.

@@ -56,6 +56,8 @@ pub enum ProblemKind {
     PeerNotFollowed,
     ClockDiffers,
     UnprovenHeight,
+    PeerSilent,
+    PeerFlooding,
 }
 
 /// What a node reports when it has had no new block for much longer than the block time.

@@ -21,6 +21,8 @@ pub struct RecentEvent {
     pub reorg: Option<Arc<Reorg>>,
     /// The time of day of [`at`](Self::at), which is zero for what happened in earlier runs of a node.
     pub time: Time,
+    /// The node that has reported it, whose log has the details; of several, the first one.
+    pub reporter: Option<u32>,
 }
 
 impl RecentEvent {
@@ -61,6 +63,8 @@ pub struct Trouble {
     pub until: Duration,
     /// Critical while it did not run, a notice while it downloaded blocks, and otherwise a warning.
     pub severity: Severity,
+    /// It did not run because it was asked to stop.
+    pub is_planned: bool,
 }
 
 #[cfg(test)]

@@ -87,6 +87,7 @@ impl CurrentEvents {
                     | Event::RoundTrip { connection, .. }
                     | Event::PeerHeight { connection, .. }
                     | Event::PeerTip { connection, .. }
+                    | Event::PeerMessages { connection, .. }
                     | Event::Reputation { connection, .. }
                     | Event::Outbox { connection, .. }
                     | Event::Loss { connection, .. } => Subject::Connection(*connection),

@@ -2,6 +2,7 @@
 
 use rumormill_node::chain::{NodeId, TxId};
 use rumormill_node::proto::Time;
+use rumormill_node::util::sanitize;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -99,4 +100,16 @@ pub enum Happening {
     /// Of a later version.
     #[serde(other)]
     Unknown,
+}
+
+impl Happening {
+    /// How a run has ended, if this is the end that its own journal gives: `crashed or was killed`
+    pub fn ending(&self) -> Option<String> {
+        match self {
+            Self::Stopped => Some("stopped".to_owned()),
+            Self::Crashed => Some("crashed or was killed".to_owned()),
+            Self::Failed { reason } => Some(format!("failed: {}", sanitize(reason))),
+            _ => None,
+        }
+    }
 }

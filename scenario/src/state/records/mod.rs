@@ -17,6 +17,7 @@ use crate::values::Speed;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{NodeEvent, Time};
 use serde::{Deserialize, Serialize};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 /// The target of [`RunEvent::fault`].
@@ -171,6 +172,12 @@ pub enum RunEvent {
     Failure { failure: RunFailure },
     /// The stage of the preset, with its current figures.
     Stage { stage: Stage },
+    /// A watched node belongs to this network. Nodes are compared only with those of the same one.
+    Network { node: u32, name: String },
+    /// A watched node cannot be reached, but its data directory can. The journal ends with its stop, its crash or its silence.
+    Offline { node: u32, id: NodeId, address: SocketAddr, incidents: Vec<Incident> },
+    /// A single node has started or stopped its small payments to its peers.
+    SamplePayments { is_on: bool },
 }
 
 impl RunEvent {
@@ -187,7 +194,8 @@ impl RunEvent {
             Self::Down { .. } | Self::Named { .. } | Self::Paused { .. } | Self::Log { .. } | Self::Scene(_) => false,
             Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::Removed { .. } | Self::End => false,
             Self::Silent { .. } | Self::Incidents { .. } | Self::Attached { .. } | Self::Failure { .. } => false,
-            Self::History { .. } | Self::Stage { .. } => true,
+            Self::History { .. } | Self::Stage { .. } | Self::SamplePayments { .. } => true,
+            Self::Network { .. } | Self::Offline { .. } => false,
         }
     }
 
@@ -200,11 +208,12 @@ impl RunEvent {
             Self::Silent { node, .. } | Self::Incidents { node, .. } | Self::Attached { node } | Self::History { node, .. } => {
                 Some(*node)
             }
+            Self::Network { node, .. } | Self::Offline { node, .. } => Some(*node),
             Self::Log { node, .. } => *node,
             Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => None,
             Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::PeerNames { .. } | Self::Scene(_) => None,
             Self::Notice { .. } | Self::Lost { .. } | Self::Headline { .. } | Self::Failure { .. } | Self::End => None,
-            Self::Stage { .. } => None,
+            Self::Stage { .. } | Self::SamplePayments { .. } => None,
         }
     }
 }

@@ -163,6 +163,7 @@ fn is_low_priority(event: &Event) -> bool {
             | Event::PeerHeight { .. }
             | Event::PeerTip { .. }
             | Event::NextBlock { .. }
+            | Event::PeerMessages { .. }
             | Event::AddressesReceived { .. }
             | Event::TransactionAccepted { .. }
             | Event::Payment { status: PaymentStatus::Pending, is_kept: false, .. }

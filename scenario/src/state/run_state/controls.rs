@@ -10,7 +10,9 @@ use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::names::shown_name;
 use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
+use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 impl RunState {
@@ -18,6 +20,9 @@ impl RunState {
     pub fn apply(&mut self, now: Time, control: &RunEvent) {
         let at = self.fold.run_time(now);
         match control {
+            RunEvent::Network { node, name } => self.set_network(now, *node, name),
+            _ if let Some(other) = control.node().and_then(|node| self.other_network(node)) => other.apply(now, control),
+
             RunEvent::Faults { faults } => self.base.faults.clone_from(faults),
             RunEvent::Timeline { lines } => self.base.timeline.clone_from(lines),
             RunEvent::Expectations { lines } => self.base.expectations.clone_from(lines),
@@ -29,6 +34,7 @@ impl RunState {
                 push_bounded(&mut self.base.story, Moment { at: at.output(), scene: scene.clone() }, MOMENTS);
             }
             RunEvent::Stage { stage } => self.set_stage(at, stage),
+            RunEvent::SamplePayments { is_on } => self.base.sends_sample_payments = *is_on,
             RunEvent::Clock { mode, speed_percent } => {
                 self.base.clock.mode = *mode;
                 self.base.clock.speed_percent = *speed_percent;
@@ -45,7 +51,11 @@ impl RunState {
             RunEvent::Down { node, reason } => self.set_down(now, *node, reason),
             RunEvent::Silent { node, reason } => self.set_silent(now, *node, reason),
             RunEvent::Paused { node, paused } => self.set_paused(now, *node, *paused),
-            RunEvent::Removed { node } => self.remove(at, *node),
+            RunEvent::Offline { node, id, address, incidents } => self.set_offline(at, *node, *id, *address, incidents),
+            RunEvent::Removed { node } => {
+                self.fold.advance(at);
+                self.fold.remove(at, *node);
+            }
 
             RunEvent::Incidents { node, incidents } => {
                 let Some(journal) = self.fold.journal_mut(*node) else { return };
@@ -107,6 +117,30 @@ impl RunState {
         self.log(now, LogLevel::Warn, Some(index), "node", &format!("down: {reason}"));
     }
 
+    /// The journal of a watched node tells what became of it and when, which replaces what its watcher has guessed.
+    fn set_offline(&mut self, at: RunTime, index: u32, id: NodeId, address: SocketAddr, incidents: &[Incident]) {
+        let is_end = |incident: &&Incident| incident.what.ending().is_some() || incident.what == Happening::Silent { time: None };
+        let Some(end) = incidents.iter().rfind(is_end) else { return };
+        let since = self.fold.run_time(end.at).min(at);
+        let ending = end.what.ending();
+
+        self.fold.advance(at);
+        // Its last lines have just been read from its log file.
+        self.fold.log.sort();
+        self.fold.stop(at, index, ending.as_deref().unwrap_or("no answer"));
+        let Some(node) = self.fold.node_mut(index) else { return };
+        node.lifecycle.set_offline(since, id, address);
+        if ending.is_none() {
+            node.lifecycle.set_silent(since);
+        }
+
+        self.fold.learn_id(index, id);
+        self.fold.learn_address(index, address, self.base.controls.joining);
+        if let Some(journal) = self.fold.journal_mut(index) {
+            journal.adopt(incidents.to_vec());
+        }
+    }
+
     /// A watched node doesn't answer. Its silence began with its last report.
     fn set_silent(&mut self, now: Time, index: u32, reason: &str) {
         let at = self.fold.run_time(now);
@@ -133,13 +167,5 @@ impl RunState {
             node.lifecycle.set_paused(is_paused);
         }
         self.log(now, LogLevel::Warn, Some(index), "node", if is_paused { "paused" } else { "resumed" });
-    }
-
-    fn remove(&mut self, at: RunTime, index: u32) {
-        self.fold.advance(at);
-        self.fold.stop(at, index, "removed");
-        if let Some(node) = self.fold.node_mut(index) {
-            node.lifecycle.remove();
-        }
     }
 }

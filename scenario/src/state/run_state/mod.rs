@@ -2,6 +2,7 @@
 
 mod controls;
 mod event_fold;
+mod networks;
 
 pub use event_fold::EventFold;
 
@@ -15,6 +16,7 @@ use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
 use crate::state::topics::time::RunTime;
 use crate::state::wording::{self, RecentEvents, Setting, feed, incidents};
+use networks::Networks;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use serde_json::value::RawValue;
 use std::sync::Arc;
@@ -30,6 +32,7 @@ pub struct RunState {
     pub log_level: LogLevel,
     pub(super) fold: Fold,
     events: RecentEvents,
+    networks: Networks,
 }
 
 impl RunState {
@@ -52,7 +55,7 @@ impl RunState {
             stage: run.stage.as_ref().and_then(opened),
             ..Snapshot::default()
         };
-        Self { base, log_level: LogLevel::Debug, fold, events: RecentEvents::default() }
+        Self { base, log_level: LogLevel::Debug, fold, events: RecentEvents::default(), networks: Networks::default() }
     }
 
     /// Handles an event or a control.
@@ -65,6 +68,10 @@ impl RunState {
 
     /// Handles an event of a node.
     pub fn observe(&mut self, event: &NodeEvent) {
+        if let Some(other) = self.other_network(event.node) {
+            return other.observe(event);
+        }
+
         let NodeEvent { at: time, node: index, ref event } = *event;
         let at = self.fold.run_time(time);
         self.fold.advance(at);
@@ -170,7 +177,9 @@ impl RunState {
         let relays = self.fold.relays.output(&self.fold.names, with_miners);
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
         snapshot.events = self.events.output(setting(&self.base, &self.fold), &snapshot.reorgs);
+        self.events.fill_nodes(&mut snapshot.nodes);
         snapshot.problems = diagnose(&snapshot);
+        self.fill_networks(&mut snapshot, now);
         Arc::new(snapshot)
     }
 }

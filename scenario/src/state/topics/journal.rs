@@ -86,6 +86,11 @@ impl Journal {
         }
     }
 
+    /// Whether the last thing that the node did was to shut down in order.
+    pub(crate) fn ends_cleanly(&self) -> bool {
+        self.incidents.iter().rfind(|incident| class(&incident.what) == RUNS).is_some_and(|last| last.what == Happening::Stopped)
+    }
+
     /// Whether it has an incident already, which a node tells again to a watcher that returns.
     pub(crate) fn contains(&self, incident: &Incident) -> bool {
         let is_then = |at: Time| Duration::from_micros(at.0.abs_diff(incident.at.0)) < CLOCK_TOLERANCE;
@@ -201,7 +206,8 @@ impl Journal {
                 | Happening::Reversed { .. } => (at, at, Severity::Warning),
                 _ => return None,
             };
-            (until.saturating_add(TrackRecord::LENGTH) >= now).then_some(Trouble { from, until, severity })
+            let is_planned = incident.what == Happening::Stopped;
+            (until.saturating_add(TrackRecord::LENGTH) >= now).then_some(Trouble { from, until, severity, is_planned })
         };
         TrackRecord {
             since: runs.first().map_or(now, |first| time_of(first)),

@@ -75,6 +75,14 @@ impl Lifecycle {
         self.state_since = since;
     }
 
+    /// Adds what the data directory of a node that is down tells about it.
+    pub(crate) fn set_offline(&mut self, since: RunTime, id: NodeId, address: SocketAddr) {
+        self.id = Some(Formatted::new(id));
+        self.address = Some(Formatted::new(address));
+        self.state_since = since;
+        self.is_removed = false;
+    }
+
     pub(crate) const fn set_paused(&mut self, is_paused: bool) {
         self.is_paused = is_paused;
     }

@@ -1,12 +1,14 @@
-//! The latest log lines of a run. Each kind has a limit of its own, so that routine lines displace no warnings and no payments of users.
+//! The latest log lines of a run. Each kind has a limit of its own, so that routine lines displace no warnings, no payments of users,
+//! and nothing that a node said just before it ended.
 
 use super::time::RunTime;
-use crate::state::limits::{DEBUG_LOG_LINES, HISTORY_LOG_BYTES, LOG_LINES};
+use crate::state::limits::{DEBUG_LOG_LINES, HISTORY_LOG_BYTES, LAST_LINES, LAST_LINES_OF_ALL, LOG_LINES, LOGGED_NODES};
 use crate::state::model::{LogLevel, LogLine};
 use rumormill_node::proto::Event;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
+use strum::VariantArray;
 
 /// Whether an event is about a payment that a user has submitted to the node, or about one to the node that is too large to be
 /// generated traffic, which pays at most `generated`.
@@ -24,40 +26,97 @@ pub(crate) struct LogEntry {
     pub is_users_payment: bool,
 }
 
+/// Which limit a line counts against.
+#[derive(Clone, Copy, PartialEq, Eq, VariantArray)]
+enum Kind {
+    Payment,
+    Warning,
+    Info,
+    Debug,
+    /// One of the last lines of a node that has ended.
+    Last,
+}
+
+impl Kind {
+    const fn of(entry: &LogEntry) -> Self {
+        match entry.level {
+            LogLevel::Debug | LogLevel::Trace => Self::Debug,
+            _ if entry.is_users_payment => Self::Payment,
+            LogLevel::Error | LogLevel::Warn => Self::Warning,
+            LogLevel::Info => Self::Info,
+        }
+    }
+}
+
 /// Lines never change, so they are kept in the form that snapshots share.
 #[derive(Clone, Default)]
 pub(crate) struct LogBuffer {
-    payments: VecDeque<Arc<LogLine>>,
-    warnings: VecDeque<Arc<LogLine>>,
-    info: VecDeque<Arc<LogLine>>,
-    debug: VecDeque<Arc<LogLine>>,
+    /// By [`Kind`], oldest first.
+    lines: [VecDeque<Arc<LogLine>>; Kind::VARIANTS.len()],
+    /// The number of watched nodes, each of which adds to the room for routine lines.
+    nodes: usize,
     next: u64,
 }
 
 impl LogBuffer {
-    pub(crate) fn add(&mut self, LogEntry { at, level, node, target, text, is_users_payment }: LogEntry) {
-        let (lines, max) = match level {
-            LogLevel::Debug | LogLevel::Trace => (&mut self.debug, DEBUG_LOG_LINES),
-            _ if is_users_payment => (&mut self.payments, LOG_LINES),
-            LogLevel::Error | LogLevel::Warn => (&mut self.warnings, LOG_LINES),
-            LogLevel::Info => (&mut self.info, LOG_LINES),
-        };
-        if lines.len() == max {
-            lines.pop_front();
-        }
-        lines.push_back(Arc::new(LogLine { number: self.next, at: at.output(), level, node, target, text }));
+    pub(crate) fn add(&mut self, entry: LogEntry) {
+        self.add_as(Kind::of(&entry), entry);
+    }
+
+    fn add_as(&mut self, kind: Kind, LogEntry { at, level, node, target, text, .. }: LogEntry) {
+        self.push(kind, Arc::new(LogLine { number: self.next, at: at.output(), level, node, target, text }));
         self.next += 1;
     }
 
-    /// All lines, oldest first.
-    fn entries(&self) -> Vec<LogEntry> {
-        let others = [&self.warnings, &self.info, &self.debug].into_iter().flatten().map(|line| (line, false));
-        let mut lines: Vec<_> = self.payments.iter().map(|line| (line, true)).chain(others).collect();
-        lines.sort_by_key(|(line, _)| line.number);
+    fn push(&mut self, kind: Kind, line: Arc<LogLine>) {
+        let limit = match kind {
+            Kind::Payment | Kind::Warning => LOG_LINES,
+            Kind::Info => LOG_LINES * self.nodes.clamp(1, LOGGED_NODES),
+            Kind::Debug => DEBUG_LOG_LINES,
+            Kind::Last => LAST_LINES_OF_ALL,
+        };
+        let lines = &mut self.lines[kind as usize];
+        if lines.len() >= limit {
+            lines.pop_front();
+        }
+        lines.push_back(line);
+    }
 
-        let entries = lines.into_iter().map(|(line, is_users_payment)| {
+    /// Keeps as much of each watched node as its own dashboard does.
+    pub(crate) const fn make_room_for(&mut self, nodes: usize) {
+        self.nodes = nodes;
+    }
+
+    /// Protects the latest lines of a node that has ended from those of the others.
+    pub(crate) fn keep_last_lines(&mut self, node: u32) {
+        let kinds = [Kind::Warning, Kind::Info];
+        let mut numbers = Vec::new();
+        for kind in kinds {
+            let own = self.lines[kind as usize].iter().filter(|line| line.node == Some(node));
+            numbers.extend(own.rev().take(LAST_LINES).map(|line| line.number));
+        }
+        numbers.sort_unstable();
+        let Some(&first) = numbers.get(numbers.len().saturating_sub(LAST_LINES)) else { return };
+
+        let is_last = |line: &Arc<LogLine>| line.node == Some(node) && line.number >= first;
+        for kind in kinds {
+            let (last, others): (VecDeque<_>, _) = std::mem::take(&mut self.lines[kind as usize]).into_iter().partition(is_last);
+            self.lines[kind as usize] = others;
+            for line in last {
+                self.push(Kind::Last, line);
+            }
+        }
+    }
+
+    /// All lines, oldest first.
+    fn entries(&self) -> Vec<(Kind, LogEntry)> {
+        let by_kind = Kind::VARIANTS.iter().zip(&self.lines);
+        let mut lines: Vec<_> = by_kind.flat_map(|(kind, lines)| lines.iter().map(|line| (*kind, line))).collect();
+        lines.sort_by_key(|(_, line)| line.number);
+
+        let entries = lines.into_iter().map(|(kind, line)| {
             let LogLine { at, level, node, target, text, .. } = LogLine::clone(line);
-            LogEntry { at: RunTime::new(at), level, node, target, text, is_users_payment }
+            (kind, LogEntry { at: RunTime::new(at), level, node, target, text, is_users_payment: kind == Kind::Payment })
         });
         entries.collect()
     }
@@ -66,7 +125,7 @@ impl LogBuffer {
     pub(crate) fn save(&self) -> Vec<LogEntry> {
         let mut room = HISTORY_LOG_BYTES;
         let mut kept = Vec::new();
-        for entry in self.entries().into_iter().rev() {
+        for (_, entry) in self.entries().into_iter().rev() {
             if entry.text.len() <= room {
                 room -= entry.text.len();
                 kept.push(entry);
@@ -80,8 +139,8 @@ impl LogBuffer {
     /// because the last lines before a crash matter most.
     pub(crate) fn restore(&mut self, saved: Vec<LogEntry>, node: u32, started_at: RunTime) {
         let mut entries = self.entries();
-        entries.retain(|entry| entry.node != Some(node) || entry.at < started_at);
-        entries.extend(saved.into_iter().map(|entry| LogEntry { node: Some(node), ..entry }));
+        entries.retain(|(_, entry)| entry.node != Some(node) || entry.at < started_at);
+        entries.extend(saved.into_iter().map(|entry| (Kind::of(&entry), LogEntry { node: Some(node), ..entry })));
         self.replace(entries);
     }
 
@@ -90,19 +149,68 @@ impl LogBuffer {
         self.replace(self.entries());
     }
 
-    fn replace(&mut self, mut entries: Vec<LogEntry>) {
-        entries.sort_by_key(|entry| entry.at);
-        *self = Self { next: self.next, ..Self::default() };
-        for entry in entries {
-            self.add(entry);
+    fn replace(&mut self, mut entries: Vec<(Kind, LogEntry)>) {
+        entries.sort_by_key(|(_, entry)| entry.at);
+        self.lines = Default::default();
+        for (kind, entry) in entries {
+            self.add_as(kind, entry);
         }
     }
 
     pub(crate) fn output(&self) -> Vec<Arc<LogLine>> {
-        let mut lines: Vec<_> =
-            [&self.payments, &self.warnings, &self.info, &self.debug].into_iter().flatten().cloned().collect();
+        let mut lines: Vec<_> = self.lines.iter().flatten().cloned().collect();
         // Merges the sorted runs.
         lines.sort_by_key(|line| line.number);
         lines
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn add_lines(log: &mut LogBuffer, node: u32, count: usize) {
+        for line in 0..count {
+            let text = line.to_string();
+            let level = LogLevel::Info;
+            log.add(LogEntry {
+                at: RunTime::default(),
+                level,
+                node: Some(node),
+                target: String::new(),
+                text,
+                is_users_payment: false,
+            });
+        }
+    }
+
+    fn texts(log: &LogBuffer, node: u32) -> Vec<String> {
+        log.output().iter().filter(|line| line.node == Some(node)).map(|line| line.text.clone()).collect()
+    }
+
+    #[test]
+    fn routine_lines_never_push_out_the_last_lines_of_a_dead_node() {
+        let mut log = LogBuffer::default();
+        add_lines(&mut log, 1, LAST_LINES + 1);
+        log.keep_last_lines(1);
+        log.sort();
+        add_lines(&mut log, 0, 3 * LOG_LINES);
+
+        assert_eq!(texts(&log, 1), (1..=LAST_LINES).map(|line| line.to_string()).collect::<Vec<_>>());
+        assert_eq!(texts(&log, 0).len(), LOG_LINES);
+    }
+
+    #[test]
+    fn last_lines_and_the_room_for_watched_nodes_are_bounded() {
+        let mut log = LogBuffer::default();
+        for node in 0..=(LAST_LINES_OF_ALL / LAST_LINES) as u32 {
+            add_lines(&mut log, node, LAST_LINES);
+            log.keep_last_lines(node);
+        }
+        assert_eq!(log.output().len(), LAST_LINES_OF_ALL);
+
+        log.make_room_for(LOGGED_NODES + 1);
+        add_lines(&mut log, 999, LOGGED_NODES * LOG_LINES + 1);
+        assert_eq!(texts(&log, 999).len(), LOGGED_NODES * LOG_LINES);
     }
 }

@@ -9,6 +9,7 @@
 //! Ids are typed, and every saved timestamp is a [`RunTime`](time::RunTime). Lists are bounded, so a total is never their length: it has
 //! its own counter.
 
+pub(super) mod absent_peers;
 pub(super) mod bounded;
 pub(super) mod chain;
 pub(super) mod condition;

@@ -65,6 +65,7 @@ pub fn level(event: &Event, sync_target: u64) -> Option<(LogLevel, &'static str)
         | Event::AddressBook { .. }
         | Event::PeerTip { .. }
         | Event::NextBlock { .. }
+        | Event::PeerMessages { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }
@@ -240,6 +241,7 @@ pub fn describe(event: &Event, names: &Names, peer_name: &dyn Fn(ConnectionId) -
         | Event::AddressBook { .. }
         | Event::PeerTip { .. }
         | Event::NextBlock { .. }
+        | Event::PeerMessages { .. }
         | Event::Downloads { .. }
         | Event::TrafficStats { .. }
         | Event::Outbox { .. }

@@ -2,6 +2,7 @@
 //!
 //! It reads the fold, and never changes it. What it writes is for people, and no code parses it back.
 
+mod alike;
 mod event_lines;
 pub(super) mod feed;
 pub(super) mod incidents;

@@ -1,16 +1,18 @@
 //! Lists what happens to nodes, peers and links in short sentences. The sentences of a single node leave out its name.
 
 use super::Setting;
-use crate::state::limits::{CLOCK_TOLERANCE, RECENT_EVENTS, RESTART_GAP, SAME_MISBEHAVIOR, SAME_MOMENT};
-use crate::state::model::{RecentEvent, Reorg, Severity, TxId};
+use super::alike::{Alike, enumerate, merge_alike};
+use crate::state::limits::{CLOCK_TOLERANCE, RECENT_EVENTS, RESTART_GAP, SAME_LOSS, SAME_MISBEHAVIOR, SAME_MOMENT};
+use crate::state::model::{Node, RecentEvent, Reorg, Severity, TxId};
 use crate::state::records::{Happening, Incident, NamedPeer};
 use crate::state::topics::bounded::push_bounded;
+use crate::state::topics::journal::Journal;
 use crate::state::topics::time::RunTime;
 use crate::values::format::{self, plural};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,8 +39,7 @@ struct Entry {
     in_all: Vec<NodeId>,
     /// The nodes that have reported them.
     reporters: BTreeSet<NodeId>,
-    /// Of peers of a single node that did the same: their names, and the rest of the sentence.
-    peers: Option<(Vec<String>, String)>,
+    alike: Option<Alike>,
 }
 
 /// Positions in [`RecentEvents::lists`].
@@ -51,6 +52,8 @@ pub(crate) struct RecentEvents {
     lists: [Vec<Entry>; 2],
     /// The revision of the journals and names that the lists were made from. Journals also change in the past, so the lists are made anew.
     revision: u64,
+    /// What the dashboard of each watched node lists.
+    of_nodes: BTreeMap<u32, Arc<[Arc<RecentEvent>]>>,
 }
 
 impl RecentEvents {
@@ -58,18 +61,10 @@ impl RecentEvents {
         push_bounded(&mut self.lists[list], Entry { event: Arc::new(event), ..Entry::default() }, RECENT_EVENTS[list]);
     }
 
-    /// Adds an event about a peer of a single node. If others have just done the same, `several` is the rest of their sentence.
-    fn add_peer(&mut self, event: RecentEvent, name: String, several: String) {
-        let last = self.lists[CONNECTIONS].last_mut().filter(|last| event.time.since(last.event.time) < SAME_MOMENT);
-        if let Some(Entry { event, peers: Some((names, known)), .. }) = last
-            && *known == several
-        {
-            names.push(name);
-            Arc::make_mut(event).text = sanitize(&format!("{} {several}", enumerate(names, "peers")));
-        } else {
-            let entry = Entry { event: Arc::new(event), peers: Some((vec![name], several)), ..Entry::default() };
-            push_bounded(&mut self.lists[CONNECTIONS], entry, RECENT_EVENTS[CONNECTIONS]);
-        }
+    /// Adds an event that shares its row with those of the same kind.
+    fn add_alike(&mut self, list: usize, event: RecentEvent, alike: Alike) {
+        let entry = Entry { event: Arc::new(event), alike: Some(alike), ..Entry::default() };
+        push_bounded(&mut self.lists[list], entry, RECENT_EVENTS[list]);
     }
 
     /// Lists the start of a node. After a restart, it removes the entry "is down" instead, because the fault has its own entry.
@@ -90,12 +85,22 @@ impl RecentEvents {
     /// Adds an event that a node reports about another one to a recent one in its group, or else lists it. `summary` returns the
     /// text for several.
     fn combine(&mut self, group: Group, mut pair: [NodeId; 2], event: RecentEvent, summary: impl FnOnce(&Entry) -> String) {
-        let reporter = pair[0];
+        let [reporter, other] = pair;
         pair.sort_unstable();
         let list = if matches!(group, Group::Connected | Group::Disconnected) { CONNECTIONS } else { OTHERS };
-        let within = if matches!(group, Group::Penalized(_)) { SAME_MISBEHAVIOR } else { SAME_MOMENT };
-        let mut recent = self.lists[list].iter_mut().rev().take_while(|entry| event.time.since(entry.event.time) < within);
-        match recent.find(|entry| entry.group == Some(group)) {
+        let within = |entry: &Entry| match group {
+            Group::Penalized(_) | Group::Banned(_) => SAME_MISBEHAVIOR,
+            // Each node has its own timeout for a frozen peer.
+            Group::Disconnected if entry.in_all.contains(&other) && !entry.reporters.contains(&other) => SAME_LOSS,
+            _ => SAME_MOMENT,
+        };
+        let is_it = |entry: &&mut Entry| {
+            let age = event.time.since(entry.event.time);
+            // A node that reports the same again much later has something new to say.
+            let is_new = age >= SAME_MOMENT && !matches!(group, Group::Penalized(_)) && entry.parts.contains(&pair);
+            entry.group == Some(group) && age < within(entry) && !is_new
+        };
+        match self.lists[list].iter_mut().rev().find(is_it) {
             Some(entry) if entry.parts.contains(&pair) => {}
             Some(entry) => {
                 entry.parts.insert(pair);
@@ -108,18 +113,10 @@ impl RecentEvents {
             }
             None => {
                 let (parts, in_all, reporters) = ([pair].into(), pair.into(), [reporter].into());
-                let entry = Entry { event: Arc::new(event), group: Some(group), parts, in_all, reporters, peers: None };
+                let entry = Entry { event: Arc::new(event), group: Some(group), parts, in_all, reporters, alike: None };
                 push_bounded(&mut self.lists[list], entry, RECENT_EVENTS[list]);
             }
         }
-    }
-}
-
-/// `alice, bob and carol`, or for more their number.
-fn enumerate(names: &[String], plural: &str) -> String {
-    match names {
-        [first @ .., last] if (1..=2).contains(&first.len()) => format!("{} and {last}", first.join(", ")),
-        _ => format!("{} {plural}", names.len()),
     }
 }
 
@@ -145,7 +142,7 @@ impl RecentEvents {
         // A journal is a file, which can contain anything.
         let new = |severity, peer: Option<&NamedPeer>, text: String| {
             let nodes = peer.and_then(|peer| names.index_of(&peer.id)).into_iter().chain([index]).collect();
-            RecentEvent { at, time: *time, severity, nodes, text: sanitize(&text), reorg: None }
+            RecentEvent { at, time: *time, severity, nodes, text: sanitize(&text), reorg: None, reporter: Some(index) }
         };
         let of_node =
             |severity, text: &str| new(severity, None, if is_single { text.to_owned() } else { format!("{name} {text}") });
@@ -159,7 +156,7 @@ impl RecentEvents {
                 Some(after) => of_node(Some(Notice), &format!("started again{after}")),
                 None => return self.add_start(index, of_node(None, "started")),
             },
-            Happening::Stopped => of_node(Some(Warning), "stopped"),
+            Happening::Stopped => of_node(Some(Notice), "stopped"),
             Happening::Crashed => of_node(Some(Critical), "crashed or was killed"),
             Happening::Failed { reason } => of_node(Some(Critical), &format!("failed: {reason}")),
             Happening::Frozen { time } => of_node(Some(Warning), &format!("was frozen for {}", format::duration(*time))),
@@ -168,7 +165,8 @@ impl RecentEvents {
             }
             Happening::Down { reason } => {
                 let event = Arc::new(new(Some(Critical), None, format!("{name} is down: {reason}")));
-                let entry = Entry { event, group: Some(Group::Down(index)), ..Entry::default() };
+                let alike = Some(Alike::node(&name, format!("are down: {reason}")));
+                let entry = Entry { event, group: Some(Group::Down(index)), alike, ..Entry::default() };
                 return push_bounded(&mut self.lists[OTHERS], entry, RECENT_EVENTS[OTHERS]);
             }
             Happening::Silent { time: None } => of_node(Some(Warning), "stopped answering"),
@@ -181,7 +179,8 @@ impl RecentEvents {
                     Some(_) => ("is back".to_owned(), "are back"),
                     None => ("joined".to_owned(), "joined"),
                 };
-                return self.add_peer(new(None, Some(peer), format!("{} {one}", called(peer))), called(peer), several.to_owned());
+                let joined = new(None, Some(peer), format!("{} {one}", called(peer)));
+                return self.add_alike(CONNECTIONS, joined, Alike::peer(&called(peer), several.to_owned()));
             }
             Happening::Joined { peer } => {
                 let again = if away.is_some() { " again" } else { "" };
@@ -196,7 +195,8 @@ impl RecentEvents {
             }
             Happening::Left { peer, reason } if is_single => {
                 let left = format!("left: {reason}");
-                return self.add_peer(new(None, Some(peer), format!("{} {left}", called(peer))), called(peer), left);
+                let event = new(None, Some(peer), format!("{} {left}", called(peer)));
+                return self.add_alike(CONNECTIONS, event, Alike::peer(&called(peer), left));
             }
             Happening::Left { peer, reason } => {
                 let lost = new(None, Some(peer), format!("{name} lost {}: {reason}", called(peer)));
@@ -250,12 +250,15 @@ impl RecentEvents {
             Happening::Attacked { text } => new(Some(Critical), None, format!("{name} {text}")),
             Happening::Unknown => return,
         };
-        self.add(OTHERS, event);
+        match in_plural(what, called) {
+            Some(several) if !is_single => self.add_alike(OTHERS, event, Alike::node(&name, several)),
+            _ => self.add(OTHERS, event),
+        }
     }
 
-    fn of_journals(setting: Setting<'_>) -> Self {
+    fn of_journals<'a>(setting: Setting<'_>, journals: impl IntoIterator<Item = (&'a u32, &'a Journal)>) -> Self {
         let mut entries = Vec::new();
-        for (index, journal) in setting.fold.journals() {
+        for (index, journal) in journals {
             entries.extend(journal.with_absences().map(|(incident, away)| (*index, incident, away)));
         }
         entries.sort_by_key(|(_, incident, _)| incident.at);
@@ -271,17 +274,60 @@ impl RecentEvents {
     pub(crate) fn output(&mut self, setting: Setting<'_>, reorgs: &[Arc<Reorg>]) -> Vec<Arc<RecentEvent>> {
         let has_journals = setting.fold.has_journals();
         if has_journals && self.revision != setting.fold.revision() {
-            *self = Self::of_journals(setting);
+            self.read_journals(setting);
         }
 
-        let listed = self.lists.iter().rev().flatten().map(|entry| Arc::clone(&entry.event));
         // Journals have the deep reorgs. The others would displace them if several nodes are watched.
         let reorgs = reorgs.iter().rev().filter(|reorg| !has_journals || reorg.deepest < 2 && setting.is_single);
-        let mut rows: Vec<_> = listed.chain(reorgs.map(|reorg| Arc::new(event_of(setting, reorg)))).collect();
+        self.rows(reorgs.map(|reorg| Arc::new(event_of(setting, reorg))))
+    }
+
+    fn read_journals(&mut self, setting: Setting<'_>) {
+        *self = Self::of_journals(setting, setting.fold.journals());
+        if setting.is_single {
+            return;
+        }
+
+        for (index, journal) in setting.fold.journals() {
+            let own = Self::of_journals(Setting { is_single: true, ..setting }, [(index, journal)]);
+            self.of_nodes.insert(*index, own.rows([]).into());
+        }
+    }
+
+    /// The listed events and some others, newest first.
+    fn rows(&self, others: impl IntoIterator<Item = Arc<RecentEvent>>) -> Vec<Arc<RecentEvent>> {
+        let merged = |list: &Vec<Entry>| merge_alike(list.iter().map(|entry| (&entry.event, entry.alike.as_ref())));
+        let mut rows: Vec<_> = self.lists.iter().rev().flat_map(merged).chain(others).collect();
         rows.sort_by_key(|event| event.time);
         rows.reverse();
         rows
     }
+
+    /// Gives each watched node its own events. Call it after [`output`](Self::output).
+    pub(crate) fn fill_nodes(&self, nodes: &mut [Node]) {
+        for node in nodes {
+            node.events = self.of_nodes.get(&node.index).cloned();
+        }
+    }
+}
+
+/// What several nodes do if the same happens to each.
+fn in_plural(what: &Happening, called: impl Fn(&NamedPeer) -> String) -> Option<String> {
+    Some(match what {
+        Happening::Started => "started again".to_owned(),
+        Happening::Stopped => "stopped".to_owned(),
+        Happening::Crashed => "crashed or were killed".to_owned(),
+        Happening::Failed { reason } => format!("failed: {reason}"),
+        Happening::Frozen { .. } => "were frozen".to_owned(),
+        Happening::Slept { .. } => "slept, or their clocks jumped".to_owned(),
+        Happening::Silent { time: None } => "stopped answering".to_owned(),
+        Happening::Silent { time: Some(_) } => "did not answer for a while".to_owned(),
+        Happening::AddressBanned { address, reason, .. } => format!("banned {address}: {reason}"),
+        Happening::Unbanned { peer } => format!("ended their ban of {}", called(peer)),
+        Happening::Downloaded { .. } => "finished downloading blocks".to_owned(),
+        Happening::Reorg { depth } => format!("dropped {depth} blocks in a reorg"),
+        _ => return None,
+    })
 }
 
 fn event_of(Setting { fold, is_single, .. }: Setting<'_>, reorg: &Arc<Reorg>) -> RecentEvent {
@@ -295,6 +341,7 @@ fn event_of(Setting { fold, is_single, .. }: Setting<'_>, reorg: &Arc<Reorg>) ->
         nodes: reorg.nodes.iter().copied().collect(),
         text: format!("{who}dropped {up_to}{} in a reorg", plural(reorg.deepest, "block", "blocks")),
         reorg: Some(Arc::clone(reorg)),
+        reporter: reorg.nodes.first().copied(),
     }
 }
 
@@ -329,6 +376,37 @@ mod tests {
         run.disconnect(30_010, 2, 1, 9);
         let events = texts(&mut run, 31_000);
         assert!(events.len() == 4 && events[0].starts_with("n1 lost n2: "), "{events:?}");
+    }
+
+    #[test]
+    fn same_event_on_many_nodes_is_one_row() {
+        let mut run = Run::of_kind(RunKind::Watch, &["ann", "ben", "cyd", "dee", "eve"], 1_700_000_000);
+        for node in 0..5 {
+            run.started(0, node, 0);
+        }
+        for node in 1..5 {
+            run.connect(100, node, 0, node.into());
+            run.disconnect(10_000 + 2_000 * u64::from(node), node, 0, node.into());
+        }
+        for (node, millis) in [(1, 60_000), (2, 62_999), (3, 63_000)] {
+            run.event(millis, node, Event::Stopped);
+        }
+
+        let expected = ["dee stopped", "ben and cyd stopped", "4 nodes lost ann: closed by the peer"];
+        assert_eq!(texts(&mut run, 64_000)[..3], expected);
+    }
+
+    #[test]
+    fn watched_node_has_only_its_own_events() {
+        let mut run = Run::of_kind(RunKind::Watch, &["ann", "ben", "cyd"], 1_700_000_000);
+        for node in 0..3 {
+            run.started(0, node, 0);
+        }
+        run.connect(100, 0, 1, 1);
+        run.connect(100, 1, 2, 2);
+
+        let own = run.snapshot(1_000).nodes[0].events.clone().unwrap();
+        assert_eq!(own.iter().map(|event| event.text.as_str()).collect::<Vec<_>>(), ["ben joined", "started"]);
     }
 
     #[test]

@@ -486,7 +486,15 @@ fn timeline(tick: u64) -> Vec<TimelineLine> {
 fn events(tick: u64) -> Vec<Arc<RecentEvent>> {
     let event = |(ago, severity, node, text): (u64, _, Option<u32>, &str)| {
         let (at, nodes) = (seconds(tick.saturating_sub(ago)), node.into_iter().collect());
-        Arc::new(RecentEvent { at, severity, nodes, text: text.into(), reorg: None, time: rumormill_node::proto::Time(0) + at })
+        Arc::new(RecentEvent {
+            reporter: None,
+            at,
+            severity,
+            nodes,
+            text: text.into(),
+            reorg: None,
+            time: rumormill_node::proto::Time(0) + at,
+        })
     };
     let events = [
         (10, Some(Severity::Critical), Some(3), "4be19c02 was banned by n3: malformed frame"),

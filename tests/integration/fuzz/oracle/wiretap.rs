@@ -1,7 +1,7 @@
 //! Records what goes into and out of a node, and the tips that its ledger has had.
 
 use rumormill_node::chain::{BlockId, NodeId, Tip};
-use rumormill_node::proto::{Command, ConnectionId, Input, NodeBehavior, Output, State, Time};
+use rumormill_node::proto::{Command, ConnectionId, Event, Input, NodeBehavior, Output, State, Time};
 use rumormill_node::wire::{Capabilities, Message, encoded_len};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -32,6 +32,8 @@ pub(super) struct CurrentRun {
     /// When a peer last connected, or sent new headers or a part of a long message.
     pub last_progress: Time,
     pub clock_skew_ms: i64,
+    /// How often each peer was penalized or rewarded for each reason, and the sum in hundredths.
+    pub conduct: BTreeMap<NodeId, BTreeMap<String, (u64, i64)>>,
 }
 
 /// What a connection has carried, as seen from this end.
@@ -42,6 +44,10 @@ pub(super) struct Wire {
     pub last_input: Time,
     pub bytes: (u64, u64),
     pub messages: (u64, u64),
+    /// The bytes in and out for each kind.
+    pub kinds: BTreeMap<&'static str, (u64, u64)>,
+    /// When each message arrived.
+    pub arrivals: Vec<Time>,
     /// The nonce and the time of the ping that has no answer yet.
     pub ping: Option<(u64, Time)>,
     /// When the last answered ping was sent, and how long it took.
@@ -100,6 +106,8 @@ impl NodeBehavior for Wiretap {
                 self.disguise.hide_capabilities(message);
                 self.disguise.boast(message);
                 tape.note_sent(now, to, message);
+            } else if let Output::Event(event) = output {
+                tape.note_conduct(event);
             }
         }
     }
@@ -161,12 +169,13 @@ impl Tape {
                 let sent = rumormill_node::proto::shortened(message).expect("the driver has shortened it");
                 wire.bytes.1 += encoded_len(&sent) as u64;
                 wire.bytes.1 -= encoded_len(message) as u64;
+                wire.kind(&sent).1 += encoded_len(&sent) as u64;
+                wire.kind(message).1 -= encoded_len(message) as u64;
             }
             Input::Unknown { connection, bytes, .. } if let Some(wire) = run.wires.get_mut(connection) => wire.count(*bytes),
             Input::Received { connection, message, bytes } if let Some(wire) = run.wires.get_mut(connection) => {
                 wire.receive(now, message, *bytes);
-                let kind = if matches!(**message, Message::TipPong { .. }) { "pong" } else { message.kind().name() };
-                *run.kinds.entry(kind).or_default() += 1;
+                *run.kinds.entry(kind_name(message)).or_default() += 1;
 
                 self.deliveries.extend(delivered_block(input).map(|id| (id.0, wire.peer)));
                 if let Message::Transactions { transactions } = &**message {
@@ -183,9 +192,24 @@ impl Tape {
             let Some(wire) = self.run.wires.get_mut(connection) else { continue };
             wire.bytes.1 += encoded_len(message) as u64;
             wire.messages.1 += 1;
+            wire.kind(message).1 += encoded_len(message) as u64;
             if let Message::Ping { nonce, .. } = message {
                 wire.ping = Some((*nonce, now));
             }
+        }
+    }
+
+    fn note_conduct(&mut self, event: &Event) {
+        match event {
+            Event::Reputation { peer, delta, reason, .. } => {
+                let (count, sum) = self.run.conduct.entry(*peer).or_default().entry(reason.to_string()).or_default();
+                *count += 1;
+                *sum += i64::from(*delta);
+            }
+            Event::Unbanned { peer } => {
+                self.run.conduct.remove(peer);
+            }
+            _ => {}
         }
     }
 
@@ -202,6 +226,10 @@ impl Tape {
 }
 
 impl Wire {
+    fn kind(&mut self, message: &Message) -> &mut (u64, u64) {
+        self.kinds.entry(kind_name(message)).or_default()
+    }
+
     fn count(&mut self, bytes: usize) {
         self.bytes.0 += bytes as u64;
         self.messages.0 += 1;
@@ -210,6 +238,8 @@ impl Wire {
     fn receive(&mut self, now: Time, message: &Message, bytes: usize) {
         self.count(bytes);
         self.last_input = now;
+        self.arrivals.push(now);
+        self.kind(message).0 += bytes as u64;
         match message {
             Message::Pong { nonce, .. } | Message::TipPong { nonce, .. } => {
                 if let Some((_, sent)) = self.ping.take_if(|(expected, _)| expected == nonce) {
@@ -222,6 +252,10 @@ impl Wire {
             _ => {}
         }
     }
+}
+
+fn kind_name(message: &Message) -> &'static str {
+    if matches!(message, Message::TipPong { .. }) { "pong" } else { message.kind().name() }
 }
 
 /// The block whose body an input may complete.

@@ -4,6 +4,7 @@ use super::*;
 use crate::input::fault_keys::LINK_FAULT;
 use rumormill_scenario::preset::{DoubleSpend, Fault};
 use rumormill_scenario::state::diagnosis::diagnose;
+use rumormill_scenario::state::model::{NodeState, RunKind};
 use rumormill_scenario::values::{LinkChange, Selection};
 use std::time::Duration;
 
@@ -16,6 +17,8 @@ fn check_key(action: Action) {
         Action::Help => {
             act(&mut app, action);
             assert!(page(&mut app).contains("Esc closes"));
+            act(&mut app, action);
+            assert!(page(&mut app).contains("/ search"));
             act(&mut app, action);
             assert!(!page(&mut app).contains("Esc closes"));
         }
@@ -164,9 +167,9 @@ fn check_key(action: Action) {
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, action);
             press(&mut app, "reorgq");
-            assert_eq!(page(&mut app).matches("switched from").count(), 0);
+            assert_eq!(page(&mut app).matches("switched after").count(), 0);
             act(&mut app, Action::DeleteInputCharacter);
-            assert!(page(&mut app).contains("switched from"));
+            assert!(page(&mut app).contains("switched after"));
             assert!(!page(&mut app).contains(" ■ "));
         }
         Action::CommandLine => {
@@ -414,6 +417,8 @@ fn check_run_key(app: &mut App, action: Action) {
                 since: Duration::ZERO,
                 next_attempt: None,
                 has_other_chain: false,
+                last_seen: None,
+                was_lost: false,
             })];
             app.set_snapshot(Arc::new(snapshot));
             act(app, Action::Show(ViewId::Peers));
@@ -427,7 +432,7 @@ fn check_run_key(app: &mut App, action: Action) {
         Action::Ban => {
             act(app, Action::Show(ViewId::Peers));
             assert_eq!(act(app, action), None, "it opens a pop-up");
-            assert!(page(app).contains("longer each time"));
+            assert!(page(app).contains("10 s, 1 min, then 10 min"));
             act(app, Action::Decrease);
             act(app, Action::Confirm).map_or_else(
                 || panic!("no command"),
@@ -442,6 +447,7 @@ fn check_run_key(app: &mut App, action: Action) {
             let bans = &mut snapshot.nodes[3].bans;
             bans.push(rumormill_scenario::state::model::Ban { id: "ab".repeat(32), ..bans[0].clone() });
             app.set_snapshot(Arc::new(snapshot));
+            act(app, Action::First);
             assert_eq!(act(app, action), None);
             assert!(page(app).contains("select a ban first"));
             act(app, Action::Last);
@@ -480,6 +486,26 @@ fn check_run_key(app: &mut App, action: Action) {
                 _ => 262,
             };
             assert_eq!(act(app, action), seek(wanted));
+        }
+        Action::Dismiss => {
+            let controls = Abilities::default();
+            let mut snapshot = Snapshot { kind: RunKind::Watch, controls, ..Snapshot::clone(&app.ui.snapshot) };
+            snapshot.nodes[0].state = NodeState::Down;
+            app.set_snapshot(Arc::new(snapshot));
+            assert_eq!(act(app, action), Some(UserCommand::Dismiss(0)));
+        }
+        Action::NextNetwork => {
+            let named = |name: &str| Snapshot {
+                kind: RunKind::Watch,
+                network: Some(name.to_owned()),
+                controls: Abilities::default(),
+                ..snapshots::snapshot(snapshots::TICK)
+            };
+            app.set_snapshot(Arc::new(Snapshot { other_networks: vec![Arc::new(named("trial"))], ..named("lab") }));
+            for expected in ["trial", "lab"] {
+                act(app, action);
+                assert_eq!(app.ui.snapshot.network.as_deref(), Some(expected));
+            }
         }
         Action::Describe => {
             assert_eq!(act(app, action), None);

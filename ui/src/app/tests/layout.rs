@@ -1,4 +1,4 @@
-//! What happens in a run moves neither panels nor nodes.
+//! What happens in a run moves neither panels nor nodes, as long as the tables have room.
 
 use super::*;
 use rumormill_scenario::state::RunEvent;
@@ -53,30 +53,55 @@ fn problem_fork_and_new_node_move_no_panel_of_a_cluster() {
     let fork = run.snapshot(5_000);
     assert!(fork.fork().is_some());
 
-    for node in 4..12 {
-        run.started(6_000, node, 0);
-        run.connect(6_000, node, 0, node.into());
-    }
-    assert_still([("healthy", healthy), ("a problem", problem), ("a fork", fork), ("new nodes", run.snapshot(7_000))]);
+    run.started(6_000, 4, 0);
+    run.connect(6_000, 4, 0, 4);
+    assert_still([("healthy", healthy), ("a problem", problem), ("a fork", fork), ("a new node", run.snapshot(7_000))]);
 }
 
 #[test]
-fn problem_fork_and_new_peer_move_no_panel_of_a_node() {
+fn problem_and_new_peer_move_no_panel_of_a_node() {
     let mut run = Run::new(1);
     run.run_state.base.seed = None;
-    let alone = run.snapshot(100);
+    run.connect_end(50, 0, id(1), 1, Direction::Inbound);
+    let healthy = run.snapshot(100);
+    assert!(healthy.is_single() && healthy.problems.is_empty());
+
+    for peer in 2..=4 {
+        run.connect_end(1_000, 0, id(peer), peer.into(), Direction::Inbound);
+    }
+    let peers = run.snapshot(2_000);
+
+    for peer in 1..=4 {
+        run.disconnect(3_000, 0, peer, peer.into());
+    }
     let problem = run.snapshot(40_000);
-    assert!(alone.is_single() && alone.problems.is_empty() && !problem.problems.is_empty());
+    assert!(!problem.problems.is_empty());
+    assert_still([("healthy", healthy), ("peers", peers), ("a problem", problem)]);
+}
 
-    (1..10).for_each(|peer| run.connect_end(41_000, 0, id(peer), peer.into(), Direction::Inbound));
-    let peers = run.snapshot(42_000);
+#[test]
+fn table_of_peers_grows_in_steps_and_shrinks_late() {
+    let mut run = Run::new(1);
+    run.run_state.base.seed = None;
+    let mut app = App::new(Options::default());
+    let mut table_rows = |snapshot| {
+        app.set_snapshot(snapshot);
+        drawn(&mut app, 130, 40);
+        app.hits.iter().find(|(_, hit)| *hit == Hit::Panel(0)).unwrap().0.height
+    };
 
-    run.mined(43_000, 0, 101, 1);
-    (1..3).for_each(|height| run.received(44_000, 0, height, height, (1, 1)));
-    run.disconnect(44_500, 0, 2, 2);
-    let fork = run.snapshot(45_000);
-    assert_eq!(fork.chain.len(), 3);
-    assert_still([("alone", alone), ("a problem", problem), ("peers", peers), ("a stale block", fork)]);
+    let mut heights = Vec::new();
+    for peer in 1..=14 {
+        run.connect_end(100, 0, id(peer), peer.into(), Direction::Inbound);
+        heights.push(table_rows(run.snapshot(200)));
+    }
+    heights.dedup();
+    assert_eq!(heights, [7, 11, 17]);
+
+    for peer in 1..=14 {
+        run.disconnect(1_000, 0, peer, peer.into());
+    }
+    assert_eq!([30_000, 61_000].map(|millis| table_rows(run.snapshot(millis))), [17, 7]);
 }
 
 #[test]
@@ -106,7 +131,7 @@ fn added_node_and_link_move_no_node() {
 }
 
 #[test]
-fn mesh_looks_the_same_from_every_node() {
+fn dense_network_shows_the_links_of_the_selected_node() {
     let mut run = Run::new(16);
     for (number, (one, other)) in (0..).zip((0..16).flat_map(|one| (0..one).map(move |other| (one, other)))) {
         run.connect(10, one, other, number);
@@ -117,6 +142,10 @@ fn mesh_looks_the_same_from_every_node() {
     let first = page(&mut app);
     press(&mut app, "jjjjj");
     assert_eq!(app.ui.node, 5);
-    assert!(first.contains("each is linked to all"), "{first}");
-    assert_eq!(page(&mut app), first);
+    let second = page(&mut app);
+    assert!(first.contains("links of n0 (120 in all)") && second.contains("links of n5"), "{first}{second}");
+
+    let lines = |page: &str| page.chars().filter(|cell| ('\u{2801}'..='\u{28ff}').contains(cell)).collect::<String>();
+    assert_ne!(lines(&first), lines(&second));
+    assert!(lines(&first).chars().count() < 120 * 36 / 5, "most of the drawing is empty:\n{first}");
 }

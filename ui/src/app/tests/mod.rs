@@ -82,6 +82,7 @@ fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
 mod colors;
 mod details;
 mod diagram;
+mod dozen;
 mod keys;
 mod layout;
 mod payments;
@@ -411,7 +412,7 @@ fn paste_is_ignored_outside_text_fields() {
     app.handle(&Input::Paste("bl\nock\u{1b}".into()));
     assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.clone()), Some("bl ock".to_owned()));
     app.handle(&Input::Paste("x".repeat(9000)));
-    assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.len()), Some(crate::input::line::MAX_TEXT));
+    assert_eq!(app.views[0].filter(&app.ui).map(|filter| filter.len()), Some("bl ock".len()));
 }
 
 #[test]

@@ -69,8 +69,8 @@ fn peer_without_a_name_is_paid_by_its_port() {
     press(&mut app, "$8088");
     press_code(&mut app, KeyCode::Tab);
     press(&mut app, "5\n");
-    assert!(text(&drawn(&mut app, 80, 24)).contains("8088 is unknown: name a node or peer such as :8080"));
-    press_code(&mut app, KeyCode::BackTab);
+    let page = text(&drawn(&mut app, 80, 24));
+    assert!(page.contains("8088 is unknown: name a node"), "{page}");
     press_code(&mut app, KeyCode::Backspace);
     press(&mut app, "0\n");
     let page = text(&drawn(&mut app, 80, 24));

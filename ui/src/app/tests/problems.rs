@@ -29,7 +29,7 @@ fn keys_in_the_list_apply_to_the_node_of_the_problem() {
     let ban = app.ui.snapshot.problems.iter().position(|problem| problem.text.contains("banned by n3")).unwrap();
     assert!(app.ui.snapshot.problems[ban].keys.starts_with("Press 3 "));
     press(&mut app, &format!("E{}3", "j".repeat(ban)));
-    assert!(page(&mut app).contains("Banned by n3"));
+    assert!(page(&mut app).contains("Peers of n3") && page(&mut app).contains("banned for another"));
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::*;
 use rumormill_scenario::preset::Fault;
+use rumormill_scenario::state::model::{Absence, AbsentPeer};
 use rumormill_scenario::state::model::{FaultKind, Problem, ProblemKind, Subject};
 
 fn act(app: &mut App, action: Action) -> Option<UserCommand> {
@@ -90,9 +91,10 @@ fn disconnect_does_not_apply_to_another_peer() {
     let mut app = app();
     act(&mut app, Action::Show(ViewId::Peers));
     act(&mut app, Action::Down);
-    let (node, connection) = (app.ui.node, app.ui.connection);
+    let node = app.ui.node;
     let before = highlighted(&mut app);
-    let peer = app.ui.snapshot.nodes[0].peer(connection.unwrap()).unwrap().clone();
+    let peer = app.ui.snapshot.nodes[0].peers.iter().find(|peer| Some(&peer.id) == app.ui.peer.as_ref()).unwrap().clone();
+    let connection = Some(peer.connection);
     // The peer reconnects.
     update(&mut app, |snapshot| {
         for peer in snapshot.nodes[0].peers.iter_mut().filter(|peer| Some(peer.connection) == connection) {
@@ -102,9 +104,22 @@ fn disconnect_does_not_apply_to_another_peer() {
     assert_eq!(highlighted(&mut app), before);
     assert_eq!(act(&mut app, Action::Disconnect), disconnect(node, &peer));
     // The peer disconnects just before the key is pressed.
-    update(&mut app, |snapshot| snapshot.nodes[0].peers.retain(|other| other.id != peer.id));
+    update(&mut app, |snapshot| {
+        snapshot.nodes[0].peers.retain(|other| other.id != peer.id);
+        snapshot.nodes[0].absent_peers.push(Arc::new(AbsentPeer {
+            name: peer.name.clone(),
+            id: Some(peer.id.clone()),
+            address: peer.address.clone(),
+            absence: Absence::Left("it shut down".to_owned()),
+            since: Duration::ZERO,
+            next_attempt: None,
+            has_other_chain: false,
+            was_lost: false,
+            last_seen: None,
+        }));
+    });
     assert_eq!(app.perform(Action::Disconnect), None);
-    assert!(app.message.as_ref().is_some_and(|reason| reason.contains("disconnected")), "{:?}", app.message);
+    assert_eq!(app.message, Some(format!("{} is not connected", peer.name)));
 }
 
 #[test]

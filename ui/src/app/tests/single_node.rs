@@ -42,6 +42,8 @@ fn peer_that_left_says_why() {
         address: "127.0.0.1:8082".to_owned(),
         absence: Absence::Left("no answer".to_owned()),
         has_other_chain: false,
+        last_seen: None,
+        was_lost: false,
         since: now - Duration::from_secs(12),
         next_attempt: Some(now + Duration::from_secs(3)),
     }));

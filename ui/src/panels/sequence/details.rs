@@ -50,7 +50,9 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'
         paragraphs.iter().flat_map(|(text, style)| wrap(text, columns).into_iter().map(|line| (line, *style))).collect();
     let is_cut = lines.len() + usize::from(layout::Size::of(ctx.buf.area).border_rows()) > area.height.into() && !ctx.active;
     let inside = ctx.frame(area, &title, &ctx.join([Some(note), is_cut.then(|| "Enter opens it".to_owned())]));
-    for (at, position) in layout::rows(inside, scroll.visible(inside.height.into(), lines.len())) {
+    let visible = scroll.visible(inside.height.into(), lines.len());
+    ctx.mark_cut(&visible, lines.len());
+    for (at, position) in layout::rows(inside, visible) {
         ctx.line(layout::inset(at)).put(lines[position].0, lines[position].1);
     }
 }
@@ -91,7 +93,9 @@ pub(crate) fn draw_values(
     let mut writer = ctx.line(head);
     writer.left(names, "node", theme.label);
     columns.iter().for_each(|(name, columns)| _ = writer.left(*columns, name, theme.label));
-    for (at, index) in layout::rows(list, scroll.visible(list.height.into(), rows.len())) {
+    let visible = scroll.visible(list.height.into(), rows.len());
+    ctx.mark_cut(&visible, rows.len());
+    for (at, index) in layout::rows(list, visible) {
         let (name, style) = ctx.name(rows[index].0);
         let mut writer = ctx.line(at);
         writer.left(names, name, style.bold());

@@ -1,6 +1,6 @@
 //! Explains the symbols of nodes and the lines of links.
 
-use super::links::{DrawnLink, Kind};
+use super::links::{DrawnLink, Kind, is_focused};
 use crate::canvas::line_writer::width;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
@@ -73,6 +73,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink])
     let [normal, slow, cut, busy] = ctx.glyphs.set.choose(["──", "··", "╌╌", "━━"], ["---", "- -", "- -", "==="]);
     let kinds = [
         (Kind::Cut, cut, "cut"),
+        (Kind::Troubled, cut, "in trouble"),
         (Kind::Hostile, normal, "to an adversary"),
         (Kind::Punched, ctx.glyphs.set.choose("┄┄", "- -"), "punched"),
         (Kind::Slow, slow, "slow"),
@@ -80,7 +81,14 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink])
         (Kind::Flooded, busy, "busy, with an adversary"),
     ];
     let drawn = kinds.into_iter().filter(|(kind, ..)| links.iter().any(|link| link.kind == *kind));
-    let mut entries = states(ctx);
+    // It comes first, because without it the drawing would claim that the other links don't exist.
+    let mut entries = Vec::new();
+    if is_focused(ctx) {
+        let name = ctx.snapshot.node_name(ctx.ui.node);
+        let all = format::exact(ctx.snapshot.links.len() as u64);
+        entries.push((normal, Kind::Normal.style(ctx), format!("links of {name} ({all} in all)")));
+    }
+    entries.extend(states(ctx));
     entries.extend(drawn.map(|(kind, symbol, text)| (symbol, kind.style(ctx), text.to_owned())));
     let nodes = ctx.snapshot.nodes.len();
     if links.len() == nodes * (nodes - 1) / 2 && links.iter().any(|link| link.kind == Kind::Faint) {

@@ -1,11 +1,12 @@
 //! Chooses the links that the topology shows, and draws them as lines.
 
+use super::routes::{Route, Router};
 use super::{Metric, SPARSE_LINKS};
 use crate::state::RenderContext;
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Link, LinkEnd};
+use rumormill_scenario::state::model::{Link, LinkEnd, PeerTrouble, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,6 +22,10 @@ const SLOW: Duration = Duration::from_millis(25);
 pub(super) const MAX_LABELS: usize = 24;
 /// With more, the links of a dense network are faint, so that the nodes and the blocks on their way stand out.
 const MANY_LINKS: usize = 60;
+/// With more, and with more than [`SPARSE_LINKS`] for each node, they would merge into a blob.
+const LEGIBLE_LINKS: usize = 24;
+/// Straight pieces of an arc.
+const PIECES: u8 = 12;
 
 /// Later kinds are drawn over earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
@@ -36,6 +41,8 @@ pub(super) enum Kind {
     Busy,
     /// Both.
     Flooded,
+    /// One end finds the other silent, is flooded by it, or has penalized it.
+    Troubled,
     Cut,
     Selected,
 }
@@ -50,6 +57,7 @@ impl Kind {
             Self::Punched => ctx.theme.accent,
             Self::Busy => ctx.theme.hot,
             Self::Hostile | Self::Flooded | Self::Cut => ctx.theme.bad,
+            Self::Troubled => ctx.theme.warn,
             Self::Selected => ctx.theme.title,
         }
     }
@@ -62,11 +70,40 @@ pub(super) struct DrawnLink {
     pub label: Option<String>,
 }
 
+/// Whether the network is so dense that only the links of the selected node and those in trouble are drawn. A stage is about the
+/// whole network, and groups have one link that stands for many.
+pub(super) fn is_focused(ctx: &RenderContext<'_>) -> bool {
+    let Snapshot { links, nodes, layout, .. } = ctx.snapshot;
+    links.len() > LEGIBLE_LINKS.max(SPARSE_LINKS * nodes.len()) && ctx.ui.stage().is_none() && !layout.is_grouped
+}
+
+/// The pairs of nodes of which one has trouble with the other, the lower index first.
+fn troubled_pairs(snapshot: &Snapshot) -> BTreeSet<(u32, LinkEnd)> {
+    let mut pairs = BTreeSet::new();
+    for node in &snapshot.nodes {
+        for peer in &node.peers {
+            // A peer that is behind has a working link.
+            if let Some(other) = peer.node
+                && matches!(
+                    snapshot.peer_trouble(node, peer),
+                    Some(PeerTrouble::Silent(_) | PeerTrouble::Penalized | PeerTrouble::Flooding(_))
+                )
+            {
+                pairs.insert((node.index.min(other), LinkEnd::Node(node.index.max(other))));
+            }
+        }
+    }
+    pairs
+}
+
 /// The links to draw. While the sides of a partition are apart, a line between them stands for the cut links.
 pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: bool) -> Vec<DrawnLink> {
     let (snapshot, selected) = (ctx.snapshot, ctx.ui.node);
-    let (has_labels, has_many) = (snapshot.links.len() <= MAX_LABELS, snapshot.links.len() > MANY_LINKS);
-    let is_dense = has_many && snapshot.links.len() > SPARSE_LINKS * snapshot.nodes.len();
+    let is_focused = is_focused(ctx);
+    let troubled = troubled_pairs(snapshot);
+    let is_of_selected = |link: &Link| link.from == selected || link.to == LinkEnd::Node(selected);
+    let has_many = snapshot.links.len() > MANY_LINKS;
+    let is_dense = has_many && !is_focused && snapshot.links.len() > SPARSE_LINKS * snapshot.nodes.len();
     let is_mesh = is_dense && snapshot.links.len() >= snapshot.nodes.len() * (snapshot.nodes.len() - 1) / 2;
     let subject = ctx.ui.stage().and_then(|stage| stage.subject);
     let is_of_subject = |link: &Link| subject.map(|node| link.from == node || link.to == LinkEnd::Node(node));
@@ -82,6 +119,9 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
         // All members of a class report to the dashboard, n0. That would hide how they are linked.
         let is_report = snapshot.ranking.is_some() && link.from == 0;
         let [first, second] = [ends.0, ends.1].map(group);
+        if is_focused && !is_report {
+            return is_of_selected(link) || link.cut || troubled.contains(&(link.from, link.to));
+        }
         // Of many links between two groups, one stands for all.
         let is_bundled = has_many && snapshot.layout.is_grouped && first != second;
         let is_usual = if is_bundled { joined_groups.insert((first.min(second), first.max(second))) } else { !is_report };
@@ -104,11 +144,13 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
                 if is_hostile(ends.0) || is_hostile(ends.1) { Kind::Flooded } else { Kind::Busy }
             }
             _ if is_hostile(ends.0) != is_hostile(ends.1) => Kind::Hostile,
+            _ if troubled.contains(&(link.from, link.to)) => Kind::Troubled,
             _ if link.is_punched => Kind::Punched,
             _ if is_dense && !snapshot.layout.is_grouped => Kind::Faint,
             _ if latency(link).is_some_and(|latency| latency > slow) => Kind::Slow,
             _ => Kind::Normal,
         };
+        let has_labels = snapshot.links.len() <= MAX_LABELS || is_focused && is_of_selected(link);
         let label = match metric {
             Metric::Bandwidth if has_labels && !link.cut => Some(format::rate(link.rate)),
             Metric::Rtt if has_labels && !link.cut => link.rtt.map(format::millis),
@@ -133,22 +175,32 @@ fn ends(ctx: &RenderContext<'_>, link: &Link) -> Option<(usize, usize)> {
     Some((ctx.snapshot.position(link.from)?, to))
 }
 
-/// Draws the links between these cells.
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], cell: impl Fn(usize) -> (u16, u16)) {
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], router: &Router<'_>) {
     let mut dots = Dots::new(area);
     for link in links {
-        draw_line(&mut dots, area, cell(link.ends.0), cell(link.ends.1), link.kind);
+        draw_route(&mut dots, area, &router.route(link.ends.0, link.ends.1), link.kind);
     }
     let styles: Vec<Style> = Kind::VARIANTS.iter().map(|kind| kind.style(ctx)).collect();
     dots.paint(ctx.buf, ctx.glyphs.set, |rank| styles[usize::from(rank)]);
 }
 
-fn draw_line(dots: &mut Dots, area: Rect, from: (u16, u16), to: (u16, u16), kind: Kind) {
-    let dot = |(x, y): (u16, u16)| (i32::from(x.saturating_sub(area.x)) * 2, i32::from(y.saturating_sub(area.y)) * 4 + 1);
-    let (from, to) = (dot(from), dot(to));
+fn draw_route(dots: &mut Dots, area: Rect, route: &Route, kind: Kind) {
+    let pieces = if route.is_straight() { 1 } else { PIECES };
+    let dot = |piece: u8| {
+        let (x, y) = route.point(f64::from(piece) / f64::from(pieces));
+        (((x - f64::from(area.x)) * 2.0).round() as i32, ((y - f64::from(area.y)) * 4.0).round() as i32 + 1)
+    };
+    for piece in 0..pieces {
+        draw_line(dots, dot(piece), dot(piece + 1), kind);
+    }
+}
+
+fn draw_line(dots: &mut Dots, from: (i32, i32), to: (i32, i32), kind: Kind) {
     let is_flat = (to.0 - from.0).abs() > (to.1 - from.1).abs();
-    // A cut link omits every other cell, a slow or faint one has every third dot, and a punched one every other dot.
+    // A troubled link has short dashes and a cut one long ones. A slow or faint one has every third dot, and a punched one every other.
     let keep = |x: i32, y: i32| match (kind, is_flat) {
+        (Kind::Troubled, true) => x % 4 < 2,
+        (Kind::Troubled, false) => y % 4 < 2,
         (Kind::Cut, true) => x / 2 % 2 == 0,
         (Kind::Cut, false) => y / 4 % 2 == 0,
         (Kind::Slow | Kind::Faint, true) => x % 3 == 0,

@@ -3,6 +3,7 @@
 mod legend;
 mod links;
 mod places;
+mod routes;
 
 pub(super) use legend::draw_states;
 
@@ -16,6 +17,7 @@ use links::{DrawnLink, MAX_LABELS};
 use places::{Place, Places};
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
+use routes::Router;
 use rumormill_scenario::state::model::{Layout, Node, NodeState, Snapshot};
 use std::collections::BTreeMap;
 use strum::VariantArray;
@@ -96,13 +98,15 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, planned: usize, metric:
     let (theme, snapshot, spread) = (ctx.theme, ctx.snapshot, &ctx.ui.spread);
     let note = match metric {
         _ if let Some(colors) = colors => format!("colors: {}", colors.name),
-        Metric::Bandwidth | Metric::Rtt if snapshot.links.len() > MAX_LABELS => "too many links to label".to_owned(),
+        Metric::Bandwidth | Metric::Rtt if snapshot.links.len() > MAX_LABELS && !links::is_focused(ctx) => {
+            "too many links to label".to_owned()
+        }
         Metric::Bandwidth => "links: bandwidth".to_owned(),
         Metric::Rtt => "links: ping".to_owned(),
         Metric::Off => spread.title(&snapshot.clock).unwrap_or_default(),
     };
     let inside = ctx.frame(area, "Network", &note);
-    let (drawing, legend) = layout::bottom(inside, u16::from(inside.height >= 9 || colors.is_some()));
+    let (drawing, legend) = layout::bottom(inside, u16::from(inside.height >= 9 || colors.is_some() || links::is_focused(ctx)));
     // A large drawing does not touch its frame.
     let drawing = drawing.inner(Margin::new(drawing.width / 24, drawing.height / 14));
     let is_grouped = snapshot.layout.is_grouped;
@@ -122,19 +126,21 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, planned: usize, metric:
         Places::new(snapshot, planned, &ctx.ui.summary.sides, layout::top(drawing, is_grouped.into()).1, &columns);
 
     let links = links::choose(ctx, metric, !dividers.is_empty());
-    links::draw(ctx, drawing, &links, |end| places[end].cell);
+    let router = Router::new(drawing, &places);
+    links::draw(ctx, drawing, &links, &router);
     for (x, row) in dividers.iter().flat_map(|x| (0..drawing.height).map(move |row| (*x, row))) {
         let symbol = ctx.glyphs.set.choose("╏", "#");
         ctx.line(Rect::new(x, drawing.y + row, 1, 1).intersection(drawing)).put(symbol, theme.bad);
     }
-    draw_labels(ctx, drawing, &links, &places);
+    draw_labels(ctx, drawing, &links, &places, &router);
     if is_grouped {
         draw_groups(ctx, drawing, &places);
     }
     for (from, to, share) in spread.in_transit() {
         let Some((from, to)) = snapshot.position(from).zip(snapshot.position(to)) else { continue };
         // Beside the nodes, which are drawn later.
-        let (cell, symbol) = (between(places[from].cell, places[to].cell, 0.08 + 0.84 * share), ctx.glyphs.message);
+        let cell = router.route(from, to).cell(0.08 + 0.84 * share);
+        let symbol = ctx.glyphs.message;
         ctx.line(cell).put(symbol, theme.title);
     }
     for (peer, place) in snapshot.external_peers.iter().zip(&places[snapshot.nodes.len()..]) {
@@ -168,8 +174,8 @@ fn draw_node(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, place: &Place
     // A stage needs no selection until somebody chooses a node.
     let is_chosen = ctx.ui.stage().is_none_or(|stage| stage.subject.is_some() || ctx.ui.node != 0);
     if node.index == ctx.ui.node && ctx.snapshot.nodes.len() > 1 && is_chosen {
-        // A tint would hardly show behind a symbol without its name.
-        if label.width > 1 { ctx.highlight_row(label) } else { ctx.highlight(label) }
+        ctx.buf.set_style(label, name_style.bold());
+        ctx.highlight(label);
     }
     ctx.hit(label, Hit::Node(node.index));
 }
@@ -204,10 +210,11 @@ fn draw_groups(ctx: &mut RenderContext<'_>, area: Rect, places: &[Place]) {
 }
 
 /// Writes the label of each link near its middle. Without a free place, it is left out.
-fn draw_labels(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], places: &[Place]) {
+fn draw_labels(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], places: &[Place], router: &Router<'_>) {
     let mut taken: Vec<Rect> = places.iter().map(|place| place.label).collect();
     for (label, (from, to)) in links.iter().filter_map(|link| Some((link.label.as_ref()?, link.ends))) {
-        let place = |share| label_area(area, between(places[from].cell, places[to].cell, share), width(label) as u16);
+        let route = router.route(from, to);
+        let place = |share| label_area(area, route.cell(share), width(label) as u16);
         let is_free = |place: &Rect| {
             let with_gap = Rect { x: place.x.saturating_sub(1), width: place.width + 2, ..*place };
             taken.iter().all(|other| !other.intersects(with_gap))
@@ -218,13 +225,6 @@ fn draw_labels(ctx: &mut RenderContext<'_>, area: Rect, links: &[DrawnLink], pla
             taken.push(place);
         }
     }
-}
-
-/// The cell at a share of the way from one cell to another.
-fn between(from: (u16, u16), to: (u16, u16), share: f64) -> Rect {
-    let x = f64::from(from.0) + (f64::from(to.0) - f64::from(from.0)) * share;
-    let y = f64::from(from.1) + (f64::from(to.1) - f64::from(from.1)) * share;
-    Rect::new(x.round() as u16, y.round() as u16, 1, 1)
 }
 
 /// The area of a label around a cell.

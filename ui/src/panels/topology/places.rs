@@ -1,7 +1,7 @@
 //! Finds a cell of the screen for each node: from the layout of the run or on an ellipse, and apart for the sides of a partition.
 
 use ratatui::layout::Rect;
-use rumormill_scenario::state::model::{Layout, Snapshot};
+use rumormill_scenario::state::model::{Layout, RunKind, Snapshot};
 use std::f64::consts::TAU;
 
 /// How far a node may move from its place to find room for its label, in rows and columns. The nearest come first.
@@ -79,8 +79,8 @@ fn points(snapshot: &Snapshot, planned: usize) -> Vec<Point> {
     let slots =
         snapshot.nodes.iter().map(|node| node.index as usize).chain((first_external..).take(snapshot.external_peers.len()));
     let mut slots: Vec<usize> = slots.collect();
-    // Nodes that have left keep their places only as long as they are few.
-    if slots.last().is_some_and(|last| *last >= slots.len() + MAX_GAPS) {
+    // Nodes that have left keep their places only as long as they are few. Watched nodes share their numbers with other networks.
+    if snapshot.kind == RunKind::Watch || slots.last().is_some_and(|last| *last >= slots.len() + MAX_GAPS) {
         slots = (0..slots.len()).collect();
     }
     while slots.last().is_some_and(|last| *last >= points.len()) {

@@ -7,9 +7,10 @@ use crate::state::model::{Node, Outbox, Peer, TrafficSample};
 use crate::state::topics::bounded::{increase, push_bounded};
 use crate::state::topics::context::Context;
 use crate::state::topics::time::RunTime;
-use rumormill_node::proto::{ConnectionId, Event, KindCount, PeerTraffic};
+use rumormill_node::proto::{ConnectionId, Event, KindCount, KindTraffic, PeerTraffic};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -44,6 +45,9 @@ pub(crate) struct LinkTraffic {
     receipt: Option<Duration>,
     outbox: Outbox,
     losses: Losses,
+    heard_at: Option<RunTime>,
+    kinds: Option<Arc<[KindTraffic]>>,
+    requests: Option<(u64, u64)>,
 }
 
 impl Traffic {
@@ -60,7 +64,7 @@ impl Traffic {
             }
             Event::Disconnected { connection, traffic, .. } => {
                 if let Some(mut link) = self.links.remove(connection) {
-                    link.count(traffic, totals);
+                    link.count(at, traffic, totals);
                 }
             }
             Event::TrafficStats { peers, duplicates, messages, peer_bandwidth, .. } => {
@@ -69,6 +73,10 @@ impl Traffic {
                 increase(&mut totals.duplicates, duplicates.saturating_sub(self.duplicates));
                 self.duplicates = *duplicates;
                 self.peer_bandwidth = *peer_bandwidth;
+            }
+            Event::PeerMessages { connection, kinds, requests } if let Some(link) = self.links.get_mut(connection) => {
+                link.kinds = Some(kinds.iter().take(KINDS).cloned().collect());
+                link.requests = Some(*requests);
             }
             Event::Outbox { connection, stats } if let Some(link) = self.links.get_mut(connection) => {
                 increase(&mut totals.drops, stats.dropped.saturating_sub(link.outbox.dropped));
@@ -90,7 +98,7 @@ impl Traffic {
         self.begin_second();
         for counters in peers {
             if let Some(link) = self.links.get_mut(&ConnectionId(counters.connection)) {
-                link.count(counters, totals);
+                link.count(at, counters, totals);
             }
         }
         self.end_second();
@@ -222,11 +230,19 @@ impl Traffic {
 }
 
 impl LinkTraffic {
-    fn count(&mut self, counters: &PeerTraffic, totals: &mut TrafficTotals) {
+    /// A copy with the final counters of a connection that has ended.
+    pub(crate) fn closed(&self, at: RunTime, counters: &PeerTraffic) -> Self {
+        let mut link = self.clone();
+        link.count(at, counters, &mut TrafficTotals::default());
+        link
+    }
+
+    fn count(&mut self, at: RunTime, counters: &PeerTraffic, totals: &mut TrafficTotals) {
         let PeerTraffic { bytes_in, bytes_out, messages_in, messages_out, rate_used, receipt, .. } = *counters;
         let before = std::mem::replace(&mut self.total, TrafficSample { bytes_in, bytes_out, messages_in, messages_out });
         self.rate_used = rate_used;
         self.receipt = receipt;
+        self.heard_at = counters.quiet_ms.map(|millis| at - Duration::from_millis(millis));
 
         let new = TrafficSample {
             bytes_in: bytes_in.saturating_sub(before.bytes_in),
@@ -250,7 +266,11 @@ impl LinkTraffic {
         self.losses.recent()
     }
 
-    fn fill(&self, peer: &mut Peer) {
+    pub(crate) fn fill(&self, peer: &mut Peer) {
+        peer.heard_at = self.heard_at.map(RunTime::output);
+        peer.kinds.clone_from(&self.kinds);
+        peer.requests = self.requests;
+        peer.message_rate = self.rate.messages_in;
         peer.bytes = (self.total.bytes_in, self.total.bytes_out);
         peer.messages = (self.total.messages_in, self.total.messages_out);
         peer.rate = (self.rate.bytes_in, self.rate.bytes_out);

@@ -111,8 +111,9 @@ impl Connections {
                 open.facts.height = *height;
             }
             Event::Disconnected { connection, .. } => self.close(context.at, *connection),
-            Event::Reputation { connection, delta, value, reason, .. } if let Some(open) = self.open.get_mut(connection) => {
-                open.reputation.add(Change { at: context.at, delta: *delta, value: *value, reason: reason.to_string() });
+            Event::Reputation { connection, peer, delta, value, reason } => {
+                let change = Change { at: context.at, delta: *delta, value: *value, reason: reason.to_string() };
+                self.change_reputation(*connection, *peer, change);
             }
             // The node forgets the reputation too.
             Event::Unbanned { peer } => self.remembered.retain(|(id, _)| id != peer),
@@ -178,6 +179,15 @@ impl Connections {
         self.open.get_mut(&connection).map(|open| &mut open.facts)
     }
 
+    /// A block or a payment can turn out to be invalid after its sender has left.
+    fn change_reputation(&mut self, connection: ConnectionId, peer: NodeId, change: Change) {
+        let open = self.open.get_mut(&connection).map(|open| &mut open.reputation);
+        let remembered = self.remembered.iter_mut().find(|(id, _)| *id == peer).map(|(_, reputation)| reputation);
+        if let Some(reputation) = open.or(remembered) {
+            reputation.add(change);
+        }
+    }
+
     fn set_reputations(&mut self, at: RunTime, peers: &[PeerTraffic]) {
         for peer in peers {
             if let Some((open, value)) = self.open.get_mut(&ConnectionId(peer.connection)).zip(peer.reputation) {
@@ -196,11 +206,11 @@ impl Connections {
         }
     }
 
-    pub(super) fn has_peer(&self, id: NodeId) -> bool {
+    pub(crate) fn has_peer(&self, id: NodeId) -> bool {
         self.open.values().any(|open| open.is_ready() && open.id() == id)
     }
 
-    pub(super) fn has_peer_at(&self, address: SocketAddr) -> bool {
+    pub(crate) fn has_peer_at(&self, address: SocketAddr) -> bool {
         self.open.values().any(|open| open.is_ready() && open.address() == address)
     }
 
@@ -299,7 +309,7 @@ impl Connection {
         self.node
     }
 
-    pub(super) const fn address(&self) -> SocketAddr {
+    pub(crate) const fn address(&self) -> SocketAddr {
         self.address.get()
     }
 
@@ -331,7 +341,7 @@ impl Connection {
         self.reputation.last_change()
     }
 
-    fn output(&self, connection: ConnectionId, now: RunTime) -> Peer {
+    pub(crate) fn output(&self, connection: ConnectionId, now: RunTime) -> Peer {
         let facts = &self.facts;
         let mut peer = Peer {
             connection: connection.0,

@@ -1,7 +1,7 @@
 //! How a node finds peers: its address book, its dials, and whether others can dial it.
 
-use super::absent::is_other_chain;
 use super::connections::Connections;
+use super::endings::is_other_chain;
 use crate::state::limits::COUNTERS;
 use crate::state::model::{self, Dials, KnownAddress, Node, Reachability};
 use crate::state::topics::bounded::{increase, saturating_u32};

@@ -1,5 +1,6 @@
 //! The reputation of a peer, and how it came about.
 
+use super::reputation_sums::Sums;
 use crate::state::limits::{PENALTY_SUMS, REPUTATION_CHANGES, REPUTATION_WINDOW};
 use crate::state::model::{self, Peer, ReputationChange};
 use crate::state::topics::bounded::{increase, push_bounded};
@@ -16,6 +17,7 @@ pub(super) struct Reputation {
     unlisted: Vec<Penalties>,
     /// The value in the node's last reading, unless it has changed since.
     reading: Option<(RunTime, i32)>,
+    sums: Option<Sums>,
 }
 
 /// The numbers are in hundredths.
@@ -40,6 +42,9 @@ struct Penalties {
 impl Reputation {
     pub(super) fn add(&mut self, change: Change) {
         let now = change.at;
+        let (then, before) = self.last_known().unwrap_or((now, 0));
+        self.sums.get_or_insert_default().add_change(before, now.since(then), &change);
+
         if self.changes.len() >= REPUTATION_CHANGES
             && let Some(oldest) = self.changes.pop()
             && oldest.delta < 0
@@ -51,8 +56,16 @@ impl Reputation {
         self.unlisted.retain(|penalties| now.since(penalties.at) <= REPUTATION_WINDOW);
     }
 
-    pub(super) const fn set(&mut self, at: RunTime, value: i32) {
+    pub(super) fn set(&mut self, at: RunTime, value: i32) {
+        if let Some((then, before)) = self.last_known() {
+            self.sums.get_or_insert_default().add_decay(before, at.since(then), value);
+        }
         self.reading = Some((at, value));
+    }
+
+    /// The last value that the node has reported, and when.
+    fn last_known(&self) -> Option<(RunTime, i32)> {
+        self.reading.or(self.last_change().map(|last| (last.at, last.value)))
     }
 
     fn sum_up(&mut self, Change { at, delta, reason, .. }: Change) {
@@ -71,9 +84,11 @@ impl Reputation {
     }
 
     pub(super) fn fill(&self, peer: &mut Peer, now: RunTime) {
-        let Some((at, value)) = self.reading.or(self.last_change().map(|last| (last.at, last.value))) else { return };
+        let Some((at, value)) = self.last_known() else { return };
         // It decays between two reports.
-        peer.reputation = points(decayed(value, now.since(at)));
+        let current = decayed(value, now.since(at));
+        peer.reputation = points(current);
+        peer.reputation_terms = self.sums.as_ref().unwrap_or(&Sums::default()).terms(value, current);
         peer.reputation_history = self.changes.iter().map(Change::output).collect();
         peer.unlisted_penalties = self.unlisted.iter().rev().map(Penalties::output).collect();
     }

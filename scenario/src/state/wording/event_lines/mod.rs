@@ -22,7 +22,7 @@
 //! | transaction-accepted | if submitted to this node | yes |
 //! | sync | when the phase changes, and every 2 s; as a bar on a terminal | every 2 s |
 //! | tip-changed, addresses-received, published, dropped | no | yes |
-//! | round-trip, peer-height, peer-tip, request-sent, mining, next-block, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
+//! | round-trip, peer-height, peer-tip, peer-messages, request-sent, mining, next-block, transfers, downloads, traffic-stats, outbox, loss, protocol-message | no | no |
 //!
 //! Blocks received during synchronization are not printed, only its progress. Faults are text lines. A missed expectation or a violated
 //! agreement has a line in both formats (JSON: `"event":"failure"` with `text`).

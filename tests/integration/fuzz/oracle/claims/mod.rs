@@ -4,6 +4,7 @@
 
 mod chain;
 mod payments;
+mod peer_details;
 mod peers;
 mod problems;
 mod sync;
@@ -43,9 +44,13 @@ pub(super) enum Claim {
     HeightBound,
     Ping,
     Silence,
+    LastHeard,
+    PeerBehind,
     Reputation,
+    ReputationTerms,
     Bans,
     Traffic,
+    TrafficByKind,
     AddressBook,
     InSync,
     Ready,

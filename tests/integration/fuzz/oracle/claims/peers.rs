@@ -3,7 +3,7 @@
 use super::super::truth::Fact;
 use super::super::views::Viewer;
 use super::super::wiretap::Wire;
-use super::{Claim, Examination, NEWS, SAMPLE, Subject};
+use super::{Claim, Examination, NEWS, SAMPLE, Subject, peer_details};
 use rumormill_node::proto::ConnectionId;
 use rumormill_scenario::state::model::{DialState, Peer};
 use std::collections::BTreeSet;
@@ -30,6 +30,8 @@ pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>) {
 
         let reputation = f64::from(real.reputation(&wire.peer, truth.now())) / 100.0;
         exam.expect_eq(Claim::Reputation, index, "the reputation", peer.reputation, reputation);
+
+        peer_details::check(exam, subject, peer, wire);
     }
 
     absences(exam, subject);

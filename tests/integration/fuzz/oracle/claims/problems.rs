@@ -52,6 +52,10 @@ fn node_has_cause(exam: &Examination<'_>, problem: &Problem, shown: u32) -> Opti
     let is_higher = |other: u32| truth.node(other).is_some_and(|other| other.ledger().tip().height > node.ledger().tip().height);
 
     Some(match (&problem.kind, peer) {
+        (ProblemKind::PeerSilent, Some(peer)) => {
+            let mut wires = truth.tape(index).run.wires.values().filter(|wire| truth.index(&wire.peer) == peer);
+            wires.any(|wire| wire.ping.is_some())
+        }
         (ProblemKind::NodeDown, _) => false,
         (ProblemKind::NodePaused, _) => truth.holds(Fact::Paused(index)),
         _ if truth.holds(Fact::Paused(index)) || !is_current => return None,

@@ -173,6 +173,28 @@ impl BlockTree {
         self.has_changed |= self.tips.remove(&node).is_some();
     }
 
+    /// Drops the highest block and all that are related to it, if none of them is the tip of a running node. Otherwise a chain that was
+    /// reset would be hidden below the old one.
+    pub(crate) fn forget_abandoned_chain(&mut self) {
+        let Some(highest_tip) = self.tips.values().map(|(height, _)| *height).max() else { return };
+
+        // A parent comes before its children.
+        let mut roots = Vec::with_capacity(self.blocks.len());
+        for position in 0..self.blocks.len() {
+            roots.push(self.parent(position).map_or(position, |parent| roots[parent]));
+        }
+        let tips = self.tips.values().filter_map(|(height, id)| self.position(*height, id));
+        let followed: BTreeSet<usize> = tips.map(|position| roots[position]).collect();
+        if roots.last().is_none_or(|highest| followed.contains(highest)) {
+            return;
+        }
+
+        let blocks = std::mem::take(&mut self.blocks).into_iter().zip(roots);
+        self.blocks = blocks.filter(|(_, root)| followed.contains(root)).map(|(block, _)| block).collect();
+        self.top = highest_tip;
+        self.has_changed = true;
+    }
+
     pub(crate) fn rename(&mut self, ids: &BTreeSet<NodeId>, names: &Names) {
         for known in &mut self.blocks {
             known.block.rename(ids, names);

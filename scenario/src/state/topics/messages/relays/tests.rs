@@ -237,7 +237,7 @@ fn reorg_is_listed() {
     let relay = &snapshot.relays[0];
     assert_eq!((relay.kind, relay.path.as_slice()), (RelayKind::Reorg, ["n3".to_owned()].as_slice()));
     // Without the blocks, the ids of the tips name the branches.
-    assert_eq!(relay.note, "switched from b000 to b000, depth 2");
+    assert_eq!(relay.note, "switched after block 9, depth 2");
     assert_eq!(snapshot.totals.reorgs, 1);
 }
 
@@ -311,7 +311,7 @@ fn reorg_names_branches_by_id_once_its_letters_are_reused() {
     assert_eq!(run.snapshot(4_000).reorgs[0].names(), ["A", "B"]);
     run.mined(5_000, 0, 206, 6);
     run.mined(5_000, 5, 306, 6);
-    assert_eq!(run.snapshot(6_000).reorgs[0].names(), ["b000", "b000"]);
+    assert_eq!(run.snapshot(6_000).reorgs[0].names(), ["b0000065", "b00000c9"]);
 }
 
 #[test]

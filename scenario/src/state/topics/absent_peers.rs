@@ -1,15 +1,15 @@
 //! The peers that a node isn't connected to: those that it dials, and those that left.
 
-use super::connections::{Connection, Connections};
-use crate::state::limits::ABSENT_PEERS;
-use crate::state::model::{self, Absence, Node};
+use crate::state::limits::{FORMER_PEERS, UNREACHED_PEERS};
+use crate::state::model::{self, Absence, Node, Peer};
 use crate::state::topics::context::Context;
+use crate::state::topics::messages::{LinkTraffic, Traffic};
 use crate::state::topics::names::address_name;
 use crate::state::topics::output::Shared;
+use crate::state::topics::peers::{Connection, Connections, is_orderly, is_other_chain, why_left};
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::NodeId;
-use rumormill_node::proto::{DialError, DisconnectReason, Event};
-use rumormill_node::wire::{ErrorCode, GoodbyeReason};
+use rumormill_node::proto::{ConnectionId, DialError, DisconnectReason, Event};
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 
@@ -26,11 +26,21 @@ struct AbsentPeer {
     since: RunTime,
     next_attempt: Option<RunTime>,
     has_other_chain: bool,
+    last_seen: Option<Box<LastSeen>>,
+    was_lost: Option<bool>,
+}
+
+/// A connection at the moment when it ended.
+#[derive(Clone, Serialize, Deserialize)]
+struct LastSeen {
+    number: ConnectionId,
+    connection: Connection,
+    traffic: LinkTraffic,
 }
 
 impl AbsentPeers {
-    /// `connections` are those from before the event.
-    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, connections: &Connections) {
+    /// `connections` and `links` are those from before the event.
+    pub(crate) fn apply(&mut self, context: &Context<'_>, event: &Event, connections: &Connections, links: &Traffic) {
         let at = context.at;
         match event {
             Event::Started { .. } => self.0.clear(),
@@ -53,11 +63,14 @@ impl AbsentPeers {
             }
             Event::AddressForgotten { address } => self.remove(*address),
             Event::NewPeer { peer, address, .. } => self.0.retain(|known| known.id != Some(*peer) && known.address != *address),
-            Event::Disconnected { connection, address, reason, .. } if let Some(closed) = connections.get(*connection) => {
+            Event::Disconnected { connection, address, reason, traffic, .. }
+                if let Some(closed) = connections.get(*connection) =>
+            {
                 if connections.is_duplicate(*connection) {
                     self.remove(closed.address());
                 } else if closed.is_ready() {
-                    self.note_departure(at, closed, reason);
+                    let traffic = links.link(*connection).map(|link| link.closed(at, traffic)).unwrap_or_default();
+                    self.note_departure(at, LastSeen { number: *connection, connection: closed.clone(), traffic }, reason);
                 } else if closed.is_outbound() && !connections.has_peer_at(*address) {
                     self.note_failed_handshake(at, *address, reason);
                 }
@@ -66,9 +79,14 @@ impl AbsentPeers {
         }
     }
 
-    fn note_departure(&mut self, at: RunTime, closed: &Connection, reason: &DisconnectReason) {
-        let peer = AbsentPeer::new(at, closed.address(), Absence::Left(why_left(reason)));
-        self.insert(AbsentPeer { name: closed.name().to_owned(), id: Some(closed.id()), ..peer });
+    fn note_departure(&mut self, at: RunTime, last_seen: LastSeen, reason: &DisconnectReason) {
+        let closed = &last_seen.connection;
+        let mut peer = AbsentPeer::new(at, closed.address(), Absence::Left(why_left(reason)));
+        closed.name().clone_into(&mut peer.name);
+        peer.id = Some(closed.id());
+        peer.was_lost = Some(!is_orderly(reason));
+        peer.last_seen = Some(Box::new(last_seen));
+        self.insert(peer);
     }
 
     fn note_failed_handshake(&mut self, at: RunTime, address: SocketAddr, reason: &DisconnectReason) {
@@ -96,12 +114,13 @@ impl AbsentPeers {
     }
 
     fn insert(&mut self, peer: AbsentPeer) {
+        let is_former = peer.id.is_some();
         self.remove(peer.address);
         self.0.insert(0, Shared::new(peer));
 
-        if self.0.len() > ABSENT_PEERS {
-            // Addresses from other nodes are often dead, and must not displace the peers that the node had.
-            let oldest = self.0.iter().rposition(|known| known.id.is_none()).unwrap_or(ABSENT_PEERS);
+        let limit = if is_former { FORMER_PEERS } else { UNREACHED_PEERS };
+        let mut alike = self.0.iter().enumerate().filter(|(_, known)| known.id.is_some() == is_former);
+        if let Some((oldest, _)) = alike.nth(limit) {
             self.0.remove(oldest);
         }
     }
@@ -121,7 +140,17 @@ impl AbsentPeers {
 
 impl AbsentPeer {
     fn new(since: RunTime, address: SocketAddr, absence: Absence) -> Self {
-        Self { name: address_name(address), id: None, address, absence, since, next_attempt: None, has_other_chain: false }
+        Self {
+            name: address_name(address),
+            id: None,
+            address,
+            absence,
+            since,
+            next_attempt: None,
+            has_other_chain: false,
+            last_seen: None,
+            was_lost: None,
+        }
     }
 
     fn output(&self) -> model::AbsentPeer {
@@ -133,18 +162,18 @@ impl AbsentPeer {
             since: self.since.output(),
             next_attempt: self.next_attempt.map(RunTime::output),
             has_other_chain: self.has_other_chain,
+            was_lost: self.was_lost == Some(true),
+            last_seen: self.last_seen.as_ref().map(|last_seen| Box::new(last_seen.output(self.since))),
         }
     }
 }
 
-/// Whether one of the two ends has found that they are on different chains.
-pub(super) const fn is_other_chain(reason: &DisconnectReason) -> bool {
-    matches!(reason, DisconnectReason::WrongChain { .. } | DisconnectReason::Refused { code: ErrorCode::WrongChain, .. })
-}
-
-/// Why a connection ended, with few words for the most common reason.
-pub(crate) fn why_left(reason: &DisconnectReason) -> String {
-    if *reason == DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown) { "it shut down".to_owned() } else { reason.to_string() }
+impl LastSeen {
+    fn output(&self, at: RunTime) -> Peer {
+        let mut peer = self.connection.output(self.number, at);
+        self.traffic.fill(&mut peer);
+        peer
+    }
 }
 
 #[cfg(test)]
@@ -153,6 +182,23 @@ mod tests {
     use crate::testing::run::{Run, id};
     use rumormill_node::proto::Direction;
     use std::time::Duration;
+
+    #[test]
+    fn neither_former_peers_nor_dead_addresses_displace_the_others() {
+        let mut run = Run::new(1);
+        for peer in 1..=FORMER_PEERS as u32 + 1 {
+            run.connect_end(100, 0, id(peer), peer.into(), Direction::Inbound);
+            run.disconnect(200, 0, peer, peer.into());
+        }
+        for port in 0..=UNREACHED_PEERS as u16 {
+            run.event(300, 0, Event::Connecting { address: ([10, 0, 0, 1], port).into() });
+        }
+
+        let snapshot = run.snapshot(400);
+        let (former, unreached): (Vec<_>, Vec<_>) = snapshot.nodes[0].absent_peers.iter().partition(|peer| peer.id.is_some());
+        assert_eq!((former.len(), unreached.len()), (FORMER_PEERS, UNREACHED_PEERS));
+        assert!(former.iter().all(|peer| peer.last_seen.as_ref().is_some_and(|seen| Some(&seen.id) == peer.id.as_ref())));
+    }
 
     #[test]
     fn peer_that_left_is_listed_until_it_returns() {

@@ -1,4 +1,6 @@
-//! The help page: all keys, the words that one needs, and symbols.
+//! The help: first the keys that work here, and then all keys, the words that one needs, and symbols.
+
+mod short;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{width, wrap};
@@ -24,6 +26,10 @@ const TEXT: usize = 3;
 /// The help page while it is open.
 #[derive(Default)]
 pub(crate) struct Help {
+    /// The user has gone on from the short list to the full one.
+    pub is_full: bool,
+    /// Whether the panel with the focus has a filter.
+    pub can_filter: bool,
     pub scroll: Scroll,
     /// Only words and keys whose description contains this text are shown.
     pub search: String,
@@ -32,6 +38,10 @@ pub(crate) struct Help {
 impl Help {
     /// Draws the page. The keys of the view that it was opened in come first.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, view: ViewId) {
+        if !self.is_full {
+            return short::draw(ctx, area, view, self.can_filter, &mut self.scroll);
+        }
+
         let keys = ctx.glyphs.set.choose("↑↓ scroll", "Up/Down scroll");
         let separator = ctx.glyphs.separator;
         let search = filter_note(&self.search).unwrap_or("/ search".to_owned());
@@ -56,6 +66,7 @@ impl Help {
 
         let height = usize::from(inside.height);
         let visible = self.scroll.visible(height * usize::from(columns), lines.len());
+        ctx.mark_cut(&visible, lines.len());
         let (first, second) = layout::left(inside, width);
         for (row, HelpLine { indent, parts }) in lines[visible].iter().enumerate() {
             let column = if row < height { first } else { second };
@@ -94,7 +105,7 @@ fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str
     let (theme, set) = (ctx.theme, ctx.glyphs.set);
     let is_met = |requires: Requires| requires.is_met(ctx.snapshot);
     let is_enabled = |binding: &&KeyBinding| {
-        is_met(binding.requires) && (!matches!(binding.scope, Scope::PopUp | Scope::Number) || is_met(Requires::Faults))
+        is_met(binding.requires) && (!matches!(binding.scope, Scope::PopUp | Scope::Number) || is_met(Requires::Peers))
     };
     let is_found = |binding: &&KeyBinding| {
         [binding.name, binding.help, &binding.key_labels(set)].into_iter().any(|text| contains(text, search))

@@ -1,0 +1,132 @@
+//! Decides what is wrong with a connected peer.
+
+use super::{Node, Peer, ReputationCause, ReputationTerm, Snapshot};
+use crate::state::limits::{LAG_BLOCKS, PEER_LAG_GRACE};
+use std::time::Duration;
+
+/// Reputation from which on a peer has made more than a small mistake.
+const POOR_REPUTATION: f64 = -4.0;
+/// A flood has at least this many messages per second, and this many times as many as a usual peer sends.
+const FLOOD_RATE: u64 = 200;
+const FLOOD_FACTOR: u64 = 10;
+/// Other peers that it takes to tell what is usual.
+const MIN_OTHERS: usize = 2;
+
+/// The worst thing that a node has observed about a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PeerTrouble {
+    /// It has sent nothing for this long, and a pong is overdue.
+    Silent(Duration),
+    /// Penalties have given it a poor reputation.
+    Penalized,
+    /// It sends far more messages than the others: this many per second. Those of custom protocols cost no reputation.
+    Flooding(u64),
+    /// The node refuses its chain, or their clocks differ too much.
+    Incompatible,
+    /// It lacks this many of the node's blocks.
+    Behind(u64),
+}
+
+impl Peer {
+    /// The reason for which it has lost the most reputation.
+    pub fn worst_penalty(&self) -> Option<&str> {
+        match self.reputation_terms.first() {
+            Some(ReputationTerm { cause: ReputationCause::Conduct { reason, .. }, points }) if *points < 0.0 => Some(reason),
+            // The history of an earlier release has no sums.
+            _ => self.reputation_history.iter().find(|change| change.delta < 0.0).map(|change| change.reason.as_str()),
+        }
+    }
+}
+
+impl Snapshot {
+    /// What is wrong with a peer of a node, if anything.
+    pub fn peer_trouble(&self, node: &Node, peer: &Peer) -> Option<PeerTrouble> {
+        if !peer.is_ready {
+            None
+        } else if let Some(since) = peer.silent_since {
+            Some(PeerTrouble::Silent(self.clock.elapsed.saturating_sub(since)))
+        } else if peer.reputation <= POOR_REPUTATION {
+            Some(PeerTrouble::Penalized)
+        } else if is_flooding(node, peer) {
+            Some(PeerTrouble::Flooding(peer.message_rate))
+        } else if peer.obstacle.is_some() || peer.clock_offset.is_some() {
+            Some(PeerTrouble::Incompatible)
+        } else {
+            self.blocks_behind(node, peer).map(PeerTrouble::Behind)
+        }
+    }
+
+    /// A peer is behind only if it lacks a block that it has had the time to fetch and to report.
+    fn blocks_behind(&self, node: &Node, peer: &Peer) -> Option<u64> {
+        let lag = node.height.saturating_sub(peer.height);
+        if lag < LAG_BLOCKS || peer.is_height_lower_bound {
+            return None;
+        }
+
+        // The node lists only its latest blocks, and the peer may lack earlier ones too.
+        let oldest_missing = node.blocks.iter().rfind(|block| block.height > peer.height);
+        let since = oldest_missing.map_or(node.tip_since, |block| block.at);
+        let has_had_time = since.saturating_add(PEER_LAG_GRACE) <= self.clock.elapsed;
+        has_had_time.then_some(lag)
+    }
+}
+
+fn is_flooding(node: &Node, peer: &Peer) -> bool {
+    // A download in either direction takes many messages.
+    if peer.message_rate < FLOOD_RATE || node.height.abs_diff(peer.height) >= LAG_BLOCKS {
+        return false;
+    }
+
+    let others = node.peers.iter().filter(|other| other.is_ready && other.connection != peer.connection);
+    let mut rates: Vec<u64> = others.map(|other| other.message_rate).collect();
+    rates.sort_unstable();
+    rates.len() >= MIN_OTHERS && rates[rates.len() / 2].saturating_mul(FLOOD_FACTOR) <= peer.message_rate
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::model::{BlockLine, Clock};
+
+    /// The trouble of the first peer of a node that has had block 9 since second 10, and block 10 since second 19.
+    fn trouble(first: Peer, other_rates: &[u64], now: Duration) -> Option<PeerTrouble> {
+        let other = |(connection, rate): (u64, &u64)| Peer { connection, is_ready: true, message_rate: *rate, ..Peer::default() };
+        let block = |(height, second)| BlockLine { height, at: Duration::from_secs(second), ..BlockLine::default() };
+        let node = Node {
+            height: 10,
+            blocks: [(10, 19), (9, 10)].map(block).into(),
+            peers: [Peer { is_ready: true, ..first }].into_iter().chain((1..).zip(other_rates).map(other)).collect(),
+            ..Node::default()
+        };
+        let snapshot = Snapshot { clock: Clock { elapsed: now, ..Clock::default() }, ..Snapshot::default() };
+        snapshot.peer_trouble(&node, &node.peers[0])
+    }
+
+    #[test]
+    fn peer_is_behind_once_it_has_had_time_to_catch_up() {
+        let at = |height| Peer { height, ..Peer::default() };
+        let due = Duration::from_secs(10) + PEER_LAG_GRACE;
+        assert_eq!(trouble(at(8), &[], due - Duration::from_millis(1)), None);
+        assert_eq!(trouble(at(8), &[], due), Some(PeerTrouble::Behind(2)));
+        assert_eq!(trouble(at(9), &[], 10 * due), None);
+        assert_eq!(trouble(Peer { is_height_lower_bound: true, ..at(0) }, &[], due), None);
+    }
+
+    #[test]
+    fn flood_is_much_more_than_the_other_peers_send() {
+        let is_flood = |message_rate, height, others: &[u64]| {
+            trouble(Peer { message_rate, height, ..Peer::default() }, others, Duration::ZERO).is_some()
+        };
+        assert!(is_flood(FLOOD_RATE, 10, &[0, 20]));
+        assert!(!is_flood(FLOOD_RATE - 1, 10, &[0, 0]));
+        assert!(!is_flood(FLOOD_RATE, 10, &[0, 21]));
+        assert!(!is_flood(FLOOD_RATE, 10, &[0]));
+        assert!(!is_flood(FLOOD_RATE, 500, &[0, 0]), "the node downloads from it");
+    }
+
+    #[test]
+    fn small_mistake_is_no_trouble() {
+        let with = |reputation| trouble(Peer { reputation, height: 10, ..Peer::default() }, &[], Duration::ZERO);
+        assert_eq!([with(POOR_REPUTATION + 0.01), with(POOR_REPUTATION)], [None, Some(PeerTrouble::Penalized)]);
+    }
+}

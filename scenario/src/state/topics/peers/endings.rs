@@ -1,0 +1,25 @@
+//! Classifies the reasons for which connections end.
+
+use rumormill_node::proto::DisconnectReason;
+use rumormill_node::wire::{ErrorCode, GoodbyeReason};
+
+/// Whether one of the two ends has closed the connection without any fault.
+pub(crate) const fn is_orderly(reason: &DisconnectReason) -> bool {
+    match reason {
+        DisconnectReason::Goodbye(reason) => !matches!(reason, GoodbyeReason::Banned | GoodbyeReason::Reputation),
+        DisconnectReason::UserRequest | DisconnectReason::NotNeighbor | DisconnectReason::Evicted | DisconnectReason::Idle => {
+            true
+        }
+        _ => false,
+    }
+}
+
+/// Whether one of the two ends has found that they are on different chains.
+pub(crate) const fn is_other_chain(reason: &DisconnectReason) -> bool {
+    matches!(reason, DisconnectReason::WrongChain { .. } | DisconnectReason::Refused { code: ErrorCode::WrongChain, .. })
+}
+
+/// Why a connection ended, with few words for the most common reason.
+pub(crate) fn why_left(reason: &DisconnectReason) -> String {
+    if *reason == DisconnectReason::Goodbye(GoodbyeReason::ShuttingDown) { "it shut down".to_owned() } else { reason.to_string() }
+}

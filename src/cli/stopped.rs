@@ -1,0 +1,101 @@
+//! What `rumormill status` says about nodes that don't run.
+
+use crate::error::CliError;
+use crate::output::{align, time_zone, write_stdout};
+use crate::rpc::client::ClientError;
+use crate::session::log;
+use crate::session::roster::{self, Stopped};
+use rumormill_node::util::sanitize;
+use rumormill_scenario::system_time;
+use rumormill_scenario::values::format;
+use serde_json::{Value, json};
+use std::process::ExitCode;
+
+/// The number of log lines that are listed.
+const LOG_LINES: usize = 10;
+
+/// Reports on a node that couldn't be reached, if it is one of the user's and has ended. Otherwise returns the error.
+pub(super) fn explain(error: ClientError, node: Option<&str>, is_json: bool) -> Result<ExitCode, CliError> {
+    let mut crashed = roster::crashed(system_time());
+    let stopped = match (&error, node) {
+        (ClientError::Unreachable { is_refused: true, .. } | ClientError::NotANode { .. }, Some(node)) => find(node),
+        (ClientError::NoNode, _) if crashed.len() == 1 => crashed.pop(),
+        _ => None,
+    };
+
+    if let Some(stopped) = stopped {
+        write_stdout(&if is_json { format!("{:#}\n", to_json(&stopped)) } else { describe(&stopped) });
+        return Ok(ExitCode::FAILURE);
+    }
+    if node.is_some() || crashed.is_empty() {
+        return Err(error.into());
+    }
+
+    let list: Vec<String> = crashed.iter().map(|node| format!("{} {}", node.entry.label(), ending(node))).collect();
+    let text = sanitize(&format!("{error}. Down: {}", list.join("; ")));
+    Err(if matches!(error, ClientError::SeveralNodes(_)) { CliError::Usage(text) } else { CliError::Runtime(text) })
+}
+
+/// `status NODE --dismiss`
+pub(super) fn dismiss(node: &str) -> Result<ExitCode, CliError> {
+    let stopped = find(node).ok_or_else(|| CliError::Runtime(format!("--dismiss: {node:?} is not one of your stopped nodes")))?;
+    stopped.entry.remove().map_err(|error| CliError::Runtime(format!("--dismiss: {error}")))?;
+    write_stdout(&format!("{} is hidden until it starts again; its data stays\n", sanitize(&stopped.entry.label())));
+    Ok(ExitCode::SUCCESS)
+}
+
+fn find(node: &str) -> Option<Stopped> {
+    roster::find(node)?.stopped()
+}
+
+/// A row for each of the user's nodes that has crashed lately.
+pub(super) fn table(nodes: &[Stopped]) -> String {
+    let rows: Vec<_> = nodes.iter().map(|node| vec![sanitize(&node.entry.label()), ending(node)]).collect();
+    align(&rows, |_| false)
+}
+
+/// `crashed or was killed at 14:32:07, 3m 02s ago`
+fn ending(node: &Stopped) -> String {
+    let now = system_time();
+    let time = time_zone::LOCAL.date_and_time(node.at, now);
+    format!("{} at {time}, {} ago", node.reason, format::duration(now.since(node.at)))
+}
+
+fn describe(node: &Stopped) -> String {
+    let Stopped { entry, is_clean, .. } = node;
+    let state = if *is_clean { "" } else { "down: " };
+    let mut lines = vec![
+        format!("{} · {state}{}", entry.label(), ending(node)),
+        String::new(),
+        format!("address    {}", entry.address),
+        format!("id         {}", entry.id),
+        format!("directory  {}", entry.directory.display()),
+    ];
+
+    let log = log::last_lines(&entry.directory);
+    if !log.is_empty() {
+        lines.extend([String::new(), "last log lines".to_owned()]);
+    }
+    for (at, _, text) in &log[log.len().saturating_sub(LOG_LINES)..] {
+        lines.push(format!("  {}  {text}", time_zone::LOCAL.date_and_time(*at, system_time())));
+    }
+    if !is_clean {
+        lines
+            .extend([String::new(), format!("Start it again, or hide it with `rumormill status {} --dismiss`.", entry.source())]);
+    }
+    lines.iter().map(|line| sanitize(line) + "\n").collect()
+}
+
+pub(super) fn to_json(node: &Stopped) -> Value {
+    json!({
+        "name": node.entry.run_info().nodes.first(),
+        "id": node.entry.id,
+        "address": node.entry.address,
+        "state": "down",
+        "healthy": false,
+        "health": node.reason,
+        "stopped_at": node.at.as_millis(),
+        "stopped_cleanly": node.is_clean,
+        "directory": node.entry.directory.to_string_lossy(),
+    })
+}

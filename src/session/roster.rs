@@ -1,0 +1,156 @@
+//! The list of this user's nodes that have a data directory, by which `watch` and `status` find those that no longer answer.
+//!
+//! A node adds a small JSON file when it starts. What became of it is in its own journal.
+
+use super::journal;
+use crate::rpc::{Endpoint, NodeIdentity, local_name};
+use rumormill_node::chain::{Hash256, NodeId};
+use rumormill_node::proto::Time;
+use rumormill_node::store::directory::{create_private, default_paths, replace_file};
+use rumormill_node::store::text_file::read_text;
+use rumormill_scenario::state::{Happening, Incident, RunInfo, default_name};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fs, io};
+
+/// How long a node is listed after its end.
+const KEPT: Duration = Duration::from_secs(24 * 3_600);
+/// Largest entry that is read, in bytes.
+const MAX_FILE: u64 = 64 * 1_024;
+
+/// A node as it was when it last started.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Entry {
+    pub name: Option<String>,
+    pub id: NodeId,
+    /// Where programs on this machine reach it.
+    pub address: SocketAddr,
+    /// An absolute path.
+    pub directory: PathBuf,
+    pub chain: Option<String>,
+    pub network: Option<String>,
+}
+
+/// A listed node whose process has ended.
+pub(crate) struct Stopped {
+    pub entry: Entry,
+    /// Oldest first.
+    pub journal: Vec<Incident>,
+    pub at: Time,
+    /// `crashed or was killed`
+    pub reason: String,
+    pub is_clean: bool,
+}
+
+impl Entry {
+    /// Lists the node in place of those that had its port or its directory, and removes the entries that have expired.
+    pub(super) fn add(&self, now: Time) -> io::Result<()> {
+        let list = list()?;
+        create_private(&list)?;
+        for other in all() {
+            let has_expired = other.stopped().is_some_and(|stopped| stopped.has_expired(now));
+            if has_expired || other.address == self.address || !other.directory.is_dir() {
+                // Another node may have done the same.
+                let _ = other.remove();
+            }
+        }
+        replace_file(&list.join(self.file_name()), &serde_json::to_vec(self)?)
+    }
+
+    /// Takes the node off the list, until it starts again. Its data stays.
+    pub(crate) fn remove(&self) -> io::Result<()> {
+        match fs::remove_file(list()?.join(self.file_name())) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            result => result,
+        }
+    }
+
+    fn file_name(&self) -> String {
+        let hash = Hash256(Sha256::digest(self.directory.as_os_str().as_encoded_bytes()).into());
+        format!("{}.json", &hash.to_string()[..16])
+    }
+
+    /// What commands call it: its port, or its address unless that is on loopback.
+    pub(crate) fn source(&self) -> String {
+        local_name(&self.address.to_string()).to_owned()
+    }
+
+    /// `carol (8082)`
+    pub(crate) fn label(&self) -> String {
+        self.name.as_ref().map_or_else(|| self.source(), |name| format!("{name} ({})", self.source()))
+    }
+
+    /// Whether a user means this node.
+    fn is_called(&self, text: &str) -> bool {
+        let identity = NodeIdentity { name: self.name.clone(), id: self.id.to_string() };
+        local_name(text) == self.source()
+            || identity.is_called(text, &self.source())
+            || fs::canonicalize(text).is_ok_and(|path| fs::canonicalize(&self.directory).is_ok_and(|own| own == path))
+    }
+
+    /// What its server would say about its run.
+    pub(crate) fn run_info(&self) -> RunInfo {
+        let name = self.name.clone().unwrap_or_else(|| default_name(&self.id));
+        RunInfo { nodes: vec![name], chain: self.chain.clone(), network: self.network.clone(), ..RunInfo::default() }
+    }
+
+    /// Its journal, which ends with a silence while its process exists.
+    pub(crate) fn journal(&self) -> Vec<Incident> {
+        journal::inspect(&self.directory)
+    }
+
+    /// `None` while its process exists, and if its journal is gone.
+    pub(crate) fn stopped(&self) -> Option<Stopped> {
+        let journal = self.journal();
+        let is_about_run =
+            |what: &Happening| what.ending().is_some() || matches!(what, Happening::Started | Happening::Silent { .. });
+        let end = journal.iter().rfind(|incident| is_about_run(&incident.what))?.clone();
+        let reason = end.what.ending()?;
+
+        // An earlier release doesn't lock its journal.
+        if Endpoint::all().iter().any(|server| server.directory.as_ref() == Some(&self.directory)) {
+            return None;
+        }
+        Some(Stopped { entry: self.clone(), journal, at: end.at, reason, is_clean: end.what == Happening::Stopped })
+    }
+}
+
+impl Stopped {
+    fn has_expired(&self, now: Time) -> bool {
+        now.since(self.at) > KEPT
+    }
+}
+
+/// The listed node that a user means.
+pub(crate) fn find(text: &str) -> Option<Entry> {
+    all().into_iter().find(|entry| entry.is_called(text))
+}
+
+/// The nodes that have crashed or failed within the last day, and whose ports no other node has taken since.
+pub(crate) fn crashed(now: Time) -> Vec<Stopped> {
+    let running: Vec<String> = Endpoint::all().iter().map(Endpoint::name).collect();
+    let stopped = all().into_iter().filter(|entry| !running.contains(&entry.source())).filter_map(|entry| entry.stopped());
+    stopped.filter(|node| !node.is_clean && !node.has_expired(now)).collect()
+}
+
+/// All entries that can be read, by port.
+fn all() -> Vec<Entry> {
+    let files = list().and_then(fs::read_dir).into_iter().flatten().flatten();
+    let mut entries: Vec<Entry> = files.filter_map(|file| read(&file.path())).collect();
+    entries.sort_by_key(|entry| entry.address);
+    entries
+}
+
+fn read(path: &Path) -> Option<Entry> {
+    let entry: Entry = serde_json::from_str(&read_text(path, MAX_FILE).ok()?).ok()?;
+    // A file that is still being written has another name.
+    (path.file_name()? == entry.file_name().as_str()).then_some(entry)
+}
+
+fn list() -> io::Result<PathBuf> {
+    let paths = default_paths("nodes", 0).map_err(io::Error::other)?;
+    paths.first().and_then(|path| path.parent()).map(Path::to_owned).ok_or_else(|| io::ErrorKind::NotFound.into())
+}

@@ -1,0 +1,175 @@
+//! What a node knows about one peer, the most telling facts first.
+
+use super::{agent, drops, ping};
+use crate::canvas::layout;
+use crate::canvas::line_writer::wrap;
+use crate::panels::absent_peers;
+use crate::panels::peer_table::incompatibility;
+use crate::state::RenderContext;
+use crate::state::peer_rows::PeerRow;
+use crate::widgets::list::Scroll;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{Direction, Node, Obstacle, Outbox, Peer, PeerTrouble};
+use rumormill_scenario::values::format;
+use std::time::Duration;
+
+/// Columns of a label.
+const LABEL: usize = 12;
+/// Nodes report once a second, so a shorter time since the last message is not known.
+const JUST_NOW: Duration = Duration::from_secs(2);
+
+/// A label, a value, and the style of the value.
+type Fact = (&'static str, String, Style);
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node, row: PeerRow<'_>, scroll: &mut Scroll) {
+    let theme = ctx.theme;
+    let inside = ctx.frame(area, row.name(), "");
+
+    let facts = facts(ctx, node, row);
+    let columns = usize::from(inside.width).saturating_sub(LABEL + 2);
+    let mut lines = Vec::new();
+    for (label, value, style) in &facts {
+        for (position, part) in wrap(value, columns).into_iter().enumerate() {
+            lines.push((if position == 0 { *label } else { "" }, part, *style));
+        }
+    }
+
+    let visible = scroll.visible(inside.height.into(), lines.len());
+    ctx.mark_cut(&visible, lines.len());
+    for (at, position) in layout::rows(inside, visible) {
+        let (label, value, style) = lines[position];
+        ctx.line(at).skip(1).left(LABEL, label, theme.label).put(value, style);
+    }
+}
+
+fn facts(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Vec<Fact> {
+    let text = ctx.theme.text;
+    let mut facts = match row.connected() {
+        Some(peer) => of_connected(ctx, node, peer),
+        None => of_absent(ctx, node, row),
+    };
+
+    facts.extend(row.address().map(|address| ("address", address.to_owned(), text)));
+    if let Some(peer) = row.last_seen() {
+        facts.extend(versions(ctx, peer));
+        facts.extend(details(peer).into_iter().map(|(label, value)| (label, value, text)));
+    }
+    if row.address() != Some(row.key()) && row.key() != row.name() {
+        facts.push(("id", row.key().to_owned(), text));
+    }
+    facts
+}
+
+fn of_connected(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Vec<Fact> {
+    let theme = ctx.theme;
+    let is_silent = peer.silent_since.is_some();
+    let mut facts = vec![
+        ("last heard", last_heard(ctx, peer), if is_silent { theme.warn } else { theme.text }),
+        chain(ctx, node, peer),
+        ("ping", round_trips(peer), ping(theme, peer).1),
+    ];
+
+    if let Some((answered, all)) = peer.requests {
+        let value = format!("{} of {} answered", format::exact(answered), format::exact(all));
+        let style = if answered < all { theme.warn } else { theme.text };
+        facts.push(("requests", if all == 0 { "none yet".to_owned() } else { value }, style));
+    }
+    facts.push(("send queue", send_queue(peer.outbox), theme.text));
+    if let Some(offset) = peer.clock_offset {
+        let side = if offset > 0 { "ahead" } else { "behind" };
+        facts.push(("clock", format!("{} {side}", format::duration(Duration::from_secs(offset.unsigned_abs()))), theme.warn));
+    }
+
+    let age = format::duration(ctx.snapshot.clock.elapsed.saturating_sub(peer.connected_at));
+    let dialer = if peer.direction == Direction::Inbound { "it dialed in" } else { "dialed out" };
+    facts.push(("connected", format!("{age}, {dialer}"), theme.text));
+    if let Some(limit) = node.peer_bandwidth {
+        facts.push(("upload", format!("{} of at most {}", format::rate(peer.rate.1), format::rate(limit)), theme.text));
+    }
+    facts
+}
+
+fn of_absent(ctx: &RenderContext<'_>, node: &Node, row: PeerRow<'_>) -> Vec<Fact> {
+    let text = ctx.theme.text;
+    let (_, style) = absent_peers::marks(ctx, node, row);
+    let (state, reason) = absent_peers::absence(ctx, node, row);
+
+    let mut facts = vec![("state", state, style)];
+    facts.extend(reason.map(|reason| ("reason", reason.to_owned(), text)));
+    facts.extend(absent_peers::next_attempt(ctx, node, row).map(|next| ("next dial", next, text)));
+    if let Some(peer) = row.last_seen() {
+        facts.push(("last heard", last_heard(ctx, peer), text));
+        facts.push(("chain", format!("was at block {}", format::exact(peer.height)), text));
+    }
+    facts
+}
+
+fn last_heard(ctx: &RenderContext<'_>, peer: &Peer) -> String {
+    match peer.silent_since.or(peer.heard_at).map(|at| ctx.snapshot.clock.elapsed.saturating_sub(at)) {
+        Some(age) if age < JUST_NOW => "just now".to_owned(),
+        Some(age) => format!("{} ago", format::duration(age)),
+        None => "unknown".to_owned(),
+    }
+}
+
+fn chain(ctx: &RenderContext<'_>, node: &Node, peer: &Peer) -> Fact {
+    let height = format::exact(peer.height);
+    let (value, is_bad) = match ctx.snapshot.peer_trouble(node, peer) {
+        _ if !peer.is_ready => ("unknown".to_owned(), false),
+        Some(PeerTrouble::Behind(blocks)) => (format!("block {height}, {} behind", format::exact(blocks)), true),
+        _ if matches!(peer.obstacle, Some(Obstacle::FinalBlock { .. })) => {
+            (format!("block {height}, {}", incompatibility(peer).unwrap_or_default()), true)
+        }
+        _ if peer.is_height_lower_bound => (format!("at least block {height}; it doesn't report its tip"), false),
+        _ if peer.height == node.height => (format!("block {height}, same height"), false),
+        _ => (format!("block {height}, as it last said"), false),
+    };
+    ("chain", value, if is_bad { ctx.theme.warn } else { ctx.theme.text })
+}
+
+/// `48 ms, at worst 310 ms`
+fn round_trips(peer: &Peer) -> String {
+    match (peer.rtt, peer.rtt_history.iter().max()) {
+        _ if peer.silent_since.is_some() => "no answer".to_owned(),
+        (Some(last), Some(worst)) => {
+            format!("{}, at worst {}", format::millis(last), format::millis(Duration::from_micros(*worst)))
+        }
+        (Some(last), None) => format::millis(last),
+        (None, _) => "not measured yet".to_owned(),
+    }
+}
+
+fn send_queue(Outbox { messages, bytes, age, dropped }: Outbox) -> String {
+    let waiting = match messages {
+        0 => "empty".to_owned(),
+        _ => format!(
+            "{} ({}) for {}",
+            format::plural(messages, "message", "messages"),
+            format::bytes(bytes),
+            format::duration(age)
+        ),
+    };
+    if dropped > 0 { format!("{waiting}, {} dropped", format::count(dropped)) } else { waiting }
+}
+
+fn versions(ctx: &RenderContext<'_>, peer: &Peer) -> Vec<Fact> {
+    let text = ctx.theme.text;
+    match agent(ctx, peer) {
+        "" => vec![("version", "unknown".to_owned(), text)],
+        agent => vec![("version", agent.to_owned(), text), ("protocol", format!("version {}", peer.version), text)],
+    }
+}
+
+/// What few people need, as far as it is known.
+fn details(peer: &Peer) -> Vec<(&'static str, String)> {
+    let details = [
+        ("health", peer.health.map(|health| format!("{health}% by its ping and answers; the healthiest are asked first"))),
+        ("rate limit", (peer.rate_used > 0).then(|| format!("{}% used", peer.rate_used))),
+        ("not relayed", (!peer.drops.is_empty()).then(|| drops(&peer.drops))),
+        ("last asked", peer.last_request.clone()),
+        ("last sent", peer.last_received.clone()),
+        ("receipt", peer.receipt.map(|time| format!("after {}", format::millis(time)))),
+    ];
+    details.into_iter().filter_map(|(label, value)| Some((label, value?))).collect()
+}

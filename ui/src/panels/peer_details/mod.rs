@@ -1,0 +1,155 @@
+//! Explains one peer in three panels: the facts about it, its traffic, and its reputation.
+
+mod facts;
+mod reputation;
+mod traffic;
+
+use crate::canvas::layout::{self, Size};
+use crate::state::RenderContext;
+use crate::state::peer_rows::PeerRow;
+use crate::style::theme::Theme;
+use crate::widgets::list::{Scroll, rows};
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{Node, Peer, PeerTrouble};
+use rumormill_scenario::values::format;
+use std::time::Duration;
+
+/// Nodes disconnect from peers with this reputation (see section 11 of the protocol).
+const DISCONNECT_REPUTATION: f64 = -20.0;
+/// Round trips from which on a ping is slow, and very slow.
+const SLOW_PING: Duration = Duration::from_millis(500);
+const VERY_SLOW_PING: Duration = Duration::from_secs(2);
+/// Columns from which the three panels are side by side.
+const ROOM_FOR_THREE: u16 = 118;
+/// Shares of the width that the facts and the traffic get there, in percent.
+const FACTS_SHARE: u16 = 32;
+const TRAFFIC_SHARE: u16 = 31;
+/// The share of the facts beside the two others.
+const NARROW_FACTS_SHARE: u16 = 46;
+
+pub(crate) fn reputation_style(theme: &Theme, value: f64) -> Style {
+    if value <= DISCONNECT_REPUTATION {
+        theme.bad
+    } else if value <= -0.5 {
+        theme.warn
+    } else if value < 0.5 {
+        theme.label
+    } else {
+        theme.ok
+    }
+}
+
+/// What was dropped, by reason: `duplicate (3 times), rate limit exceeded (1 time)`
+pub(crate) fn drops(drops: &[(String, u64)]) -> String {
+    let drops = drops.iter().map(|(reason, count)| format!("{reason} ({})", format::plural(*count, "time", "times")));
+    let text = drops.collect::<Vec<_>>().join(", ");
+    if text.is_empty() { "nothing".to_owned() } else { text }
+}
+
+/// The program of a peer. Simulated nodes, which have no address, send a fixed one so that a new release changes no run.
+pub(super) fn agent<'a>(ctx: &RenderContext<'_>, peer: &'a Peer) -> &'a str {
+    let is_simulated = peer.node.and_then(|index| ctx.snapshot.node(index)).is_some_and(|node| node.address.is_empty());
+    if is_simulated { "simulated" } else { &peer.agent }
+}
+
+/// The height of a peer for a table: `1,501`, or `≥1,501` for a lower bound.
+pub(super) fn height(ctx: &RenderContext<'_>, peer: &Peer) -> String {
+    match peer {
+        Peer { is_ready: false, .. } => "?".to_owned(),
+        Peer { is_height_lower_bound: true, .. } => format!("{}{}", ctx.glyphs.set.choose("≥", ">="), format::exact(peer.height)),
+        _ => format::exact(peer.height),
+    }
+}
+
+pub(super) const fn height_style(theme: &Theme, trouble: Option<PeerTrouble>) -> Style {
+    if matches!(trouble, Some(PeerTrouble::Behind(_))) { theme.warn } else { theme.text }
+}
+
+/// The width of a column with the heights of a node's peers.
+pub(super) fn height_columns(node: &Node) -> usize {
+    let columns = |peer: &Peer| format::exact(peer.height).len() + if peer.is_height_lower_bound { ">=".len() } else { 0 };
+    node.peers.iter().map(columns).max().unwrap_or(0).max("height".len()) + 1
+}
+
+/// The last round-trip time of a peer for a table.
+pub(super) fn ping(theme: &Theme, peer: &Peer) -> (String, Style) {
+    match peer.rtt {
+        Some(rtt) if rtt >= VERY_SLOW_PING => (format::millis(rtt), theme.bad),
+        Some(rtt) if rtt >= SLOW_PING => (format::millis(rtt), theme.warn),
+        Some(rtt) => (format::millis(rtt), theme.text),
+        None if peer.silent_since.is_some() => ("silent".to_owned(), theme.warn),
+        None => ("?".to_owned(), theme.text),
+    }
+}
+
+/// Where the three panels are.
+#[derive(Debug, PartialEq, Eq)]
+struct Areas {
+    facts: Rect,
+    traffic: Rect,
+    reputation: Rect,
+}
+
+impl Areas {
+    /// On a narrow screen, the traffic gets the rows that the `sum_rows` of the reputation leave.
+    fn new(area: Rect, size: Size, sum_rows: usize) -> Self {
+        if area.width >= ROOM_FOR_THREE {
+            let (facts, rest) = layout::left(area, layout::share(area.width, FACTS_SHARE));
+            let (traffic, reputation) = layout::left(rest, layout::share(area.width, TRAFFIC_SHARE));
+            return Self { facts, traffic, reputation };
+        }
+
+        let (facts, right) = layout::left(area, layout::share(area.width, NARROW_FACTS_SHARE));
+        let right = layout::left(right, u16::from(size != Size::Full)).1;
+        let least_traffic = size.border_rows() + 2;
+        let reputation_rows = rows(sum_rows, size.border_rows()).min(right.height.saturating_sub(least_traffic));
+        let (reputation, traffic) = layout::top(right, reputation_rows);
+        Self { facts, traffic, reputation }
+    }
+}
+
+/// The three panels, which scroll together.
+#[derive(Default)]
+pub(crate) struct PeerDetails {
+    facts: Scroll,
+    traffic: Scroll,
+    reputation: Scroll,
+}
+
+impl PeerDetails {
+    pub(crate) fn step(&mut self, by: isize) {
+        for scroll in [&mut self.facts, &mut self.traffic, &mut self.reputation] {
+            scroll.step(by);
+        }
+    }
+
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, node: &Node, row: PeerRow<'_>) {
+        let Some(peer) = row.last_seen() else { return facts::draw(ctx, area, node, row, &mut self.facts) };
+
+        let areas = Areas::new(area, Size::of(ctx.buf.area), reputation::sum_rows(peer));
+        let has_left = row.connected().is_none();
+        traffic::draw(ctx, areas.traffic, peer, has_left, &mut self.traffic);
+        reputation::draw(ctx, areas.reputation, peer, has_left, &mut self.reputation);
+        facts::draw(ctx, areas.facts, node, row, &mut self.facts);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn panels_are_side_by_side_only_on_a_wide_screen() {
+        let wide = Areas::new(Rect::new(0, 0, ROOM_FOR_THREE, 10), Size::Full, 4);
+        assert_eq!([wide.facts, wide.traffic, wide.reputation].map(|area| area.height), [10; 3]);
+
+        let narrow = Areas::new(Rect::new(0, 0, ROOM_FOR_THREE - 1, 12), Size::Full, 4);
+        assert_eq!([narrow.facts, narrow.reputation, narrow.traffic].map(|area| area.height), [12, 6, 6]);
+    }
+
+    #[test]
+    fn long_sum_leaves_room_for_the_traffic() {
+        assert_eq!(Areas::new(Rect::new(0, 0, 80, 9), Size::Compact, 20).traffic.height, 3);
+    }
+}

@@ -1,0 +1,119 @@
+//! A peer's reputation as a sum of its causes, followed by its latest changes.
+
+use super::reputation_style;
+use crate::canvas::layout;
+use crate::state::RenderContext;
+use crate::widgets::list::Scroll;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use rumormill_scenario::state::model::{Peer, ReputationCause};
+use rumormill_scenario::values::format;
+
+/// Columns of a number of points.
+const POINTS: usize = 6;
+
+/// The terms in tenths of a point, rounded so that they add up to the rounded sum. Those that round to nothing are left out.
+fn rounded_terms(peer: &Peer) -> Vec<(i64, &ReputationCause)> {
+    let mut terms = Vec::new();
+    let mut hundredths = 0_i64;
+    for term in &peer.reputation_terms {
+        let before = tenths(hundredths);
+        hundredths = hundredths.saturating_add((term.points * 100.0).round() as i64);
+        terms.push((tenths(hundredths) - before, &term.cause));
+    }
+    terms.retain(|(tenths, _)| *tenths != 0);
+    terms
+}
+
+const fn tenths(hundredths: i64) -> i64 {
+    hundredths.saturating_add(5).div_euclid(10)
+}
+
+/// `+2.0`, `-0.1`
+fn signed(tenths: i64) -> String {
+    if tenths == 0 { "0".to_owned() } else { format!("{:+.1}", tenths as f64 / 10.0) }
+}
+
+/// Rows of the terms and their sum.
+pub(super) fn sum_rows(peer: &Peer) -> usize {
+    rounded_terms(peer).len() + 1
+}
+
+fn describe(ctx: &RenderContext<'_>, cause: &ReputationCause) -> String {
+    match cause {
+        ReputationCause::Conduct { reason, count } => {
+            format!("{}{} {reason}", format::exact(*count), ctx.glyphs.set.choose("×", "x"))
+        }
+        ReputationCause::Unknown => "from changes that weren't observed".to_owned(),
+        ReputationCause::Cap => "beyond the limit of 100".to_owned(),
+        ReputationCause::Decay => "faded over time".to_owned(),
+    }
+}
+
+/// Points, their style, and their cause.
+type Line = (String, Style, String);
+
+fn sum_lines(ctx: &RenderContext<'_>, peer: &Peer) -> Vec<Line> {
+    let theme = ctx.theme;
+    let terms = rounded_terms(peer);
+    let mut lines = Vec::new();
+    for (tenths, cause) in &terms {
+        let style = match cause {
+            ReputationCause::Conduct { .. } if *tenths < 0 => theme.warn,
+            ReputationCause::Conduct { .. } => theme.ok,
+            _ => theme.label,
+        };
+        lines.push((signed(*tenths), style, describe(ctx, cause)));
+    }
+
+    let sum = terms.iter().map(|(tenths, _)| *tenths).fold(0, i64::saturating_add);
+    let text = if terms.is_empty() { "no penalty or reward yet" } else { "in total" };
+    lines.push((signed(sum), reputation_style(theme, peer.reputation).bold(), text.to_owned()));
+    lines
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_left: bool, scroll: &mut Scroll) {
+    let theme = ctx.theme;
+    let rounded = peer.reputation.round();
+    let value = if rounded == 0.0 { "0".to_owned() } else { format!("{rounded:+}") };
+    let inside = ctx.frame(area, &format!("Why its reputation {} {value}", if has_left { "was" } else { "is" }), "");
+
+    let lines = sum_lines(ctx, peer);
+    let visible = scroll.visible(inside.height.into(), lines.len());
+    ctx.mark_cut(&visible, lines.len());
+    for (at, position) in layout::rows(inside, visible) {
+        let (points, style, cause) = &lines[position];
+        ctx.line(at).right(POINTS, points, *style).skip(1).put(cause, theme.text);
+    }
+
+    // The log has all changes, so these only fill what is left.
+    let rest = layout::top(inside, lines.len() as u16 + 1).1;
+    if rest.height < 2 || peer.reputation_history.is_empty() {
+        return;
+    }
+    ctx.placeholder(rest, "latest changes");
+    for (row, change) in peer.reputation_history.iter().enumerate() {
+        let time = ctx.ui.time(change.at);
+        let points = signed((change.delta * 10.0).round() as i64);
+        let mut writer = ctx.line(layout::row(rest, row + 1));
+        writer.right(POINTS, &points, theme.label).skip(1).put(&time, theme.label).skip(1).put(&change.reason, theme.label);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use rumormill_scenario::state::model::ReputationTerm;
+
+    proptest! {
+        #[test]
+        fn rounded_terms_add_up(hundredths in prop::collection::vec(-10_000..10_000_i64, 0..8)) {
+            let term = |points: &i64| ReputationTerm { cause: ReputationCause::Decay, points: *points as f64 / 100.0 };
+            let peer = Peer { reputation_terms: hundredths.iter().map(term).collect(), ..Peer::default() };
+
+            let shown: i64 = rounded_terms(&peer).iter().map(|(tenths, _)| tenths).sum();
+            prop_assert!((shown * 10 - hundredths.iter().sum::<i64>()).abs() <= 5);
+        }
+    }
+}

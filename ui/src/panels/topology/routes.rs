@@ -1,0 +1,153 @@
+//! Leads each link around the nodes that it has nothing to do with.
+//!
+//! A link is a straight line if that is free. Otherwise it is the flattest arc that is, or that crosses the fewest names.
+
+use super::places::Place;
+use ratatui::layout::{Position, Rect};
+
+/// How far the middle of an arc may be from the straight line, in rows. The flattest come first.
+const BULGES: [f64; 9] = [0.0, 1.0, -1.0, 2.0, -2.0, 3.0, -3.0, 4.5, -4.5];
+/// A cell is twice as high as it is wide.
+const ASPECT: f64 = 2.0;
+/// Crossing the symbol of a node looks like a link to it, which is worse than crossing its name.
+const SYMBOL_COST: u32 = 20;
+/// Leaving the drawing is worse than any crossing.
+const OUTSIDE_COST: u32 = 1_000;
+
+/// A column and a row.
+type Point = (f64, f64);
+
+/// A quadratic Bézier curve.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Route {
+    from: Point,
+    control: Point,
+    to: Point,
+}
+
+impl Route {
+    fn new(from: (u16, u16), to: (u16, u16), bulge: f64) -> Self {
+        let [from, to] = [from, to].map(|(x, y)| (f64::from(x), f64::from(y)));
+        let width = (to.0 - from.0) / ASPECT;
+        let height = to.1 - from.1;
+        // The curve gets halfway to its control point.
+        let scale = 2.0 * bulge / width.hypot(height).max(1.0);
+        let control = (f64::midpoint(from.0, to.0) - height * scale * ASPECT, f64::midpoint(from.1, to.1) + width * scale);
+        Self { from, control, to }
+    }
+
+    pub(super) fn is_straight(&self) -> bool {
+        self.control == (f64::midpoint(self.from.0, self.to.0), f64::midpoint(self.from.1, self.to.1))
+    }
+
+    /// The point at a share of the way.
+    pub(super) fn point(&self, share: f64) -> Point {
+        let rest = 1.0 - share;
+        let mix = |from: f64, control: f64, to: f64| rest * rest * from + 2.0 * rest * share * control + share * share * to;
+        (mix(self.from.0, self.control.0, self.to.0), mix(self.from.1, self.control.1, self.to.1))
+    }
+
+    /// The cell at a share of the way.
+    pub(super) fn cell(&self, share: f64) -> Rect {
+        let (x, y) = self.point(share);
+        Rect::new(x.round() as u16, y.round() as u16, 1, 1)
+    }
+
+    /// Enough points to hit every cell on the way.
+    fn samples(&self) -> impl Iterator<Item = Point> {
+        let distance = |a: Point, b: Point| (a.0 - b.0).abs().max((a.1 - b.1).abs());
+        let steps = (2.0 * (distance(self.from, self.control) + distance(self.control, self.to))).ceil().max(1.0) as u32;
+        (0..=steps).map(move |step| self.point(f64::from(step) / f64::from(steps)))
+    }
+}
+
+/// Knows which node each cell of a drawing belongs to.
+pub(super) struct Router<'a> {
+    area: Rect,
+    places: &'a [Place],
+    /// For each cell, row by row, a position in `places`.
+    owners: Vec<Option<usize>>,
+}
+
+impl<'a> Router<'a> {
+    pub(super) fn new(area: Rect, places: &'a [Place]) -> Self {
+        let mut router = Self { area, places, owners: vec![None; area.area() as usize] };
+        for (owner, place) in places.iter().enumerate() {
+            for cell in place.label.intersection(area).positions() {
+                let index = router.index(cell);
+                router.owners[index] = Some(owner);
+            }
+        }
+        router
+    }
+
+    fn index(&self, cell: Position) -> usize {
+        usize::from(cell.y - self.area.y) * usize::from(self.area.width) + usize::from(cell.x - self.area.x)
+    }
+
+    /// The way from one place to another. It is the same in both directions.
+    pub(super) fn route(&self, from: usize, to: usize) -> Route {
+        if from > to {
+            let back = self.route(to, from);
+            return Route { from: back.to, control: back.control, to: back.from };
+        }
+
+        let straight = Route::new(self.places[from].cell, self.places[to].cell, 0.0);
+        let mut best = (u32::MAX, straight);
+        for bulge in BULGES {
+            let route = Route::new(self.places[from].cell, self.places[to].cell, bulge);
+            let cost = route.samples().map(|point| self.cost(point, [from, to])).sum();
+            if cost < best.0 {
+                best = (cost, route);
+            }
+            if cost == 0 {
+                break;
+            }
+        }
+        best.1
+    }
+
+    fn cost(&self, (x, y): Point, ends: [usize; 2]) -> u32 {
+        let cell = Position::new(x.round() as u16, y.round() as u16);
+        if x < -0.5 || y < -0.5 || !self.area.contains(cell) {
+            return OUTSIDE_COST;
+        }
+        match self.owners[self.index(cell)] {
+            Some(owner) if ends.contains(&owner) => 0,
+            Some(owner) if self.places[owner].cell == (cell.x, cell.y) => SYMBOL_COST,
+            Some(_) => 1,
+            None => 0,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn places(cells: &[(u16, u16)]) -> Vec<Place> {
+        cells.iter().map(|&(x, y)| Place { cell: (x, y), label: Rect::new(x, y, 4, 1) }).collect()
+    }
+
+    #[test]
+    fn link_goes_around_a_node_between_its_ends() {
+        for cells in [[(2, 0), (40, 0), (20, 0)], [(5, 0), (5, 8), (5, 4)], [(2, 0), (42, 8), (22, 4)]] {
+            let places = places(&cells);
+            let area = Rect::new(0, 0, 50, 9);
+            let router = Router::new(area, &places);
+
+            let route = router.route(0, 1);
+            for cell in (0..=200).map(|step| route.cell(f64::from(step) / 200.0)) {
+                assert!(!cell.intersects(places[2].label) && cell.intersects(area), "{cells:?}: {cell:?}");
+            }
+            assert_eq!(router.route(1, 0).cell(0.25), route.cell(0.75));
+            assert!(router.route(0, 2).is_straight());
+        }
+    }
+
+    #[test]
+    fn link_stays_straight_without_room_to_bend() {
+        let places = places(&[(2, 0), (40, 0), (20, 0)]);
+        assert!(Router::new(Rect::new(0, 0, 50, 1), &places).route(0, 1).is_straight());
+    }
+}

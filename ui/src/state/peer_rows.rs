@@ -1,0 +1,112 @@
+//! The rows of a node's table of peers: those that are connected, those that are missing, and its other bans.
+
+use rumormill_scenario::state::model::{Absence, AbsentPeer, Ban, Node, Peer, PeerTrouble, Snapshot};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How long a lost peer counts as trouble.
+const RECENTLY_LOST: Duration = Duration::from_secs(10 * 60);
+
+#[derive(Clone, Copy)]
+pub(crate) enum PeerRow<'a> {
+    Connected(&'a Peer),
+    Absent(&'a AbsentPeer),
+    /// A ban of an IP address, or of a peer that isn't listed otherwise.
+    Banned(&'a Ban),
+}
+
+/// What a row says about its peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Fine,
+    Troubled(PeerTrouble),
+    Banned,
+    /// Its connection broke a short while ago.
+    Lost,
+    Left,
+    /// The node dials it, or has failed to.
+    Unreached,
+}
+
+impl Standing {
+    pub(crate) const fn is_trouble(self) -> bool {
+        matches!(self, Self::Troubled(_) | Self::Banned | Self::Lost)
+    }
+}
+
+impl<'a> PeerRow<'a> {
+    /// All rows of a node. Nodes of the cluster are sorted by number, and other peers by the age of their connections.
+    pub(crate) fn all(node: &'a Node) -> Vec<Self> {
+        let mut peers: Vec<&Peer> = node.peers.iter().collect();
+        peers.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
+        let mut rows: Vec<Self> = peers.into_iter().map(Self::Connected).collect();
+        rows.extend(node.absent_peers.iter().map(|peer| Self::Absent(peer)));
+        rows.extend(node.bans.iter().map(Self::Banned));
+
+        // A peer has two connections for a moment if both ends have dialed.
+        let mut keys = BTreeSet::new();
+        rows.retain(|row| keys.insert(row.key()));
+        rows
+    }
+
+    /// What identifies it when it leaves and returns: its id, or its address if that is unknown.
+    pub(crate) fn key(self) -> &'a str {
+        match self {
+            Self::Connected(peer) => &peer.id,
+            Self::Absent(peer) => peer.id.as_ref().unwrap_or(&peer.address),
+            Self::Banned(ban) => &ban.id,
+        }
+    }
+
+    pub(crate) fn name(self) -> &'a str {
+        match self {
+            Self::Connected(peer) => &peer.name,
+            Self::Absent(peer) => &peer.name,
+            Self::Banned(ban) => &ban.name,
+        }
+    }
+
+    pub(crate) fn address(self) -> Option<&'a str> {
+        match self {
+            Self::Connected(peer) => Some(&peer.address),
+            Self::Absent(peer) => Some(&peer.address),
+            Self::Banned(_) => None,
+        }
+    }
+
+    pub(crate) const fn connected(self) -> Option<&'a Peer> {
+        if let Self::Connected(peer) = self { Some(peer) } else { None }
+    }
+
+    /// The peer as it is, or as it was when it left.
+    pub(crate) fn last_seen(self) -> Option<&'a Peer> {
+        match self {
+            Self::Connected(peer) => Some(peer),
+            Self::Absent(peer) => peer.last_seen.as_deref(),
+            Self::Banned(_) => None,
+        }
+    }
+
+    pub(crate) fn ban(self, node: &'a Node) -> Option<&'a Ban> {
+        match self {
+            Self::Connected(_) => None,
+            Self::Absent(_) => node.bans.iter().find(|ban| ban.id == self.key()),
+            Self::Banned(ban) => Some(ban),
+        }
+    }
+
+    pub(crate) fn standing(self, snapshot: &Snapshot, node: &'a Node) -> Standing {
+        match self {
+            Self::Connected(peer) => snapshot.peer_trouble(node, peer).map_or(Standing::Fine, Standing::Troubled),
+            Self::Absent(peer) if self.ban(node).is_none() => {
+                let is_recent = snapshot.clock.elapsed.saturating_sub(peer.since) < RECENTLY_LOST;
+                match peer.absence {
+                    Absence::Left(_) if peer.was_lost && is_recent => Standing::Lost,
+                    Absence::Left(_) => Standing::Left,
+                    Absence::Dialing | Absence::Refused(_) => Standing::Unreached,
+                }
+            }
+            Self::Absent(_) | Self::Banned(_) => Standing::Banned,
+        }
+    }
+}

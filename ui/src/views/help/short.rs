@@ -1,0 +1,104 @@
+//! The keys that work in the current view, on one screen.
+
+use crate::canvas::layout;
+use crate::canvas::line_writer::width;
+use crate::keys::{Action, InputMode, KeyBinding, Scope};
+use crate::panels::footer::has_use;
+use crate::state::RenderContext;
+use crate::view_id::ViewId;
+use crate::widgets::list::Scroll;
+use ratatui::layout::Rect;
+
+/// Columns of an entry, and of the keys in it.
+const ENTRY: u16 = 26;
+const KEYS: usize = 6;
+/// Most entries in a row.
+const MAX_COLUMNS: u16 = 4;
+
+struct Entry {
+    keys: Vec<String>,
+    summary: &'static str,
+    /// It works only in some views.
+    is_local: bool,
+}
+
+enum Line<'a> {
+    Heading(String),
+    Entries(Vec<&'a Entry>),
+}
+
+fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry> {
+    let works = |binding: &&KeyBinding| match binding.action {
+        _ if !binding.is_enabled(InputMode::View(view), ctx.snapshot) => false,
+        Action::Filter => can_filter,
+        Action::Columns if view == ViewId::Messages => ctx.ui.shows_diagram(),
+        Action::NextPanel | Action::PreviousPanel | Action::Enlarge => view.panels() > 1,
+        action => has_use(ctx.ui, action),
+    };
+
+    let mut entries: Vec<Entry> = Vec::new();
+    let mut listed = Vec::new();
+    for binding in ctx.keys.bindings().iter().filter(works) {
+        let Some((summary, key)) = binding.summary().zip(binding.keys.first()) else { continue };
+        // An action can have further keys in some views.
+        if listed.contains(&binding.action) {
+            continue;
+        }
+        listed.push(binding.action);
+
+        let key = key.label(ctx.glyphs.set);
+        match entries.iter_mut().find(|entry| entry.summary == summary) {
+            Some(entry) => entry.keys.push(key),
+            None => entries.push(Entry { keys: vec![key], summary, is_local: binding.scope != Scope::Everywhere }),
+        }
+    }
+    entries
+}
+
+/// Arranges entries in columns, to be read from top to bottom.
+fn section<'a>(heading: String, entries: &[&'a Entry], columns: usize) -> Vec<Line<'a>> {
+    let rows = entries.len().div_ceil(columns);
+    let lines = (0..rows).map(|row| Line::Entries(entries.iter().skip(row).step_by(rows).copied().collect()));
+    (rows > 0).then_some(Line::Heading(heading)).into_iter().chain(lines).collect()
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, view: ViewId, can_filter: bool, scroll: &mut Scroll) {
+    let theme = ctx.theme;
+    let more = ctx.key_label(Action::Help).map(|key| format!("{key} again: all keys and words"));
+    let note = ctx.join([more, Some("Esc closes".to_owned())]);
+    let inside = ctx.frame(area, "Help", &note);
+
+    let entries = entries(ctx, view, can_filter);
+    let (local, general): (Vec<&Entry>, Vec<&Entry>) = entries.iter().partition(|entry| entry.is_local);
+    let columns = usize::from((inside.width / ENTRY).clamp(1, MAX_COLUMNS));
+    let mut lines = section(format!("In {}", view.title(ctx.snapshot)), &local, columns);
+    lines.extend(section("Everywhere".to_owned(), &general, columns));
+
+    let visible = scroll.visible(inside.height.into(), lines.len());
+    ctx.mark_cut(&visible, lines.len());
+    for (at, position) in layout::rows(inside, visible) {
+        match &lines[position] {
+            Line::Heading(text) => {
+                ctx.line(at).skip(1).put(text, theme.title);
+            }
+            Line::Entries(entries) => draw_entries(ctx, at, entries),
+        }
+    }
+}
+
+fn draw_entries(ctx: &mut RenderContext<'_>, row: Rect, entries: &[&Entry]) {
+    let theme = ctx.theme;
+    let columns = usize::from((row.width / (row.width / ENTRY).clamp(1, MAX_COLUMNS)).max(1));
+    let mut writer = ctx.line(row);
+    for (position, entry) in entries.iter().enumerate() {
+        let keys = match &entry.keys[..] {
+            [first, _, .., last] => format!("{first}-{last}"),
+            keys => keys.join(" "),
+        };
+        writer
+            .column(position * columns)
+            .right(KEYS.max(width(&keys)), &keys, theme.accent)
+            .skip(1)
+            .put(entry.summary, theme.text);
+    }
+}
