@@ -2,7 +2,7 @@
 """Records demo.gif and all pictures of the dashboard in the guide.
 
 Run it in the repository after a change of the dashboard: python3 docs/demo.py
-It needs cargo and the ports 8080 to 8083 and 9080 to 9082, and on Debian and Ubuntu it installs what else is missing.
+It needs cargo and the ports 8080 to 8092 and 9080 to 9092, and on Debian and Ubuntu it installs what else is missing.
 """
 import fcntl
 import json
@@ -219,6 +219,49 @@ def record_watch(painter):
             process.wait()
 
 
+def record_peers(painter):
+    """Alice with twelve peers: dave floods her, judy has paused its download, and karl is killed."""
+    token = "a token for this picture"
+    names = ["bob", "carol", "dave", "erin", "frank", "grace", "heidi", "ivan", "karl", "lena", "mia"]
+    node = [PROGRAM, "node", "--ephemeral", "--fixed-peers"]
+
+    def start(port, name, *more):
+        command = [*node, str(port), *more, "--name", name, "--headless"]
+        environment = {**os.environ, "RUMORMILL_RPC_TOKEN": token}
+        return subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+    def call(port, method, times=1, **parameters):
+        body = json.dumps([{"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}] * times).encode()
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(urllib.request.Request(f"http://127.0.0.1:{port + 1000}", body, headers)) as answer:
+            return json.load(answer)[0]["result"]
+
+    terminal = Terminal([*node, "8080", "--name", "alice", "--tries", "500", "--no-rpc"], columns=130, rows=40)
+    peers = {}
+    try:
+        for port, name in enumerate(names, 8081):
+            terminal.run(1)
+            peers[name] = start(port, name, "8080", *(["--tries", "500", "--traffic", "0.4"] if port < 8084 else ["--no-mine"]))
+        peers["judy"] = start(8092, "judy", "--no-mine")
+        terminal.run(60)
+        call(8092, "sync_pause")
+        call(8092, "net_connect", address="127.0.0.1:8080")
+        peers["karl"].kill()
+        terminal.run(30)
+        terminal.press("3gjj")
+        alice = call(8083, "net_peers")[0]["id"]
+        for _ in range(150):
+            call(8083, "net_send", 100, peer=alice, protocol="chat", kind="hello", data="hello")
+            terminal.run(0.1)
+        painter.draw(terminal.screen).save("docs/guide/peers.png", optimize=True)
+    finally:
+        terminal.quit()
+        for process in peers.values():
+            process.kill()
+            process.wait()
+
+
 def record_double_spend(painter):
     terminal = Terminal([PROGRAM, "cluster", "double-spend"])
     terminal.wait_for("hands over the goods")
@@ -285,7 +328,7 @@ def main():
         # Neither the user's configuration nor their nodes take part.
         os.environ.update(XDG_CONFIG_HOME=home, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_RUNTIME_DIR=home)
         os.environ.pop("NO_COLOR", None)
-        for record in (record_demo, record_double_spend, record_node, record_watch, record_sequence):
+        for record in (record_demo, record_double_spend, record_node, record_peers, record_watch, record_sequence):
             record(Painter())
 
 
