@@ -262,6 +262,28 @@ def record_peers(painter):
             process.wait()
 
 
+def record_messages(painter):
+    """The two nodes of the README: the second one joins late, and shows how it got its blocks."""
+    node = [PROGRAM, "node", "--ephemeral", "--no-rpc"]
+    first = subprocess.Popen([*node, "8080", "--headless"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        time.sleep(45)
+        terminal = Terminal([*node, "8081", "127.0.0.1:8080"], columns=130)
+        terminal.run(12)
+        terminal.press("\r")
+        terminal.wait_for("Messages with")
+        terminal.run(1)
+        terminal.press("g")
+        terminal.run(0.5)
+        terminal.press("jj")
+        terminal.run(1)
+        painter.draw(terminal.screen).save("docs/guide/messages.png", optimize=True)
+        terminal.quit()
+    finally:
+        first.terminate()
+        first.wait()
+
+
 def record_double_spend(painter):
     terminal = Terminal([PROGRAM, "cluster", "double-spend"])
     terminal.wait_for("hands over the goods")
@@ -328,7 +350,7 @@ def main():
         # Neither the user's configuration nor their nodes take part.
         os.environ.update(XDG_CONFIG_HOME=home, XDG_DATA_HOME=home, XDG_STATE_HOME=home, XDG_RUNTIME_DIR=home)
         os.environ.pop("NO_COLOR", None)
-        for record in (record_demo, record_double_spend, record_node, record_peers, record_watch, record_sequence):
+        for record in (record_demo, record_double_spend, record_node, record_peers, record_messages, record_watch, record_sequence):
             record(Painter())
 
 

@@ -193,7 +193,7 @@ impl LiveRun {
         let Folded { fold, snapshot } = &mut *state;
         fold.catch_up(self.clock.now(), |line| {
             *snapshot = None;
-            if self.subscribers.receiver_count() > 0 {
+            if self.subscribers.receiver_count() > 0 && !line.has_frames() {
                 // Fails if the last subscriber has just left.
                 let _ = self.subscribers.send(self.event_line(line));
             }
@@ -271,6 +271,21 @@ impl LiveRun {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rumormill_scenario::state::ConversationReader;
+
+    #[test]
+    fn subscribers_never_get_captured_messages() {
+        let run = LiveRun::start(RunInfo::default(), RunClock::default(), true).unwrap();
+        let (_, mut early) = run.subscribe();
+        let captured = ConversationReader::new(0, "peer".to_owned()).accept(Ok(Vec::new())).unwrap();
+        run.control(Time(0), captured);
+        run.control(Time(0), RunEvent::End);
+
+        assert_eq!(run.snapshot().conversations.len(), 1);
+        assert_eq!(early.try_recv().unwrap().name, "end");
+        assert!(run.subscribe_with(true).0.iter().all(|line| line.name != "captured"));
+        run.close();
+    }
 
     #[test]
     fn longest_lag_is_kept_until_it_is_read() {

@@ -39,6 +39,7 @@
 //! | [`chain`] | blocks, transactions, validation, fork choice, mempool |
 //! | [`wire`] | messages and their encoding |
 //! | [`proto`] | the state machine: peers, discovery, relay, synchronization |
+//! | [`capture`] | the first and the latest messages of each connection |
 //! | [`link`] | link conditions: latency, loss, bandwidth |
 //! | `net` | the TCP driver |
 //! | [`sim`] | the simulation |
@@ -47,6 +48,7 @@
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
 
+pub mod capture;
 pub mod chain;
 mod compat;
 pub mod link;

@@ -126,6 +126,8 @@ pub const MAX_MESHED: u32 = 300;
 /// Length of a line on the control channel to a child process, in bytes. A preset of [`MAX_NODES`] nodes with a latency for each
 /// direction between any two of them takes 5 MB as TOML within JSON, and an event with a thousand peers a tenth of that.
 pub const MAX_CHANNEL_LINE: usize = 16 << 20;
+/// Nodes up to which a cluster captures the messages on all its links. A full mesh of that size then takes at most 100 MB.
+pub const CAPTURED_NODES: u32 = 32;
 
 /// Requests that wait for a child process before it counts as hanging: all links of 200 nodes can change a hundred times.
 pub const CHILD_REQUESTS: usize = 20_000;

@@ -177,7 +177,7 @@ mod tests {
         let list = list().unwrap();
         assert_eq!(list.lines().count(), 1 + BUILT_IN.len());
         assert!(list.contains("ring-8") && list.contains("in a ring. (the default)"), "{list}");
-        assert_eq!(list.lines().filter(|line| line.contains("Demo: ")).count(), 12);
+        assert_eq!(list.lines().filter(|line| line.contains("Demo: ")).count(), 13);
         let columns: Vec<_> = list.lines().map(|line| line.find("simulation").or(line.find("sockets"))).collect();
         assert!(columns[1..].iter().all(|column| *column == columns[1]), "{list}");
     }

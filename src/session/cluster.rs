@@ -221,6 +221,7 @@ impl Cluster<'_> {
             readers,
             pauses: !headless,
             story_sets_speed: !headless && self.speed.is_none(),
+            is_inspectable: !headless || self.rpc.is_some(),
             allows_play: !headless && self.duration.is_none() && !self.reports.has_junit(),
         }
     }

@@ -83,7 +83,12 @@ impl Outputs {
         if let Some(recorder) = &*lock(&self.recorder) {
             recorder.control(at, control.clone());
         }
-        self.lines.iter().filter(|_| !control.is_state()).for_each(|lines| lines.control(at, control.clone()));
+        if let Some(lines) = &self.lines
+            && !control.is_state()
+            && !matches!(control, RunEvent::Captured(_))
+        {
+            lines.control(at, control.clone());
+        }
         self.state.iter().for_each(|state| state.control(at, control.clone()));
     }
 

@@ -16,6 +16,7 @@ use crate::shutdown::{Reason, Shutdown};
 use crate::timer;
 use clap::ValueEnum;
 use rumormill_node::Node;
+use rumormill_node::capture::Scope;
 use rumormill_node::chain::limits::MAX_MEMORY_PLOT;
 use rumormill_node::chain::{KeyPair, NodeId, PlotSource};
 use rumormill_node::net::limits::{PENDING_DIALS, PENDING_INBOUND};
@@ -26,7 +27,7 @@ use rumormill_node::store::{DataDirectory, StoreError, identity};
 use rumormill_node::util::lock;
 use rumormill_scenario::class::{Follower, Instruction, Reporter};
 use rumormill_scenario::state::model::{Abilities, LogLevel, RunKind, UserCommand};
-use rumormill_scenario::state::{Names, RunEvent, RunInfo, agent_with_name, default_name, diagnosis, tee};
+use rumormill_scenario::state::{ConversationReader, Names, RunEvent, RunInfo, agent_with_name, default_name, diagnosis, tee};
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::{NodeClients, NodeCommand, node_command, system_time};
 use std::num::NonZeroUsize;
@@ -144,6 +145,8 @@ async fn run_node(
     if payments.is_on() {
         session.outputs.control(RunEvent::SamplePayments { is_on: true });
     }
+    let mut conversation: Option<ConversationReader> = None;
+    let mut listening = timer::every(ConversationReader::INTERVAL, Instant::now());
     let reason = loop {
         tokio::select! {
             biased;
@@ -161,6 +164,11 @@ async fn run_node(
                         }
                         Some(format!("{name} mines {}", plural(blocks.into(), "block", "blocks")))
                     }
+                    UserCommand::Listen(link) => {
+                        conversation = link.map(|(node, peer)| ConversationReader::new(node, peer));
+                        listening.reset_immediately();
+                        None
+                    }
                     _ => handle_command(&node, &name, &command),
                 };
                 if let Some(text) = text {
@@ -171,6 +179,11 @@ async fn run_node(
                 Instruction::Show(control) => session.outputs.control(control),
                 Instruction::Follow { dashboard, orders } => follower.follow(&node, dashboard, *orders),
             },
+            _ = listening.tick(), if conversation.is_some() => {
+                if let Some(news) = conversation.as_mut().and_then(|reader| reader.poll(|query| Some(node.capture()?.read(query)))) {
+                    session.outputs.control(news);
+                }
+            }
             _ = traffic.tick(), if reads_traffic => node.command(Command::Read(Counters::Traffic)),
             _ = statistics.tick() => node.command(Command::Read(Counters::Statistics)),
             () = payments.due() => drop(unless_shut_down(&shutdown, payments.pay(&node)).await),
@@ -327,6 +340,9 @@ async fn start(
         .workers(Workers::new(thread_count()));
     if let Some(plot) = plot {
         builder = builder.plot(Arc::new(plot));
+    }
+    if session.format.is_none() || rpc.is_some() {
+        builder = builder.capture(Scope::All);
     }
     // Whoever has the state can be watched.
     let is_watched = session.outputs.records_state() || arguments.display.shows_messages();

@@ -22,6 +22,10 @@ impl NodeCommands {
         self.clients.lock().await.insert(node.to_owned(), client);
     }
 
+    pub(super) async fn client(&self, node: &str) -> Option<Arc<Client>> {
+        self.clients.lock().await.get(node).cloned().flatten()
+    }
+
     /// Carries out a command of the dashboard on the node that it is about. Returns a message for the user.
     pub async fn run(&self, command: &UserCommand, aggregator: &Aggregator, snapshot: &Snapshot) -> Option<String> {
         let (node, method, mut parameters) = translate(command)?;
@@ -29,8 +33,7 @@ impl NodeCommands {
         let SourceName::Server(source) = source else {
             return Some("nodes that joined with --join are controlled where they run".to_owned());
         };
-        let client = self.clients.lock().await.get(&source).cloned().flatten();
-        let Some(client) = client else { return Some(format!("{source} does not answer")) };
+        let Some(client) = self.client(&source).await else { return Some(format!("{source} does not answer")) };
         let shown = snapshot.networks().find_map(|network| network.node(node));
         if index > 0
             && let Some(shown) = shown

@@ -1,7 +1,7 @@
 //! What the two sessions of `rumormill watch` have in common: their arguments, and the nodes that they follow over RPC.
 
 use super::remote::follow_new;
-use super::{NodeCommands, follow};
+use super::{NodeCommands, conversation, follow};
 use crate::error::CliError;
 use crate::output::guard::{Files, Force};
 use crate::output::report::ReportArguments;
@@ -10,9 +10,10 @@ use crate::session::{Outputs, roster};
 use rumormill_node::proto::EventSink;
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::state::model::{ClassTopology, NodeState, Snapshot, UserCommand};
-use rumormill_scenario::state::{Record, RunEvent};
+use rumormill_scenario::state::{ConversationReader, Record, RunEvent};
 use std::path::Path;
 use std::sync::Arc;
+use tokio::task::AbortHandle;
 
 /// What is watched. The arguments of `rumormill watch` with the same names describe the fields.
 pub(crate) struct Watch<'a> {
@@ -45,6 +46,8 @@ pub(super) struct RemoteNodes {
     token: Option<String>,
     aggregator: Aggregator,
     commands: NodeCommands,
+    /// The task that follows the conversation on the screen.
+    listening: Option<AbortHandle>,
 }
 
 impl RemoteNodes {
@@ -53,7 +56,7 @@ impl RemoteNodes {
         for name in &names {
             aggregator.add(&SourceName::Server(name.clone()));
         }
-        Self { names, token, aggregator, commands: NodeCommands::default() }
+        Self { names, token, aggregator, commands: NodeCommands::default(), listening: None }
     }
 
     pub(super) fn follow(&self) {
@@ -69,7 +72,11 @@ impl RemoteNodes {
     }
 
     /// Runs a command in the background, so that a slow node doesn't hold up the next one.
-    pub(super) fn send(&self, command: UserCommand, outputs: Arc<Outputs>) {
+    pub(super) fn send(&mut self, command: UserCommand, outputs: Arc<Outputs>) {
+        if let UserCommand::Listen(link) = command {
+            return self.listen(link, outputs);
+        }
+
         let commands = self.commands.clone();
         let aggregator = self.aggregator.clone();
         tokio::spawn(async move {
@@ -83,6 +90,17 @@ impl RemoteNodes {
                 outputs.control(RunEvent::Notice { text });
             }
         });
+    }
+
+    fn listen(&mut self, link: Option<(u32, String)>, outputs: Arc<Outputs>) {
+        if let Some(task) = self.listening.take() {
+            task.abort();
+        }
+        if let Some((node, peer)) = link {
+            let reader = ConversationReader::new(node, peer);
+            let following = conversation::follow(reader, self.commands.clone(), self.aggregator.clone(), outputs);
+            self.listening = Some(tokio::spawn(following).abort_handle());
+        }
     }
 }
 

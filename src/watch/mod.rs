@@ -6,6 +6,7 @@
 #[cfg(feature = "rpc")]
 mod commands;
 #[cfg(feature = "rpc")]
+mod conversation;
 pub(crate) mod dashboard;
 mod feed;
 #[cfg(feature = "rpc")]

@@ -38,7 +38,7 @@ pub(crate) async fn run(watch: &Watch<'_>, shutdown: Shutdown) -> Result<ExitCod
         write_stderr(format_args!("no node of yours runs on this machine yet: start one with `rumormill node`"));
     }
     let abilities = Abilities { peers: true, joining: finds_nodes || names.len() > 1, ..Abilities::default() };
-    let remote = RemoteNodes::new(names, watch.token.clone(), aggregator);
+    let mut remote = RemoteNodes::new(names, watch.token.clone(), aggregator);
 
     let (sender, mut commands) = mpsc::unbounded_channel();
     // A command can arrive after the run has ended.

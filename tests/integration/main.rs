@@ -4,6 +4,7 @@ mod architecture;
 mod arguments;
 mod cluster;
 mod common;
+mod conversations;
 mod custom_protocols;
 mod dashboard;
 mod documentation;

@@ -72,6 +72,7 @@ presets! {
     sybil: "sybil", ["duration = \"20m\""];
     spam: "spam", [];
     late_joiner: "late-joiner", [];
+    handshake: "handshake", [];
     world: "world", [];
     small_world_50: "small-world-50", [];
     slow_reader: "slow-reader", [];

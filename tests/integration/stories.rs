@@ -181,6 +181,7 @@ fn demos_tell_their_whole_story_and_show_their_subject() {
         &["eclipsed", "3 of 3 hostile", "height of victim"],
         &["3 down", "punched"],
         &["fast", "work", "dropped"],
+        &["handshake-ack", "1 address", "are valid", "bob pays carol"],
     ];
     demos().zip(subjects).for_each(|(preset, words)| check_whole_story(&preset, words));
 }

@@ -38,7 +38,7 @@ impl ViewId {
             Self::Node => "The selected node: peers, relayed messages, events, bandwidth, the chain, mining",
             Self::Peers => "The selected node's peers and bans; the traffic of each peer, and the reasons for its reputation",
             Self::Messages => {
-                "Relayed messages by kind and node, and the path of each; the sequence diagram of a custom protocol"
+                "Relayed messages by kind and node, and the path of each; the sequence diagram of a custom protocol or of a link"
             }
             Self::Sync => "Chain synchronization: the progress of all nodes, or the downloads of one",
             Self::Chain => "The recent blocks of all branches, the nodes' tips, reorgs",

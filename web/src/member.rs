@@ -4,6 +4,7 @@
 
 use crate::connection::Connection;
 use rumormill_node::Simulation;
+use rumormill_node::capture::Scope;
 use rumormill_node::chain::{ChainSpec, KeyPair, NodeId};
 use rumormill_node::proto::{
     Command, Config, ConnectionId, Counters, Input, Mining, NodeBehavior, Output, Protocol, State, Time,
@@ -13,7 +14,9 @@ use rumormill_node::util::lock;
 use rumormill_node::wire::Message;
 use rumormill_scenario::class::{Feed, Instruction, Missed, NextLine, Reporter, WAITING};
 use rumormill_scenario::state::model::{Abilities, Snapshot, UserCommand};
-use rumormill_scenario::state::{CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name};
+use rumormill_scenario::state::{
+    ConversationReader, CurrentEvents, EventFold, EventQueue, Record, RunEvent, RunInfo, agent_with_name,
+};
 use rumormill_scenario::{NodeCommand, node_command, system_time};
 use serde_json::value::RawValue;
 use std::collections::VecDeque;
@@ -83,6 +86,10 @@ struct ClassFeed {
 
 impl ClassFeed {
     fn add(&self, line: &Record) {
+        if line.has_frames() {
+            return;
+        }
+
         lock(&self.current).add(line);
         let mut waiting = lock(&self.waiting);
         if waiting.as_ref().is_some_and(|lines| lines.len() >= WAITING) {
@@ -124,6 +131,8 @@ pub(crate) struct Member {
     lines: Arc<ClassFeed>,
     fold: EventFold,
     counted: Time,
+    /// The messages that the user looks at.
+    conversation: Option<ConversationReader>,
 }
 
 impl Member {
@@ -151,6 +160,7 @@ impl Member {
         simulation.set_events(events.sink());
         simulation.add_stopped(config, keys.clone(), Box::new(MemoryStore::default()));
         simulation.stop_listening(OWN);
+        simulation.set_capture(OWN, Scope::All);
         let (feed, shown): (Arc<dyn Feed>, _) = (lines.clone(), Arc::clone(&events));
         simulation.set_behavior(
             OWN,
@@ -179,6 +189,7 @@ impl Member {
             lines,
             fold,
             counted: start,
+            conversation: None,
         })
     }
 
@@ -266,11 +277,21 @@ impl Member {
 
     pub(crate) fn snapshot(&mut self) -> Arc<Snapshot> {
         let now = system_time();
+        if let Some(reader) = &mut self.conversation
+            && let Some(news) = reader.poll(|query| Some(self.simulation.capture(OWN)?.read(now, query)))
+        {
+            self.events.control(now, news);
+        }
         self.fold.catch_up(now, |line| self.lines.add(line));
         self.fold.state.snapshot(now)
     }
 
     pub(crate) fn command(&mut self, command: &UserCommand) {
+        if let UserCommand::Listen(link) = command {
+            self.conversation = link.clone().map(|(node, peer)| ConversationReader::new(node, peer));
+            return;
+        }
+
         let text = match node_command(command, |_| None) {
             None => return,
             Some(Ok(NodeCommand { command, description, .. })) => {

@@ -5,7 +5,7 @@ use rumormill_node::util::lock;
 use rumormill_scenario::measure::SpeedMeter;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::state::model::{Snapshot, UserCommand};
-use rumormill_scenario::state::{EventFold, EventQueue, RunEvent, RunInfo};
+use rumormill_scenario::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
 use rumormill_scenario::values::{format, parse_moment};
 use rumormill_scenario::{
     Backend, NodeFactory, Plan, Preset, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, Speed,
@@ -97,6 +97,7 @@ impl Run {
             readers: Readers { observers: true, ..Readers::default() },
             pauses: true,
             allows_play: true,
+            is_inspectable: true,
             ..RunSettings::default()
         };
         let saved: Arc<Mutex<Option<String>>> = Arc::default();
@@ -137,7 +138,8 @@ impl Run {
     fn collect(&mut self) {
         let now = *lock(&self.collector.now);
         self.fold.catch_up(now, |line| {
-            if let Some(recording) = self.recording.as_mut().filter(|recording| recording.len() < MAX_RECORDING) {
+            let is_private = matches!(line, Record::Control { control, .. } if !control.is_recorded());
+            if let Some(recording) = self.recording.as_mut().filter(|recording| recording.len() < MAX_RECORDING && !is_private) {
                 push_line(recording, line.to_json(self.info.start).get());
             }
         });

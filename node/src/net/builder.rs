@@ -13,7 +13,9 @@ use super::pause_control::PauseControl;
 use super::port_mapping::{Upnp, UpnpError};
 use super::secure::{Credentials, SecureError, Transport};
 use super::store_thread::{Storage, StoreThread};
+use super::tap::SharedCapture;
 use super::workers::Workers;
+use crate::capture::Scope;
 use crate::chain::{ChainSpec, KeyPair, Ledger, PlotSource, ProtocolData, RestoreError, StoredPayments};
 use crate::proto::{BehaviorWrapper, Command, Config, EventSink, Input, Mining, NatTraversal, NodeBehavior, Protocol, State};
 use crate::store::{AddressFile, DataDirectory, DiskStore, MemoryStore, SavedAddresses, Store, StoreError, identity};
@@ -49,6 +51,7 @@ pub struct NodeBuilder {
     upnp: Option<Upnp>,
     behavior: Option<BehaviorWrapper>,
     protocols: Vec<Box<dyn Protocol>>,
+    capture: Option<Scope>,
 }
 
 /// Why a node could not start. The messages explain what to change.
@@ -108,6 +111,7 @@ impl NodeBuilder {
             event_sink: None,
             workers: None,
             dns: None,
+            capture: None,
             mining: MinerOptions::default(),
             clock: None,
             upnp: None,
@@ -230,6 +234,12 @@ impl NodeBuilder {
         Self { clock: Some(clock), ..self }
     }
 
+    /// Captures the messages on the node's connections; see [`Node::capture`].
+    pub fn capture(mut self, scope: Scope) -> Self {
+        self.capture = Some(scope);
+        self
+    }
+
     /// Starts the node in the current runtime. Returns once it listens.
     ///
     /// # Errors
@@ -301,6 +311,7 @@ impl NodeBuilder {
         let pause = Arc::new(PauseControl::default());
         let links = Arc::new(LinkTable::new(seed, id, Arc::clone(&pause), bandwidth));
         let (inbox, received) = inbox::inbox();
+        let capture = self.capture.map(|scope| SharedCapture::new(scope, transport.name(), clock.clone()));
         let shared = Arc::new(Shared {
             carrier,
             chain,
@@ -313,6 +324,7 @@ impl NodeBuilder {
             mining: self.mining,
             links: Arc::clone(&links),
             pause: Arc::clone(&pause),
+            capture: capture.clone(),
             inbox,
             results: result_sender,
             next_connection: AtomicU64::new(1),
@@ -323,7 +335,7 @@ impl NodeBuilder {
         let sources = Sources { requests: requested, results, inbox: received, listener, mapping };
         let task = tokio::spawn(driver.run(sources, warnings));
         let client = NodeClient::of_task(id, &requests);
-        Ok(Node { client, address, _requests: requests, pause, links, task })
+        Ok(Node { client, address, _requests: requests, pause, links, capture, task })
     }
 }
 

@@ -1,16 +1,18 @@
 //! State that the node task and a connection's task share: the outbox, link conditions, and whether to close.
 
 use super::pause_control::PauseControl;
+use super::tap::Tap;
+use crate::capture::{Frame, Way};
 use crate::link::{LinkConditions, Packets, Shaper};
 use crate::proto::limits::SMALL_CHUNK;
 use crate::proto::{Bandwidth, CloseReason, Outbox, OutboxFull, OutboxStats, Pacer, Priority, ReceiveLimits, Time};
 use crate::util::lock;
-use crate::wire::limits::MAX_CHUNK;
+use crate::wire::limits::{LENGTH_BYTES, MAX_CHUNK};
 use crate::wire::{Capabilities, chunk_header};
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -67,6 +69,8 @@ pub struct ConnectionHandle {
     /// Decides which packets the link loses.
     pub(super) seed: u64,
     pub(super) pause: Arc<PauseControl>,
+    /// Set before the first frame, if the node captures them.
+    pub(super) tap: OnceLock<Tap>,
     wake: Notify,
 }
 
@@ -183,6 +187,12 @@ impl ConnectionHandle {
             let data = chunk.message.frame.slice(chunk.range.clone());
             if !chunk.is_whole() {
                 into.push_back(Bytes::copy_from_slice(&chunk_header(priority, data.len())));
+            }
+            if let Some(tap) = self.tap.get()
+                && chunk.is_last
+                && let Some([code, payload @ ..]) = chunk.message.frame.get(LENGTH_BYTES..)
+            {
+                tap.on_sent(|| Frame { is_chunked: !chunk.is_whole(), ..Frame::from_wire(Way::Sent, *code, payload) });
             }
             taken += data.len();
             pacer.spend(data.len(), time);

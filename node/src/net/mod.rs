@@ -13,6 +13,7 @@
 //! | `websocket` | peers in web pages |
 //! | `connection`, `connection_handle`, `inbox` | one task per connection; what it shares with the node's task; backpressure |
 //! | `links` | link conditions: latency, loss, bandwidth |
+//! | `tap` | captures the frames of connections |
 //! | `pause_control` | pausing and killing a node |
 //! | `workers`, `miner`, `store_thread` | threads for validation, mining and storage |
 //! | `dns`, `port_mapping` | host names; port forwarding by UPnP |
@@ -45,6 +46,7 @@ mod shared_port;
 mod sockets;
 mod store_thread;
 pub(crate) mod stream;
+mod tap;
 #[doc(hidden)] // For the fuzz targets.
 pub mod websocket;
 mod workers;
@@ -57,4 +59,5 @@ pub use node::{Node, NodeClient, RequestError, SimulatedClients, StopError};
 pub use port_mapping::{Upnp, UpnpError};
 pub use secure::{SecureError, Transport, UnknownTransport};
 pub use sockets::{bind_tcp, is_without_ipv6};
+pub use tap::SharedCapture;
 pub use workers::Workers;

@@ -70,7 +70,7 @@ pub(super) struct Metrics {
 
 impl MessageKind {
     /// Which of the two pongs a peer gets depends only on its version, so counters have one row for both.
-    pub(super) fn counted_as(self) -> Self {
+    pub fn counted_as(self) -> Self {
         if self == Self::TipPong { Self::Pong } else { self }
     }
 }

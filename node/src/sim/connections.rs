@@ -6,6 +6,7 @@ use super::host::{Context, Host};
 use super::link::{Payload, Sent, SimLink};
 use super::queue::SimEvent;
 use super::world::LOOPBACK;
+use crate::capture::{Frame, Way};
 use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, Input, OutboxFull, Pacer, Priority, Time};
 use crate::util::derived_seed;
 use crate::wire::encoded_len;
@@ -62,6 +63,7 @@ impl Host {
             && let Some(arrives) = connection.link.try_send_now(&payload, cx.now)
         {
             let peer = connection.peer;
+            self.capture_frame(Way::Sent, id, &payload, cx);
             self.send_event(peer, arrives + LOOPBACK, SimEvent::Deliver { connection: other(id), payload }, cx);
             return Ok(());
         }
@@ -78,6 +80,7 @@ impl Host {
         let (peer, is_cut) = (connection.peer, connection.link.is_cut());
         let copies = connection.link.send_datagram(payload.bytes(), cx.now, self.uplink.as_deref_mut()).into_iter().flatten();
         for arrives in copies.clone() {
+            self.capture_frame(Way::Sent, id, payload, cx);
             self.send_event(peer, arrives + LOOPBACK, SimEvent::Deliver { connection: other(id), payload: payload.clone() }, cx);
         }
         (copies.count(), is_cut)
@@ -96,6 +99,7 @@ impl Host {
             let (peer, total) = (connection.peer, self.uplink.as_deref_mut().filter(|total| total.is_limited()));
             match connection.link.next(cx.now, total) {
                 Some(Sent::Arrives(time, payload)) => {
+                    self.capture_frame(Way::Sent, id, &payload, cx);
                     self.on_upload(id, &payload);
                     self.notify_waiting(cx);
                     self.send_event(peer, time + LOOPBACK, SimEvent::Deliver { connection: other(id), payload }, cx);
@@ -160,6 +164,7 @@ impl Host {
             self.start_next_uploads(cx);
             return was_open.then_some(Input::Disconnected { connection: id, reason: *reason });
         }
+        self.capture_frame(Way::Received, id, &payload, cx);
         let connection = self.connections.get_mut(&id)?;
         match payload {
             Payload::LastHandshake if let Phase::Handshake { port } = connection.phase => {
@@ -177,6 +182,14 @@ impl Host {
             Payload::Chunk(_) if connection.phase == Phase::Open => Some(Input::ReceivedChunk { connection: id }),
             _ => None,
         }
+    }
+
+    fn capture_frame(&mut self, way: Way, id: ConnectionId, payload: &Payload, cx: &Context<'_>) {
+        let (Some(capture), Payload::Message { message, bytes, .. }) = (&mut self.capture, payload) else { return };
+        capture.add_frame(cx.now, id, || {
+            let wire_size = (*bytes as usize).saturating_sub(cx.world.padding(message));
+            Frame { is_chunked: payload.ends_transfer(), ..Frame::of_message(way, message, wire_size) }
+        });
     }
 
     /// Closes this end. The peer learns of it after all waiting messages (`flush`), or immediately. Returns whether the connection

@@ -27,6 +27,9 @@ impl Host {
                 cx.worker.answers.clear();
             }
             let (Some(node), Some(input)) = (&mut self.node, cx.worker.answers.pop_front()) else { break };
+            if let Some(capture) = &mut self.capture {
+                capture.on_input(cx.now, &input);
+            }
             node.handle(cx.now, input, &mut outputs);
         }
         cx.worker.outputs = outputs;
@@ -105,6 +108,9 @@ impl Host {
             Output::Event(event) => {
                 if let Some(submission) = event.submission() {
                     cx.worker.submission = Some(submission);
+                }
+                if let Some(capture) = &mut self.capture {
+                    capture.on_event(cx.now, &event);
                 }
                 return self.report(event, cx);
             }

@@ -8,6 +8,7 @@ use super::miner::Miner;
 use super::queue::{Numbers, Queue, RemoteEvent, SimEvent};
 use super::worker::Worker;
 use super::world::{Genesis, World};
+use crate::capture::{Capture, Scope};
 use crate::chain::{KeyPair, Ledger, MiningJob, ProtocolData, StoredPayments};
 use crate::proto::{
     Bandwidth, BehaviorWrapper, Command, Config, ConnectionId, Counters, Input, NodeBehavior, Pacer, State, Time,
@@ -67,6 +68,9 @@ pub(super) struct Host {
     paused_since: Option<Time>,
     /// Inputs that wait while it is paused, in order.
     backlog: Vec<Input>,
+    /// What the node captures from its next start on.
+    pub(super) capture_scope: Option<Box<Scope>>,
+    pub(super) capture: Option<Box<Capture>>,
     /// Number of delivered messages.
     pub(super) delivered: u64,
     /// The hash of everything sent, delivered, started and killed, with its time and in order.
@@ -102,6 +106,8 @@ impl Host {
             disk_full: false,
             paused_since: None,
             backlog: Vec::new(),
+            capture_scope: None,
+            capture: None,
             delivered: 0,
             trace: FixedHasher::default(),
         }
@@ -126,6 +132,7 @@ impl Host {
             Some(wrap) => wrap(state),
             None => Box::new(state),
         };
+        self.capture = self.capture_scope.as_deref().map(|scope| Box::new(Capture::new(scope.clone(), None, cx.now)));
         self.trace(cx.now, "start", ());
         let mut outputs = std::mem::take(&mut cx.worker.outputs);
         node.start(cx.now, &mut outputs);
@@ -158,6 +165,7 @@ impl Host {
         self.block_due = Time::MAX;
         self.paused_since = None;
         self.backlog.clear();
+        self.capture = None;
         self.dials = SmallMap::new();
         self.deadline = Time::MAX;
     }
@@ -237,6 +245,9 @@ impl Host {
             return self.backlog.push(input);
         }
         let Some(node) = &mut self.node else { return };
+        if let Some(capture) = &mut self.capture {
+            capture.on_input(cx.now, &input);
+        }
         let mut outputs = std::mem::take(&mut cx.worker.outputs);
         node.handle(cx.now, input, &mut outputs);
         self.execute_all(outputs, cx);

@@ -36,6 +36,7 @@ mod world;
 
 pub use router::Router;
 
+use crate::capture::{Capture, Scope};
 use crate::chain::{Block, BlockId, ChainSpec, Hash256, KeyPair, NodeId};
 use crate::link::LinkConditions;
 use crate::proto::{BehaviorWrapper, Command, Config, Counters, EventFilter, EventSink, NodeBehavior, State, Time};
@@ -217,6 +218,18 @@ impl Simulation {
         if let Some(host) = self.hosts.get_mut(index) {
             host.wrap = wrap;
         }
+    }
+
+    /// Has a node capture its messages from its next start on. This has no effect on what happens in the simulation.
+    pub fn set_capture(&mut self, index: usize, scope: Scope) {
+        if let Some(host) = self.hosts.get_mut(index) {
+            host.capture_scope = Some(Box::new(scope));
+        }
+    }
+
+    /// The capture of a node, if it runs and has one.
+    pub fn capture(&mut self, index: usize) -> Option<&mut Capture> {
+        self.hosts.get_mut(index)?.capture.as_deref_mut()
     }
 
     /// Starts a stopped node from its store. Does nothing if it runs.

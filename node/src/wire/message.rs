@@ -1,6 +1,7 @@
-//! The messages of the protocol: the single table that codec, limits, priorities and metrics derive from.
+//! The messages of the protocol: the single table that codec, limits, priorities, metrics and explanations derive from.
 
 use super::codec::{DecodeError, Decoder, Encoding};
+use super::dissection::Dissector;
 use super::limits::{MAX_PAYLOAD, MAX_UNREQUESTED_BLOCK};
 use super::{Capabilities, Introduction, NodeRecord, PeerAddress};
 use crate::chain::{Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Transaction, TxId};
@@ -120,22 +121,25 @@ struct Properties {
 }
 
 /// Generates [`Message`] and [`MessageKind`] from the table of messages. Fields are encoded in the order of their declaration.
+///
+/// The first line of a message's comment is its [purpose](MessageKind::purpose), which users see: one plain sentence without links.
 macro_rules! messages {
     ($(
+        #[doc = $purpose:literal]
         $(#[$doc:meta])*
         $name:ident $({ $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })? = $code:literal { $($property:tt)* }
     )*) => {
         /// A message between peers.
         #[derive(Clone, Debug, PartialEq)]
         pub enum Message {
-            $($(#[$doc])* $name $({ $($(#[$field_doc])* $field: $type,)* })?,)*
+            $(#[doc = $purpose] $(#[$doc])* $name $({ $($(#[$field_doc])* $field: $type,)* })?,)*
         }
 
         /// The kind of a message. Its value is the code on the wire.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(u8)]
         pub enum MessageKind {
-            $($(#[$doc])* $name = $code,)*
+            $(#[doc = $purpose] $(#[$doc])* $name = $code,)*
         }
 
         impl MessageKind {
@@ -148,6 +152,20 @@ macro_rules! messages {
                     $($code => Some(Self::$name),)*
                     _ => None,
                 }
+            }
+
+            /// One sentence that says what a message of this kind is for.
+            pub const fn purpose(self) -> &'static str {
+                match self {
+                    $(Self::$name => $purpose.trim_ascii(),)*
+                }
+            }
+
+            pub(super) fn dissect_payload(self, dissector: &mut Dissector<'_>) -> Option<()> {
+                match self {
+                    $(Self::$name => { $($(dissector.field::<$type>(stringify!($field))?;)*)? })*
+                }
+                Some(())
             }
 
             const fn properties(self) -> &'static Properties {
@@ -198,13 +216,13 @@ use Unrequested::{Always, Never, UnlessAnswer};
 const KIB: usize = 1024;
 
 messages! {
-    /// First message of the node that dialed.
+    /// Opens the conversation: the node that dialed says who it is, which chain it follows, and how far it has got.
     Handshake {
         /// Identity of the sender.
         hello: Hello,
     } = 0x01 { name: "handshake", max_payload: KIB, priority: Critical, unrequested: Never, request: false }
 
-    /// Answer of the node that was dialed.
+    /// Accepts a handshake: the node that was dialed says who it is, and how far its own chain has got.
     HandshakeAck {
         /// Identity of the sender.
         hello: Hello,
@@ -218,7 +236,7 @@ messages! {
     /// Keeps the connection alive.
     Heartbeat = 0x03 { name: "heartbeat", max_payload: 0, priority: Critical, unrequested: Always, request: false }
 
-    /// Requests a [`Pong`](Message::Pong).
+    /// Asks for a pong, to measure the round trip and to see whether the peer is still there.
     Ping {
         /// Returned in the pong.
         nonce: u64,
@@ -226,7 +244,7 @@ messages! {
         time: u64,
     } = 0x04 { name: "ping", max_payload: 16, priority: Critical, unrequested: Always, request: false }
 
-    /// Answers a [`Ping`](Message::Ping).
+    /// Answers a ping.
     Pong {
         /// Nonce of the ping.
         nonce: u64,
@@ -234,10 +252,10 @@ messages! {
         time: u64,
     } = 0x05 { name: "pong", max_payload: 16, priority: Critical, unrequested: Never, request: false }
 
-    /// Requests addresses of nodes.
+    /// Asks for the addresses of other nodes.
     GetPeers = 0x10 { name: "get-peers", max_payload: 0, priority: Normal, unrequested: Always, request: false }
 
-    /// Addresses of nodes.
+    /// Tells the receiver where other nodes listen, so that it can dial them.
     Peers {
         /// Whether this answers a `GetPeers`. An announcement may overtake the answer and must not be mistaken for it.
         answer: bool,
@@ -245,7 +263,7 @@ messages! {
         addresses: Vec<PeerAddress>,
     } = 0x11 { name: "peers", max_payload: 64 * KIB, priority: Normal, unrequested: UnlessAnswer, request: false }
 
-    /// Requests the nodes closest to a target, by the XOR distance of their ids.
+    /// Asks for the nodes whose ids are closest to a target, by XOR distance, as one step of a Kademlia lookup.
     FindNode {
         /// Returned in the answer.
         nonce: u64,
@@ -255,7 +273,7 @@ messages! {
         own: Option<NodeRecord>,
     } = 0x12 { name: "find-node", max_payload: KIB, priority: Normal, unrequested: Always, request: false }
 
-    /// Answers a [`FindNode`](Message::FindNode).
+    /// Answers a lookup with the closest nodes that the sender knows.
     Nodes {
         /// Nonce of the request.
         nonce: u64,
@@ -265,7 +283,7 @@ messages! {
         records: Vec<NodeRecord>,
     } = 0x13 { name: "nodes", max_payload: 4 * KIB, priority: Normal, unrequested: Never, request: false }
 
-    /// Requests addresses of nodes, without those that are known.
+    /// Asks for the addresses of other nodes, except for those that the sender already knows.
     GetPeersExcept {
         /// Most addresses in the answer.
         limit: u32,
@@ -273,13 +291,13 @@ messages! {
         known: Vec<PeerAddress>,
     } = 0x14 { name: "get-peers-except", max_payload: 64 * KIB, priority: Normal, unrequested: Always, request: false }
 
-    /// Requests the headers after the last common block.
+    /// Asks for the headers after the last block that both nodes have, which is how a download begins.
     GetHeaders {
         /// Ids of the sender's chain from its end, increasingly far apart; at most [`MAX_LOCATOR`](super::limits::MAX_LOCATOR).
         locator: Vec<BlockId>,
     } = 0x20 { name: "get-headers", max_payload: 4 * KIB, priority: Normal, unrequested: Always, request: true }
 
-    /// Consecutive headers.
+    /// Delivers the headers of consecutive blocks, so that the receiver can check a chain before it downloads the blocks.
     Headers {
         /// Whether this answers a `GetHeaders`. An announcement may overtake the answer and must not be mistaken for it.
         answer: bool,
@@ -287,19 +305,19 @@ messages! {
         headers: Vec<Header>,
     } = 0x21 { name: "headers", max_payload: 328 * KIB, priority: Normal, unrequested: UnlessAnswer, request: false }
 
-    /// Requests a block.
+    /// Asks for a whole block whose header the sender has checked.
     GetBlock {
         /// The block's id.
         id: BlockId,
     } = 0x22 { name: "get-block", max_payload: 32, priority: Normal, unrequested: Never, request: true }
 
-    /// Answers a [`GetBlock`](Message::GetBlock).
+    /// Delivers a block that the receiver asked for: its header and all its payments.
     Block {
         /// The requested block.
         block: Arc<Block>,
     } = 0x23 { name: "block", max_payload: MAX_PAYLOAD, priority: Normal, unrequested: Never, request: false }
 
-    /// Requests blocks of the main chain by their height. The answer is a [`Block`](Message::Block) for each that exists.
+    /// Asks for a range of blocks on the main chain by their height, each of which comes in a message of its own.
     GetBlocks {
         /// Height of the first block.
         height: u64,
@@ -307,13 +325,13 @@ messages! {
         count: u32,
     } = 0x24 { name: "get-blocks", max_payload: 12, priority: Normal, unrequested: Never, request: true }
 
-    /// The sender cannot deliver what was requested.
+    /// Says that the sender doesn't have the blocks or payments that it was asked for.
     NotFound {
         /// Ids of blocks or transactions, at most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
     } = 0x26 { name: "not-found", max_payload: 33 * KIB, priority: Normal, unrequested: Never, request: false }
 
-    /// Requests the headers after the last common block, up to another block.
+    /// Asks for the headers after the last block that both nodes have, up to a given block.
     GetHeadersUntil {
         /// The last block whose header is needed.
         last: BlockId,
@@ -323,7 +341,7 @@ messages! {
         locator: Vec<BlockId>,
     } = 0x27 { name: "get-headers-until", max_payload: 4 * KIB, priority: Normal, unrequested: Always, request: true }
 
-    /// Requests a part of a snapshot: a subtree of the state after a block.
+    /// Asks for a part of the accounts as they were after a block, in order to start from that snapshot.
     GetStatePart {
         /// The block.
         block: BlockId,
@@ -331,7 +349,7 @@ messages! {
         prefix: Prefix,
     } = 0x28 { name: "get-state-part", max_payload: 65, priority: Normal, unrequested: Never, request: true }
 
-    /// Answers a [`GetStatePart`](Message::GetStatePart). One of the lists is empty.
+    /// Delivers a part of a snapshot: either its accounts, or the hashes of its smaller parts.
     StatePart {
         /// The block.
         block: BlockId,
@@ -343,37 +361,37 @@ messages! {
         accounts: Vec<StateEntry>,
     } = 0x29 { name: "state-part", max_payload: 80 * KIB, priority: Normal, unrequested: Never, request: false }
 
-    /// Transactions that are new or were requested with [`GetData`](Message::GetData), or that a client submits.
+    /// Passes on signed payments, which the receiver checks, keeps in its mempool, and relays.
     Transactions {
         /// At most [`MAX_IDS`](super::limits::MAX_IDS).
         transactions: Vec<Transaction>,
     } = 0x30 { name: "transaction", max_payload: 160 * KIB, priority: Low, unrequested: Never, request: false }
 
-    /// A new block, sent to a few peers without a request if it is small.
+    /// Sends a new block without being asked, which is the fastest way to spread a small one.
     NewBlock {
         /// The new block.
         block: Arc<Block>,
     } = 0x31 { name: "new-block", max_payload: MAX_UNREQUESTED_BLOCK, priority: High, unrequested: Always, request: false }
 
-    /// Requests the ids of the transactions in the mempool with the highest fees. The answer is an `Announce`.
+    /// Asks the receiver to announce its waiting payments with the highest fees.
     GetMempool {
         /// Most ids in the answer.
         limit: u32,
     } = 0x32 { name: "get-mempool", max_payload: 4, priority: Normal, unrequested: Always, request: true }
 
-    /// Announces transactions.
+    /// Lists the ids of payments, so that the receiver can ask for those that it lacks.
     Announce {
         /// At most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<TxId>,
     } = 0x34 { name: "announce", max_payload: 33 * KIB, priority: Low, unrequested: Always, request: false }
 
-    /// Requests announced transactions.
+    /// Asks for payments that the receiver has announced.
     GetData {
         /// At most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<TxId>,
     } = 0x35 { name: "get-data", max_payload: 33 * KIB, priority: Low, unrequested: Always, request: true }
 
-    /// A block with a short id for each transaction. The receiver has most of them in its mempool.
+    /// Sends a block with only a short id for each payment, because the receiver has most of them in its mempool.
     CompactBlock {
         /// Whether this answers a `GetCompactBlock`.
         answer: bool,
@@ -385,7 +403,7 @@ messages! {
         ids: Vec<u32>,
     } = 0x36 { name: "compact-block", max_payload: 424 * KIB, priority: High, unrequested: UnlessAnswer, request: false }
 
-    /// Requests transactions of a compact block.
+    /// Asks for the payments of a compact block that are not in the sender's mempool.
     GetBlockTransactions {
         /// The block's id.
         id: BlockId,
@@ -393,7 +411,7 @@ messages! {
         indexes: Vec<u32>,
     } = 0x37 { name: "get-block-transactions", max_payload: 424 * KIB, priority: High, unrequested: Always, request: true }
 
-    /// Answers a [`GetBlockTransactions`](Message::GetBlockTransactions).
+    /// Delivers the payments that the receiver needs to complete a compact block.
     BlockTransactions {
         /// The block's id.
         id: BlockId,
@@ -401,22 +419,22 @@ messages! {
         transactions: Vec<Transaction>,
     } = 0x38 { name: "block-transactions", max_payload: 160 * KIB, priority: High, unrequested: Never, request: false }
 
-    /// Requests a block whose transactions are probably known. The answer is a compact block, or a whole one if it is small.
+    /// Asks for a new block, in its compact form unless it is small.
     GetCompactBlock {
         /// The block's id.
         id: BlockId,
     } = 0x39 { name: "get-compact-block", max_payload: 32, priority: High, unrequested: Never, request: true }
 
-    /// Asks the receiver to announce new transactions instead of sending them.
+    /// Asks the receiver to announce new payments instead of sending them, because the sender gets them sooner elsewhere.
     AnnounceOnly = 0x3a { name: "announce-only", max_payload: 0, priority: Normal, unrequested: Never, request: false }
 
-    /// Announces a block that the sender mined with a proof of space. Peers that accept the proof request the block.
+    /// Announces a block that the sender mined with a proof of space, which peers request if they accept the proof.
     ProofSubmission {
         /// The block's header, which contains the proof.
         header: Header,
     } = 0x40 { name: "proof-submission", max_payload: KIB, priority: High, unrequested: Always, request: false }
 
-    /// Tells the miner of a block that it joined the sender's main chain.
+    /// Tells the miner of a block that it has joined the sender's main chain.
     BlockAccepted {
         /// The block.
         id: BlockId,
@@ -424,7 +442,7 @@ messages! {
         height: u64,
     } = 0x41 { name: "block-accepted", max_payload: 40, priority: High, unrequested: Always, request: false }
 
-    /// A message to all nodes.
+    /// Carries a message of a custom protocol that is passed on to all nodes.
     Publish {
         /// The node that published it. Not authenticated.
         origin: NodeId,
@@ -438,7 +456,7 @@ messages! {
         data: Bytes,
     } = 0x50 { name: "publish", max_payload: 65 * KIB, priority: Low, unrequested: Never, request: false }
 
-    /// A message of a custom protocol.
+    /// Carries a message of a custom protocol to this peer only.
     Custom {
         /// Number of the [`Receipt`](Message::Receipt) that the receiver sends; 0 for none.
         receipt: u64,
@@ -450,19 +468,19 @@ messages! {
         data: Bytes,
     } = 0x51 { name: "custom", max_payload: 65 * KIB, priority: Low, unrequested: Never, request: false }
 
-    /// Confirms that a message was delivered to its protocol.
+    /// Confirms that a message was delivered to its custom protocol.
     Receipt {
         /// From the message.
         number: u64,
     } = 0x52 { name: "receipt", max_payload: 8, priority: Normal, unrequested: Never, request: false }
 
-    /// Announces published messages.
+    /// Lists the ids of published messages, so that the receiver can ask for those that it has missed.
     AnnouncePublished {
         /// At most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
     } = 0x53 { name: "announce-published", max_payload: 33 * KIB, priority: Low, unrequested: Never, request: false }
 
-    /// Requests announced messages. The receiver sends later ones without a request.
+    /// Asks for published messages that were announced, and for later ones to be sent without a request.
     GetPublished {
         /// At most [`MAX_IDS`](super::limits::MAX_IDS).
         ids: Vec<Hash256>,
@@ -471,13 +489,13 @@ messages! {
     /// Asks the receiver to announce published messages instead of sending them.
     Prune = 0x55 { name: "prune", max_payload: 0, priority: Normal, unrequested: Never, request: false }
 
-    /// Asks the receiver to dial the sender, at the IP address of this connection.
+    /// Asks the receiver to dial the sender back, to find out whether others can reach it.
     CheckAddress {
         /// The port to dial.
         port: u16,
     } = 0x58 { name: "check-address", max_payload: 2, priority: Normal, unrequested: Always, request: false }
 
-    /// Answers a [`CheckAddress`](Message::CheckAddress).
+    /// Says whether dialing the receiver back has worked, and at which address the sender sees it.
     AddressChecked {
         /// The IP address at which the sender sees the receiver, in the form of a [`PeerAddress`].
         ip: [u8; 16],
@@ -493,19 +511,19 @@ messages! {
         except: Vec<NodeId>,
     } = 0x5a { name: "get-introduction", max_payload: 33 * KIB, priority: Normal, unrequested: Always, request: false }
 
-    /// Begins an attempt at hole punching. The other node gets one too.
+    /// Begins hole punching: it tells two nodes behind routers where and when to dial each other.
     Introduce {
         /// The other node.
         introduction: Introduction,
     } = 0x5b { name: "introduce", max_payload: 54, priority: Critical, unrequested: Always, request: false }
 
-    /// Tells the receiver that the sender sees another node at its IP address, and asks for a [`LocalAddress`](Message::LocalAddress).
+    /// Asks for the receiver's address in its local network, because another node is behind the same router.
     GetLocalAddress {
         /// The other node.
         node: NodeId,
     } = 0x5c { name: "get-local-address", max_payload: 32, priority: Normal, unrequested: Always, request: false }
 
-    /// Where a node listens in its local network. The node sends it to a common peer, which passes it on to the other node.
+    /// Says where a node listens in its local network, through a common peer that passes it on.
     LocalAddress {
         /// The node that it is for, or from the common peer, the node that it is from.
         node: NodeId,
@@ -515,7 +533,8 @@ messages! {
         port: u16,
     } = 0x5d { name: "local-address", max_payload: 50, priority: Normal, unrequested: Always, request: false }
 
-    /// Answers a [`Ping`](Message::Ping), and reports the sender's tip. It is as long as a [`Pong`](Message::Pong), and counted as one.
+    /// Answers a ping, and reports the height of the sender's tip.
+    /// It is as long as a [`Pong`](Message::Pong), and counted as one.
     TipPong {
         /// Nonce of the ping.
         nonce: u64,
@@ -523,13 +542,13 @@ messages! {
         height: u64,
     } = 0x5e { name: "tip-pong", max_payload: 16, priority: Critical, unrequested: Never, request: false }
 
-    /// The last message before the sender closes a connection that has no error.
+    /// Says why the sender is closing a connection that has no error.
     Goodbye {
         /// Why it closes.
         reason: GoodbyeReason,
     } = 0x7e { name: "goodbye", max_payload: KIB, priority: High, unrequested: Never, request: false }
 
-    /// The last message before the sender closes a connection because of an error.
+    /// Says which error makes the sender close the connection.
     Error {
         /// The kind of error.
         code: ErrorCode,

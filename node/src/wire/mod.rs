@@ -8,6 +8,7 @@
 mod address;
 mod capabilities;
 mod codec;
+mod dissection;
 mod frame;
 pub mod limits;
 mod message;
@@ -18,6 +19,8 @@ pub use capabilities::Capabilities;
 pub use codec::{DecodeError, WireError, append, block_payload, decode, encode, encoded_len};
 #[cfg(feature = "tcp")]
 pub(crate) use codec::{Encoding, decode_value};
+pub use dissection::{Dissection, Field, Value, dissect};
 pub use frame::compress;
+pub(crate) use frame::expand;
 pub use frame::{Frame, FrameReader, chunk_header};
 pub use message::{ErrorCode, GoodbyeReason, Hello, Message, MessageKind, Priority, StateEntry, Unrequested};

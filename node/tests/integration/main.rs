@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "tests use the real clock")]
 
 mod adversaries;
+mod capture;
 mod discovery;
 mod dns_and_upnp;
 mod examples;

@@ -24,6 +24,7 @@ built_in! {
     "eclipse": "An attacker surrounds a node, and hides the chain from it.",
     "behind-routers": "The public nodes fail, and hole punching holds the network together.",
     "tristream": "Slow, medium and fast blocks share one chain.",
+    "handshake": "Two nodes meet, and every message between them is explained.",
     "hello": "One node mines, and its blocks pass along a line of three.",
     "ring-8": "Eight real nodes mine and pay each other in a ring.",
     "mesh-16": "Sixteen nodes in a mesh get most messages more than once.",
@@ -44,4 +45,4 @@ built_in! {
 }
 
 /// The first ones of [`BUILT_IN`], which tell a story on a stage.
-pub const DEMOS: &[(&str, &str)] = BUILT_IN.split_at(12).0;
+pub const DEMOS: &[(&str, &str)] = BUILT_IN.split_at(13).0;

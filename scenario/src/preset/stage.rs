@@ -2,6 +2,7 @@
 
 use super::Preset;
 use crate::values::format;
+use crate::values::units::node;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -81,6 +82,15 @@ pub enum StagePanel {
         /// The part that stands out.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         mark: Option<BlockPart>,
+    },
+    /// The messages between two nodes, with the latest one explained. A recording of the run contains them.
+    Conversation {
+        /// The node on the left, whose view it is.
+        #[schemars(schema_with = "node")]
+        node: u32,
+        /// The node on the right.
+        #[schemars(schema_with = "node")]
+        peer: u32,
     },
 }
 

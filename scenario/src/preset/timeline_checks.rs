@@ -77,6 +77,10 @@ impl Reader<'_, '_> {
 
     pub(super) fn check_stage(&self, panels: &[StagePanel], written: &SpannedValue<'_>) {
         for (panel, table) in panels.iter().zip(written.get_ref().as_array().into_iter().flat_map(|list| list.iter())) {
+            if matches!(panel, StagePanel::Conversation { node, peer } if node == peer) {
+                self.mistake(value_span(table, "peer"), "a node has no connection with itself", "name another node");
+            }
+
             let &StagePanel::Curve { figure, beside } = panel else { continue };
             if !figure.is_number() {
                 self.mistake(value_span(table, "figure"), "this figure is not one number", "show it in a panel \"figures\"");

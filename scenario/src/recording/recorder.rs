@@ -65,6 +65,10 @@ impl Recorder {
 
     /// Records a change that no event reports.
     pub fn control(&self, at: Time, control: RunEvent) {
+        if !control.is_recorded() {
+            return;
+        }
+
         let mut states = lock(&self.states);
         let kind = discriminant(&control);
         if states.get(&kind) == Some(&control) {

@@ -50,11 +50,11 @@ fn row(sequence: &Sequence, position: usize) -> DiagramRow {
         SequenceEntry::Mark { mark: Mark::Values { before_restart, .. }, .. } => {
             (if before_restart.is_some() { "restart" } else { "values" }, Vec::new())
         }
-        SequenceEntry::Mark { mark: Mark::Report(_), .. } => ("report", Vec::new()),
+        SequenceEntry::Mark { mark: Mark::Report(_) | Mark::Note { .. }, .. } => ("report", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Down(_), .. } => ("down", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Evidence(_), .. } => ("evidence", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Link { .. }, .. } => ("link", Vec::new()),
-        SequenceEntry::Fault(_) => ("fault", Vec::new()),
+        SequenceEntry::Fault(_) | SequenceEntry::Gap(_) => ("fault", Vec::new()),
         SequenceEntry::Failure(failure) => ("failure", failure.details.lines().map(str::to_owned).collect()),
     };
     let nodes: Vec<_> = entry.nodes().cloned().collect();

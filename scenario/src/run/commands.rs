@@ -123,6 +123,10 @@ impl ScenarioRunner<'_> {
         let result = match command {
             // The console ends the run; only a replay can seek.
             UserCommand::Quit | UserCommand::Seek(_) => return None,
+            UserCommand::Listen(link) => {
+                self.choose_conversation(link.as_ref());
+                return None;
+            }
             UserCommand::TogglePause | UserCommand::Step | UserCommand::Speed(_) if !supported.pause => {
                 Err("only virtual time can be paused, stepped and sped up: use --engine simulation".to_owned())
             }

@@ -7,6 +7,7 @@
 mod adversary;
 mod backend;
 mod commands;
+mod conversations;
 mod failures;
 mod faults;
 mod journal;

@@ -5,6 +5,7 @@
 
 use super::backend::{Action, Backend, NodeAction};
 use super::commands::CommandRequest;
+use super::conversations::Conversations;
 use super::failures::Failures;
 use super::faults::FaultScheduler;
 use super::journal::Journal;
@@ -99,6 +100,7 @@ pub struct ScenarioRunner<'a> {
     /// The number of failures of protocols that `outcome` has.
     pub(super) judged_failures: usize,
     pub(super) failures: Failures,
+    pub(super) conversations: Conversations,
     next_report: Duration,
     /// When [`Counters::Traffic`] and [`Counters::Statistics`] are read.
     traffic: Option<Repeated>,
@@ -169,6 +171,7 @@ impl<'a> ScenarioRunner<'a> {
             is_play: false,
             judged_failures: 0,
             failures,
+            conversations: Conversations::default(),
             next_report: REPORT_INTERVAL,
             traffic: traffic.map(Repeated::new),
             statistics: statistics.map(Repeated::new),
@@ -216,6 +219,7 @@ impl<'a> ScenarioRunner<'a> {
     /// Starts the nodes. For programs that cannot block, [`ScenarioRunner::turn`] and [`ScenarioRunner::finish`] replace
     /// [`ScenarioRunner::run`] afterwards.
     pub fn start(&mut self) {
+        self.prepare_conversations();
         self.faults.start();
         self.apply_scheduled();
         // Users should see a block soon. In a simulation, which measures, all blocks take their time.
@@ -438,6 +442,7 @@ impl<'a> ScenarioRunner<'a> {
             return;
         }
 
+        self.publish_stage_conversations();
         if self.story.shows(&StagePanel::Mempool)
             && let Some(miner) = self.first_miner.into_iter().chain(0..self.count).find(|node| self.faults.is_responsive(*node))
         {
@@ -487,6 +492,9 @@ impl<'a> ScenarioRunner<'a> {
         }
         let changes_network = actions.iter().any(Action::changes_network);
         for action in actions {
+            if let Action::Control(node, NodeAction::Start) = action {
+                self.prepare_capture(node);
+            }
             let result = self.backend.apply(&action);
             match action {
                 Action::Control(node, NodeAction::Start) => {
@@ -548,6 +556,7 @@ impl<'a> ScenarioRunner<'a> {
             self.checker.expect_node(node);
             self.tell(self.now(), RunEvent::Down { node, reason });
         }
+        self.publish_chosen_conversation();
         self.listener.set_time(self.now(), self.pace.lag);
         let now = Instant::now();
         if now.duration_since(self.last_memory) >= MEMORY_INTERVAL {

@@ -23,6 +23,8 @@ pub struct RunSettings {
     pub allows_play: bool,
     /// A scene with a speed changes `speed`: nobody has asked for a certain one.
     pub story_sets_speed: bool,
+    /// A dashboard or an RPC server can ask for the messages on a link, so the nodes capture them.
+    pub is_inspectable: bool,
 }
 
 /// Runs as fast as it can, until the verdict.
@@ -38,6 +40,7 @@ impl Default for RunSettings {
             pauses: false,
             allows_play: false,
             story_sets_speed: false,
+            is_inspectable: false,
         }
     }
 }

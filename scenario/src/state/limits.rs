@@ -163,3 +163,8 @@ pub(super) const SEQUENCE_NAMES: usize = 64;
 pub(super) const LATE_MESSAGE: Duration = Duration::from_secs(1);
 /// Failures of a run. It has a few of protocols, and one for each expectation.
 pub(super) const FAILURES: usize = 64;
+
+/// Lines of a conversation that a dashboard keeps while the user looks at it: what a node keeps of five connections.
+pub const CONVERSATION_LINES: usize = 1_500;
+/// Conversations of a stage that a run keeps, the latest ones.
+pub const CONVERSATIONS: usize = 16;

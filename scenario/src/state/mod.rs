@@ -42,7 +42,10 @@ mod wording;
 
 pub use diagnosis::payment_status::{describe_payment, describe_status};
 pub use diagnosis::payment_warnings::{fee_warning, lag_warning};
-pub use records::{CurrentEvents, EventQueue, Happening, Incident, LinkLine, NamedPeer, Queue, Record, RunEvent, RunInfo, tee};
+pub use records::{
+    Captured, ConversationReader, CurrentEvents, EventQueue, Happening, Incident, LinkLine, NamedPeer, Queue, Record, RunEvent,
+    RunInfo, tee,
+};
 pub use run_state::{EventFold, RunState};
 pub use topics::log::is_users_payment;
 pub use topics::names::{MAX_NAME, Names, address_name, agent_with_name, default_name, is_in_name};

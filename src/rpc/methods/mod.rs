@@ -6,6 +6,7 @@
 pub(super) mod chain;
 mod events;
 mod lab;
+mod messages;
 mod net;
 pub(super) mod node;
 mod nonces;
@@ -40,7 +41,7 @@ pub enum RpcError {
     #[error("{0}")]
     Parameters(String),
     #[error(
-        "this method changes something and needs the token: send the header \"Authorization: Bearer TOKEN\". The token is in the \
+        "this method needs the token: send the header \"Authorization: Bearer TOKEN\". The token is in the \
          file rpc-token in the data directory"
     )]
     NoToken,
@@ -261,7 +262,7 @@ impl Registry {
             "params": parameters,
             "result": { "name": "result", "schema": result },
         });
-        if access == Access::Write {
+        if access > Access::Read {
             method["x-token"] = true.into();
         }
         self.methods.push(method);
@@ -372,6 +373,7 @@ fn methods() -> (BTreeMap<&'static str, RegisteredMethod>, Value) {
     node::add(&mut registry);
     overview::add(&mut registry);
     net::add(&mut registry);
+    messages::add(&mut registry);
     chain::add(&mut registry);
     payments::add(&mut registry);
     lab::add(&mut registry);

@@ -28,6 +28,8 @@ const METHODS: &str = "POST, OPTIONS";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Access {
     Read,
+    /// Reads what is not for everybody. It takes the token, but also works in a read-only run.
+    Private,
     /// The request has the token.
     Write,
 }

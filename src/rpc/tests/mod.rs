@@ -615,3 +615,11 @@ async fn only_a_server_of_a_node_is_taken_for_one() {
     assert!(!is_server(server.node.address().unwrap()).await);
     server.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn captured_messages_need_the_token() {
+    let server = Server::start().await;
+    let answer = server.post(&request("net_messages", &json!({}))).await;
+    assert_eq!(answer["error"]["code"], -32_001);
+    server.stop().await;
+}

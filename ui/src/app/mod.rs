@@ -96,6 +96,8 @@ pub struct App {
     selected: u8,
     hits: Vec<(Rect, Hit)>,
     announced: Announced,
+    /// The link whose messages the run was last asked for.
+    listened: Option<(u32, String)>,
 }
 
 impl App {
@@ -218,7 +220,21 @@ impl App {
             // An earlier notice must not replace it.
             self.notice = 0;
         }
-        command
+        command.or_else(|| self.follow_listening())
+    }
+
+    /// Tells the run if the user has opened or left the messages on a link. A recording has all that it will ever have.
+    fn follow_listening(&mut self) -> Option<UserCommand> {
+        let link = self.ui.listening.as_ref().map(|link| (link.node, link.peer.clone()));
+        if link == self.listened || self.ui.snapshot.recording.is_some() {
+            return None;
+        }
+
+        if link.is_some() {
+            self.show_present();
+        }
+        self.listened.clone_from(&link);
+        Some(UserCommand::Listen(link))
     }
 
     /// Ends freezing and going back: a command has its effect on the run now.
@@ -356,7 +372,9 @@ impl App {
             Action::Enlarge => self.ui.enlarged = !self.ui.enlarged,
             // In the Messages view, it closes the open path first.
             Action::Back
-                if self.ui.enlarged && self.help.is_none() && (self.current != ViewId::Messages || self.ui.traced.is_none()) =>
+                if self.ui.enlarged
+                    && self.help.is_none()
+                    && (self.current != ViewId::Messages || self.ui.traced.is_none() || self.ui.listening.is_some()) =>
             {
                 self.ui.enlarged = false;
             }
@@ -376,6 +394,7 @@ impl App {
                     None => self.message = Some("this view has no table with columns to choose".to_owned()),
                 }
             }
+            Action::Diagram if self.ui.listening.is_some() => {}
             Action::Diagram if self.ui.snapshot.sequence.is_none() => {
                 self.message = Some("the diagram shows the messages of custom protocols, and this run has none".to_owned());
             }
@@ -492,11 +511,15 @@ impl App {
         self.input = None;
         let was_on_stage = self.ui.stage().is_some();
         self.ui.has_left_stage |= was_on_stage;
-        if view == self.current {
+        if !view.applies_to(&self.ui.snapshot) && view != self.current {
+            self.message = Some(format!("the {} view is only for a cluster", view.name()));
             return;
         }
-        if !view.applies_to(&self.ui.snapshot) {
-            self.message = Some(format!("the {} view is only for a cluster", view.name()));
+        // The messages on a link are only opened from other views.
+        if self.current == ViewId::Messages && self.ui.listening.take().is_some() {
+            self.ui.focus = 0;
+        }
+        if view == self.current {
             return;
         }
         if remember && !was_on_stage {

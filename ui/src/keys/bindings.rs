@@ -190,8 +190,8 @@ static TABLE: &[KeyBinding] = &[
         .help("Shows the next node. In Messages, Sync, Chain and Logs, the first press shows only the selected node"),
     bind(Action::NextPanel, "panel", &[ch('l')]).views(&[ViewId::Faults]).help("Goes to the next panel"),
     bind(Action::Right, "node", &[ch('l')]).views(&[ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Logs]).help("Shows the next node"),
-    hint(Action::Enter, "open", &[key(KeyCode::Enter)]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Messages, ViewId::Sync, ViewId::Chain]).help(
-        "Opens the selected item: a node, the subject of a problem, a peer and then its own node, the path of a message, a block, a reorg, or the log at the time of an event",
+    hint(Action::Enter, "open", &[key(KeyCode::Enter)]).views(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Messages, ViewId::Sync, ViewId::Chain, ViewId::Faults]).help(
+        "Opens the selected item: the messages with a peer or on a link, a node, the subject of a problem, the path of a message, a block, a reorg, or the log at the time of an event. On a fault, undoes it",
     ),
     hint(Action::Topology, "network", &[ch('t')]).views(&[ViewId::Cluster]).help("Shows only the network, or the whole view again"),
     hint(Action::Ranking, "ranking", &[ch('R')])
@@ -237,7 +237,7 @@ static TABLE: &[KeyBinding] = &[
         .help("Pauses the selected node with its connections open, or resumes it"),
     bind(Action::NextLink, "link", &[ch('o')])
         .faults(&[ViewId::Cluster])
-        .help("Selects the next link of the selected node for c, l, d and b; after the last link, all links"),
+        .help("Selects the next link of the selected node for Enter, c, l, d and b; after the last link, all links"),
     bind(Action::Mark, "mark", &[ch('v')]).faults(&[ViewId::Cluster]).help("Marks the selected node for p, A, L and !, or unmarks it"),
     edit(Action::AddNode, "add", &[ch('A')]).help("Adds a node with links to the selected node and the marked ones"),
     edit(Action::RemoveNode, "remove", &[ch('D')]).help("Removes the selected node from the run, after confirmation"),
@@ -250,7 +250,7 @@ static TABLE: &[KeyBinding] = &[
     edit(Action::HashPower, "hash power", &[ch('H')]).help("Gives the selected node a share of the hash power"),
     edit(Action::DoubleSpend, "double spend", &[ch('!')])
         .help("Has the selected miner spend coins twice; the victim is the marked node, or else a peer"),
-    hint(Action::UndoSelected, "undo this", &[ch('U'), key(KeyCode::Enter)]).faults(&[ViewId::Faults]).help("Undoes the selected fault"),
+    hint(Action::UndoSelected, "undo this", &[ch('U')]).faults(&[ViewId::Faults]).help("Undoes the selected fault"),
     hint(Action::Undo, "undo", &[ch('u')]).faults(&[ViewId::Cluster, ViewId::Node, ViewId::Peers, ViewId::Faults]).help("Undoes the last fault"),
     hint(Action::ClearFaults, "clear all", &[ch('C')]).faults(&[ViewId::Faults]).help("Undoes all faults, after confirmation"),
     hint(Action::SavePreset, "save as preset", &[ch('e')])
@@ -276,8 +276,8 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::PageDown, "page down", &[key(KeyCode::PageDown), ctrl('f')]).help("Moves down a page"),
     bind(Action::HalfPageUp, "half page up", &[ctrl('u')]).help("Moves up half a page"),
     bind(Action::HalfPageDown, "half page down", &[ctrl('d')]).help("Moves down half a page"),
-    bind(Action::First, "first", &[ch('g')]).help("Goes to the first row"),
-    bind(Action::Last, "last", &[ch('G')]).help("Goes to the last row; in the Logs view, follows new lines again"),
+    bind(Action::First, "first", &[ch('g')]).help("Goes to the first row; among the messages on a link, that is the handshake"),
+    bind(Action::Last, "last", &[ch('G')]).help("Goes to the last row; in the Logs view and in a diagram, follows new lines again"),
     bind(Action::Home, "home", &[key(KeyCode::Home)]).help("Goes to the first row; in a replay, to its start"),
     bind(Action::End, "end", &[key(KeyCode::End)]).help("Goes to the last row; in a replay, to its end"),
     hint(Action::Metric, "metric", &[ch('m')])
@@ -292,7 +292,7 @@ static TABLE: &[KeyBinding] = &[
     hint(Action::Follow, "follow", &[ch('f')]).views(&[ViewId::Logs]).help("Follows new lines, or stops following"),
     hint(Action::NextKind, "kinds", &[ch('f')])
         .views(&[ViewId::Messages])
-        .help("Shows only messages of the next kind; after the last kind, all messages. In the diagram, chooses the kinds to hide"),
+        .help("Shows only messages of the next kind; after the last kind, all messages. In a diagram, chooses the kinds to hide"),
     bind(Action::Columns, "nodes", &[ch('|')]).views(&[ViewId::Messages]).help("Chooses the nodes of the diagram"),
     hint(Action::Diagram, "switch", &[ch('d')])
         .views(&[ViewId::Messages])

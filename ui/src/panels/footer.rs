@@ -18,10 +18,17 @@ const STAGE_ACTIONS: &[Action] = {
     &[Pause, Show(ViewId::Cluster), Slower, Faster, SeekBack, SeekForward, Help, Quit]
 };
 
+/// What the footer offers beside the messages on a link.
+const CONVERSATION_ACTIONS: &[Action] = {
+    use Action::*;
+    &[Up, Down, Enter, First, Last, Back, NextKind, Filter, Pause, Freeze, Help, Quit]
+};
+
 /// Whether an action that the run supports would do anything at the moment.
 pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
     let snapshot = &ui.snapshot;
     match action {
+        Action::Left | Action::Right | Action::AllNodes | Action::Diagram if ui.listening.is_some() => false,
         Action::Left | Action::Right | Action::AllNodes => !snapshot.is_single(),
         Action::Show(view) => view.applies_to(snapshot),
         Action::Undo | Action::UndoSelected | Action::ClearFaults => !snapshot.faults.is_empty(),
@@ -47,12 +54,21 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         action => has_use(ctx.ui, action),
     };
     let is_on_stage = ctx.ui.stage().is_some() && matches!(mode, InputMode::View(_));
+    let is_listening = ctx.ui.listening.is_some() && matches!(mode, InputMode::View(ViewId::Messages));
     let name = |binding: &KeyBinding| match binding.action {
         Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue",
         Action::Show(_) => "dashboard",
+        Action::First if is_listening => "handshake",
+        Action::Last if is_listening => "follow",
         _ => binding.name,
     };
-    let main = if is_on_stage { Some(STAGE_ACTIONS) } else { main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram()) };
+    let main = if is_on_stage {
+        Some(STAGE_ACTIONS)
+    } else if is_listening {
+        Some(CONVERSATION_ACTIONS)
+    } else {
+        main_actions(mode, ctx.snapshot, ctx.ui.shows_diagram())
+    };
     let bindings: Vec<&KeyBinding> = match main {
         Some(actions) => {
             actions.iter().filter_map(|action| enabled().rfind(|binding| binding.action == *action)).filter(has_use).collect()

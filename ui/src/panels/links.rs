@@ -2,8 +2,8 @@
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
-use crate::state::RenderContext;
-use crate::widgets::list::Scroll;
+use crate::state::{Hit, RenderContext};
+use crate::widgets::list::Cursor;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Link, LinkConditions, LinkEnd, Snapshot};
@@ -111,34 +111,63 @@ fn configured(link: &Link, text: impl Fn(LinkConditions) -> Option<String>) -> O
     if there == back { there } else { Some([there, back].map(|text| text.unwrap_or_else(|| "-".to_owned())).join("/")) }
 }
 
-pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Scroll) {
-    let snapshot = ctx.snapshot;
+/// The links in the order of their rows.
+fn sorted(snapshot: &Snapshot) -> Vec<(Change, &Link)> {
     let baseline = Baseline::new(&snapshot.links);
     let mut links: Vec<(Change, &Link)> = snapshot.links.iter().map(|link| (change(link, &baseline), link)).collect();
     links.sort_by_key(|(change, _)| *change);
-    let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
-    // Nobody configures the links between an operator's nodes.
-    let is_measured_only = !snapshot.controls.faults && snapshot.links.iter().all(|link| link.configured.is_none());
-    let note = if is_measured_only {
-        format::plural(links.len() as u64, "link", "links")
-    } else {
-        format!("configured and measured {} {changed} of {} links are worse than usual", ctx.glyphs.separator, links.len())
-    };
-    let inside = ctx.frame(area, "Links", &note);
-    if links.is_empty() {
-        return ctx.placeholder(inside, "none");
+    links
+}
+
+fn key((_, link): &(Change, &Link)) -> (u32, LinkEnd) {
+    (link.from, link.to)
+}
+
+#[derive(Default)]
+pub(crate) struct Links(Cursor<(u32, LinkEnd)>);
+
+impl Links {
+    pub(crate) fn step(&mut self, by: isize, snapshot: &Snapshot) {
+        self.0.step(by, &sorted(snapshot), key);
     }
-    let names = snapshot.links.iter().map(|link| width(&name(snapshot, link))).max().unwrap_or(0).clamp(5, 11) + 1;
-    let cells = |ctx: &RenderContext<'_>, position: usize| cells(ctx, links[position].1, links[position].0, names);
-    let hidden = if is_measured_only { CONFIGURED_COLUMNS.into() } else { BTreeSet::new() };
-    let (columns, _) = table::fit(&cells(ctx, 0), &hidden, usize::from(inside.width).saturating_sub(1));
-    let (header, list) = layout::top(inside, u16::from(inside.height > 2));
-    table::header(ctx, header, 1, &columns, None);
-    let visible = scroll.visible(usize::from(list.height), links.len());
-    ctx.mark_cut(&visible, links.len());
-    for (at, position) in layout::rows(list, visible) {
-        let (theme, cells) = (ctx.theme, cells(ctx, position));
-        table::row(ctx.line(at).skip(1), theme, &columns, cells);
+
+    pub(crate) fn select(&mut self, row: usize, snapshot: &Snapshot) {
+        self.0.select(row, &sorted(snapshot), key);
+    }
+
+    pub(crate) fn selected<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Link> {
+        let links = sorted(snapshot);
+        links.get(self.0.position(&links, key)).map(|(_, link)| *link)
+    }
+
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
+        let snapshot = ctx.snapshot;
+        let links = sorted(snapshot);
+        let changed = links.iter().filter(|(change, _)| *change != Change::None).count();
+        // Nobody configures the links between an operator's nodes.
+        let is_measured_only = !snapshot.controls.faults && snapshot.links.iter().all(|link| link.configured.is_none());
+        let note = if is_measured_only {
+            format::plural(links.len() as u64, "link", "links")
+        } else {
+            format!("configured and measured {} {changed} of {} links are worse than usual", ctx.glyphs.separator, links.len())
+        };
+        let inside = ctx.frame(area, "Links", &note);
+        if links.is_empty() {
+            return ctx.placeholder(inside, "none");
+        }
+        let names = snapshot.links.iter().map(|link| width(&name(snapshot, link))).max().unwrap_or(0).clamp(5, 11) + 1;
+        let cells = |ctx: &RenderContext<'_>, position: usize| cells(ctx, links[position].1, links[position].0, names);
+        let hidden = if is_measured_only { CONFIGURED_COLUMNS.into() } else { BTreeSet::new() };
+        let (columns, _) = table::fit(&cells(ctx, 0), &hidden, usize::from(inside.width).saturating_sub(1));
+        let (header, list) = layout::top(inside, u16::from(inside.height > 2));
+        table::header(ctx, header, 1, &columns, None);
+        let (selected, visible) = self.0.visible(usize::from(list.height), &links, key);
+        ctx.mark_cut(&visible, links.len());
+        for (at, position) in layout::rows(list, visible) {
+            let (theme, cells) = (ctx.theme, cells(ctx, position));
+            table::row(ctx.line(at).skip(1), theme, &columns, cells);
+            ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! State shared by all views (the snapshot and the selection), and what panels need to draw.
 
 pub(crate) mod complaints;
+pub(crate) mod listening;
 mod networks;
 pub(crate) mod peer_rows;
 mod room;
@@ -16,6 +17,7 @@ use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
 use complaints::{Charge, Complaints};
+use listening::Listening;
 use networks::Networks;
 use peer_rows::PeerRow;
 use ratatui::buffer::Buffer;
@@ -25,8 +27,8 @@ use room::Room;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::diagnosis;
 use rumormill_scenario::state::model::{
-    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, RunKind, SequenceRow,
-    Severity, Snapshot, SyncStatus, Totals,
+    BlockPlace, ChainBlock, FaultKind, MessageCount, Node, NodeState, Payment, Relay, RelayKind, Reorg, RunKind, Sequence,
+    SequenceRow, Severity, Snapshot, SyncStatus, Totals,
 };
 use rumormill_scenario::values::format;
 use spread::Spread;
@@ -64,6 +66,8 @@ pub(crate) struct UiState {
     pub traced_elsewhere: bool,
     /// The Messages view has the relayed messages, although there is a diagram.
     pub lists_relays: bool,
+    /// The Messages view has the messages on this link.
+    pub listening: Option<Listening>,
     /// The place at which the Logs view opens.
     pub log_place: Option<LogPlace>,
     /// The row that the diagram opens.
@@ -204,6 +208,7 @@ impl UiState {
         }
         self.counted_before = None;
         self.traced = None;
+        self.listening = None;
         self.node_room = Room::default();
         self.peer_room = Room::default();
         self.show(Arc::clone(&self.latest));
@@ -239,14 +244,23 @@ impl UiState {
         self.snapshot.stage.as_deref().filter(|_| !self.has_left_stage)
     }
 
-    /// Whether the Messages view is the sequence diagram.
-    pub(crate) fn shows_diagram(&self) -> bool {
-        self.snapshot.sequence.is_some() && !self.lists_relays && self.traced.is_none()
+    /// The diagram of the run's custom protocols.
+    pub(crate) fn sequence(&self) -> Option<&Sequence> {
+        self.snapshot.sequence.as_ref()
     }
 
-    /// The index of the page that a view shows. The diagram comes after those of all views.
+    /// Whether the Messages view is that diagram.
+    pub(crate) fn shows_diagram(&self) -> bool {
+        self.snapshot.sequence.is_some() && !self.lists_relays && self.traced.is_none() && self.listening.is_none()
+    }
+
+    /// The index of the page that a view shows. The diagram and the conversation come after those of all views.
     pub(crate) fn page(&self, view: ViewId) -> usize {
-        if view == ViewId::Messages && self.shows_diagram() { ViewId::ALL.len() } else { view as usize }
+        match view {
+            ViewId::Messages if self.listening.is_some() => ViewId::ALL.len() + 1,
+            ViewId::Messages if self.shows_diagram() => ViewId::ALL.len(),
+            _ => view as usize,
+        }
     }
 
     /// Opens a row in the diagram.

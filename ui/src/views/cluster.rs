@@ -1,6 +1,7 @@
 //! All nodes on one page.
 
 use super::View;
+use super::conversation;
 use super::logs::{is_watched_and_down, open_last_lines};
 use super::stack::{Stack, beside};
 use crate::canvas::layout::{self, Size};
@@ -15,6 +16,7 @@ use crate::panels::reports::Reports;
 use crate::panels::sequence::Diagram;
 use crate::panels::topology::Topology;
 use crate::panels::{bandwidth, cards};
+use crate::state::listening::Listening;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::table::Table;
@@ -149,7 +151,7 @@ impl View for Cluster {
     fn step(&mut self, ui: &mut UiState, by: isize) {
         match ui.focus {
             EVENTS => self.events.step(by, ui),
-            RELAYS if is_of_protocol(ui) => self.diagram.step(by, ui),
+            RELAYS if is_of_protocol(ui) => self.diagram.step(by, ui.sequence()),
             CHAIN if is_of_protocol(ui) => self.reports.step(by, ui),
             RELAYS => self.relays.step(by, ui),
             BANDWIDTH if ui.snapshot.ranking.is_some() => self.ranking.step(ui, by),
@@ -160,13 +162,19 @@ impl View for Cluster {
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
             Action::Enter if is_of_protocol(ui) && matches!(ui.focus, RELAYS | CHAIN) => {
-                let message = self.diagram.selected(ui).map(|(sequence, position)| &*sequence.rows[position]);
+                let message = self.diagram.selected(ui.sequence()).map(|(sequence, position)| &*sequence.rows[position]);
                 return Outcome::Open(ui.open_row(if ui.focus == RELAYS { message } else { self.reports.selected(ui) }.cloned()));
             }
             Action::Enter if ui.focus == RELAYS => {
                 return ui.trace(self.relays.selected(ui).cloned()).map_or(Outcome::Nothing, Outcome::Open);
             }
             Action::Enter if ui.focus == EVENTS => return self.events.open(ui),
+            Action::Enter
+                if ui.focus != CHAIN
+                    && let Some(other) = ui.link_to =>
+            {
+                return conversation::open(ui, Listening::between(&ui.snapshot, ui.node, other));
+            }
             Action::Enter if ui.focus != CHAIN && ui.selected_node().is_some_and(is_watched_and_down) => {
                 return Outcome::Open(open_last_lines(ui));
             }
@@ -193,7 +201,7 @@ impl View for Cluster {
         match ui.focus {
             EVENTS => self.events.select(row, ui),
             CHAIN => self.reports.select(row, ui),
-            _ if is_of_protocol(ui) => self.diagram.select(row, ui),
+            _ if is_of_protocol(ui) => self.diagram.select(row, ui.sequence()),
             _ => self.relays.select(row, ui),
         }
     }

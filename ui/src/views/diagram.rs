@@ -42,7 +42,7 @@ impl View for DiagramPage {
             VALUES => self.values.step(by),
             _ => {
                 self.details = Scroll::default();
-                self.diagram.step(by, ui);
+                self.diagram.step(by, ui.sequence());
             }
         }
     }
@@ -51,10 +51,12 @@ impl View for DiagramPage {
         match action {
             Action::Left | Action::Right => self.diagram.choice.shift(if action == Action::Left { -1 } else { 1 }),
             Action::AllNodes => self.diagram.choice.show_all_nodes(),
-            Action::NextKind | Action::Columns => return Outcome::Prompt(self.diagram.ask(ui, action == Action::Columns)),
+            Action::NextKind | Action::Columns => {
+                return Outcome::Prompt(self.diagram.ask(ui.sequence(), action == Action::Columns));
+            }
             Action::Enter if ui.focus == DIAGRAM => {
                 // It stays open while newer rows arrive.
-                self.diagram.step(0, ui);
+                self.diagram.step(0, ui.sequence());
                 ui.focus = DETAILS;
             }
             Action::Back if ui.focus != DIAGRAM => ui.focus = DIAGRAM,
@@ -65,7 +67,7 @@ impl View for DiagramPage {
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        self.diagram.select(row, ui);
+        self.diagram.select(row, ui.sequence());
     }
 
     fn choose(&mut self, popup: &PopUp, ui: &UiState) -> Result<(), String> {
@@ -97,8 +99,14 @@ impl View for DiagramPage {
 
     fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
         match panel {
-            DETAILS => details::draw(ctx, area, self.diagram.selected(ctx.ui), &mut self.details),
-            VALUES => details::draw_values(ctx, area, self.diagram.selected(ctx.ui), self.diagram.columns(), &mut self.values),
+            DETAILS => details::draw(ctx, area, self.diagram.selected(ctx.ui.sequence()), &mut self.details),
+            VALUES => details::draw_values(
+                ctx,
+                area,
+                self.diagram.selected(ctx.ui.sequence()),
+                self.diagram.columns(),
+                &mut self.values,
+            ),
             _ => self.diagram.draw(ctx, area),
         }
     }

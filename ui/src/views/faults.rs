@@ -1,10 +1,11 @@
 //! Active faults, the scenario's timeline and expectations, and link conditions.
 
-use super::View;
+use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys::{self, Outcome};
 use crate::keys::Action;
 use crate::panels::{expectations, faults, links, timeline};
+use crate::state::listening::Listening;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::Panel;
 use crate::widgets::list::{Cursor, Scroll, rows};
@@ -25,7 +26,7 @@ pub(crate) struct Faults {
     /// Rows that the timeline is scrolled away from the current time.
     timeline: isize,
     expectations: Scroll,
-    links: Scroll,
+    links: links::Links,
 }
 
 impl Faults {
@@ -54,12 +55,17 @@ impl View for Faults {
             FAULTS => self.faults.step(by, &ui.snapshot.faults, |fault| fault.number),
             TIMELINE => self.timeline = self.timeline.saturating_add(by),
             EXPECTATIONS => self.expectations.step(by),
-            _ => self.links.step(by),
+            _ => self.links.step(by, &ui.snapshot),
         }
     }
 
     fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
         match action {
+            Action::Enter if ui.focus == LINKS => {
+                let link = self.links.selected(&ui.snapshot).and_then(|link| Listening::on_link(&ui.snapshot, link));
+                return conversation::open(ui, link);
+            }
+            Action::Enter if ui.snapshot.controls.faults => return self.perform(Action::UndoSelected, ui),
             // The user must see which fault is selected.
             Action::UndoSelected if ui.focus != FAULTS => {
                 ui.focus = FAULTS;
@@ -77,7 +83,11 @@ impl View for Faults {
     }
 
     fn select(&mut self, ui: &mut UiState, row: usize) {
-        self.faults.select(row, &ui.snapshot.faults, |fault| fault.number);
+        if ui.focus == LINKS {
+            self.links.select(row, &ui.snapshot);
+        } else {
+            self.faults.select(row, &ui.snapshot.faults, |fault| fault.number);
+        }
     }
 
     /// The selected fault as a line for a preset.
@@ -120,7 +130,7 @@ impl View for Faults {
             FAULTS => faults::list(ctx, area, &mut self.faults),
             TIMELINE => timeline::draw(ctx, area, &mut self.timeline),
             EXPECTATIONS => expectations::draw(ctx, area, &mut self.expectations),
-            _ => links::draw(ctx, area, &mut self.links),
+            _ => self.links.draw(ctx, area),
         }
     }
 }

@@ -3,6 +3,7 @@
 
 pub(crate) mod chain;
 pub(crate) mod cluster;
+mod conversation;
 mod diagram;
 pub(crate) mod faults;
 pub(crate) mod help;
@@ -101,7 +102,10 @@ pub(crate) trait View {
 
 /// The pages, in the order of [`UiState::page`].
 pub(crate) fn create_all() -> Vec<Box<dyn View>> {
-    ViewId::ALL.iter().map(|view| view.create()).chain([Box::<diagram::DiagramPage>::default() as Box<dyn View>]).collect()
+    let mut pages: Vec<_> = ViewId::ALL.iter().map(|view| view.create()).collect();
+    pages.push(Box::<diagram::DiagramPage>::default());
+    pages.push(Box::<conversation::ConversationPage>::default());
+    pages
 }
 
 impl ViewId {

@@ -1,6 +1,7 @@
 //! One node: its peers, relayed messages, bandwidth, events and chain.
 
 use super::View;
+use super::conversation;
 use super::logs::{is_watched_and_down, open_last_lines};
 use super::peer_keys;
 use super::stack::Stack;
@@ -11,6 +12,7 @@ use crate::panels::events::Events;
 use crate::panels::peer_table::Peers;
 use crate::panels::relays::Relays;
 use crate::panels::{bandwidth, cards, downloads, header, mining, values};
+use crate::state::listening::Listening;
 use crate::state::peer_rows::PeerRow;
 use crate::state::status::Status;
 use crate::state::{Condition, RenderContext, UiState};
@@ -81,10 +83,10 @@ impl View for NodePage {
             Action::Enter if ui.focus == EVENTS => return self.events.open(ui),
             Action::Enter if ui.focus == CHAIN => return Outcome::Open(ViewId::Chain),
             Action::Enter if ui.selected_node().is_some_and(is_watched_and_down) => return Outcome::Open(open_last_lines(ui)),
-            Action::Enter => {
-                self.peers.step(ui, 0);
-                return Outcome::Open(ViewId::Peers);
+            Action::Enter if let Some(peer) = self.selected_peer(ui) => {
+                return conversation::open(ui, Some(Listening::to_peer(ui.node, peer)));
             }
+            Action::Enter => return Outcome::Open(ViewId::Peers),
             Action::Back => return Outcome::Back,
             Action::Connect | Action::Ban | Action::Forget => {
                 return peer_keys::outcome(action, ui, self.selected_peer(ui));

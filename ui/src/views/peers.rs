@@ -1,12 +1,13 @@
 //! The peers of the selected node, one of them explained, and its address book.
 
 use super::View;
-use super::peer_keys;
+use super::{conversation, peer_keys};
 use crate::canvas::layout::{self, Size};
 use crate::input::fault_keys::{self, Outcome};
 use crate::keys::Action;
 use crate::panels::peer_details::PeerDetails;
 use crate::panels::{address_book, peer_table};
+use crate::state::listening::Listening;
 use crate::state::peer_rows::PeerRow;
 use crate::state::{RenderContext, UiState};
 use crate::view_id::{Panel, ViewId};
@@ -75,9 +76,8 @@ impl View for Peers {
                 ui.choose_node(action);
                 ui.focus = TABLE;
             }
-            Action::Enter if ui.focus == TABLE && !ui.enlarged && self.has_panel(ui, DETAILS) => {
-                ui.focus = DETAILS;
-                ui.enlarged = true;
+            Action::Enter if ui.focus == TABLE => {
+                return conversation::open(ui, self.table.selected(ui).map(|peer| Listening::to_peer(ui.node, peer)));
             }
             Action::Enter => {
                 if let Ok(Some(index)) = self.selected_link(ui) {

@@ -1,6 +1,6 @@
 //! Chain synchronization: the progress of all nodes, or the downloads of one.
 
-use super::View;
+use super::{View, conversation};
 use crate::canvas::layout::{self, Size};
 use crate::canvas::line_writer::width;
 use crate::input::fault_keys::Outcome;
@@ -9,6 +9,7 @@ use crate::panels::blocks::Blocks;
 use crate::panels::peer_table::Peers;
 use crate::panels::progress::{Progress, is_syncing};
 use crate::panels::{bandwidth, chain, downloads};
+use crate::state::listening::Listening;
 use crate::state::{RenderContext, UiState, state_word};
 use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
@@ -98,10 +99,13 @@ impl View for SyncPage {
             Action::AllNodes => self.show_node(ui, false),
             Action::Left | Action::Right | Action::Enter if !ui.one_node => self.show_node(ui, true),
             Action::Left | Action::Right => ui.choose_node(action),
-            Action::Enter => {
-                self.peers.step(ui, 0);
-                return Outcome::Open(ViewId::Peers);
+            Action::Enter
+                if ui.focus == LIST
+                    && let Some(peer) = self.peers.selected(ui) =>
+            {
+                return conversation::open(ui, Some(Listening::to_peer(ui.node, peer)));
             }
+            Action::Enter => return Outcome::Open(ViewId::Peers),
             Action::Back if self.from_table && ui.focus == LIST && self.peers.table.filter.is_empty() => {
                 self.show_node(ui, false);
             }

@@ -1,6 +1,7 @@
 //! Receiving: opens records, cuts frames, decodes messages and passes them to the node task.
 
 use super::{ChunkedFrame, Socket, Task};
+use crate::capture::{self, Way};
 use crate::net::limits::{MAX_READ, MIN_READ};
 use crate::proto::{DisconnectReason, Input, Priority};
 use crate::wire::{Frame, FrameReader, Message, WireError, decode, encoded_len};
@@ -92,6 +93,8 @@ impl<S: Socket> Task<S> {
             };
             chunked = Some(priority);
         }
+        let tap = self.conn.handle.tap.get();
+        let captured = tap.and_then(|_| captured(frame.as_ref().ok()?.as_ref()?));
         let (input, bytes) = match frame {
             Ok(None) => {
                 self.plain.clear();
@@ -114,6 +117,10 @@ impl<S: Socket> Task<S> {
             Ok(Some(Frame::Chunk { .. })) => (Input::Malformed { connection, error: WireError::Chunk }, 0),
             Err(error) => (Input::Malformed { connection, error }, 0),
         };
+        if let Some(tap) = tap {
+            let frame = captured.unwrap_or_else(|| self.refused_frame(read, chunked.is_some()));
+            tap.on_arrived(capture::Frame { is_chunked: chunked.is_some(), ..frame });
+        }
         self.plain.advance(read);
         if matches!(input, Input::Malformed { .. }) {
             self.malformed_since = Some(now);
@@ -125,5 +132,20 @@ impl<S: Socket> Task<S> {
         }
         self.blocked = self.conn.inbox.try_send(input, bytes)?;
         Ok(true)
+    }
+
+    /// What there is of a frame that the reader has refused after it took `read` bytes of the record.
+    fn refused_frame(&self, read: usize, is_chunk: bool) -> capture::Frame {
+        let (taken, rest) = self.plain.split_at(read);
+        let parts: &[&[u8]] = if is_chunk { &[taken] } else { &[self.frames.buffered(), rest] };
+        capture::Frame::from_start(Way::Received, parts)
+    }
+}
+
+fn captured(frame: &Frame<'_>) -> Option<capture::Frame> {
+    match *frame {
+        Frame::Known { code, payload, .. } => Some(capture::Frame::from_wire(Way::Received, code, payload)),
+        Frame::Unknown { code, bytes } => Some(capture::Frame::skipped(code, bytes)),
+        Frame::Chunk { .. } => None,
     }
 }

@@ -21,7 +21,9 @@ use super::pause_control::{PauseControl, RunMode};
 use super::port_mapping::MappingRequest;
 use super::secure::Transport;
 use super::store_thread::{StoreRequest, StoreThread};
+use super::tap::SharedCapture;
 use super::workers::Workers;
+use crate::capture::{Entry, Query};
 use crate::chain::{Block, BlockId, ChainId, TxId};
 use crate::link::Packets;
 use crate::proto::{
@@ -50,6 +52,7 @@ pub(super) enum Request {
     Block(BlockId, oneshot::Sender<Option<Arc<Block>>>),
     /// Holds [`Command::Submit`] with the transaction's id, or a command with which the node signs one.
     Submit(Command, Option<TxId>, SubmitReply),
+    Captured(Query, oneshot::Sender<Option<Vec<Entry>>>),
 }
 
 pub(super) type SubmitReply = oneshot::Sender<Result<TxId, RequestError>>;
@@ -68,6 +71,7 @@ pub(super) struct Shared {
     pub mining: MinerOptions,
     pub links: Arc<LinkTable>,
     pub pause: Arc<PauseControl>,
+    pub capture: Option<SharedCapture>,
     pub inbox: Inbox,
     /// Results of dials, lookups, workers, the miner, the store and the port mapping.
     pub results: mpsc::UnboundedSender<Input>,
@@ -254,6 +258,9 @@ impl Driver {
         if self.stopped {
             return;
         }
+        if let Some(capture) = &self.shared.capture {
+            capture.on_input(self.now, &input);
+        }
         self.behavior.handle(self.now, input, &mut self.outputs);
         self.execute();
     }
@@ -301,6 +308,8 @@ impl Driver {
             Request::Command(command) => self.handle(Input::Command(command)),
             Request::AddBlock(block) => self.handle(Input::Submitted(block)),
             Request::Query(query) => query(self.behavior.state()),
+            // The caller may have given up.
+            Request::Captured(query, reply) => drop(reply.send(self.shared.capture.as_ref().map(|capture| capture.read(query)))),
             Request::Subscribe(subscriber) => self.events.subscribers.push(subscriber),
             Request::Block(id, reply) => match self.behavior.state().ledger().body(&id) {
                 // The caller may have given up.
@@ -352,9 +361,17 @@ impl Driver {
             | Input::Unknown { connection, .. } => self.connections.get(connection).is_some_and(|connection| !connection.closing),
             _ => true,
         };
-        if is_open {
-            self.handle(input);
+        if !is_open {
+            return;
         }
+
+        if let Input::Received { connection, .. } | Input::Malformed { connection, .. } | Input::Unknown { connection, .. } =
+            &input
+            && let Some(tap) = self.connections.get(connection).and_then(|connection| connection.handle.tap.get())
+        {
+            tap.on_handled(self.now);
+        }
+        self.handle(input);
     }
 
     fn on_results(&mut self, batch: &mut Vec<Input>) {
@@ -489,6 +506,9 @@ impl Driver {
                 // The caller may have given up.
                 Err(error) => drop(reply.send(Err(error.into()))),
             }
+        }
+        if let Some(capture) = &self.shared.capture {
+            capture.on_event(self.now, &event);
         }
         self.events.publish(self.now, event);
     }

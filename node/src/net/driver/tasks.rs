@@ -220,6 +220,9 @@ impl Shared {
     async fn run_connection(&self, stream: SecuredStream, address: SocketAddr, direction: Direction, slot: Option<PendingSlot>) {
         let (socket, Secured { peer, channel }, handle) = stream;
         let id = ConnectionId(self.next_connection.fetch_add(1, Ordering::Relaxed));
+        if let Some(capture) = &self.capture {
+            handle.tap.get_or_init(|| capture.tap(id));
+        }
         let inbox = self.inbox.for_connection();
         let connected = Item::Connected { connection: id, address, direction, peer, handle: Arc::clone(&handle) };
         if inbox.send(connected, None).is_err() {

@@ -11,6 +11,8 @@ use super::driver::Request;
 use super::limits::EVENT_BUFFER;
 use super::links::LinkTable;
 use super::pause_control::{PauseControl, RunMode};
+use super::tap::SharedCapture;
+use crate::capture::{Entry, Query};
 use crate::chain::{Account, AccountId, Block, BlockId, ChainSpec, NodeId, Tip, Transaction, TxId};
 use crate::link::LinkConditions;
 use crate::proto::{Command, Event, EventSink, NodeEvent, State, SubmitError, Time};
@@ -54,6 +56,7 @@ pub struct Node {
     pub(super) _requests: mpsc::UnboundedSender<Request>,
     pub(super) pause: Arc<PauseControl>,
     pub(super) links: Arc<LinkTable>,
+    pub(super) capture: Option<SharedCapture>,
     pub(super) task: JoinHandle<Result<(), StopError>>,
 }
 
@@ -118,6 +121,11 @@ impl Node {
     /// The address that the node listens on, if it listens.
     pub fn address(&self) -> Option<SocketAddr> {
         self.address
+    }
+
+    /// The messages on its connections, if it was built with [`NodeBuilder::capture`].
+    pub fn capture(&self) -> Option<&SharedCapture> {
+        self.capture.as_ref()
     }
 
     /// Whether the node has stopped, for example after [`Command::Shutdown`].
@@ -212,6 +220,11 @@ impl NodeClient {
     /// Returns a block, from memory or the store. `None` if the node does not have it.
     pub async fn block(&self, id: BlockId) -> Result<Option<Arc<Block>>, RequestError> {
         self.request(|reply| Request::Block(id, reply)).await
+    }
+
+    /// Returns captured messages, or `None` if the node captures none.
+    pub async fn captured(&self, query: Query) -> Result<Option<Vec<Entry>>, RequestError> {
+        self.request(|reply| Request::Captured(query, reply)).await
     }
 
     /// Adds a block of any branch to the chain, after its parent. The node validates and relays it.

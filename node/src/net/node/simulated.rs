@@ -44,6 +44,10 @@ impl SimulatedClients {
                     Some(Submission { id, .. }) => Err(RequestError::Unstored(id)),
                     None => Err(RequestError::Stopped),
                 })),
+                Request::Captured(query, reply) => {
+                    let now = simulation.now();
+                    drop(reply.send(simulation.capture(index).map(|capture| capture.read(now, query))));
+                }
                 Request::Subscribe(_) | Request::AddBlock(_) => {}
             }
         }

@@ -10,7 +10,7 @@
 
 mod values;
 
-pub(crate) use values::Encoding;
+pub(crate) use values::{Element, Encoding, Fixed};
 
 use super::frame::{decompress, message_kind};
 use super::limits::{FRAME_HEADER, LENGTH_BYTES, MAX_PAYLOAD};
@@ -133,6 +133,11 @@ pub fn decode(code: u8, payload: &[u8]) -> Result<Option<Message>, WireError> {
 #[cfg(feature = "tcp")]
 pub(crate) fn decode_value<T: Encoding>(input: &[u8]) -> Result<T, DecodeError> {
     read_all(input, T::read, T::encoded_size)
+}
+
+/// Decodes the value with which `input` begins.
+pub(super) fn decode_start<T: Encoding>(input: &[u8]) -> Result<T, DecodeError> {
+    T::read(&mut Decoder::new(SliceReader::new(input), LAYOUT, ()))
 }
 
 /// Reads a value that must take up all of `input`. It has only one encoding, so its `size` is the number of bytes that were read.

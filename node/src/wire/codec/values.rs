@@ -5,6 +5,7 @@ use crate::chain::limits::MAX_BLOCK_BYTES;
 use crate::chain::{
     Account, AccountId, Block, BlockId, ChainId, Hash256, Header, NodeId, Prefix, Seal, Signature, Transaction, Transfer, TxId,
 };
+use crate::wire::dissection::{Dissect, Dissector, Value};
 use crate::wire::limits::{
     MAX_ACCOUNTS, MAX_BLOCK_TRANSACTIONS, MAX_DATA, MAX_HEADERS, MAX_IDS, MAX_LOCATOR, MAX_PEERS, MAX_RECORDS, MAX_TEXT,
 };
@@ -16,6 +17,7 @@ use bincode::de::read::Reader;
 use bincode::error::{DecodeError as BincodeError, EncodeError};
 use bincode::{Decode, Encode};
 use bytes::Bytes;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// A value that bincode writes and reads, with a known size and within limits.
@@ -99,7 +101,6 @@ fixed! {
 }
 
 fixed! {
-    Account { balance, nonce }
     AccountId { 0 }
     BlockId { 0 }
     Capabilities { 0 }
@@ -108,14 +109,44 @@ fixed! {
     NodeId { 0 }
     Signature { 0 }
     TxId { 0 }
+}
+
+/// Implements [`Dissect`] for a struct. `$whole` gives the value that stands for all of it.
+macro_rules! dissect_struct {
+    ($type:ident { $($field:ident),* } $(=> $whole:expr)?) => {
+        impl Dissect for $type {
+            fn dissect(name: Cow<'static, str>, dissector: &mut Dissector<'_>) -> Option<()> {
+                let whole = None $(.or(dissector.peek::<Self>().map($whole)))?;
+                dissector.group(name, 0, whole.unwrap_or(Value::Struct), |dissector| {
+                    $(dissector.field_of(stringify!($field), |value: &Self| &value.$field)?;)*
+                    Some(())
+                })
+            }
+        }
+    };
+}
+
+/// Implements [`Fixed`] and [`Dissect`] for structs, whose fields have to be listed in their order.
+macro_rules! structs {
+    ($($type:ident { $($field:ident),* } $(=> $whole:expr)?;)*) => {
+        $(
+            fixed! { $type { $($field),* } }
+            dissect_struct! { $type { $($field),* } $(=> $whole)? }
+        )*
+    };
+}
+
+structs! {
+    Account { balance, nonce };
     Header { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, seal }
-    Introduction { node, ip, port, keeps_port, initiator, delay }
-    NodeRecord { node, ip, port, sequence, signature }
-    PeerAddress { ip, port, node, age }
-    Prefix { digits, key }
-    StateEntry { id, account }
-    Transaction { transfer, signature }
-    Transfer { chain, from, to, amount, fee, nonce }
+        => |header| Value::Header(Box::new(header));
+    Introduction { node, ip, port, keeps_port, initiator, delay } => |introduction| Value::Address(introduction.socket());
+    NodeRecord { node, ip, port, sequence, signature };
+    PeerAddress { ip, port, node, age } => |address| Value::Address(address.socket());
+    Prefix { digits, key };
+    StateEntry { id, account };
+    Transaction { transfer, signature };
+    Transfer { chain, from, to, amount, fee, nonce } => Value::Transfer;
 }
 
 impl<const N: usize> Fixed for [u8; N] {
@@ -312,6 +343,8 @@ macro_rules! field_by_field {
                 Ok(Self { $($field: Encoding::read(decoder)?),* })
             }
         }
+
+        dissect_struct! { $type { $($field),* } }
     };
 }
 

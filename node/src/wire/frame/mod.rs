@@ -190,6 +190,12 @@ impl FrameReader {
         }
     }
 
+    /// What has arrived of a frame in earlier pieces.
+    #[cfg(feature = "tcp")]
+    pub(crate) fn buffered(&self) -> &[u8] {
+        &self.buffer
+    }
+
     /// Allocated memory in bytes.
     pub fn capacity(&self) -> usize {
         self.buffer.capacity()
@@ -293,6 +299,12 @@ pub fn compress(frame: &[u8]) -> Option<Bytes> {
     (payload.len() as u32).write(&mut out);
     out.extend_from_slice(&data);
     Some(out.into())
+}
+
+/// The kind and the original payload of a frame; `None` unless it is compressed and valid.
+pub(crate) fn expand(code: u8, payload: &[u8]) -> Option<(MessageKind, Vec<u8>)> {
+    let (kind, true) = message_kind(code)? else { return None };
+    Some((kind, decompress(payload, kind.max_payload()).ok()?))
 }
 
 /// Restores a payload of at most `max` bytes.

@@ -3,6 +3,7 @@
 use super::client::{Session, connect};
 use super::noise::Identity;
 use rumormill_node::Node;
+use rumormill_node::capture::Scope;
 use rumormill_node::chain::{ChainSpec, NodeId};
 use rumormill_node::proto::{Config, DisconnectReason, Event, Mining};
 use rumormill_node::testing::nodes::{self, EventLog, PATIENT};
@@ -53,7 +54,7 @@ impl Lab {
         let mut config = Config { max_outbound: 0, max_inbound: 100, ..Config::default() };
         configure(&mut config);
         let (builder, events) = self.nodes.node(number, config);
-        (builder.listen(listen.parse::<SocketAddr>().unwrap()).spawn().await.unwrap(), events)
+        (builder.capture(Scope::All).listen(listen.parse::<SocketAddr>().unwrap()).spawn().await.unwrap(), events)
     }
 
     /// Starts an honest miner that connects to `address`.

@@ -12,7 +12,9 @@
 //! | `silence`, `floods` | too little, and too much |
 //! | `handshake`, `identity` | invalid handshakes, duplicate connections |
 //! | `frames`, `memory`, `fuzz` | invalid frames, what they cost, and random changes |
+//! | `captured` | what a capture makes of them |
 
+mod captured;
 pub(crate) mod client;
 mod fixture;
 mod floods;

@@ -72,6 +72,16 @@ struct Source {
     network: Option<String>,
 }
 
+impl Source {
+    /// How far its clock is behind that of this machine, in microseconds.
+    fn offset(&self) -> i64 {
+        let offset = self.offsets.into_iter().flatten().min().unwrap_or(0);
+        // A measured offset contains the way of the events, which would distort the times from node to node.
+        let longest_way = if self.has_history { SAME_CLOCK_OF_NODE } else { SAME_CLOCK };
+        if self.is_local && (0..longest_way.as_micros() as i64).contains(&offset) { 0 } else { offset }
+    }
+}
+
 /// What a node has left in its data directory.
 #[derive(Clone, Debug)]
 pub struct OfflineNode {
@@ -348,11 +358,13 @@ impl Aggregator {
             source.offsets = [None, source.offsets[0]];
         }
         source.offsets[0] = Some(source.offsets[0].map_or(difference, |least| least.min(difference)));
-        let offset = source.offsets.into_iter().flatten().min().unwrap_or(difference);
-        // A measured offset contains the way of the events, which would distort the times from node to node.
-        let longest_way = if source.has_history { SAME_CLOCK_OF_NODE } else { SAME_CLOCK };
-        let offset = if source.is_local && (0..longest_way.as_micros() as i64).contains(&offset) { 0 } else { offset };
-        Time(at.0.saturating_add_signed(offset).min(now.0))
+        Time(at.0.saturating_add_signed(source.offset()).min(now.0))
+    }
+
+    /// The same for a past moment that a source has been asked about, which says nothing about its clock.
+    pub fn past_time(&self, source: &SourceName, at: Time) -> Time {
+        let offset = lock(&self.state).sources.get(source).map_or(0, Source::offset);
+        Time(at.0.saturating_add_signed(offset))
     }
 }
 

@@ -129,7 +129,7 @@ impl Player {
             }
             UserCommand::Speed(percent) => self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1)),
             UserCommand::Seek(to) => self.begin_seek(*to)?,
-            UserCommand::Quit => {}
+            UserCommand::Quit | UserCommand::Listen(_) => {}
             _ => self.set_notice("a recording cannot be changed"),
         }
         Ok(())

@@ -5,6 +5,7 @@ use super::sockets::{Launcher, NodeStart, RunningNode};
 use crate::limits::STOP;
 use crate::run::node_factory::{NodeFactory, NodePlan, node_keys};
 use rumormill_node::Node;
+use rumormill_node::capture::{self, Query};
 use rumormill_node::chain::NodeId;
 use rumormill_node::net::{NodeClient, StartError, Workers};
 use rumormill_node::proto::{Command, EventSink};
@@ -97,6 +98,9 @@ impl LocalNode {
         if let Some(wrapper) = behavior {
             builder = builder.behavior(wrapper);
         }
+        if let Some(scope) = start.capture.clone() {
+            builder = builder.capture(scope);
+        }
         let handle = builder.spawn().await?;
         handle.set_slow_writes(slow_writes);
         let node = Self { handle, runtime: Handle::current(), ids: factory.ids.clone(), seed: factory.preset.seed, disk };
@@ -115,7 +119,12 @@ impl RunningNode for LocalNode {
                 self.handle.set_link(peer, conditions);
             }
             // The backend does that.
-            NodeAction::Start | NodeAction::Kill => {}
+            NodeAction::Start | NodeAction::Kill | NodeAction::Capture(_) => {}
+            NodeAction::ReleaseCapture(peer) => {
+                if let Some(capture) = self.handle.capture() {
+                    capture.release(peer);
+                }
+            }
             NodeAction::Pause(paused) => self.handle.set_paused(paused),
             NodeAction::DiskFull(full) => self.disk.set_full(full),
             NodeAction::Command(command) => {
@@ -125,6 +134,10 @@ impl RunningNode for LocalNode {
                 self.handle.command(command);
             }
         }
+    }
+
+    fn captured(&self, query: Query) -> Option<Vec<capture::Entry>> {
+        Some(self.handle.capture()?.read(query))
     }
 
     fn kill(self: Box<Self>) {

@@ -18,6 +18,7 @@ pub use sockets::SocketBackend;
 
 use crate::preset::traffic::Payment;
 use crate::preset::{DoubleSpend, EngineKind};
+use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
@@ -95,6 +96,10 @@ pub enum NodeAction {
     DiskFull(bool),
     /// [`Command::Shutdown`] resumes a paused node first.
     Command(Command),
+    /// Has the node capture its messages from its next start on.
+    Capture(Scope),
+    /// Stops capturing a peer that nobody looks at any more.
+    ReleaseCapture(NodeId),
 }
 
 /// Runs a cluster's nodes. Operations on a node that does not exist are ignored.
@@ -149,6 +154,11 @@ pub trait Backend {
     fn read(&mut self, node: u32, counters: Counters) {
         // Only a start can fail.
         let _ = self.control(node, NodeAction::Command(Command::Read(counters)));
+    }
+
+    /// Reads a node's capture. `None` if the node is not running, or captures nothing.
+    fn captured(&mut self, _node: u32, _query: Query) -> Option<Vec<Entry>> {
+        None
     }
 
     /// A node's id, whether it runs or not.

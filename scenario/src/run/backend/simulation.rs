@@ -5,6 +5,7 @@ use crate::limits::MAX_MESHED;
 use crate::preset::{EngineKind, Settings, Uploads};
 use crate::run::node_factory::{NodeFactory, NodePlan};
 use crate::values::units::UNLIMITED;
+use rumormill_node::capture::{Entry, Query};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
@@ -107,6 +108,12 @@ impl Backend for SimulationBackend {
             NodeAction::SetLink { to, conditions } => self.simulation.set_link(index, to as usize, conditions),
             NodeAction::Pause(paused) => self.simulation.set_paused(index, paused),
             NodeAction::DiskFull(full) => self.simulation.set_disk_full(index, full),
+            NodeAction::Capture(scope) => self.simulation.set_capture(index, scope),
+            NodeAction::ReleaseCapture(peer) => {
+                if let Some(capture) = self.simulation.capture(index) {
+                    capture.release(peer);
+                }
+            }
             NodeAction::Command(command) => {
                 if matches!(command, Command::Shutdown) {
                     self.simulation.set_paused(index, false);
@@ -149,6 +156,11 @@ impl Backend for SimulationBackend {
 
     fn read(&mut self, node: u32, counters: Counters) {
         self.simulation.read(node as usize, counters);
+    }
+
+    fn captured(&mut self, node: u32, query: Query) -> Option<Vec<Entry>> {
+        let now = self.simulation.now();
+        Some(self.simulation.capture(node as usize)?.read(now, query))
     }
 
     fn id(&self, node: u32) -> Option<NodeId> {

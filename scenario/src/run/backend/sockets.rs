@@ -7,6 +7,7 @@ use super::{Backend, NodeAction, NodeClients, clock_time, in_process, system_tim
 use crate::limits::STOP;
 use crate::preset::{EngineKind, Preset};
 use crate::run::node_factory::NodeFactory;
+use rumormill_node::capture::{Entry, Query, Scope};
 use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::net::Workers;
@@ -32,6 +33,7 @@ pub struct NodeStart {
     /// Link conditions for what the node sends, by receiver.
     pub links: BTreeMap<u32, LinkConditions>,
     pub disk_full: bool,
+    pub capture: Option<Scope>,
 }
 
 /// Starts a node. Returns it and the address on which it listens, or the reason why it cannot start.
@@ -40,6 +42,8 @@ pub(super) type Launcher = Box<dyn Fn(&NodeFactory, &NodeStart, EventSink) -> Re
 /// A node on sockets, in this process or in a separate one.
 pub(super) trait RunningNode {
     fn control(&self, control: NodeAction);
+    /// `None` if the node captures nothing.
+    fn captured(&self, query: Query) -> Option<Vec<Entry>>;
     /// How the node's process ended, if it has.
     fn exit_reason(&mut self) -> Option<String> {
         None
@@ -225,7 +229,11 @@ impl Backend for SocketBackend {
             }
             NodeAction::DiskFull(full) => slot.start.disk_full = full,
             NodeAction::Command(Command::Shutdown) => slot.shutting_down = true,
-            NodeAction::Pause(_) | NodeAction::Command(_) => {}
+            NodeAction::Capture(scope) => {
+                slot.start.capture = Some(scope);
+                return Ok(());
+            }
+            NodeAction::Pause(_) | NodeAction::Command(_) | NodeAction::ReleaseCapture(_) => {}
         }
         if let Some(running) = &slot.running {
             running.control(control);
@@ -241,6 +249,10 @@ impl Backend for SocketBackend {
             self.stores.push(storage.store.clone());
             all.borrow_mut().push(storage);
         }
+    }
+
+    fn captured(&mut self, node: u32, query: Query) -> Option<Vec<Entry>> {
+        self.nodes.get(node as usize)?.running.as_ref()?.captured(query)
     }
 
     fn id(&self, node: u32) -> Option<NodeId> {

@@ -50,6 +50,7 @@ pub(super) struct Story {
     published: Option<Stage>,
     /// Those of all scenes.
     figures: BTreeSet<StageFigure>,
+    conversations: BTreeSet<(u32, u32)>,
     block_time: Duration,
 }
 
@@ -62,7 +63,12 @@ impl Story {
         };
         let scenes = plan.story.iter().map(|moment| &moment.scene).chain(plan.triggers.iter().map(|trigger| &trigger.scene));
         let panels = scenes.flat_map(|scene| &scene.stage).chain(plan.stage.iter().flat_map(|stage| &stage.panels));
+        let conversations = panels.clone().filter_map(|panel| match *panel {
+            StagePanel::Conversation { node, peer } => Some((node, peer)),
+            _ => None,
+        });
         Self {
+            conversations: conversations.collect(),
             timed: plan.story.iter().cloned().collect(),
             entries: plan.triggers.iter().map(entry).collect(),
             headline: plan.headline.clone(),
@@ -113,6 +119,11 @@ impl Story {
 
     pub(super) fn has_stage(&self) -> bool {
         self.stage.is_some()
+    }
+
+    /// The links whose messages any scene shows: a node and its peer.
+    pub(super) const fn conversations(&self) -> &BTreeSet<(u32, u32)> {
+        &self.conversations
     }
 
     pub(super) fn shows(&self, panel: &StagePanel) -> bool {

@@ -113,6 +113,8 @@ pub enum UserCommand {
     },
     /// Remove a watched node that doesn't run from the dashboard, until it starts again.
     Dismiss(u32),
+    /// Show the messages between a node and the peer with this id or address, in place of any others; `None` when the user has left.
+    Listen(Option<(u32, String)>),
 }
 
 impl UserCommand {
@@ -122,8 +124,8 @@ impl UserCommand {
 
     /// Whether it changes what the nodes do, and not only how the run is shown or saved.
     pub(crate) fn changes_network(&self) -> bool {
-        use UserCommand::{Quit, SaveChains, SavePreset, Seek, Speed, Step, TogglePause};
-        !matches!(self, Quit | TogglePause | Step | Speed(_) | Seek(_) | SavePreset | SaveChains)
+        use UserCommand::{Listen, Quit, SaveChains, SavePreset, Seek, Speed, Step, TogglePause};
+        !matches!(self, Quit | TogglePause | Step | Speed(_) | Seek(_) | SavePreset | SaveChains | Listen(_))
     }
 
     /// How long a fault or a ban lasts; `None` for other commands.

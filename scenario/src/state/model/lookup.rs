@@ -32,6 +32,11 @@ impl Snapshot {
         total_work(blocks)
     }
 
+    /// The messages between a node and the peer with this id or address, if they are known.
+    pub fn conversation(&self, node: u32, peer: &str) -> Option<&Arc<super::Conversation>> {
+        self.conversations.iter().find(|conversation| conversation.node == node && conversation.peer == peer)
+    }
+
     /// Whether the run is one node in a network of others, and not a cluster or a class.
     pub fn is_single(&self) -> bool {
         self.is_single_with(self.nodes.len())

@@ -15,6 +15,7 @@ mod absent_peer;
 mod blocks;
 mod class;
 mod command;
+mod conversation;
 mod curve;
 mod discovery;
 mod failure;
@@ -34,6 +35,7 @@ pub use absent_peer::{Absence, AbsentPeer};
 pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter};
 pub use class::{ClassTopology, Standing};
 pub use command::{Abilities, UserCommand};
+pub use conversation::{Conversation, ConversationFilter, ConversationLine, FieldLine, Glossary};
 pub use curve::Curve;
 pub use discovery::{AddressBook, Dials, KnownAddress};
 pub use failure::{FailureKind, FailureMark, RunFailure};
@@ -45,6 +47,7 @@ pub use peer_trouble::PeerTrouble;
 pub use problem::{Problem, ProblemKind, Severity, Stall, Subject};
 pub use recent_event::{RecentEvent, TrackRecord, Trouble};
 pub use reputation::{ReputationCause, ReputationTerm};
+pub use rumormill_node::capture::Frame;
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time};
@@ -110,6 +113,8 @@ pub struct Snapshot {
     pub kind: RunKind,
     /// What custom protocols have done lately; `None` if the run has none.
     pub sequence: Option<Sequence>,
+    /// The messages on the links that are on the stage, and on the one that the user has looked at last.
+    pub conversations: Vec<Arc<Conversation>>,
     /// Why the run has failed, oldest first.
     pub failures: Vec<Arc<RunFailure>>,
     /// It is a cluster in which no node has a block or mines.

@@ -1,7 +1,7 @@
-//! The sequence diagram of custom protocols, and the texts that the dashboard and reports show for it.
+//! The sequence diagram of custom protocols or of one conversation, and the texts that the dashboard and reports show for it.
 
 use super::ids::with_short_ids;
-use super::{ProtocolValue, RunFailure};
+use super::{ConversationLine, ProtocolValue, RunFailure, Severity};
 use crate::values::format;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,6 +24,10 @@ pub struct Sequence {
     pub reports: Vec<Arc<SequenceRow>>,
     /// The values of the running nodes before the first row.
     pub earlier: Arc<BTreeMap<String, NodeValues>>,
+    /// The node and the peer, if it is made from their [`Conversation`](super::Conversation).
+    pub ends: Option<[String; 2]>,
+    /// Messages of that conversation that have no row.
+    pub hidden: u64,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -49,6 +53,8 @@ pub enum SequenceEntry {
     /// A fault that begins or ends.
     Fault(String),
     Failure(Arc<RunFailure>),
+    /// Messages are missing here.
+    Gap(String),
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -68,6 +74,11 @@ pub enum Mark {
     Link {
         peer: String,
         is_up: bool,
+    },
+    /// What captured messages have led to.
+    Note {
+        text: String,
+        severity: Option<Severity>,
     },
 }
 
@@ -90,6 +101,8 @@ pub struct SequenceMessage {
     pub loss: Option<String>,
     /// Whether its arrival would be seen.
     pub is_followed: bool,
+    /// The captured frames that it stands for. Its `data` is then their summary.
+    pub frames: Vec<Arc<ConversationLine>>,
 }
 
 impl Sequence {
@@ -112,13 +125,15 @@ impl Sequence {
         let (mut seen, mut marked, mut last_fault) = (BTreeMap::new(), BTreeMap::new(), None);
         let is_repeat = |position: usize| {
             match &self.rows[position].entry {
+                // A conversation has folded its own repeats.
+                _ if self.ends.is_some() => {}
                 SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
                     let SequenceMessage { from, to, kind, data, loss, .. } = message;
                     let marks = [Some(from), to.as_ref()].map(|node| marked.get(node?).copied());
                     return seen.insert((from, to, kind, data, loss), position) > last_fault.max(marks[0]).max(marks[1]);
                 }
                 SequenceEntry::Mark { node, .. } => _ = marked.insert(node, position),
-                SequenceEntry::Fault(_) | SequenceEntry::Failure(_) => last_fault = Some(position),
+                SequenceEntry::Fault(_) | SequenceEntry::Failure(_) | SequenceEntry::Gap(_) => last_fault = Some(position),
             }
             false
         };
@@ -141,12 +156,13 @@ impl SequenceEntry {
     /// What the diagram writes: the main part, and the data of a message in short.
     pub fn label(&self) -> (String, String) {
         match self {
+            Self::Message(message) if !message.frames.is_empty() => (message.kind.clone(), message.data.clone()),
             Self::Message(message) => (message.kind.clone(), message.brief_data()),
             Self::Arrival(message) => {
                 (format!("{}: {}", if message.arrivals.len() > 1 { "again" } else { "late" }, message.kind), message.brief_data())
             }
             Self::Mark { mark, .. } => (mark.label(), String::new()),
-            Self::Fault(text) => (text.clone(), String::new()),
+            Self::Fault(text) | Self::Gap(text) => (text.clone(), String::new()),
             Self::Failure(failure) => (failure.text.clone(), String::new()),
         }
     }
@@ -161,7 +177,7 @@ impl Mark {
                 all.insert(kept).extend(values.iter().cloned());
             }
             Self::Down(_) => *all = None,
-            Self::Report(_) | Self::Evidence(_) | Self::Link { .. } => {}
+            Self::Report(_) | Self::Evidence(_) | Self::Link { .. } | Self::Note { .. } => {}
         }
     }
 
@@ -175,7 +191,7 @@ impl Mark {
                     changed.map(|(name, value)| if name == "role" { value.to_string() } else { format!("{name} {value}") });
                 before_restart.iter().map(|_| "restarted".to_owned()).chain(texts).collect::<Vec<_>>().join(", ")
             }
-            Self::Report(text) | Self::Down(text) | Self::Evidence(text) => text.clone(),
+            Self::Report(text) | Self::Down(text) | Self::Evidence(text) | Self::Note { text, .. } => text.clone(),
             Self::Link { peer, is_up: true } => format!("connected to {peer}"),
             Self::Link { peer, is_up: false } => format!("disconnected from {peer}"),
         }

@@ -125,6 +125,7 @@ impl CurrentEvents {
             Record::Control { control, .. } => match control {
                 RunEvent::Log { .. } | RunEvent::Notice { .. } | RunEvent::Lost { .. } | RunEvent::End => return,
                 RunEvent::Incidents { .. } | RunEvent::Attached { .. } | RunEvent::History { .. } => return,
+                RunEvent::Captured(_) => return,
                 _ => Key::RunEvent(control.node(), discriminant(control)),
             },
         };

@@ -1,9 +1,11 @@
 //! What the state of a run is built from: a description of the run, and then a stream of records.
 
+mod conversation_reader;
 mod current_events;
 mod incident;
 mod queue;
 
+pub use conversation_reader::{Captured, ConversationReader};
 pub use current_events::CurrentEvents;
 pub use incident::{Happening, Incident, NamedPeer};
 pub use queue::{EventQueue, Queue, tee};
@@ -178,6 +180,8 @@ pub enum RunEvent {
     Offline { node: u32, id: NodeId, address: SocketAddr, incidents: Vec<Incident> },
     /// A single node has started or stopped its small payments to its peers.
     SamplePayments { is_on: bool },
+    /// Messages between a node and a peer. They can be private, so subscribers never get them.
+    Captured(Captured),
 }
 
 impl RunEvent {
@@ -195,8 +199,13 @@ impl RunEvent {
             Self::Notice { .. } | Self::Lost { .. } | Self::PeerNames { .. } | Self::Removed { .. } | Self::End => false,
             Self::Silent { .. } | Self::Incidents { .. } | Self::Attached { .. } | Self::Failure { .. } => false,
             Self::History { .. } | Self::Stage { .. } | Self::SamplePayments { .. } => true,
-            Self::Network { .. } | Self::Offline { .. } => false,
+            Self::Network { .. } | Self::Offline { .. } | Self::Captured(_) => false,
         }
+    }
+
+    /// Whether a recording may contain it.
+    pub const fn is_recorded(&self) -> bool {
+        !matches!(self, Self::Captured(Captured { is_on_stage: false, .. }))
     }
 
     /// The node that it is about.
@@ -213,7 +222,7 @@ impl RunEvent {
             Self::Faults { .. } | Self::Cuts { .. } | Self::Timeline { .. } | Self::Expectations { .. } => None,
             Self::Clock { .. } | Self::Links { .. } | Self::Ranking { .. } | Self::PeerNames { .. } | Self::Scene(_) => None,
             Self::Notice { .. } | Self::Lost { .. } | Self::Headline { .. } | Self::Failure { .. } | Self::End => None,
-            Self::Stage { .. } | Self::SamplePayments { .. } => None,
+            Self::Stage { .. } | Self::SamplePayments { .. } | Self::Captured(_) => None,
         }
     }
 }
@@ -230,6 +239,11 @@ impl Record {
     pub fn set_back(&mut self, by: Duration) {
         let (Self::Event(NodeEvent { at, .. }) | Self::Control { at, .. }) = self;
         *at = Time::default() + at.since(Time::default() + by);
+    }
+
+    /// Whether it contains captured messages, which are only for the dashboard of the run itself.
+    pub const fn has_frames(&self) -> bool {
+        matches!(self, Self::Control { control: RunEvent::Captured(_), .. })
     }
 
     /// The name of the event or control.

@@ -3,15 +3,16 @@
 use super::{RunState, opened};
 use crate::preset::{Moment, Stage};
 use crate::state::fold::History;
-use crate::state::limits::{FAILURES, MOMENTS};
-use crate::state::model::{LogLevel, RunKind};
-use crate::state::records::{FAULTS, Happening, Incident, RunEvent};
+use crate::state::limits::{CONVERSATIONS, FAILURES, MOMENTS};
+use crate::state::model::{Conversation, LogLevel, RunKind};
+use crate::state::records::{Captured, FAULTS, Happening, Incident, RunEvent};
 use crate::state::topics::bounded::push_bounded;
 use crate::state::topics::names::shown_name;
 use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
+use rumormill_node::util::sanitize;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -35,6 +36,7 @@ impl RunState {
             }
             RunEvent::Stage { stage } => self.set_stage(at, stage),
             RunEvent::SamplePayments { is_on } => self.base.sends_sample_payments = *is_on,
+            RunEvent::Captured(captured) => self.add_captured(captured),
             RunEvent::Clock { mode, speed_percent } => {
                 self.base.clock.mode = *mode;
                 self.base.clock.speed_percent = *speed_percent;
@@ -98,6 +100,24 @@ impl RunState {
                 Arc::make_mut(curve).add(at.output(), *value);
             }
         }
+    }
+
+    fn add_captured(&mut self, captured: &Captured) {
+        let Captured { node, peer, is_first, is_on_stage, entries, error } = captured;
+        let conversations = &mut self.base.conversations;
+        let is_it = |known: &Arc<Conversation>| known.node == *node && known.peer == *peer;
+
+        if *is_first || !conversations.iter().any(is_it) {
+            // The user looks at one conversation at a time.
+            conversations.retain(|known| !is_it(known) && (known.is_on_stage || *is_on_stage));
+            let new = Conversation { node: *node, peer: peer.clone(), is_on_stage: *is_on_stage, ..Conversation::default() };
+            push_bounded(conversations, Arc::new(new), CONVERSATIONS + 1);
+        }
+
+        let Some(conversation) = conversations.iter_mut().find(|known| is_it(known)).map(Arc::make_mut) else { return };
+        conversation.error = error.as_deref().map(sanitize);
+        conversation.extend(entries, |at| self.fold.run_time(at).output());
+        conversation.trim();
     }
 
     fn set_down(&mut self, now: Time, index: u32, reason: &str) {

@@ -16,6 +16,7 @@
 //! | `run` | Runs a scenario, and calls the others |
 
 mod claims;
+mod overheard;
 mod run;
 mod situations;
 mod truth;

@@ -3,6 +3,7 @@
 use super::super::finality;
 use super::super::scenario::Scenario;
 use super::claims::{self, Findings};
+use super::overheard::Overheard;
 use super::situations::{Situation, Stubborn};
 use super::truth::{Applied, Timeline, Truth};
 use super::views::Views;
@@ -41,6 +42,7 @@ struct Oracle<'a> {
     tapes: Vec<Arc<Mutex<Tape>>>,
     applied: Applied,
     timeline: Timeline,
+    overheard: Overheard,
     inbox: Arc<Inbox>,
     views: Views,
     findings: Findings,
@@ -75,6 +77,7 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
         tapes,
         applied: Applied::default(),
         timeline: Timeline::default(),
+        overheard: Overheard::default(),
         inbox: Arc::clone(&inbox),
         views: Views::new(&preset, start, start + scenario.duration * (1 + scenario.seed % 4) as u32 / 5),
         findings: Findings::default(),
@@ -84,7 +87,8 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
 
     let for_events = Arc::clone(&inbox);
     let sink: EventSink = Arc::new(move |event| for_events.0.lock().unwrap().push(Record::Event(event)));
-    let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
+    let readers = Readers { observers: true, ..Readers::default() };
+    let settings = RunSettings { readers, is_inspectable: true, ..RunSettings::default() };
     let mut runner =
         ScenarioRunner::new(&mut oracle, &Plan::new(&preset), settings, vec![sink], inbox, Box::new(|_| String::new()));
     runner.start();
@@ -120,7 +124,9 @@ impl Oracle<'_> {
             self.views.update(record);
         }
 
+        self.overheard.read(&mut self.backend);
         let mut truth = Truth {
+            overheard: &self.overheard,
             scenario: self.scenario,
             simulation: self.backend.simulation(),
             ids: &self.ids,

@@ -1,6 +1,7 @@
 //! What is true in the simulation now, and how long it has been.
 
 use super::super::scenario::Scenario;
+use super::overheard::Overheard;
 use super::wiretap::Tape;
 use rumormill_node::chain::{Ledger, NodeId};
 use rumormill_node::proto::{State, Time};
@@ -51,6 +52,8 @@ pub(super) struct Truth<'a> {
     pub ids: &'a [NodeId],
     pub tapes: Vec<MutexGuard<'a, Tape>>,
     pub applied: &'a Applied,
+    /// No truth, but what the capture of one node claims.
+    pub overheard: &'a Overheard,
     pub timeline: &'a mut Timeline,
 }
 

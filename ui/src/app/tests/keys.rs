@@ -107,11 +107,7 @@ fn check_key(action: Action) {
             act(&mut app, action);
             assert_eq!(app.current, ViewId::Node);
             act(&mut app, action);
-            assert_eq!(app.current, ViewId::Peers);
-            act(&mut app, action);
-            assert!(!page(&mut app).contains("Peers of n0"), "only the details of the peer");
-            act(&mut app, action);
-            assert_eq!((app.current, app.ui.node), (ViewId::Node, 1), "n0's first peer is n1");
+            assert!(page(&mut app).contains("Messages with n1"), "n0's first peer is n1");
         }
         Action::Back => {
             act(&mut app, Action::Enter);

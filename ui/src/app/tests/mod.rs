@@ -80,6 +80,7 @@ fn press_code(app: &mut App, code: KeyCode) -> Option<UserCommand> {
 }
 
 mod colors;
+mod conversation;
 mod details;
 mod diagram;
 mod dozen;

@@ -9,13 +9,15 @@ use std::collections::{BTreeMap, BTreeSet};
 const NODES: &str = "nodes";
 const ALL: &str = "all";
 const REPEATS: &str = "(repeats)";
+/// What a conversation hides at first.
+const PINGS: [&str; 2] = ["ping", "pong"];
 /// Kinds that the pop-up lists, so that it fits on a screen of 24 rows.
 const MAX_KINDS: usize = 11;
 
 #[derive(Default)]
 pub(crate) struct Choice {
     pub(super) shows_repeats: bool,
-    hidden_kinds: BTreeSet<String>,
+    pub(super) hidden_kinds: BTreeSet<String>,
     /// As typed, and their names; `None` for all.
     nodes: Option<(String, Vec<String>)>,
     /// The first column, if not all nodes fit.
@@ -25,6 +27,14 @@ pub(crate) struct Choice {
 impl Choice {
     pub(super) fn hides(&self, kind: &str) -> bool {
         self.hidden_kinds.contains(kind)
+    }
+
+    pub(super) fn hide_pings(&mut self) {
+        self.hidden_kinds = PINGS.map(str::to_owned).into();
+    }
+
+    pub(super) fn hides_only_pings(&self) -> bool {
+        self.hidden_kinds.iter().eq(PINGS)
     }
 
     /// Shows the nodes to the left or to the right.
@@ -61,10 +71,14 @@ impl Choice {
         kinds.truncate(MAX_KINDS);
         kinds.sort_unstable();
         let kinds = kinds.into_iter().map(|kind| (kind.clone(), !self.hides(kind)));
+        let fields = kinds.chain([(REPEATS.to_owned(), self.shows_repeats)]);
+        if sequence.is_none_or(|sequence| sequence.ends.is_some()) {
+            return PopUp::choices("Show", "Repeats are the messages that are folded into a run", fields);
+        }
+
         let help = "Nodes such as n0,n4..n7. A repeat is a message that says nothing new";
         let nodes = self.nodes.as_ref().map_or(ALL, |(text, _)| text);
-        let mut popup =
-            PopUp::choices("Show", help, kinds.chain([(REPEATS.to_owned(), self.shows_repeats)])).with_text(NODES, nodes);
+        let mut popup = PopUp::choices("Show", help, fields).with_text(NODES, nodes);
         popup.selected = if about_nodes { popup.fields.len() - 1 } else { 0 };
         popup
     }

@@ -31,7 +31,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'
             let what = match mark {
                 Mark::Values { before_restart: None, .. } => "New values",
                 Mark::Values { .. } => "Restart",
-                Mark::Report(_) => "Report",
+                Mark::Report(_) | Mark::Note { .. } => "Report",
                 Mark::Down(_) => "End",
                 Mark::Evidence(_) => "Part in the failure",
                 Mark::Link { .. } => "Connection",
@@ -39,6 +39,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'
             (format!("{what} of {node}"), when)
         }
         SequenceEntry::Fault(_) => ("Fault".to_owned(), when),
+        SequenceEntry::Gap(_) => ("Gap".to_owned(), when),
         SequenceEntry::Failure(failure) => {
             paragraphs[0].1 = theme.bad;
             paragraphs.extend(failure.details.lines().map(|line| (line.to_owned(), theme.text)));

@@ -1,9 +1,12 @@
-//! The sequence diagram of custom protocols: a column for each node, messages as arrows, and everything else as marks.
+//! The sequence diagram: a column for each node, messages as arrows, and everything else as marks.
 //!
-//! This file has what is shown and selected. `choice` is what the user hides, `rows` draws, and `details` opens the selected row.
+//! This file has what is shown and selected. `choice` is what the user hides, and `rows` draws. `details` opens a row of a custom
+//! protocol. `conversation` shows the captured messages on one link in the same diagram, and `frame` opens one of those.
 
 mod choice;
+pub(crate) mod conversation;
 pub(crate) mod details;
+pub(crate) mod frame;
 mod rows;
 
 use super::relays::contains;
@@ -23,9 +26,16 @@ use std::time::Duration;
 /// A longer pause between two rows is an empty line, in a panel with at least so many lines.
 const PAUSE: Duration = Duration::from_millis(100);
 const ROOM_FOR_PAUSES: usize = 14;
+/// The same for a conversation, in which a round trip is no pause.
+const PAUSE_IN_CONVERSATION: Duration = Duration::from_secs(1);
+/// Columns for the size of a captured message.
+const SIZE: u16 = format::BYTES_WIDTH as u16 + 2;
 
 /// Identifies a row, and its place once it is hidden or forgotten.
 type RowKey = (u64, Duration);
+
+/// No row is earlier, so it stands for whichever comes first.
+const FIRST_ROW: RowKey = (0, Duration::ZERO);
 
 fn key(row: &SequenceRow) -> RowKey {
     (row.number, row.at)
@@ -71,9 +81,15 @@ fn participants(snapshot: &Snapshot) -> Vec<&String> {
     own().chain(others).collect()
 }
 
+/// The bytes of all captured frames that a row stands for.
+fn size(entry: &SequenceEntry) -> Option<u64> {
+    let frames = entry.message()?.frames.iter().filter_map(|line| line.frame());
+    frames.map(|frame| u64::from(frame.size)).reduce(u64::saturating_add)
+}
+
 impl Diagram {
     fn shown(&self, sequence: &Sequence) -> Shown {
-        let mut shown = Shown { positions: Vec::new(), repeats_before: Vec::new(), repeats: 0, others: 0 };
+        let mut shown = Shown { positions: Vec::new(), repeats_before: Vec::new(), repeats: 0, others: sequence.hidden };
         for ((position, row), is_repeat) in sequence.rows.iter().enumerate().zip(sequence.repeats()) {
             let (mut nodes, message) = (row.entry.nodes().peekable(), row.entry.message());
             if nodes.peek().is_some() && !self.columns.is_empty() && !nodes.any(|node| self.columns.contains(node)) {
@@ -82,7 +98,7 @@ impl Diagram {
             // Marks stay, because they say what the messages are about.
             let is_wanted = message.is_none_or(|message| {
                 let mut texts = row.entry.nodes().chain([&message.kind, &message.data]);
-                !self.choice.hides(&message.kind)
+                (sequence.ends.is_some() || !self.choice.hides(&message.kind))
                     && (texts.any(|text| contains(text, &self.filter)) || contains(&row.entry.label().1, &self.filter))
             });
             match is_wanted {
@@ -98,8 +114,8 @@ impl Diagram {
     }
 
     /// The position of the selected row in its sequence.
-    pub(crate) fn selected<'a>(&self, ui: &'a UiState) -> Option<(&'a Sequence, usize)> {
-        let sequence = ui.snapshot.sequence.as_ref()?;
+    pub(crate) fn selected<'a>(&self, sequence: Option<&'a Sequence>) -> Option<(&'a Sequence, usize)> {
+        let sequence = sequence?;
         let shown = self.shown(sequence);
         Some((sequence, *shown.positions.get(shown.index(sequence, self.selected))?))
     }
@@ -109,16 +125,24 @@ impl Diagram {
     }
 
     /// Moves by some rows. Beyond the last one, the newest row is selected from then on.
-    pub(crate) fn step(&mut self, by: isize, ui: &UiState) {
-        let Some(sequence) = &ui.snapshot.sequence else { return };
+    pub(crate) fn step(&mut self, by: isize, sequence: Option<&Sequence>) {
+        let Some(sequence) = sequence.filter(|sequence| !sequence.rows.is_empty()) else {
+            // The key may be faster than the node that is asked for the rows.
+            self.selected = (by < 0).then_some(FIRST_ROW);
+            return;
+        };
+
         let shown = self.shown(sequence);
         let index = shown.index(sequence, self.selected).saturating_add_signed(by);
         self.selected = shown.positions.get(index).map(|position| key(&sequence.rows[*position]));
+        if index == 0 {
+            self.top = self.selected;
+        }
     }
 
     /// Selects the row at a position of the sequence.
-    pub(crate) fn select(&mut self, position: usize, ui: &UiState) {
-        self.selected = ui.snapshot.sequence.as_ref().and_then(|sequence| sequence.rows.get(position)).map(|row| key(row));
+    pub(crate) fn select(&mut self, position: usize, sequence: Option<&Sequence>) {
+        self.selected = sequence.and_then(|sequence| sequence.rows.get(position)).map(|row| key(row));
     }
 
     /// Selects the last failure, with what has led to it above.
@@ -135,8 +159,8 @@ impl Diagram {
     }
 
     /// Asks what to show.
-    pub(crate) fn ask(&self, ui: &UiState, about_nodes: bool) -> PopUp {
-        self.choice.ask(ui.snapshot.sequence.as_ref(), about_nodes)
+    pub(crate) fn ask(&self, sequence: Option<&Sequence>, about_nodes: bool) -> PopUp {
+        self.choice.ask(sequence, about_nodes)
     }
 
     /// # Errors
@@ -146,7 +170,7 @@ impl Diagram {
     }
 
     pub(crate) fn selection_text(&self, ui: &UiState) -> Option<String> {
-        let (sequence, position) = self.selected(ui)?;
+        let (sequence, position) = self.selected(ui.sequence())?;
         let entry = &sequence.rows[position].entry;
         Some(entry.message().map_or_else(|| entry.label().0, |message| message.data.clone()))
     }
@@ -156,26 +180,35 @@ impl Diagram {
             let inside = ctx.frame(area, "Messages", "");
             return ctx.placeholder(inside, "no protocol has sent any yet");
         };
-        let (theme, all) = (ctx.theme, participants(ctx.snapshot));
-        let time = width(&ctx.ui.exact_time(ctx.snapshot.clock.elapsed)).max("59.999".len()) as u16 + 2;
-        self.columns = self.choice.columns(&all, Lanes::capacity(area.width.saturating_sub(time + 3)), ctx.snapshot);
-        let shown = self.shown(sequence);
-        let hidden = match (shown.repeats, shown.others) {
-            (0, 0) => None,
-            (repeats, 0) => Some(format!("{} hidden", format::plural(repeats, "repeat", "repeats"))),
-            (repeats, others) => Some(format!("{} hidden", format::plural(repeats + others, "message", "messages"))),
-        };
-        let nodes = (self.columns.len() < all.len())
-            .then(|| format!("{} of {} nodes", self.columns.len(), format::exact(all.len() as u64)));
         let title = if sequence.protocols.is_empty() {
             "Messages".to_owned()
         } else {
             format!("Messages of {}", sequence.protocols.join(", "))
         };
-        let inside = ctx.frame(area, &title, &ctx.join([filter_note(&self.filter), nodes, hidden]));
+        self.draw_rows(ctx, area, sequence, &title, None);
+    }
+
+    /// `remark` goes into the frame.
+    fn draw_rows(&mut self, ctx: &mut RenderContext<'_>, area: Rect, sequence: &Sequence, title: &str, remark: Option<String>) {
+        let theme = ctx.theme;
+        let time = width(&ctx.ui.exact_time(ctx.snapshot.clock.elapsed)).max("59.999".len()) as u16 + 2;
+        let nodes = self.choose_columns(ctx.snapshot, sequence, area.width.saturating_sub(time + 3));
+        let shown = self.shown(sequence);
+        let note = remark.unwrap_or_else(|| ctx.join([filter_note(&self.filter), nodes, self.hidden_note(sequence, &shown)]));
+
+        let inside = ctx.frame(area, title, &note);
         let (head, list) = layout::top(inside, 1);
         let visible = self.visible(sequence, &shown, list);
-        let lanes = Lanes::new(&self.columns, layout::left(layout::inset(inside), time - 1).1);
+        let beside_times = layout::left(layout::inset(inside), time - 1).1;
+        let lanes = match sequence.ends {
+            Some(_) => Lanes::at_edges(&self.columns, layout::left(beside_times, beside_times.width.saturating_sub(SIZE)).0),
+            None => Lanes::new(&self.columns, beside_times),
+        };
+        if sequence.ends.is_some()
+            && let Some(((_, first), (_, last))) = visible.first().zip(visible.last())
+        {
+            ctx.mark_cut(&(*first..last + 1), shown.positions.len());
+        }
         lanes.draw_names(ctx, head);
         (0..list.height).for_each(|row| lanes.draw_lifelines(ctx, layout::row(list, row.into())));
 
@@ -193,17 +226,44 @@ impl Diagram {
             let when = ctx.ui.exact_time(row.at);
             ctx.line(at).skip(1).right(usize::from(time) - 2, &when, theme.label);
             lanes.draw_entry(ctx, at, &row.entry);
+            if let Some(size) = size(&row.entry) {
+                ctx.line(at).end_at(SIZE.into()).right(usize::from(SIZE) - 1, &format::bytes(size), theme.label);
+            }
             ctx.finish_row(at, index == selected && (ctx.active || self.selected.is_some()), Hit::Row(position));
         }
+    }
+
+    /// Decides which nodes get a column in this width. Returns a note if not all do.
+    fn choose_columns(&mut self, snapshot: &Snapshot, sequence: &Sequence, width: u16) -> Option<String> {
+        if let Some(ends) = &sequence.ends {
+            self.columns = ends.to_vec();
+            return None;
+        }
+
+        let all = participants(snapshot);
+        self.columns = self.choice.columns(&all, Lanes::capacity(width), snapshot);
+        (self.columns.len() < all.len()).then(|| format!("{} of {} nodes", self.columns.len(), format::exact(all.len() as u64)))
+    }
+
+    fn hidden_note(&self, sequence: &Sequence, shown: &Shown) -> Option<String> {
+        let hides_only_pings = sequence.ends.is_some() && shown.others == sequence.hidden && self.choice.hides_only_pings();
+        let hidden = match (shown.repeats, shown.others) {
+            (0, 0) => return None,
+            (repeats, 0) => format::plural(repeats, "repeat", "repeats"),
+            (_, others) if hides_only_pings => format::plural(others, "ping", "pings and pongs"),
+            (repeats, others) => format::plural(repeats + others, "message", "messages"),
+        };
+        Some(format!("{hidden} hidden"))
     }
 
     /// The visible ones of the shown rows, with their places. They stay there while a row is selected.
     fn visible(&mut self, sequence: &Sequence, shown: &Shown, list: Rect) -> Vec<(Rect, usize)> {
         let (height, row) = (usize::from(list.height), |index: usize| &sequence.rows[shown.positions[index]]);
+        let pause = if sequence.ends.is_some() { PAUSE_IN_CONVERSATION } else { PAUSE };
         // The line of each row, if all were drawn.
         let mut lines: Vec<usize> = Vec::with_capacity(shown.positions.len());
         for index in 0..shown.positions.len() {
-            let has_pause = || height >= ROOM_FOR_PAUSES && row(index).at.saturating_sub(row(index - 1).at) >= PAUSE;
+            let has_pause = || height >= ROOM_FOR_PAUSES && row(index).at.saturating_sub(row(index - 1).at) >= pause;
             lines.push(lines.last().map_or(0, |last| last + 1 + usize::from(has_pause())));
         }
         let Some(selected) = lines.get(shown.index(sequence, self.selected)).filter(|_| height > 0) else { return Vec::new() };

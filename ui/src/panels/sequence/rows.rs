@@ -4,7 +4,8 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Mark, SequenceEntry, SequenceMessage};
+use rumormill_scenario::state::model::{Mark, SequenceEntry, SequenceMessage, Severity};
+use rumormill_scenario::values::format;
 
 /// Least columns from one node to the next: an arrow with a short word.
 const MIN_LANE: u16 = 12;
@@ -14,6 +15,8 @@ const MARGIN: u16 = 11;
 const AROUND_LABEL: u16 = 6;
 /// The arrow to or from a node that is not shown.
 const STUB: u16 = 4;
+/// Columns outside of the two ends of a conversation, whose arrows need the room.
+const EDGE_MARGIN: u16 = 1;
 
 /// Where the nodes are.
 pub(super) struct Lanes<'a> {
@@ -45,6 +48,15 @@ impl<'a> Lanes<'a> {
     pub(super) fn new(names: &'a [String], area: Rect) -> Self {
         let count = names.len() as u16;
         let margin = if count == 1 { area.width / 2 } else { (area.width / count.max(1) / 2).min(MARGIN) };
+        Self::with_margin(names, area, margin)
+    }
+
+    pub(super) fn at_edges(names: &'a [String], area: Rect) -> Self {
+        Self::with_margin(names, area, EDGE_MARGIN.min(area.width))
+    }
+
+    fn with_margin(names: &'a [String], area: Rect, margin: u16) -> Self {
+        let count = names.len() as u16;
         let (first, all) = (area.x + margin, u32::from(area.width.saturating_sub(2 * margin + 1)));
         let x = |index: u32| first + (all * index / u32::from(count.saturating_sub(1).max(1))) as u16;
         Self {
@@ -79,13 +91,19 @@ impl<'a> Lanes<'a> {
     pub(super) fn draw_entry(&self, ctx: &mut RenderContext<'_>, row: Rect, entry: &SequenceEntry) {
         let (theme, whole, (label, data)) = (ctx.theme, span(row, self.left, self.right), entry.label());
         match entry {
+            SequenceEntry::Message(message) if message.frames.len() > 1 => {
+                let times = ctx.glyphs.set.choose("×", "x");
+                let label = format!("{label} {times}{}", format::exact(message.frames.len() as u64));
+                self.draw_arrow(ctx, row, message, (&label, &data), false);
+            }
             SequenceEntry::Message(message) => self.draw_arrow(ctx, row, message, (&label, &data), false),
             SequenceEntry::Arrival(message) => self.draw_arrow(ctx, row, message, (&label, &data), true),
             SequenceEntry::Mark { node, mark } => self.draw_mark(ctx, row, node, mark, &label),
-            SequenceEntry::Fault(_) => {
+            SequenceEntry::Fault(_) | SequenceEntry::Gap(_) => {
                 fill(ctx, whole, ctx.glyphs.set.choose("╌", "."), theme.border);
                 let text = format!(" {label} ");
-                ctx.line(self.around(row, self.left.midpoint(self.right), &text)).put(&text, theme.warn);
+                let style = if matches!(entry, SequenceEntry::Gap(_)) { theme.label } else { theme.warn };
+                ctx.line(self.around(row, self.left.midpoint(self.right), &text)).put(&text, style);
             }
             SequenceEntry::Failure(_) => {
                 let text = format!(" {} {label} ", ctx.glyphs.down);
@@ -100,8 +118,10 @@ impl<'a> Lanes<'a> {
             Mark::Values { before_restart: None, .. } => (label.to_owned(), ctx.name_style(node).bold()),
             Mark::Values { .. } => (label.to_owned(), theme.warn.bold()),
             Mark::Report(_) => (label.to_owned(), ctx.name_style(node).italic()),
-            Mark::Link { .. } => (label.to_owned(), theme.label),
-            Mark::Down(_) | Mark::Evidence(_) => (format!("{} {label}", ctx.glyphs.down), theme.bad.bold()),
+            Mark::Link { .. } | Mark::Note { severity: Some(Severity::Notice), .. } => (label.to_owned(), theme.label),
+            Mark::Note { severity: None, .. } => (label.to_owned(), theme.ok),
+            Mark::Note { severity: Some(Severity::Warning), .. } => (format!("{} {label}", ctx.glyphs.lagging), theme.warn),
+            Mark::Down(_) | Mark::Evidence(_) | Mark::Note { .. } => (format!("{} {label}", ctx.glyphs.down), theme.bad.bold()),
         };
         // With few colors there is no background that sets it apart.
         let text = match mark {
@@ -156,7 +176,15 @@ impl<'a> Lanes<'a> {
             if length > 0 {
                 let mut writer = ctx.line(area);
                 let writer = if is_at_end { writer.end_at(length + 2) } else { &mut writer };
-                writer.put(" ", style).left(length, text, style).put(" ", style);
+                match text.strip_prefix(&kind).filter(|_| !message.frames.is_empty() && kind.len() < length) {
+                    Some(summary) => {
+                        writer.put(" ", style).put(&kind, theme.title).left(length - width(&kind), summary, theme.label)
+                    }
+                    None => {
+                        writer.put(" ", style).left(length, text, if message.frames.is_empty() { style } else { theme.title })
+                    }
+                }
+                .put(" ", style);
             }
         };
         write(

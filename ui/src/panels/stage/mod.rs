@@ -12,6 +12,7 @@ mod mempool;
 mod peers;
 mod wave;
 
+use super::sequence::conversation;
 use super::topology::Topology;
 use crate::canvas::layout::{self, Size};
 use crate::state::RenderContext;
@@ -39,6 +40,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
             StagePanel::Peers => subject(ctx, stage).into_iter().for_each(|node| peers::draw(ctx, area, node)),
             StagePanel::Download => subject(ctx, stage).into_iter().for_each(|node| download::draw(ctx, area, node)),
             StagePanel::Block { mark } => block::draw(ctx, area, *mark),
+            StagePanel::Conversation { node, peer } => conversation::draw_on_stage(ctx, area, *node, *peer),
             _ => {}
         }
     }
@@ -46,7 +48,8 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
 
 /// The last panel has the whole width, below the others. A small screen leaves out the first ones.
 fn arrange(stage: &Stage, area: Rect) -> Vec<(&StagePanel, Rect)> {
-    let is_wide = |panel: &StagePanel| matches!(panel, StagePanel::Chain | StagePanel::Download);
+    let is_wide =
+        |panel: &StagePanel| matches!(panel, StagePanel::Chain | StagePanel::Download | StagePanel::Conversation { .. });
     let beside = |left, right, area: Rect| {
         let percent = match (left, right) {
             (&StagePanel::Figures { .. }, _) => 36,
@@ -60,6 +63,7 @@ fn arrange(stage: &Stage, area: Rect) -> Vec<(&StagePanel, Rect)> {
         // Smaller cards are better than no other panel.
         StagePanel::Chain => chain::rows(stage).min(rows * 3 / 5).min(rows.saturating_sub(STACKED_ROWS).max(STACKED_ROWS)),
         StagePanel::Download => download::ROWS.min(rows / 2),
+        StagePanel::Conversation { .. } => rows * 3 / 4,
         _ => rows / 2,
     };
     let panels = &stage.panels[..stage.panels.len().min(3)];

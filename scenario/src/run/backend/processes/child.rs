@@ -1,6 +1,6 @@
 //! The process of one node: reads its setup, runs the node, serves requests, and exits with its channel.
 
-use super::{ChildSetup, Response, read_line, to_line};
+use super::{ChildSetup, Request, Response, read_line, to_line};
 use crate::preset::Preset;
 use crate::run::backend::in_process::{LocalNode, Storage};
 use crate::run::backend::sockets::RunningNode;
@@ -72,7 +72,7 @@ pub fn read_setup() -> Result<ChildSetup, String> {
 }
 
 /// Forwards requests until the channel ends, and exits then.
-fn read_requests(requests: &mpsc::UnboundedSender<NodeAction>) {
+fn read_requests(requests: &mpsc::UnboundedSender<Request>) {
     let (mut input, mut line) = (io::stdin().lock(), Vec::new());
     while let Ok(true) = read_line(&mut input, &mut line) {
         // An unknown request does not come from this program. Skipping it would let the node's state differ from the launcher's.
@@ -125,13 +125,14 @@ async fn start(setup: &ChildSetup, workers: Workers, events: EventSink) -> Resul
 }
 
 /// Serves requests until one of them shuts the node down or `shutdown` completes.
-async fn serve<T>(node: LocalNode, mut requests: mpsc::UnboundedReceiver<NodeAction>, shutdown: impl Future<Output = T>) {
+async fn serve<T>(node: LocalNode, mut requests: mpsc::UnboundedReceiver<Request>, shutdown: impl Future<Output = T>) {
     let mut shutdown = pin!(shutdown);
     loop {
         tokio::select! {
             Some(request) = requests.recv() => match request {
-                NodeAction::Command(Command::Shutdown) => break,
-                request => node.control(request),
+                Request::Control(NodeAction::Command(Command::Shutdown)) => break,
+                Request::Control(action) => node.control(action),
+                Request::Captured(query) => send(&Response::Captured(query, node.captured(query))),
             },
             _ = &mut shutdown => break,
         }

@@ -10,10 +10,11 @@ pub use child::{read_setup, run_child};
 
 use super::in_process::node_directory;
 use super::sockets::{Launcher, NodeStart};
-use super::system_time;
+use super::{NodeAction, system_time};
 use crate::limits::MAX_CHANNEL_LINE;
 use crate::preset::Preset;
 use process::Process;
+use rumormill_node::capture::{Entry, Query};
 use rumormill_node::proto::{NodeEvent, Time};
 use rumormill_node::store::limits::LOCK_FILE;
 use rumormill_node::store::{DataDirectory, StoreError};
@@ -40,7 +41,7 @@ pub(super) fn launcher(preset: &Preset, start_ms: u64, program: PathBuf, directo
 }
 
 /// The channel's first line: everything from which the child builds the same node as the launcher would. Each further line is a
-/// [`NodeAction`](super::NodeAction).
+/// request, such as a [`NodeAction`].
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ChildSetup {
@@ -57,6 +58,14 @@ pub struct ChildSetup {
     pub start: NodeStart,
 }
 
+/// A line to the child.
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Request {
+    Control(NodeAction),
+    Captured(Query),
+}
+
 /// A line from the child.
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -65,6 +74,8 @@ pub(super) enum Response<'a> {
     /// The address on which the node listens, or why it could not start.
     Started(Result<SocketAddr, String>),
     Event(Cow<'a, NodeEvent>),
+    /// Answers [`Request::Captured`], which it repeats.
+    Captured(Query, Option<Vec<Entry>>),
 }
 
 /// Encodes a value as a line.

@@ -1,10 +1,11 @@
 //! The launcher's side of a node's process: starts it, sends requests, receives events, and makes sure that it ends.
 
-use super::{CHILD_COMMAND, ChildSetup, Response, read_line, to_line};
+use super::{CHILD_COMMAND, ChildSetup, Request, Response, read_line, to_line};
 use crate::limits::{CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL};
 use crate::measure::resident_memory;
 use crate::run::backend::NodeAction;
 use crate::run::backend::sockets::RunningNode;
+use rumormill_node::capture::{Entry, Query};
 use rumormill_node::proto::{EventSink, NodeEvent};
 use rumormill_node::util::{lock, sanitize};
 use std::fs::File;
@@ -13,9 +14,12 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Condvar, Mutex};
 use std::thread::{self, JoinHandle};
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+/// How long the run waits for captured messages. A process that takes longer is asked again.
+const CAPTURE_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// A node's process. Dropping it kills and reaps it.
 pub(super) struct Process {
@@ -30,6 +34,9 @@ struct Shared {
     child: Mutex<Child>,
     /// Why the launcher killed it, or how it exited.
     exit_reason: Mutex<Option<String>>,
+    /// The latest answer to a [`Request::Captured`].
+    captured: Mutex<Option<(Query, Option<Vec<Entry>>)>>,
+    has_captured: Condvar,
 }
 
 impl Shared {
@@ -58,7 +65,12 @@ impl Process {
         command.arg(CHILD_COMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
         let mut child = command.spawn().map_err(|error| format!("cannot start {}: {error}", program.display()))?;
         let (input, output) = (child.stdin.take(), child.stdout.take());
-        let shared = Arc::new(Shared { child: Mutex::new(child), exit_reason: Mutex::new(None) });
+        let shared = Arc::new(Shared {
+            child: Mutex::new(child),
+            exit_reason: Mutex::default(),
+            captured: Mutex::default(),
+            has_captured: Condvar::new(),
+        });
         let (requests, request_receiver) = sync_channel(CHILD_REQUESTS);
         let (started, start_result) = sync_channel(1);
         // Dropping `process` kills the child on every early return.
@@ -93,14 +105,30 @@ impl Process {
         }
         lock(&self.shared.exit_reason).take()
     }
+
+    /// Kills a process that has read nothing for so long that the queue is full.
+    fn send(&self, request: &Request) {
+        let Ok(line) = to_line(request) else { return };
+        if let Err(TrySendError::Full(_)) = self.requests.try_send(line) {
+            self.shared.kill(Some(format!("its process was killed: it did not read {CHILD_REQUESTS} requests")));
+        }
+    }
 }
 
 impl RunningNode for Process {
-    /// Kills a process that has read nothing for so long that the queue is full.
     fn control(&self, control: NodeAction) {
-        let Ok(line) = to_line(&control) else { return };
-        if let Err(TrySendError::Full(_)) = self.requests.try_send(line) {
-            self.shared.kill(Some(format!("its process was killed: it did not read {CHILD_REQUESTS} requests")));
+        self.send(&Request::Control(control));
+    }
+
+    fn captured(&self, query: Query) -> Option<Vec<Entry>> {
+        self.send(&Request::Captured(query));
+
+        // A late answer to the same query serves too.
+        let is_missing = |answer: &mut Option<(Query, _)>| answer.as_ref().is_none_or(|(asked, _)| *asked != query);
+        let waited = self.shared.has_captured.wait_timeout_while(lock(&self.shared.captured), CAPTURE_TIMEOUT, is_missing);
+        match waited.ok().and_then(|(mut answer, _)| answer.take()) {
+            Some((asked, entries)) if asked == query => entries,
+            _ => Some(Vec::new()),
         }
     }
 
@@ -148,6 +176,10 @@ fn read_responses(
             Ok(true) => match serde_json::from_slice(&line) {
                 Ok(Response::Started(result)) => drop(started.try_send(result)),
                 Ok(Response::Event(event)) => events(NodeEvent { node, ..event.into_owned() }),
+                Ok(Response::Captured(query, entries)) => {
+                    *lock(&shared.captured) = Some((query, entries));
+                    shared.has_captured.notify_one();
+                }
                 Err(error) => break Some(format!("its process was killed: it sent an invalid response ({error})")),
             },
             Ok(false) => break None,

@@ -51,6 +51,7 @@ pub(super) enum Claim {
     Bans,
     Traffic,
     TrafficByKind,
+    Conversation,
     AddressBook,
     InSync,
     Ready,
@@ -74,7 +75,7 @@ impl Claim {
     /// Those for whom it must come up.
     pub(super) const fn viewers(self) -> &'static [Viewer] {
         match self {
-            Self::Agreement | Self::Fork | Self::Split | Self::Path => &[Viewer::Cluster],
+            Self::Agreement | Self::Fork | Self::Split | Self::Path | Self::Conversation => &[Viewer::Cluster],
             Self::Restarts => &[Viewer::Watcher],
             Self::Downloaded => &[Viewer::Node],
             // The watched node is the source of the downloads, and isn't always next to an adversary.

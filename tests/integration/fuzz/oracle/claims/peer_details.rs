@@ -1,7 +1,9 @@
 //! Claims that explain one peer.
 
+use super::super::overheard;
 use super::super::wiretap::Wire;
 use super::{Claim, Examination, NEWS, Subject};
+use rumormill_scenario::limits::CAPTURED_NODES;
 use rumormill_scenario::state::model::{Peer, PeerTrouble, ReputationCause};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,6 +16,7 @@ const RATE_WINDOW: Duration = Duration::from_secs(5);
 pub(super) fn check(exam: &mut Examination<'_>, subject: Subject<'_>, peer: &Peer, wire: &Wire) {
     last_heard(exam, subject.index, peer, wire);
     kinds(exam, subject.index, peer, wire);
+    conversation(exam, subject.index, peer, wire);
     reputation_terms(exam, subject.index, peer, wire);
     trouble(exam, subject, peer, wire);
 }
@@ -30,6 +33,22 @@ fn kinds(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire) {
         peer.kinds.iter().flat_map(|kinds| kinds.iter()).map(|row| (&*row.kind, row.bytes)).collect();
     let real = wire.kinds.iter().filter(|(_, bytes)| **bytes != (0, 0)).map(|(kind, bytes)| (*kind, *bytes)).collect();
     exam.expect_eq(Claim::TrafficByKind, index, "the bytes by kind", shown, real);
+}
+
+fn conversation(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire) {
+    // What reaches a paused node is captured before the node reads it.
+    if index != overheard::NODE || exam.truth.applied.paused.contains(&index) {
+        return;
+    }
+    if exam.truth.ids.len() > CAPTURED_NODES as usize {
+        return;
+    }
+
+    let heard = exam.truth.overheard.connections.get(&peer.connection);
+    if heard.is_none_or(|heard| !heard.has_gap) {
+        let real = wire.kinds.iter().filter(|(_, bytes)| bytes.0 > 0).map(|(kind, bytes)| (*kind, bytes.0)).collect();
+        exam.expect_eq(Claim::Conversation, index, "the captured bytes by kind", heard.map(|heard| &heard.kinds), Some(&real));
+    }
 }
 
 fn reputation_terms(exam: &mut Examination<'_>, index: u32, peer: &Peer, wire: &Wire) {

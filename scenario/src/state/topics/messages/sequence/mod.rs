@@ -275,7 +275,7 @@ impl SequenceFold {
             rows.insert(position, Arc::new(SequenceRow { number, at, entry }));
         }
         let (protocols, value_names, earlier) = (self.protocols.clone(), self.value_names.clone(), Arc::clone(&self.earlier));
-        Some(Sequence { protocols, value_names, rows, reports: self.reports.clone().into(), earlier })
+        Some(Sequence { protocols, value_names, rows, reports: self.reports.clone().into(), earlier, ..Sequence::default() })
     }
 }
 

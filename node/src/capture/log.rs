@@ -1,0 +1,114 @@
+//! The first and the latest entries of one connection.
+
+use super::limits::{CONNECTION_BYTES, FIRST_ENTRIES, FRAME_START, LATEST_ENTRIES, NODE_BYTES, NOTE_TEXT};
+use super::{Content, Entry, Note};
+use crate::chain::NodeId;
+use crate::proto::{ConnectionId, Time};
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+
+/// An entry without what all those of a connection have in common.
+pub(super) struct Kept {
+    pub(super) number: u64,
+    pub(super) at: Time,
+    pub(super) content: Content,
+}
+
+// The lists grow to a power of two.
+const SLOTS: usize = FIRST_ENTRIES.next_power_of_two() + LATEST_ENTRIES.next_power_of_two();
+const _: () = assert!(SLOTS * size_of::<Kept>() + (FIRST_ENTRIES + LATEST_ENTRIES) * FRAME_START <= CONNECTION_BYTES);
+const _: () = assert!(size_of::<Note>() + NOTE_TEXT <= FRAME_START);
+
+/// How many entries each connection may keep.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Room {
+    first: usize,
+    latest: usize,
+}
+
+impl Room {
+    /// It changes by halves, so that a new connection seldom makes all others drop entries.
+    pub(super) fn for_connections(count: usize) -> Self {
+        let divisor = count.div_ceil(NODE_BYTES / CONNECTION_BYTES).next_power_of_two();
+        Self { first: (FIRST_ENTRIES / divisor).max(1), latest: (LATEST_ENTRIES / divisor).max(1) }
+    }
+}
+
+pub(super) struct ConnectionLog {
+    pub(super) connection: ConnectionId,
+    pub(super) peer: NodeId,
+    pub(super) address: SocketAddr,
+    /// Whether it has the reason for a penalty or a ban.
+    pub(super) has_evidence: bool,
+    frames: u64,
+    first: Vec<Kept>,
+    latest: VecDeque<Kept>,
+}
+
+impl ConnectionLog {
+    pub(super) const fn new(connection: ConnectionId, peer: NodeId, address: SocketAddr) -> Self {
+        Self { connection, peer, address, has_evidence: false, frames: 0, first: Vec::new(), latest: VecDeque::new() }
+    }
+
+    /// A log that is captured begins with a note.
+    pub(super) const fn is_captured(&self) -> bool {
+        !self.first.is_empty()
+    }
+
+    pub(super) fn stop(&mut self) {
+        *self = Self::new(self.connection, self.peer, self.address);
+    }
+
+    pub(super) fn push(&mut self, mut kept: Kept, room: Room) {
+        match &mut kept.content {
+            Content::Frame(frame) => {
+                frame.index = self.frames;
+                self.frames += 1;
+            }
+            Content::Note(note) => {
+                self.has_evidence |= matches!(**note, Note::Malformed { .. } | Note::Penalized { .. } | Note::Banned { .. });
+            }
+        }
+
+        if self.latest.is_empty() && self.first.len() < room.first {
+            self.first.push(kept);
+            return;
+        }
+        if self.latest.len() >= room.latest {
+            self.latest.pop_front();
+        }
+        self.latest.push_back(kept);
+    }
+
+    /// Drops the entries in the middle for which there is no room.
+    pub(super) fn trim(&mut self, room: Room) {
+        for kept in self.first.drain(room.first.min(self.first.len())..).rev() {
+            self.latest.push_front(kept);
+        }
+        self.latest.drain(..self.latest.len().saturating_sub(room.latest));
+        self.first.shrink_to_fit();
+        self.latest.shrink_to_fit();
+    }
+
+    pub(super) fn entries_after(&self, after: u64) -> impl Iterator<Item = Entry> {
+        let newer = self.first.iter().chain(&self.latest).filter(move |kept| kept.number > after);
+        newer.map(|kept| Entry {
+            number: kept.number,
+            at: kept.at,
+            connection: self.connection,
+            peer: self.peer,
+            content: kept.content.clone(),
+        })
+    }
+
+    /// The memory that it has allocated, in bytes.
+    #[cfg(test)]
+    pub(super) fn memory(&self) -> usize {
+        let content = |kept: &Kept| match &kept.content {
+            Content::Frame(frame) => frame.start.len(),
+            Content::Note(_) => size_of::<Note>() + NOTE_TEXT,
+        };
+        let slots = self.first.capacity() + self.latest.capacity();
+        size_of::<Self>() + slots * size_of::<Kept>() + self.first.iter().chain(&self.latest).map(content).sum::<usize>()
+    }
+}

@@ -1,0 +1,220 @@
+//! Keeps the first and the latest messages of a node's connections, for people who want to see the protocol at work.
+//!
+//! A capture belongs to the driver, not to the state machine. So it has what really went over a connection, in that order and after
+//! anything that an adversary has changed, and it cannot affect what the node does. Frames are never events: a reader asks for them with
+//! a [`Query`], and [`wire::dissect`](crate::wire::dissect) explains them.
+
+mod entry;
+pub mod limits;
+mod log;
+mod notes;
+
+pub(crate) use entry::Way;
+pub use entry::{Content, Entry, Frame, Note};
+
+use crate::chain::NodeId;
+use crate::proto::{ConnectionId, Direction, Time};
+use limits::{CLOSED_CONNECTIONS, REQUESTED_PEERS};
+use log::{ConnectionLog, Kept, Room};
+use notes::Pending;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
+
+/// Which connections a node captures.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Scope {
+    /// All of them.
+    All,
+    /// Those with these peers, and from then on those with a peer that a [`Query`] names by its id.
+    Peers(Vec<NodeId>),
+}
+
+/// The other end of some connections.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Remote {
+    /// A node, wherever it connects from.
+    Node(NodeId),
+    /// Whoever was dialed at an address, or has connected from it.
+    Address(SocketAddr),
+}
+
+impl Remote {
+    /// Parses a whole node id, or an IP address with a port.
+    pub fn parse(text: &str) -> Option<Self> {
+        text.parse().map(Self::Node).ok().or_else(|| text.parse().map(Self::Address).ok())
+    }
+}
+
+/// What to read from a capture.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Query {
+    /// `None` for all connections.
+    pub remote: Option<Remote>,
+    /// Only entries with a higher [number](Entry::number).
+    pub after: u64,
+}
+
+/// The captured connections of one node.
+pub struct Capture {
+    scope: Scope,
+    /// The peers that queries have added to the scope, the latest last.
+    requested: VecDeque<NodeId>,
+    transport: Option<&'static str>,
+    open: BTreeMap<ConnectionId, ConnectionLog>,
+    /// The connection that ended last. It is kept only if the node reports it, unlike one for a single query.
+    ended: Option<ConnectionLog>,
+    /// The oldest first.
+    closed: Vec<ConnectionLog>,
+    /// The number of connections that have entries.
+    captured: usize,
+    room: Room,
+    last_number: u64,
+    pending: Pending,
+}
+
+impl Capture {
+    pub(crate) fn new(scope: Scope, transport: Option<&'static str>, now: Time) -> Self {
+        Self {
+            scope,
+            requested: VecDeque::new(),
+            transport,
+            open: BTreeMap::new(),
+            ended: None,
+            closed: Vec::new(),
+            captured: 0,
+            room: Room::for_connections(0),
+            // A node has less than one entry per microsecond, so its numbers stay above those of its earlier runs.
+            last_number: now.0,
+            pending: Pending::default(),
+        }
+    }
+
+    /// Returns entries in the order of their numbers. If the query names a node that is not captured, that begins now.
+    pub fn read(&mut self, now: Time, query: Query) -> Vec<Entry> {
+        if let Some(Remote::Node(peer)) = query.remote {
+            self.request(now, peer);
+        }
+
+        let is_wanted = |log: &&ConnectionLog| match query.remote {
+            None => true,
+            Some(Remote::Node(peer)) => log.peer == peer,
+            Some(Remote::Address(address)) => log.address == address,
+        };
+        let logs = self.closed.iter().chain(self.open.values()).filter(is_wanted);
+        let mut entries: Vec<Entry> = logs.flat_map(|log| log.entries_after(query.after)).collect();
+        entries.sort_unstable_by_key(|entry| entry.number);
+        entries
+    }
+
+    /// Stops capturing a peer that only a query has asked for, and drops its entries.
+    pub fn release(&mut self, peer: NodeId) {
+        self.requested.retain(|requested| *requested != peer);
+        if self.covers(peer) {
+            return;
+        }
+
+        self.closed.retain(|log| log.peer != peer);
+        for log in self.open.values_mut().filter(|log| log.peer == peer) {
+            log.stop();
+        }
+        self.count();
+    }
+
+    /// Adds a frame, which is only built if its connection is captured.
+    pub(crate) fn add_frame(&mut self, now: Time, connection: ConnectionId, frame: impl FnOnce() -> Frame) {
+        self.add(now, connection, || Content::Frame(frame()));
+    }
+
+    fn add(&mut self, now: Time, connection: ConnectionId, content: impl FnOnce() -> Content) {
+        if self.captured == 0 {
+            return;
+        }
+        if let Some(log) = self.open.get_mut(&connection).filter(|log| log.is_captured()) {
+            self.last_number += 1;
+            log.push(Kept { number: self.last_number, at: now, content: content() }, self.room);
+        }
+    }
+
+    fn is_captured(&self, connection: ConnectionId) -> bool {
+        self.open.get(&connection).is_some_and(ConnectionLog::is_captured)
+    }
+
+    fn covers(&self, peer: NodeId) -> bool {
+        match &self.scope {
+            Scope::All => true,
+            Scope::Peers(peers) => peers.contains(&peer) || self.requested.contains(&peer),
+        }
+    }
+
+    fn request(&mut self, now: Time, peer: NodeId) {
+        if self.covers(peer) {
+            return;
+        }
+        if self.requested.len() == REQUESTED_PEERS
+            && let Some(oldest) = self.requested.pop_front()
+        {
+            self.release(oldest);
+        }
+
+        self.requested.push_back(peer);
+        for log in self.open.values_mut().filter(|log| log.peer == peer) {
+            log.push(numbered(&mut self.last_number, now, Note::Joined), self.room);
+        }
+        self.count();
+    }
+
+    fn open(&mut self, now: Time, connection: ConnectionId, peer: NodeId, address: SocketAddr, direction: Direction) {
+        let mut log = ConnectionLog::new(connection, peer, address);
+        if self.covers(peer) {
+            let note = Note::Opened { direction, address, transport: self.transport.map(str::to_owned) };
+            log.push(numbered(&mut self.last_number, now, note), self.room);
+        }
+        self.open.insert(connection, log);
+        self.count();
+    }
+
+    fn end(&mut self, connection: ConnectionId) {
+        self.ended = self.open.remove(&connection).filter(ConnectionLog::is_captured);
+        self.count();
+    }
+
+    fn keep_ended(&mut self, now: Time, connection: ConnectionId, note: Note) {
+        let Some(mut log) = self.ended.take_if(|log| log.connection == connection) else { return };
+        log.push(numbered(&mut self.last_number, now, note), self.room);
+
+        if self.closed.len() == CLOSED_CONNECTIONS {
+            // A banned peer keeps trying, which must not push out the reason for its ban.
+            let least_telling = self.closed.iter().position(|log| !log.has_evidence).unwrap_or(0);
+            self.closed.remove(least_telling);
+        }
+        self.closed.push(log);
+        self.count();
+    }
+
+    /// Called whenever the number of captured connections may have changed.
+    fn count(&mut self) {
+        let open = match self.scope {
+            Scope::All => self.open.len(),
+            Scope::Peers(_) => self.open.values().filter(|log| log.is_captured()).count(),
+        };
+        self.captured = open + self.closed.len() + usize::from(self.ended.is_some());
+
+        let room = Room::for_connections(self.captured);
+        if std::mem::replace(&mut self.room, room) != room {
+            for log in self.open.values_mut().chain(&mut self.closed) {
+                log.trim(room);
+            }
+        }
+    }
+}
+
+fn numbered(last_number: &mut u64, at: Time, note: Note) -> Kept {
+    *last_number += 1;
+    Kept { number: *last_number, at, content: Content::Note(Box::new(note)) }
+}
+
+#[cfg(test)]
+mod tests;

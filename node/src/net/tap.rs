@@ -1,0 +1,72 @@
+//! Shares a node's capture between its task, the tasks of its connections, and those who read it.
+
+use super::clock::Clock;
+use crate::capture::{Capture, Entry, Frame, Query, Scope};
+use crate::chain::NodeId;
+use crate::proto::{ConnectionId, Event, Input, Time};
+use crate::util::lock;
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+
+/// The capture of a running node. It can be read from any thread, even while the node is paused.
+#[derive(Clone)]
+pub struct SharedCapture {
+    capture: Arc<Mutex<Capture>>,
+    clock: Clock,
+}
+
+impl SharedCapture {
+    pub(super) fn new(scope: Scope, transport: &'static str, clock: Clock) -> Self {
+        Self { capture: Arc::new(Mutex::new(Capture::new(scope, Some(transport), clock.now()))), clock }
+    }
+
+    /// See [`Capture::read`].
+    pub fn read(&self, query: Query) -> Vec<Entry> {
+        lock(&self.capture).read(self.clock.now(), query)
+    }
+
+    /// See [`Capture::release`].
+    pub fn release(&self, peer: NodeId) {
+        lock(&self.capture).release(peer);
+    }
+
+    pub(super) fn on_input(&self, now: Time, input: &Input) {
+        lock(&self.capture).on_input(now, input);
+    }
+
+    pub(super) fn on_event(&self, now: Time, event: &Event) {
+        lock(&self.capture).on_event(now, event);
+    }
+
+    pub(super) fn tap(&self, connection: ConnectionId) -> Tap {
+        Tap { shared: self.clone(), connection, arrived: Mutex::default() }
+    }
+}
+
+/// Captures the frames of one connection.
+pub(super) struct Tap {
+    shared: SharedCapture,
+    connection: ConnectionId,
+    /// One for each frame that waits in the inbox.
+    arrived: Mutex<VecDeque<Frame>>,
+}
+
+impl Tap {
+    /// A frame has left the outbox.
+    pub(super) fn on_sent(&self, frame: impl FnOnce() -> Frame) {
+        let now = self.shared.clock.now();
+        lock(&self.shared.capture).add_frame(now, self.connection, frame);
+    }
+
+    /// A frame has arrived. It enters the capture only when the node handles it, so that its consequences follow it directly, and so
+    /// that a flood cannot push out the frame that got the peer banned.
+    pub(super) fn on_arrived(&self, frame: Frame) {
+        lock(&self.arrived).push_back(frame);
+    }
+
+    /// The node is about to handle the oldest frame that has arrived.
+    pub(super) fn on_handled(&self, now: Time) {
+        let Some(frame) = lock(&self.arrived).pop_front() else { return };
+        lock(&self.shared.capture).add_frame(now, self.connection, || frame);
+    }
+}

@@ -1,0 +1,124 @@
+//! What a frame is about. It is worked out once, and worded whenever more names and heights may be known.
+
+use crate::values::format;
+use rumormill_node::capture::Frame;
+use rumormill_node::chain::{BlockId, Transfer};
+use rumormill_node::util::sanitize;
+use rumormill_node::wire::{Field, MessageKind, Value, dissect};
+
+/// The length and the code, with which every frame begins.
+const HEADER_FIELDS: usize = 2;
+/// Fields that a summary quotes if it has no better subject.
+const QUOTED_FIELDS: usize = 2;
+/// Fields that say nothing about what a message means.
+const INCIDENTAL: [&str; 5] = ["answer", "key", "nonce", "receipt", "time"];
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Gist {
+    pub(super) kind: Option<MessageKind>,
+    pub(super) subject: Subject,
+    /// The length of a list that goes with a block: `40 transactions`.
+    pub(super) detail: Option<String>,
+    /// Blocks whose heights it reveals.
+    pub(super) heights: Vec<(BlockId, u64)>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Subject {
+    /// The first and the last height.
+    Blocks(u64, u64),
+    Block(BlockId),
+    /// Whatever follows a block.
+    After(BlockId),
+    Payment(Transfer),
+    Other(String),
+}
+
+impl Default for Subject {
+    fn default() -> Self {
+        Self::Other(String::new())
+    }
+}
+
+impl Gist {
+    pub(super) fn of(frame: &Frame) -> Self {
+        let dissection = dissect(&frame.start);
+        let fields = dissection.fields.get(HEADER_FIELDS..).unwrap_or_default();
+        let list = outer(fields).find_map(count);
+
+        let (subject, detail) = match subject(fields) {
+            Some(subject @ (Subject::Blocks(..) | Subject::Block(_))) if !begins_with_list(fields) => (subject, list),
+            Some(subject) => (subject, None),
+            None => (Subject::Other(list.unwrap_or_else(|| quote(fields))), None),
+        };
+        Self { kind: dissection.kind, subject, detail, heights: heights(fields) }
+    }
+}
+
+/// The fields of the message itself, without their parts.
+fn outer(fields: &[Field]) -> impl Iterator<Item = &Field> {
+    fields.iter().filter(|field| field.depth == 0 && !INCIDENTAL.contains(&&*field.name))
+}
+
+fn begins_with_list(fields: &[Field]) -> bool {
+    outer(fields).next().is_some_and(|field| matches!(field.value, Value::List(_)))
+}
+
+/// The first block or single payment that the fields name.
+fn subject(fields: &[Field]) -> Option<Subject> {
+    // The length of the list that the field is in.
+    let mut listed = None;
+    for field in fields {
+        if field.depth == 0 {
+            listed = None;
+        }
+        match (&field.value, listed) {
+            (Value::List(count), _) => listed = Some(*count),
+            (Value::Header(header), _) => {
+                let last = header.height.saturating_add(listed.unwrap_or(1).saturating_sub(1));
+                return Some(Subject::Blocks(header.height, last));
+            }
+            (Value::Block(id), Some(_)) if field.depth == 1 => return Some(Subject::After(*id)),
+            (Value::Block(id), None) if field.depth == 0 => return Some(Subject::Block(*id)),
+            (Value::Transfer(transfer), Some(1)) => return Some(Subject::Payment(*transfer)),
+            (Value::Number(height), None) if field.name == "height" => return Some(Subject::Other(format!("height {height}"))),
+            _ => {}
+        }
+    }
+    None
+}
+
+/// `2 addresses`, if the field is a list.
+fn count(field: &Field) -> Option<String> {
+    let Value::List(count) = field.value else { return None };
+    let many = &*field.name;
+    let one = match many.strip_suffix("es") {
+        Some(stem) if stem.ends_with(['s', 'x']) => stem,
+        _ => many.strip_suffix('s').unwrap_or(many),
+    };
+    Some(if count == 0 { format!("no {many}") } else { format::plural(count, one, many) })
+}
+
+fn quote(fields: &[Field]) -> String {
+    let quoted = outer(fields).filter_map(|field| match &field.value {
+        Value::Text(text) => Some(sanitize(text)),
+        Value::Word(word) if field.name == "reason" || field.name == "code" => Some(word.clone()),
+        Value::Number(number) => Some(format!("{} {number}", field.name)),
+        Value::Address(address) => Some(address.to_string()),
+        Value::Ip(ip) => Some(ip.to_string()),
+        _ => None,
+    });
+    quoted.take(QUOTED_FIELDS).collect::<Vec<_>>().join(", ")
+}
+
+fn heights(fields: &[Field]) -> Vec<(BlockId, u64)> {
+    let mut heights = Vec::new();
+    for field in fields {
+        match &field.value {
+            Value::Header(header) => heights.push((header.id(), header.height)),
+            Value::Block(id) if field.name == "genesis" => heights.push((*id, 0)),
+            _ => {}
+        }
+    }
+    heights
+}

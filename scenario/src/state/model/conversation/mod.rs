@@ -1,0 +1,130 @@
+//! The captured messages between a node and one of its peers, and the texts that explain them.
+//!
+//! `gist` sums a frame up, `texts` words frames, their fields and notes, and `rows` arranges all that as a sequence diagram. The texts go
+//! by the types of the fields that the node's table of messages declares, so a new kind of message needs nothing here.
+
+mod gist;
+mod rows;
+mod texts;
+
+pub use rows::ConversationFilter;
+pub use texts::{FieldLine, Glossary};
+
+use crate::state::limits::CONVERSATION_LINES;
+use gist::Gist;
+use rumormill_node::capture::limits::FIRST_ENTRIES;
+use rumormill_node::capture::{Content, Entry, Frame, Note};
+use rumormill_node::proto::{ConnectionId, Time};
+use rumormill_node::wire::MessageKind;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// What a node and a peer have said to each other, on all their connections that the node keeps.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Conversation {
+    /// Index of the node.
+    pub node: u32,
+    /// The peer's id, or its address.
+    pub peer: String,
+    /// Oldest first.
+    pub lines: Vec<Arc<ConversationLine>>,
+    /// Why there are no newer lines.
+    pub error: Option<String>,
+    /// Whether a preset names the link, so that it stays when the user looks at another.
+    pub is_on_stage: bool,
+}
+
+/// A frame or a note.
+#[derive(Debug, PartialEq, Eq)]
+pub struct ConversationLine {
+    pub at: Duration,
+    pub entry: Entry,
+    gist: Gist,
+}
+
+impl ConversationLine {
+    pub const fn frame(&self) -> Option<&Frame> {
+        match &self.entry.content {
+            Content::Frame(frame) => Some(frame),
+            Content::Note(_) => None,
+        }
+    }
+
+    fn note(&self) -> Option<&Note> {
+        match &self.entry.content {
+            Content::Frame(_) => None,
+            Content::Note(note) => Some(note),
+        }
+    }
+
+    fn begins_connection(&self) -> bool {
+        matches!(self.note(), Some(Note::Opened { .. } | Note::Joined))
+    }
+
+    /// The kind of its message.
+    pub fn kind(&self) -> &'static str {
+        self.gist.kind.map_or("unknown", MessageKind::name)
+    }
+
+    /// What such a message is for.
+    pub fn purpose(&self) -> &'static str {
+        self.gist.kind.map_or("This version of the protocol has no such message.", MessageKind::purpose)
+    }
+}
+
+impl Conversation {
+    /// Appends the entries that it doesn't have yet. `run_time` converts their times.
+    pub fn extend(&mut self, entries: &[Entry], run_time: impl Fn(Time) -> Duration) {
+        for entry in entries {
+            if self.lines.last().is_some_and(|last| entry.number <= last.entry.number) {
+                continue;
+            }
+            let gist = match &entry.content {
+                Content::Frame(frame) => Gist::of(frame),
+                Content::Note(_) => Gist::default(),
+            };
+            self.lines.push(Arc::new(ConversationLine { at: run_time(entry.at), entry: entry.clone(), gist }));
+        }
+    }
+
+    /// Drops the oldest lines beyond the limit. Those at the start of a connection go last, as in the node.
+    pub(in crate::state) fn trim(&mut self) {
+        let mut excess = self.lines.len().saturating_sub(CONVERSATION_LINES);
+        let mut lengths: BTreeMap<ConnectionId, usize> = BTreeMap::new();
+        // The starts of many short connections must leave room for the present.
+        let mut protected = CONVERSATION_LINES / 2;
+
+        self.lines.retain(|line| {
+            let length = lengths.entry(line.entry.connection).or_default();
+            *length = if line.begins_connection() { 1 } else { *length + 1 };
+            if *length <= FIRST_ENTRIES && protected > 0 {
+                protected -= 1;
+                return true;
+            }
+            let is_kept = excess == 0;
+            excess = excess.saturating_sub(1);
+            is_kept
+        });
+    }
+
+    /// Each line with the number of frames on its connection that are missing right before it. That is `None` for a note, and if no
+    /// earlier line of the connection is here.
+    pub fn with_gaps(&self) -> impl Iterator<Item = (&Arc<ConversationLine>, Option<u64>)> {
+        let mut expected: BTreeMap<ConnectionId, u64> = BTreeMap::new();
+        self.lines.iter().map(move |line| {
+            if line.begins_connection() {
+                expected.insert(line.entry.connection, 0);
+            }
+            let missing = line.frame().and_then(|frame| {
+                let next = expected.insert(line.entry.connection, frame.index.saturating_add(1))?;
+                Some(frame.index.saturating_sub(next))
+            });
+            (line, missing)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,206 @@
+//! Arranges a conversation as a sequence diagram: hides some kinds, folds runs, and marks gaps.
+
+use super::texts::{blocks, describe};
+use super::{Conversation, ConversationLine, Glossary};
+use crate::state::model::{Mark, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
+use crate::values::format;
+use rumormill_node::capture::Note;
+use rumormill_node::wire::MessageKind;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A longer pause ends a run.
+const RUN_PAUSE: Duration = Duration::from_secs(1);
+/// Later rows that a line may pass to join its run.
+const INTERLEAVED_RUNS: usize = 6;
+/// Sets the number of a gap apart from that of the frame after it.
+const GAP: u64 = 1 << 63;
+
+/// What the user wants to see of a conversation.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ConversationFilter {
+    /// A kind also hides its variants: `pong` hides `tip-pong`.
+    pub hidden_kinds: BTreeSet<String>,
+    pub unfolds_all: bool,
+    /// The numbers of the rows whose runs are unfolded.
+    pub unfolded: BTreeSet<u64>,
+}
+
+impl ConversationFilter {
+    fn hides(&self, line: &ConversationLine) -> bool {
+        let counted_as = line.gist.kind.map(|kind| kind.counted_as().name());
+        line.frame().is_some() && counted_as.into_iter().chain([line.kind()]).any(|kind| self.hidden_kinds.contains(kind))
+    }
+}
+
+enum Draft<'a> {
+    /// One or more lines that are alike.
+    Run {
+        lines: Vec<&'a Arc<ConversationLine>>,
+        is_barrier: bool,
+    },
+    Gap {
+        before: &'a ConversationLine,
+        messages: u64,
+    },
+}
+
+/// In a download, these take turns. A line only moves up past rows of a later stage, so it never appears before its cause.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Request,
+    Delivery,
+    Verdict,
+    Acknowledgment,
+}
+
+impl Stage {
+    fn of(line: &ConversationLine) -> Self {
+        match line.gist.kind {
+            _ if line.note().is_some() => Self::Verdict,
+            Some(MessageKind::BlockAccepted) => Self::Acknowledgment,
+            Some(kind) if kind.is_request() => Self::Request,
+            _ => Self::Delivery,
+        }
+    }
+}
+
+impl Conversation {
+    /// The diagram. `ends` are the names of the node and of the peer.
+    pub fn sequence(&self, glossary: &Glossary<'_>, ends: [String; 2], filter: &ConversationFilter) -> Sequence {
+        let mut rows = Vec::new();
+        for draft in self.drafts(filter) {
+            match draft {
+                Draft::Gap { before, messages } => {
+                    let entry = SequenceEntry::Gap(format!("{} not kept", format::plural(messages, "message", "messages")));
+                    rows.push(SequenceRow { number: before.entry.number | GAP, at: before.at, entry });
+                }
+                Draft::Run { lines, .. } if filter.unfolded.contains(&lines[0].entry.number) => {
+                    rows.extend(lines.iter().map(|line| row(glossary, &ends, &[line])));
+                }
+                Draft::Run { lines, .. } => rows.push(row(glossary, &ends, &lines)),
+            }
+        }
+
+        let hidden = self.lines.iter().filter(|line| filter.hides(line)).count() as u64;
+        Sequence { rows: rows.into_iter().map(Arc::new).collect(), ends: Some(ends), hidden, ..Sequence::default() }
+    }
+
+    fn drafts(&self, filter: &ConversationFilter) -> Vec<Draft<'_>> {
+        let mut drafts = Vec::new();
+        for (position, (line, missing)) in self.with_gaps().enumerate() {
+            let messages = missing.or(line.frame().map(|frame| frame.index)).unwrap_or(0);
+            if messages > 0 {
+                add_gap(&mut drafts, line, messages);
+            }
+
+            // A frame that the node holds against the peer is always shown, and by itself.
+            let is_evidence = line.frame().is_some() && self.lines.get(position + 1).is_some_and(|next| is_complaint(next));
+            if filter.hides(line) && !is_evidence {
+                continue;
+            }
+
+            let is_barrier = is_evidence || filter.unfolds_all || !can_repeat(line);
+            match find_run(&mut drafts, line) {
+                Some(run) if !is_barrier => run.push(line),
+                _ => drafts.push(Draft::Run { lines: vec![line], is_barrier }),
+            }
+        }
+        drafts
+    }
+}
+
+fn is_complaint(line: &ConversationLine) -> bool {
+    matches!(line.note(), Some(Note::Malformed { .. } | Note::Invalid { .. } | Note::Penalized { .. } | Note::Banned { .. }))
+}
+
+fn can_repeat(line: &ConversationLine) -> bool {
+    matches!(line.note(), None | Some(Note::Valid { .. } | Note::Dropped { .. }))
+}
+
+/// Only frames are counted, so the gap may have ended a few notes before `next`.
+fn add_gap<'a>(drafts: &mut Vec<Draft<'a>>, next: &'a ConversationLine, messages: u64) {
+    let mut before = next;
+    let mut position = drafts.len();
+    while let Some(Draft::Run { lines, .. }) = drafts[..position].last()
+        && lines[0].note().is_some()
+        && !lines[0].begins_connection()
+        && next.at.saturating_sub(lines[0].at) < RUN_PAUSE
+    {
+        before = lines[0];
+        position -= 1;
+    }
+    drafts.insert(position, Draft::Gap { before, messages });
+}
+
+fn find_run<'a, 'b>(drafts: &'b mut [Draft<'a>], line: &ConversationLine) -> Option<&'b mut Vec<&'a Arc<ConversationLine>>> {
+    for draft in drafts.iter_mut().rev().take(INTERLEAVED_RUNS) {
+        let Draft::Run { lines, is_barrier: false } = draft else { return None };
+        let last = lines.last()?;
+        if is_alike(last, line) {
+            return (line.at.saturating_sub(last.at) < RUN_PAUSE).then_some(lines);
+        }
+        if Stage::of(last) <= Stage::of(line) {
+            return None;
+        }
+    }
+    None
+}
+
+fn is_alike(one: &ConversationLine, other: &ConversationLine) -> bool {
+    match (one.frame(), other.frame()) {
+        (Some(first), Some(second)) => first.is_sent == second.is_sent && one.kind() == other.kind(),
+        _ => {
+            one.note() == other.note()
+                || matches!((one.note(), other.note()), (Some(Note::Valid { .. }), Some(Note::Valid { .. })))
+        }
+    }
+}
+
+fn row(glossary: &Glossary<'_>, [node, peer]: &[String; 2], lines: &[&Arc<ConversationLine>]) -> SequenceRow {
+    let first = lines[0];
+    let entry = match first.note() {
+        Some(note) => {
+            let (text, severity) = describe(note);
+            let text = match heights(glossary, lines) {
+                _ if lines.len() == 1 => text,
+                Some(range) => format!("{range} are valid"),
+                None => format!("{text} ({} times)", format::exact(lines.len() as u64)),
+            };
+            SequenceEntry::Mark { node: node.clone(), mark: Mark::Note { text, severity } }
+        }
+        None => {
+            let (from, to) = if first.frame().is_some_and(|frame| frame.is_sent) { (node, peer) } else { (peer, node) };
+            SequenceEntry::Message(SequenceMessage {
+                from: from.clone(),
+                to: Some(to.clone()),
+                kind: first.kind().to_owned(),
+                data: summary(glossary, lines),
+                frames: lines.iter().map(|line| Arc::clone(line)).collect(),
+                ..SequenceMessage::default()
+            })
+        }
+    };
+    SequenceRow { number: first.entry.number, at: first.at, entry }
+}
+
+/// What all frames of a run have in common.
+fn summary(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> String {
+    let first = glossary.summary(lines[0]);
+    if lines[1..].iter().all(|line| glossary.summary(line) == first) {
+        return first;
+    }
+    heights(glossary, lines).unwrap_or_default()
+}
+
+/// `blocks 1 to 19`, if all lines are about blocks. Other peers may have delivered some of those in between.
+fn heights(glossary: &Glossary<'_>, lines: &[&Arc<ConversationLine>]) -> Option<String> {
+    let mut ranges: Vec<(u64, u64)> = lines.iter().map(|line| glossary.heights(line)).collect::<Option<_>>()?;
+    ranges.sort_unstable();
+    let first = ranges.first()?.0;
+    let last = ranges.iter().map(|(_, last)| *last).max()?;
+
+    let has_holes = ranges.windows(2).any(|pair| pair[1].0 > pair[0].1.saturating_add(1));
+    Some(if has_holes { format!("some of {}", blocks(first, last)) } else { blocks(first, last) })
+}

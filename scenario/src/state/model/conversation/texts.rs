@@ -1,0 +1,168 @@
+//! Words the frames and notes of a conversation.
+
+use super::gist::Subject;
+use super::{Conversation, ConversationLine};
+use crate::state::model::{Severity, Snapshot};
+use crate::values::format::{self, coins, exact};
+use rumormill_node::capture::Note;
+use rumormill_node::chain::{BlockId, NodeId, Transfer};
+use rumormill_node::proto::Direction;
+use rumormill_node::util::sanitize;
+use rumormill_node::wire::{Field, Value, dissect};
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// Fields that are amounts of coins.
+const AMOUNTS: [&str; 3] = ["amount", "balance", "fee"];
+
+/// One field of a frame, in words.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FieldLine {
+    pub name: String,
+    /// The number of structs and lists that contain it.
+    pub depth: usize,
+    pub value: String,
+    /// Its own bytes in the frame. A struct has none, because its parts follow.
+    pub bytes: Range<usize>,
+}
+
+/// What the ids in a conversation stand for.
+pub struct Glossary<'a> {
+    snapshot: &'a Snapshot,
+    heights: BTreeMap<BlockId, u64>,
+}
+
+impl<'a> Glossary<'a> {
+    pub fn new(conversation: &Conversation, snapshot: &'a Snapshot) -> Self {
+        let mut heights: BTreeMap<_, _> = conversation.lines.iter().flat_map(|line| line.gist.heights.iter().copied()).collect();
+        heights.extend(snapshot.chain.iter().map(|block| (block.hashes.0, block.height)));
+        // That is the id of all blocks in old recordings.
+        heights.remove(&BlockId::default());
+        Self { snapshot, heights }
+    }
+
+    /// A few words about a frame, or the sentence of a note.
+    pub fn summary(&self, line: &ConversationLine) -> String {
+        if let Some(note) = line.note() {
+            return describe(note).0;
+        }
+
+        let subject = match &line.gist.subject {
+            Subject::Blocks(first, last) => blocks(*first, *last),
+            Subject::Block(id) => self.block(id),
+            Subject::After(id) => format!("after {}", self.block(id)),
+            Subject::Payment(transfer) => self.payment(transfer),
+            Subject::Other(text) => text.clone(),
+        };
+        match &line.gist.detail {
+            Some(detail) => format!("{subject}, {detail}"),
+            None => subject,
+        }
+    }
+
+    /// The fields of a frame, as far as its bytes were kept.
+    pub fn fields(&self, line: &ConversationLine) -> Vec<FieldLine> {
+        let fields = line.frame().map(|frame| dissect(&frame.start).fields).unwrap_or_default();
+        let word = |field: Field| FieldLine {
+            value: self.value(&field),
+            name: field.name.replace('_', " "),
+            depth: field.depth,
+            bytes: field.bytes,
+        };
+        fields.into_iter().map(word).collect()
+    }
+
+    /// The first and the last height of the blocks that a frame or a note is about.
+    pub(super) fn heights(&self, line: &ConversationLine) -> Option<(u64, u64)> {
+        match (line.note(), &line.gist.subject) {
+            (Some(Note::Valid { height }), _) => Some((*height, *height)),
+            (None, Subject::Blocks(first, last)) => Some((*first, *last)),
+            (None, Subject::Block(id)) => self.heights.get(id).map(|height| (*height, *height)),
+            _ => None,
+        }
+    }
+
+    fn value(&self, field: &Field) -> String {
+        match &field.value {
+            Value::Number(number) => match u64::try_from(*number) {
+                Ok(amount) if AMOUNTS.contains(&&*field.name) => coins(amount),
+                _ => number.to_string(),
+            },
+            Value::Word(word) => word.clone(),
+            Value::Text(text) => format!("\"{}\"", sanitize(text)),
+            Value::Bytes(length) => format::plural(*length, "byte", "bytes"),
+            Value::Ip(ip) => ip.to_string(),
+            Value::Address(address) => address.to_string(),
+            Value::Block(id) => match self.heights.get(id) {
+                Some(height) => format!("block {} ({})", exact(*height), id.short()),
+                None => id.short(),
+            },
+            Value::Node(id) => match self.name(id) {
+                Some(name) => format!("{name} ({})", id.short()),
+                None => id.short(),
+            },
+            Value::Hash(hash) => hash.short(),
+            Value::List(count) => exact(*count),
+            Value::Header(header) => format!("block {} ({})", exact(header.height), header.id().short()),
+            Value::Transfer(transfer) => self.payment(transfer),
+            _ => String::new(),
+        }
+    }
+
+    fn block(&self, id: &BlockId) -> String {
+        self.heights.get(id).map_or_else(|| format!("id {}", id.short()), |height| blocks(*height, *height))
+    }
+
+    fn payment(&self, transfer: &Transfer) -> String {
+        let [from, to] = [transfer.from, transfer.to].map(|account| {
+            let id = NodeId(account.0);
+            self.name(&id).map_or_else(|| id.short(), str::to_owned)
+        });
+        format!("{from} pays {to} {}", coins(transfer.amount))
+    }
+
+    fn name(&self, id: &NodeId) -> Option<&'a str> {
+        let id = id.to_string();
+        let nodes = &self.snapshot.nodes;
+        let own = nodes.iter().find(|node| node.id == id).map(|node| &*node.name);
+        own.or_else(|| nodes.iter().flat_map(|node| &node.peers).find(|peer| peer.id == id).map(|peer| &*peer.name))
+    }
+}
+
+/// `block 7`, or `blocks 1 to 19`
+pub(super) fn blocks(first: u64, last: u64) -> String {
+    if first == last { format!("block {}", exact(first)) } else { format!("blocks {} to {}", exact(first), exact(last)) }
+}
+
+/// The sentence of a note, whose subject is the node, and how bad it is.
+pub(super) fn describe(note: &Note) -> (String, Option<Severity>) {
+    use Severity::{Critical, Notice, Warning};
+    let (text, severity) = match note {
+        Note::Opened { direction, address, transport } => {
+            let verb = if *direction == Direction::Outbound { "dialed" } else { "was dialed from" };
+            (format!("{verb} {address}{}", encryption(transport.as_deref())), None)
+        }
+        Note::Joined => ("the start of this connection was not captured".to_owned(), Some(Notice)),
+        Note::Malformed { reason } => (format!("cannot read this frame: {reason}"), Some(Critical)),
+        Note::Valid { height } => (format!("block {} is valid", exact(*height)), None),
+        Note::Invalid { height, reason } => (format!("block {} is invalid: {reason}", exact(*height)), Some(Critical)),
+        Note::Dropped { reason } => (format!("not relayed: {reason}"), Some(Warning)),
+        Note::Penalized { points, reason } => (format!("reputation -{}: {reason}", f64::from(*points) / 100.0), Some(Warning)),
+        Note::Banned { reason } => (format!("banned the peer: {reason}"), Some(Critical)),
+        Note::Mined { height } => (format!("mined block {}", exact(*height)), None),
+        Note::Synced { height } => (format!("in sync at block {}", exact(*height)), None),
+        Note::Closed { reason } => (format!("disconnected: {reason}"), Some(Warning)),
+        _ => (String::new(), None),
+    };
+    (sanitize(&text), severity)
+}
+
+fn encryption(transport: Option<&str>) -> String {
+    match transport {
+        None => String::new(),
+        Some("plain") => "; not encrypted".to_owned(),
+        Some("noise") => "; encrypted with Noise".to_owned(),
+        Some(other) => format!("; encrypted with {}", other.to_uppercase()),
+    }
+}

@@ -1,0 +1,82 @@
+//! Follows the messages between a node and one peer, by asking for those that are new.
+
+use super::RunEvent;
+use rumormill_node::capture::{Entry, Query, Remote};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// The next part of a conversation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Captured {
+    pub node: u32,
+    /// The peer's id, or its address.
+    pub peer: String,
+    /// Whether it is the first part, which replaces any earlier ones.
+    pub is_first: bool,
+    /// Whether a preset names the link. Only such parts may be recorded.
+    pub is_on_stage: bool,
+    pub entries: Vec<Entry>,
+    /// Why the node's messages cannot be read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+}
+
+/// Turns the answers of a node into [`RunEvent::Captured`].
+#[derive(Clone, Debug)]
+pub struct ConversationReader {
+    /// What was reported last, without its entries.
+    last: Captured,
+    after: u64,
+}
+
+impl ConversationReader {
+    /// How often to ask for the conversation that a user looks at: once for each snapshot.
+    pub const INTERVAL: Duration = Duration::from_millis(250);
+    /// The error for a node that has no capture to read.
+    pub const NOT_RUNNING: &str = "the node is not running, and its messages are gone with it";
+
+    pub fn new(node: u32, peer: String) -> Self {
+        Self { last: Captured { node, peer, is_first: true, ..Captured::default() }, after: 0 }
+    }
+
+    pub(crate) fn on_stage(node: u32, peer: String) -> Self {
+        let mut reader = Self::new(node, peer);
+        reader.last.is_on_stage = true;
+        reader
+    }
+
+    pub const fn node(&self) -> u32 {
+        self.last.node
+    }
+
+    pub fn peer(&self) -> &str {
+        &self.last.peer
+    }
+
+    /// What to ask next; `None` for a peer of which only a host name or a banned IP address is known.
+    pub fn query(&self) -> Option<Query> {
+        Some(Query { remote: Some(Remote::parse(&self.last.peer)?), after: self.after })
+    }
+
+    /// Asks a capture that can be read at once. `read` returns `None` if the node is not running.
+    pub fn poll(&mut self, read: impl FnOnce(Query) -> Option<Vec<Entry>>) -> Option<RunEvent> {
+        let entries = self.query().map_or(Some(Vec::new()), read);
+        self.accept(entries.ok_or_else(|| Self::NOT_RUNNING.to_owned()))
+    }
+
+    /// Takes the answer to [`query`](Self::query). Returns `None` if it has no news.
+    pub fn accept(&mut self, answer: Result<Vec<Entry>, String>) -> Option<RunEvent> {
+        let error = answer.as_ref().err().cloned();
+        let entries = answer.unwrap_or_default();
+        if entries.is_empty() && error == self.last.error && !self.last.is_first {
+            return None;
+        }
+
+        self.after = entries.last().map_or(self.after, |entry| entry.number);
+        self.last.error = error;
+        let news = Captured { entries, ..self.last.clone() };
+        self.last.is_first = false;
+        Some(RunEvent::Captured(news))
+    }
+}

@@ -1,0 +1,46 @@
+//! Snapshots with real data, from a simulation of a built-in preset.
+
+use crate::preset::{BUILT_IN, Plan, Preset};
+use crate::run::{
+    Backend, NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner, SimulationBackend, supported_controls,
+};
+use crate::state::model::Snapshot;
+use crate::state::{RunEvent, RunInfo, RunState};
+use crate::values::Speed;
+use rumormill_node::proto::{EventSink, Time};
+use rumormill_node::util::lock;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+struct Audience(Mutex<RunState>);
+
+impl RunListener for Audience {
+    fn control(&self, at: Time, control: RunEvent) {
+        lock(&self.0).apply(at, &control);
+    }
+}
+
+/// What the dashboard of a preset has at a moment.
+pub fn played(name: &str, until: Duration) -> Arc<Snapshot> {
+    let (_, text) = BUILT_IN.iter().find(|(known, _)| *known == name).expect("a built-in preset");
+    let preset = Preset::parse(name, text).expect("a valid preset");
+    let plan = Plan::new(&preset);
+    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+    let start = backend.start_time();
+
+    let mut state = RunState::new(&RunInfo::new(&preset, plan.count, start, Speed::REAL));
+    state.base.controls = supported_controls(preset.engine, false);
+    let audience = Arc::new(Audience(Mutex::new(state)));
+    let for_events = Arc::clone(&audience);
+    let sink: EventSink = Arc::new(move |event| lock(&for_events.0).observe(&event));
+
+    let settings = RunSettings { readers: Readers { observers: true, ..Readers::default() }, ..RunSettings::default() };
+    let mut runner =
+        ScenarioRunner::new(&mut backend, &plan, settings, vec![sink], audience.clone(), Box::new(|_| String::new()));
+    runner.start();
+    runner.skip_to(until);
+    while runner.is_skipping() {
+        runner.turn();
+    }
+    lock(&audience.0).snapshot(start + until)
+}

@@ -1,0 +1,158 @@
+//! `net_messages`: the captured messages of a node, as the dashboard explains them.
+
+use super::{Access, Call, Registry, RpcError};
+use rumormill_node::capture::{self, Content, Query, Remote};
+use rumormill_scenario::state::model::{Conversation, ConversationLine, Glossary, Node, Snapshot};
+use rumormill_scenario::values::format::short_id;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::time::Duration;
+
+const DESCRIPTION: &str = "\
+Lists the first and the latest messages on the connections of a node, and what they led to, the oldest first. It includes the last few \
+connections that have ended. A node in a cluster of more than 32 begins to capture a peer when it is first asked for it.";
+
+pub(super) fn add(methods: &mut Registry) {
+    methods.add_in_process("net_messages", Access::Private, DESCRIPTION, messages);
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Selection {
+    /// The name, id or address of a peer. The default is all peers.
+    peer: Option<String>,
+    /// Only entries with a higher `number`, to poll for new ones.
+    after: Option<u64>,
+}
+
+/// A message on a connection, or a note about it.
+#[derive(Serialize, JsonSchema)]
+struct CapturedEntry {
+    /// Grows with each entry of a node.
+    number: u64,
+    /// Unix time in microseconds.
+    at: u64,
+    connection: u64,
+    /// The peer's id.
+    peer: String,
+    /// A summary of the message, or the note in words.
+    text: String,
+    /// Present for a message.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    frame: Option<CapturedFrame>,
+    /// Present for a note. Its `what` is `opened`, `joined`, `malformed`, `valid`, `invalid`, `dropped`, `penalized`, `banned`, `mined`, `synced` or `closed`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<Value>,
+}
+
+/// A frame, before compression and encryption.
+#[derive(Serialize, JsonSchema)]
+struct CapturedFrame {
+    /// The kind of its message, or `unknown`.
+    kind: &'static str,
+    /// What such a message is for.
+    purpose: &'static str,
+    /// Whether the node sent it, rather than received it.
+    is_sent: bool,
+    /// How many frames the connection had carried before it.
+    index: u64,
+    /// Frames right before it that were not kept; `null` if the result has nothing earlier from its connection.
+    missing: Option<u64>,
+    /// Its size in bytes.
+    size: u32,
+    /// The size with which it was sent, if it was compressed.
+    compressed: Option<u32>,
+    /// Whether it was sent in several chunks.
+    is_chunked: bool,
+    /// Its first 256 bytes in hexadecimal.
+    start: String,
+    /// The fields in these bytes. A struct or a list is followed by its parts.
+    fields: Vec<CapturedField>,
+}
+
+/// One field of a frame.
+#[derive(Serialize, JsonSchema)]
+struct CapturedField {
+    name: String,
+    /// The number of structs and lists that contain it.
+    depth: usize,
+    /// As the dashboard shows it.
+    value: String,
+    /// Where its own bytes begin in the frame.
+    offset: usize,
+    /// Their number, which is 0 for a struct.
+    length: usize,
+}
+
+async fn messages(call: Call<Selection>) -> Result<Vec<CapturedEntry>, RpcError> {
+    let snapshot = call.server.run.snapshot();
+    let node = call.find_node(&snapshot)?;
+    let remote = call.parameters.peer.as_deref().map(|peer| find_peer(&snapshot, node, peer)).transpose()?;
+
+    let query = Query { remote, after: call.parameters.after.unwrap_or(0) };
+    let entries = call.any_client()?.captured(query).await?.ok_or(RpcError::Unsupported("this node captures no messages"))?;
+
+    let mut conversation = Conversation::default();
+    conversation.extend(&entries, |_| Duration::ZERO);
+    let glossary = Glossary::new(&conversation, &snapshot);
+    Ok(conversation.with_gaps().map(|(line, missing)| explain(&glossary, line, missing)).collect())
+}
+
+/// A peer by anything that the dashboard or `net_peers` calls it.
+fn find_peer(snapshot: &Snapshot, node: &Node, text: &str) -> Result<Remote, RpcError> {
+    let connected = node.peers.iter().map(|peer| (&peer.id, &peer.name, Some(&peer.address)));
+    let absent = node.absent_peers.iter().map(|peer| (peer.id.as_ref().unwrap_or(&peer.address), &peer.name, None));
+    let banned = node.bans.iter().map(|ban| (&ban.id, &ban.name, None));
+    let others = snapshot.nodes.iter().map(|node| (&node.id, &node.name, None));
+
+    let mut known = connected.chain(absent).chain(banned).chain(others);
+    let found = known.find(|(id, name, address)| *name == text || short_id(id) == text || address.is_some_and(|it| it == text));
+    Remote::parse(found.map_or(text, |(id, ..)| id)).ok_or_else(|| {
+        RpcError::Parameters(format!("no peer is called {text:?}: give its name, its id of 64 digits, or its address"))
+    })
+}
+
+fn explain(glossary: &Glossary<'_>, line: &ConversationLine, missing: Option<u64>) -> CapturedEntry {
+    let entry = &line.entry;
+    let note = match &entry.content {
+        Content::Note(note) => serde_json::to_value(note).ok(),
+        Content::Frame(_) => None,
+    };
+    CapturedEntry {
+        number: entry.number,
+        at: entry.at.0,
+        connection: entry.connection.0,
+        peer: entry.peer.to_string(),
+        text: glossary.summary(line),
+        frame: line.frame().map(|frame| explain_frame(glossary, line, frame, missing)),
+        note,
+    }
+}
+
+fn explain_frame(
+    glossary: &Glossary<'_>,
+    line: &ConversationLine,
+    frame: &capture::Frame,
+    missing: Option<u64>,
+) -> CapturedFrame {
+    let fields = glossary.fields(line).into_iter().map(|field| CapturedField {
+        name: field.name,
+        depth: field.depth,
+        value: field.value,
+        offset: field.bytes.start,
+        length: field.bytes.len(),
+    });
+    CapturedFrame {
+        kind: line.kind(),
+        purpose: line.purpose(),
+        is_sent: frame.is_sent,
+        index: frame.index,
+        missing,
+        size: frame.size,
+        compressed: frame.compressed,
+        is_chunked: frame.is_chunked,
+        start: frame.start.iter().map(|byte| format!("{byte:02x}")).collect(),
+        fields: fields.collect(),
+    }
+}

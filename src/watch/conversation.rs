@@ -1,0 +1,70 @@
+//! Polls a watched node for the messages that the user looks at.
+
+use super::NodeCommands;
+use crate::rpc::RpcError;
+use crate::rpc::client::CallError;
+use crate::session::Outputs;
+use rumormill_node::capture::Entry;
+use rumormill_scenario::class::{Aggregator, SourceName};
+use rumormill_scenario::state::ConversationReader;
+use serde_json::json;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// A frozen node keeps its connection open, and never answers.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Runs until it is aborted.
+pub(super) async fn follow(
+    mut reader: ConversationReader,
+    commands: NodeCommands,
+    aggregator: Aggregator,
+    outputs: Arc<Outputs>,
+) {
+    loop {
+        let answer = timeout(TIMEOUT, ask(&reader, &commands, &aggregator, &outputs)).await;
+        if let Some(news) = reader.accept(answer.unwrap_or_else(|_| Err("the node does not answer".to_owned()))) {
+            outputs.control(news);
+        }
+        sleep(ConversationReader::INTERVAL).await;
+    }
+}
+
+async fn ask(
+    reader: &ConversationReader,
+    commands: &NodeCommands,
+    aggregator: &Aggregator,
+    outputs: &Outputs,
+) -> Result<Vec<Entry>, String> {
+    let Some((source, index)) = aggregator.find(reader.node()).filter(|(source, _)| matches!(source, SourceName::Server(_)))
+    else {
+        return Err("the nodes of a class keep their messages to themselves".to_owned());
+    };
+    let Some(query) = reader.query() else { return Ok(Vec::new()) };
+    let client = commands.client(&source.to_string()).await.ok_or(ConversationReader::NOT_RUNNING)?;
+
+    let mut parameters = json!({ "peer": reader.peer(), "after": query.after });
+    if index > 0
+        && let Some(snapshot) = outputs.state.as_ref().map(|run| run.snapshot())
+        && let Some(node) = snapshot.networks().find_map(|network| network.node(reader.node()))
+    {
+        // The name on this dashboard need not be the one in its cluster.
+        parameters["node"] = node.id.as_str().into();
+    }
+
+    let mut entries: Vec<Entry> = client.try_call("net_messages", parameters).await.map_err(explain)?;
+    for entry in &mut entries {
+        entry.at = aggregator.past_time(&source, entry.at);
+    }
+    Ok(entries)
+}
+
+fn explain(error: CallError) -> String {
+    match error {
+        CallError::Rejected { code: Some(RpcError::UNKNOWN_METHOD), .. } => {
+            "this node is too old to keep its messages".to_owned()
+        }
+        other => other.to_string(),
+    }
+}

@@ -1,0 +1,130 @@
+//! The diagram of the messages between a node and one peer.
+
+use super::{Diagram, frame};
+use crate::canvas::layout;
+use crate::canvas::line_writer::wrap;
+use crate::state::RenderContext;
+use crate::state::listening::Listening;
+use crate::widgets::list::Scroll;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::{Conversation, ConversationFilter, Glossary, Sequence, SequenceRow, Snapshot};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// The width from which a message is explained beside the diagram, and the columns that this takes.
+pub(crate) const ROOM_FOR_SIDE: u16 = 110;
+pub(crate) const SIDE: u16 = 44;
+/// Rows for the purpose of a message below the diagram, with its title.
+pub(crate) const PURPOSE_ROWS: u16 = 3;
+
+/// A sequence, and what it was made from.
+struct Built {
+    conversation: Arc<Conversation>,
+    filter: ConversationFilter,
+    sequence: Arc<Sequence>,
+}
+
+pub(crate) struct ConversationDiagram {
+    pub diagram: Diagram,
+    /// The numbers of the rows whose runs the user has unfolded.
+    unfolded: BTreeSet<u64>,
+    built: Option<Built>,
+}
+
+impl Default for ConversationDiagram {
+    fn default() -> Self {
+        let mut diagram = Diagram::default();
+        diagram.choice.hide_pings();
+        Self { diagram, unfolded: BTreeSet::new(), built: None }
+    }
+}
+
+impl ConversationDiagram {
+    /// The current rows; `None` until the node has answered.
+    pub(crate) fn update(&mut self, snapshot: &Snapshot, link: &Listening) -> Option<Arc<Sequence>> {
+        let Some(conversation) = link.conversation(snapshot) else {
+            self.built = None;
+            return None;
+        };
+
+        let filter = ConversationFilter {
+            hidden_kinds: self.diagram.choice.hidden_kinds.clone(),
+            unfolds_all: self.diagram.choice.shows_repeats,
+            unfolded: self.unfolded.clone(),
+        };
+        let is_current = |built: &Built| Arc::ptr_eq(&built.conversation, conversation) && built.filter == filter;
+        if !self.built.as_ref().is_some_and(is_current) {
+            let glossary = Glossary::new(conversation, snapshot);
+            let sequence = Arc::new(conversation.sequence(&glossary, link.ends(snapshot, conversation), &filter));
+            self.built = Some(Built { conversation: Arc::clone(conversation), filter, sequence });
+        }
+        self.built.as_ref().map(|built| Arc::clone(&built.sequence))
+    }
+
+    /// The rows as of the last [`update`](Self::update).
+    pub(crate) fn sequence(&self) -> Option<&Sequence> {
+        self.built.as_ref().map(|built| &*built.sequence)
+    }
+
+    pub(crate) fn selected(&self) -> Option<&SequenceRow> {
+        self.diagram.selected(self.sequence()).map(|(sequence, position)| &*sequence.rows[position])
+    }
+
+    /// Gives each message of the selected run a row. Returns false if that is no run.
+    pub(crate) fn unfold(&mut self) -> bool {
+        let run = self.selected().filter(|row| row.entry.message().is_some_and(|message| message.frames.len() > 1));
+        run.map(|row| row.number).is_some_and(|number| self.unfolded.insert(number))
+    }
+
+    pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect, link: &Listening) {
+        let sequence = self.update(ctx.snapshot, link);
+        let error = self.built.as_ref().and_then(|built| built.conversation.error.clone());
+        let title = match sequence.as_ref().and_then(|sequence| sequence.ends.as_ref()) {
+            Some([node, peer]) if !ctx.snapshot.is_single() => format!("Messages between {node} and {peer}"),
+            _ => format!("Messages with {}", link.name),
+        };
+
+        match sequence.filter(|sequence| !sequence.rows.is_empty()) {
+            Some(sequence) => self.diagram.draw_rows(ctx, area, &sequence, &title, error),
+            None => {
+                let inside = ctx.frame(area, &title, "");
+                let reason = error.unwrap_or_else(|| self.why_empty(ctx.snapshot).to_owned());
+                for (row, line) in wrap(&reason, usize::from(inside.width).saturating_sub(2)).into_iter().enumerate() {
+                    ctx.placeholder(layout::row(inside, row), line);
+                }
+            }
+        }
+    }
+
+    fn why_empty(&self, snapshot: &Snapshot) -> &'static str {
+        match &self.built {
+            Some(built) if built.conversation.is_on_stage => "they have not met yet",
+            Some(_) => "none are kept: the two have had no connection lately",
+            None if snapshot.recording.is_some() => {
+                "a recording has only the messages on the links that its preset's stage shows"
+            }
+            None => "asking the node",
+        }
+    }
+
+    /// Draws the fields or the bytes of a row.
+    pub(crate) fn draw_row(&self, ctx: &mut RenderContext<'_>, area: Rect, row: Option<&SequenceRow>, part: frame::Part<'_>) {
+        let glossary = self.built.as_ref().map(|built| Glossary::new(&built.conversation, ctx.snapshot));
+        frame::draw(ctx, area, glossary.as_ref().zip(row), part);
+    }
+}
+
+/// The panel of a stage: the latest rows, and the latest message explained.
+pub(crate) fn draw_on_stage(ctx: &mut RenderContext<'_>, area: Rect, node: u32, peer: u32) {
+    let Some(link) = Listening::between(ctx.snapshot, node, peer) else {
+        let inside = ctx.frame(area, "Messages", "");
+        return ctx.placeholder(inside, "they have not met yet");
+    };
+    let (rows, explanation) =
+        if area.width >= ROOM_FOR_SIDE { layout::left(area, area.width - SIDE) } else { layout::bottom(area, PURPOSE_ROWS) };
+
+    let mut diagram = ConversationDiagram::default();
+    diagram.draw(ctx, rows, &link);
+    let latest = diagram.sequence().and_then(|sequence| sequence.rows.iter().rfind(|row| row.entry.message().is_some()));
+    diagram.draw_row(ctx, explanation, latest.map(|row| &**row), frame::Part::Fields(&mut Scroll::default()));
+}

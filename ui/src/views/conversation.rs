@@ -1,0 +1,144 @@
+//! The Messages view while it shows one link: its diagram, and the fields and bytes of the selected message.
+
+use super::View;
+use super::stack::beside;
+use crate::canvas::layout::{self, Size};
+use crate::input::fault_keys::Outcome;
+use crate::input::popup::PopUp;
+use crate::keys::Action;
+use crate::panels::sequence::conversation::{ConversationDiagram, PURPOSE_ROWS, ROOM_FOR_SIDE, SIDE};
+use crate::panels::sequence::frame::Part;
+use crate::state::listening::Listening;
+use crate::state::{RenderContext, UiState};
+use crate::view_id::{Panel, ViewId};
+use crate::widgets::list::Scroll;
+use ratatui::layout::Rect;
+use rumormill_scenario::state::model::Sequence;
+use std::sync::Arc;
+
+const DIAGRAM: Panel = 0;
+const FIELDS: Panel = 1;
+const BYTES: Panel = 2;
+
+/// Percent of the rows beside the diagram that the fields get.
+const FIELDS_SHARE: u16 = 60;
+/// Percent of the rows that the diagram keeps on a narrow screen while a message is open.
+const DIAGRAM_SHARE: u16 = 30;
+/// Columns for eight bytes in a row.
+const BYTES_WIDTH: u16 = 33;
+
+/// Opens the messages on a link, or says why there are none to open.
+pub(super) fn open(ui: &mut UiState, link: Option<Listening>) -> Outcome {
+    if link.is_none() {
+        return Outcome::Rejected("select a peer or a link first".to_owned());
+    }
+    ui.listening = link;
+    Outcome::Open(ViewId::Messages)
+}
+
+#[derive(Default)]
+pub(crate) struct ConversationPage {
+    rows: ConversationDiagram,
+    fields: Scroll,
+    bytes: Scroll,
+}
+
+impl ConversationPage {
+    fn sequence(&mut self, ui: &UiState) -> Option<Arc<Sequence>> {
+        self.rows.update(&ui.snapshot, ui.listening.as_ref()?)
+    }
+
+    fn scroll_to_top(&mut self) {
+        self.fields = Scroll::default();
+        self.bytes = Scroll::default();
+    }
+}
+
+impl View for ConversationPage {
+    fn opened(&mut self, ui: &mut UiState) {
+        *self = Self::default();
+        ui.focus = DIAGRAM;
+    }
+
+    fn step(&mut self, ui: &mut UiState, by: isize) {
+        match ui.focus {
+            FIELDS => self.fields.step(by),
+            BYTES => self.bytes.step(by),
+            _ => {
+                let sequence = self.sequence(ui);
+                self.rows.diagram.step(by, sequence.as_deref());
+                self.scroll_to_top();
+            }
+        }
+    }
+
+    fn perform(&mut self, action: Action, ui: &mut UiState) -> Outcome {
+        let sequence = self.sequence(ui);
+        match action {
+            Action::NextKind => return Outcome::Prompt(self.rows.diagram.ask(sequence.as_deref(), false)),
+            Action::Enter if ui.focus == DIAGRAM => {
+                // It stays selected while newer rows arrive.
+                self.rows.diagram.step(0, sequence.as_deref());
+                if !self.rows.unfold() {
+                    ui.focus = FIELDS;
+                }
+            }
+            Action::Enter => ui.focus = if ui.focus == FIELDS { BYTES } else { FIELDS },
+            Action::Back => return Outcome::Back,
+            _ => {}
+        }
+        Outcome::Nothing
+    }
+
+    fn select(&mut self, ui: &mut UiState, row: usize) {
+        let sequence = self.sequence(ui);
+        self.rows.diagram.select(row, sequence.as_deref());
+        self.scroll_to_top();
+    }
+
+    fn choose(&mut self, popup: &PopUp, ui: &UiState) -> Result<(), String> {
+        self.rows.diagram.choose(popup, ui)
+    }
+
+    fn filter(&mut self, _ui: &UiState) -> Option<&mut String> {
+        Some(&mut self.rows.diagram.filter)
+    }
+
+    /// The bytes of a message, or the text of a note.
+    fn selection_text(&self, _ui: &UiState) -> Option<String> {
+        let entry = &self.rows.selected()?.entry;
+        Some(match entry.message().and_then(|message| message.frames.first()?.frame()) {
+            Some(frame) => frame.start.iter().map(|byte| format!("{byte:02x}")).collect(),
+            None => entry.label().0,
+        })
+    }
+
+    fn areas(&self, ctx: &RenderContext<'_>, area: Rect) -> Vec<(Panel, Rect)> {
+        let size = Size::of(ctx.buf.area);
+        let split = if size == Size::Full { layout::left } else { beside };
+        if area.width >= ROOM_FOR_SIDE {
+            let (diagram, side) = split(area, area.width - SIDE);
+            let (fields, bytes) = layout::top(side, layout::share(side.height, FIELDS_SHARE));
+            return vec![(DIAGRAM, diagram), (FIELDS, fields), (BYTES, bytes)];
+        }
+        if ctx.ui.focus == DIAGRAM {
+            let (diagram, purpose) = layout::bottom(area, PURPOSE_ROWS + size.border_rows() - 1);
+            return vec![(DIAGRAM, diagram), (FIELDS, purpose)];
+        }
+
+        let (diagram, lower) = layout::top(area, layout::share(area.height, DIAGRAM_SHARE));
+        let (fields, bytes) = split(lower, lower.width.saturating_sub(BYTES_WIDTH));
+        vec![(DIAGRAM, diagram), (FIELDS, fields), (BYTES, bytes)]
+    }
+
+    fn draw_panel(&mut self, ctx: &mut RenderContext<'_>, area: Rect, panel: Panel) {
+        let Some(link) = &ctx.ui.listening else { return };
+        // An enlarged panel is drawn without the diagram.
+        self.rows.update(ctx.snapshot, link);
+        match panel {
+            FIELDS => self.rows.draw_row(ctx, area, self.rows.selected(), Part::Fields(&mut self.fields)),
+            BYTES => self.rows.draw_row(ctx, area, self.rows.selected(), Part::Bytes(&mut self.bytes)),
+            _ => self.rows.draw(ctx, area, link),
+        }
+    }
+}
