@@ -419,7 +419,7 @@ messages! {
         transactions: Vec<Transaction>,
     } = 0x38 { name: "block-transactions", max_payload: 160 * KIB, priority: High, unrequested: Never, request: false }
 
-    /// Asks for a new block, in its compact form unless it is small.
+    /// Asks for a new block with only short ids in place of its payments, although a small block is sent whole.
     GetCompactBlock {
         /// The block's id.
         id: BlockId,

@@ -345,7 +345,7 @@ fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     for (id, banned_by) in bans {
         let (node, ban) = banned_by[0];
         let more = if banned_by.len() > 1 { format!(" and {} more", banned_by.len() - 1) } else { String::new() };
-        let left = format::duration(ban.until.saturating_sub(snapshot.clock.elapsed));
+        let left = format::duration(ban.until.saturating_sub(snapshot.clock.elapsed).max(Duration::from_secs(1)));
         let unban = if snapshot.controls.faults { ", and n to end one" } else { "" };
         let text = format!("{} banned by {}{more} for another {left}: {}", ban.name, node.name, ban.reason);
         let keys = in_peers(&format!("the bans{unban}"));

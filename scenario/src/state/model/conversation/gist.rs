@@ -17,7 +17,7 @@ const INCIDENTAL: [&str; 5] = ["answer", "key", "nonce", "receipt", "time"];
 pub(super) struct Gist {
     pub(super) kind: Option<MessageKind>,
     pub(super) subject: Subject,
-    /// The length of a list that goes with a block: `40 transactions`.
+    /// The length of a list that goes with a block, as in `40 transactions`, or that the message is no answer.
     pub(super) detail: Option<String>,
     /// Blocks whose heights it reveals.
     pub(super) heights: Vec<(BlockId, u64)>,
@@ -51,6 +51,7 @@ impl Gist {
             Some(subject) => (subject, None),
             None => (Subject::Other(list.unwrap_or_else(|| quote(fields))), None),
         };
+        let detail = detail.or_else(|| is_unasked(fields).then(|| "unasked".to_owned()));
         Self { kind: dissection.kind, subject, detail, heights: heights(fields) }
     }
 }
@@ -58,6 +59,11 @@ impl Gist {
 /// The fields of the message itself, without their parts.
 fn outer(fields: &[Field]) -> impl Iterator<Item = &Field> {
     fields.iter().filter(|field| field.depth == 0 && !INCIDENTAL.contains(&&*field.name))
+}
+
+/// Whether the message says that it answers no request, although others of its kind do.
+fn is_unasked(fields: &[Field]) -> bool {
+    fields.iter().any(|field| field.name == "answer" && matches!(&field.value, Value::Word(word) if word == "false"))
 }
 
 fn begins_with_list(fields: &[Field]) -> bool {

@@ -103,6 +103,21 @@ fn folding_never_shows_an_answer_before_its_request() {
 }
 
 #[test]
+fn announcements_and_rival_blocks_can_be_told_apart() {
+    let rival = Header { time: 1, ..header(1) };
+    let mut script = Script::default();
+    script.frame(false, &Message::Headers { answer: false, headers: vec![header(2)] });
+    script.frame(true, &Message::Headers { answer: true, headers: vec![rival] }).frame(false, &block(1));
+
+    let expected = [
+        "b headers*1 block 2, unasked".to_owned(),
+        format!("a headers*1 block 1 ({})", rival.id().short()),
+        format!("b block*1 block 1 ({}), no transactions", header(1).id().short()),
+    ];
+    assert_eq!(script.rows(), expected);
+}
+
+#[test]
 fn pause_ends_a_run() {
     let mut script = Script::default();
     for millis in [0, 999, 1_999] {
@@ -126,7 +141,7 @@ fn gaps_are_marked_and_evidence_is_never_hidden() {
         "2,310 messages not kept",
         "mined block 213",
         "b ping*1",
-        "reputation -5.5: spam",
+        "penalty of 5.5: spam",
     ];
     assert_eq!(script.rows(), expected);
 }

@@ -9,7 +9,7 @@ use rumormill_node::chain::{BlockId, NodeId, Transfer};
 use rumormill_node::proto::Direction;
 use rumormill_node::util::sanitize;
 use rumormill_node::wire::{Field, Value, dissect};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// Fields that are amounts of coins.
@@ -31,6 +31,8 @@ pub struct FieldLine {
 pub struct Glossary<'a> {
     snapshot: &'a Snapshot,
     heights: BTreeMap<BlockId, u64>,
+    /// Heights with several blocks, which only their ids tell apart.
+    contested: BTreeSet<u64>,
 }
 
 impl<'a> Glossary<'a> {
@@ -39,7 +41,10 @@ impl<'a> Glossary<'a> {
         heights.extend(snapshot.chain.iter().map(|block| (block.hashes.0, block.height)));
         // That is the id of all blocks in old recordings.
         heights.remove(&BlockId::default());
-        Self { snapshot, heights }
+
+        let mut seen = BTreeSet::new();
+        let contested = heights.values().copied().filter(|height| !seen.insert(*height)).collect();
+        Self { snapshot, heights, contested }
     }
 
     /// A few words about a frame, or the sentence of a note.
@@ -48,12 +53,13 @@ impl<'a> Glossary<'a> {
             return describe(note).0;
         }
 
-        let subject = match &line.gist.subject {
-            Subject::Blocks(first, last) => blocks(*first, *last),
-            Subject::Block(id) => self.block(id),
-            Subject::After(id) => format!("after {}", self.block(id)),
-            Subject::Payment(transfer) => self.payment(transfer),
-            Subject::Other(text) => text.clone(),
+        let subject = match (&line.gist.subject, &line.gist.heights[..]) {
+            (Subject::Blocks(first, last), [(id, _)]) if first == last => self.block(id),
+            (Subject::Blocks(first, last), _) => blocks(*first, *last),
+            (Subject::Block(id), _) => self.block(id),
+            (Subject::After(id), _) => format!("after {}", self.block(id)),
+            (Subject::Payment(transfer), _) => self.payment(transfer),
+            (Subject::Other(text), _) => text.clone(),
         };
         match &line.gist.detail {
             Some(detail) => format!("{subject}, {detail}"),
@@ -85,6 +91,8 @@ impl<'a> Glossary<'a> {
 
     fn value(&self, field: &Field) -> String {
         match &field.value {
+            // The length of a frame doesn't include these four bytes, but its size in the diagram does.
+            Value::Number(length) if field.bytes.start == 0 => format!("{length} more bytes"),
             Value::Number(number) => match u64::try_from(*number) {
                 Ok(amount) if AMOUNTS.contains(&&*field.name) => coins(amount),
                 _ => number.to_string(),
@@ -111,7 +119,11 @@ impl<'a> Glossary<'a> {
     }
 
     fn block(&self, id: &BlockId) -> String {
-        self.heights.get(id).map_or_else(|| format!("id {}", id.short()), |height| blocks(*height, *height))
+        match self.heights.get(id) {
+            Some(height) if self.contested.contains(height) => format!("block {} ({})", exact(*height), id.short()),
+            Some(height) => blocks(*height, *height),
+            None => format!("id {}", id.short()),
+        }
     }
 
     fn payment(&self, transfer: &Transfer) -> String {
@@ -148,7 +160,7 @@ pub(super) fn describe(note: &Note) -> (String, Option<Severity>) {
         Note::Valid { height } => (format!("block {} is valid", exact(*height)), None),
         Note::Invalid { height, reason } => (format!("block {} is invalid: {reason}", exact(*height)), Some(Critical)),
         Note::Dropped { reason } => (format!("not relayed: {reason}"), Some(Warning)),
-        Note::Penalized { points, reason } => (format!("reputation -{}: {reason}", f64::from(*points) / 100.0), Some(Warning)),
+        Note::Penalized { points, reason } => (format!("penalty of {}: {reason}", f64::from(*points) / 100.0), Some(Warning)),
         Note::Banned { reason } => (format!("banned the peer: {reason}"), Some(Critical)),
         Note::Mined { height } => (format!("mined block {}", exact(*height)), None),
         Note::Synced { height } => (format!("in sync at block {}", exact(*height)), None),
