@@ -69,7 +69,6 @@ pub(super) enum Request {
 /// A line from the child.
 #[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[expect(clippy::large_enum_variant, reason = "almost all are events")]
 pub(super) enum Response<'a> {
     /// The address on which the node listens, or why it could not start.
     Started(Result<SocketAddr, String>),
