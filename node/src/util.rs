@@ -151,6 +151,11 @@ pub fn id_prefix(id: &[u8; 32]) -> u64 {
     id.first_chunk().map_or(0, |first| u64::from_le_bytes(*first))
 }
 
+/// The same for the id of a block, whose first bytes are zero because of its proof of work.
+pub(crate) fn id_suffix(id: &[u8; 32]) -> u64 {
+    id.last_chunk().map_or(0, |last| u64::from_le_bytes(*last))
+}
+
 /// Time between two warnings of the same kind.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 

@@ -197,8 +197,8 @@ impl Ledger {
     /// [`Ledger::new`] with the result of [`ChainSpec::genesis`], so that the ledgers of a process can share it.
     pub fn with_genesis(spec: Arc<ChainSpec>, genesis: Block, state: State) -> Self {
         let mut ledger = Self {
+            tree: Tree::new(genesis.header, !spec.more_streams.is_empty()),
             spec,
-            tree: Tree::new(genesis.header),
             main: Chain::new(),
             paths: Paths::default(),
             states: States::new(state.clone()),
@@ -223,6 +223,11 @@ impl Ledger {
     /// The last validated block of the main chain.
     pub fn tip(&self) -> Tip {
         self.tree.tip(self.main.last())
+    }
+
+    /// The height of the tip, without reading its header.
+    pub(crate) fn height(&self) -> u64 {
+        self.main.height()
     }
 
     /// The last header of the heaviest branch, or the tip if there is none.
@@ -408,7 +413,7 @@ impl Ledger {
                 .streams()
                 .map(|(number, stream)| validation::next_difficulty(&self.tree, &self.spec, tip, number, &stream))
                 .collect(),
-            earliest_time: entry.median_time.saturating_add(1),
+            earliest_time: self.tree.median_time(tip).saturating_add(1),
             miner,
             transactions: Vec::new(),
             clock_skew: 0,

@@ -1,8 +1,13 @@
 //! The tree of headers, and the main chain by height.
+//!
+//! A node keeps every header for as long as it runs, so each byte here is memory that grows with the chain. The headers lie side by
+//! side in one vector, and whatever is quick to compute from them isn't stored.
 
 use crate::chain::limits::{MAX_STREAMS, MEDIAN_SPAN};
 use crate::chain::{BlockId, Header, Tip};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::util::id_suffix;
+use hashbrown::HashTable;
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 /// Identifies a header in the tree. Indexes ascend in the order of arrival, parents first, and are never reused.
@@ -10,7 +15,7 @@ pub(super) type Index = usize;
 
 pub(super) const GENESIS: Index = 0;
 
-/// Number of recent headers that a lookup compares before it searches the map of all ids. Most lookups are for one of them.
+/// Number of recent headers that a lookup compares before it searches the table of all ids. Most lookups are for one of them.
 const NEWEST: usize = 3;
 
 /// A header and the state of its block.
@@ -19,12 +24,8 @@ pub(super) struct TreeNode {
     pub(super) header: Header,
     /// Genesis is its own parent.
     pub(super) parent: Index,
-    /// The last block of each stream up to and including this block; genesis if there is none.
-    last_of_streams: [Index; MAX_STREAMS],
     /// Total work up to and including this block.
     pub(super) work: u128,
-    /// The [`median`] time of the last [`MEDIAN_SPAN`] blocks up to and including this one.
-    pub(super) median_time: u64,
     /// The block and all its ancestors were found valid.
     pub(super) validated: bool,
     /// The block or one of its ancestors was found invalid.
@@ -55,8 +56,14 @@ impl TreeNode {
 #[derive(Default)]
 pub(super) struct Tree {
     /// Sorted by index. The position of a header is its index, less the number of pruned headers before it.
-    entries: Vec<(Index, Box<TreeNode>)>,
-    by_id: BTreeMap<BlockId, Index>,
+    entries: Vec<TreeNode>,
+    /// The index of each entry.
+    indexes: Vec<Index>,
+    /// For each entry, the last block of each stream up to and including it; genesis if there is none. A chain with a single stream
+    /// doesn't need it.
+    last_of_streams: Option<Vec<[Index; MAX_STREAMS]>>,
+    /// Finds an index by the [suffix](id_suffix) of its id, which is a hash already. Nothing depends on its order.
+    by_id: HashTable<Index>,
     next: Index,
     /// Blocks that are neither validated nor stored. Their number is limited by [`Tree::prune`], since peers can add any number
     /// of them.
@@ -84,9 +91,48 @@ pub(super) fn median(times: impl Iterator<Item = u64>) -> u64 {
     sorted[count / 2]
 }
 
+/// Where an index is in `indexes`, which are sorted, or would be if it were not pruned.
+fn position(indexes: &[Index], index: Index) -> Result<usize, usize> {
+    // The guess is exact for all headers after the last gap.
+    let pruned = indexes.last().map_or(0, |last| last + 1 - indexes.len());
+    let guess = index.saturating_sub(pruned);
+    if indexes.get(guess) == Some(&index) { Ok(guess) } else { indexes.binary_search(&index) }
+}
+
+fn position_of_kept(indexes: &[Index], index: Index) -> usize {
+    position(indexes, index).unwrap_or_else(|_| unreachable!("the ledger keeps no index of a pruned header"))
+}
+
+/// The hash under which [`Tree::by_id`] files an index.
+fn hash_of(entries: &[TreeNode], indexes: &[Index], index: Index) -> u64 {
+    id_suffix(&entries[position_of_kept(indexes, index)].id.0)
+}
+
+/// Removes the items at these positions, which are sorted. The items before the first one aren't touched.
+fn remove_positions<T>(items: &mut Vec<T>, positions: &[usize]) {
+    let Some(&first) = positions.first() else { return };
+    let mut kept = first;
+    for position in first..items.len() {
+        if positions.binary_search(&position).is_err() {
+            items.swap(kept, position);
+            kept += 1;
+        }
+    }
+    items.truncate(kept);
+
+    if is_mostly_empty(kept, items.capacity()) {
+        items.shrink_to(2 * kept);
+    }
+}
+
+/// Whether to give memory back. That happens after peers have filled it with made-up headers.
+fn is_mostly_empty(length: usize, capacity: usize) -> bool {
+    length < capacity / 4
+}
+
 impl Tree {
-    pub(super) fn new(genesis: Header) -> Self {
-        let mut tree = Self::default();
+    pub(super) fn new(genesis: Header, has_streams: bool) -> Self {
+        let mut tree = Self { last_of_streams: has_streams.then(Vec::new), ..Self::default() };
         tree.insert(genesis.id(), genesis, GENESIS);
         tree.update(GENESIS, |entry| (entry.validated, entry.stored) = (true, true));
         tree
@@ -95,31 +141,33 @@ impl Tree {
     /// Adds a header that is not in the tree yet.
     pub(super) fn insert(&mut self, id: BlockId, header: Header, parent: Index) -> Index {
         let index = self.next;
-        let before = self.position(parent).ok().map(|position| &self.entries[position].1);
-        let ancestors = before.into_iter().flat_map(|_| self.back_from(parent));
-        let times = std::iter::once(header.time).chain(ancestors.map(|index| self.get(index).header.time));
-        let (work, invalid) = before.map_or((0, false), |parent| (parent.work, parent.invalid));
-        let mut last_of_streams = before.map_or([GENESIS; MAX_STREAMS], |parent| parent.last_of_streams);
-        if let Some(last) = last_of_streams.get_mut(usize::from(header.stream)) {
-            *last = index;
-        }
-        let entry = TreeNode {
+        self.next += 1;
+        // Genesis has none.
+        let parent_position = position(&self.indexes, parent).ok();
+        let parent_entry = parent_position.map(|position| &self.entries[position]);
+
+        self.entries.push(TreeNode {
             id,
             header,
             parent,
-            last_of_streams,
-            work: work.saturating_add(u128::from(header.difficulty)),
-            median_time: median(times),
+            work: parent_entry.map_or(0, |parent| parent.work).saturating_add(u128::from(header.difficulty)),
             validated: false,
-            invalid,
+            invalid: parent_entry.is_some_and(|parent| parent.invalid),
             is_rival: false,
             stored: false,
             in_memory: false,
             requested: false,
-        };
-        self.entries.push((index, Box::new(entry)));
-        self.next += 1;
-        self.by_id.insert(id, index);
+        });
+        self.indexes.push(index);
+        if let Some(all) = &mut self.last_of_streams {
+            let mut own = parent_position.map_or([GENESIS; MAX_STREAMS], |position| all[position]);
+            if let Some(last) = own.get_mut(usize::from(header.stream)) {
+                *last = index;
+            }
+            all.push(own);
+        }
+
+        self.by_id.insert_unique(id_suffix(&id.0), index, |index| hash_of(&self.entries, &self.indexes, *index));
         self.unvalidated.insert(index);
         self.without_body.insert(index);
         self.wanted.insert(index);
@@ -135,35 +183,31 @@ impl Tree {
     }
 
     pub(super) fn find(&self, id: &BlockId) -> Option<Index> {
-        let newest = self.entries.iter().rev().take(NEWEST).find(|(_, entry)| entry.id == *id);
-        newest.map(|(index, _)| index).or_else(|| self.by_id.get(id)).copied()
-    }
-
-    /// Where a header is in `entries`, or would be if it were not pruned.
-    fn position(&self, index: Index) -> Result<usize, usize> {
-        // The guess is exact for all headers after the last pruned one.
-        let guess = index.saturating_sub(self.next - self.entries.len());
-        match self.entries.get(guess) {
-            Some((found, _)) if *found == index => Ok(guess),
-            _ => self.entries.binary_search_by_key(&index, |(index, _)| *index),
+        let newest = self.all().rev().take(NEWEST).find(|(_, entry)| entry.id == *id);
+        match newest {
+            Some((index, _)) => Some(index),
+            None => self.by_id.find(id_suffix(&id.0), |index| self.get(*index).id == *id).copied(),
         }
     }
 
+    fn all(&self) -> impl DoubleEndedIterator<Item = (Index, &TreeNode)> {
+        self.indexes.iter().copied().zip(&self.entries)
+    }
+
     /// The headers from this index on.
-    fn from(&self, index: Index) -> &[(Index, Box<TreeNode>)] {
-        let (Ok(position) | Err(position)) = self.position(index);
-        &self.entries[position..]
+    fn from(&self, index: Index) -> impl Iterator<Item = (Index, &TreeNode)> {
+        let (Ok(first) | Err(first)) = position(&self.indexes, index);
+        self.indexes[first..].iter().copied().zip(&self.entries[first..])
     }
 
     pub(super) fn get(&self, index: Index) -> &TreeNode {
-        let position = self.position(index).unwrap_or_else(|_| unreachable!("the ledger keeps no index of a pruned header"));
-        &self.entries[position].1
+        &self.entries[position_of_kept(&self.indexes, index)]
     }
 
     /// Changes the state of a block.
     pub(super) fn update(&mut self, index: Index, change: impl FnOnce(&mut TreeNode)) {
-        let Ok(position) = self.position(index) else { return };
-        let entry = &mut self.entries[position].1;
+        let Ok(position) = position(&self.indexes, index) else { return };
+        let entry = &mut self.entries[position];
         let (had_body, was_wanted) = (entry.has_body(), entry.is_wanted());
         change(entry);
         set_member(&mut self.without_body, index, !had_body, !entry.has_body());
@@ -178,12 +222,23 @@ impl Tree {
     /// Removes and returns the unvalidated headers that are not in `keep`, which must contain the ancestors of its members.
     pub(super) fn prune(&mut self, keep: &BTreeSet<Index>) -> Vec<Index> {
         let removed: Vec<Index> = self.unvalidated.difference(keep).copied().collect();
-        let Some(first) = removed.first().and_then(|first| self.position(*first).ok()) else { return removed };
-        for (index, entry) in self.entries.extract_if(first.., |(index, _)| removed.binary_search(index).is_ok()) {
-            self.unvalidated.remove(&index);
-            self.without_body.remove(&index);
-            self.wanted.remove(&index);
-            self.by_id.remove(&entry.id);
+        let positions: Vec<usize> = removed.iter().map(|index| position_of_kept(&self.indexes, *index)).collect();
+        for (index, position) in removed.iter().zip(&positions) {
+            self.unvalidated.remove(index);
+            self.without_body.remove(index);
+            self.wanted.remove(index);
+            if let Ok(slot) = self.by_id.find_entry(id_suffix(&self.entries[*position].id.0), |other| other == index) {
+                slot.remove();
+            }
+        }
+
+        remove_positions(&mut self.entries, &positions);
+        remove_positions(&mut self.indexes, &positions);
+        if let Some(all) = &mut self.last_of_streams {
+            remove_positions(all, &positions);
+        }
+        if is_mostly_empty(self.by_id.len(), self.by_id.capacity()) {
+            self.by_id.shrink_to(2 * self.by_id.len(), |index| hash_of(&self.entries, &self.indexes, *index));
         }
         removed
     }
@@ -197,7 +252,16 @@ impl Tree {
 
     /// The last block of a stream up to and including this block; genesis if there is none.
     pub(super) fn last_of_stream(&self, index: Index, stream: u8) -> Index {
-        self.get(index).last_of_streams.get(usize::from(stream)).copied().unwrap_or(GENESIS)
+        match &self.last_of_streams {
+            Some(all) => all[position_of_kept(&self.indexes, index)].get(usize::from(stream)).copied().unwrap_or(GENESIS),
+            None if stream == 0 => index,
+            None => GENESIS,
+        }
+    }
+
+    /// The [`median`] time of the last [`MEDIAN_SPAN`] blocks up to and including this one.
+    pub(super) fn median_time(&self, index: Index) -> u64 {
+        median(self.back_from(index).map(|index| self.get(index).header.time))
     }
 
     pub(super) fn height(&self, index: Index) -> u64 {
@@ -219,7 +283,7 @@ impl Tree {
         let mut found = BTreeSet::from([index]);
         for (child, entry) in self.from(index + 1) {
             if found.contains(&entry.parent) {
-                found.insert(*child);
+                found.insert(child);
             }
         }
         found
@@ -227,20 +291,20 @@ impl Tree {
 
     /// Blocks without descendants.
     pub(super) fn leaves(&self) -> impl Iterator<Item = Index> + '_ {
-        let parents: BTreeSet<Index> = self.entries.iter().skip(1).map(|(_, entry)| entry.parent).collect();
-        self.entries.iter().map(|(index, _)| *index).filter(move |index| !parents.contains(index))
+        let parents: BTreeSet<Index> = self.entries.iter().skip(1).map(|entry| entry.parent).collect();
+        self.indexes.iter().copied().filter(move |index| !parents.contains(index))
     }
 
     /// The blocks that have arrived after this one, parents first.
     pub(super) fn after(&self, index: Index) -> Vec<Index> {
-        self.from(index + 1).iter().map(|(index, _)| *index).collect()
+        self.from(index + 1).map(|(index, _)| index).collect()
     }
 
     /// The blocks that are not on a chain, parents first.
     pub(super) fn beside(&self, chain: &Chain) -> Vec<Index> {
         // The indexes of a chain ascend too.
         let mut on_chain = chain.blocks.iter().peekable();
-        self.entries.iter().map(|(index, _)| *index).filter(|index| on_chain.next_if_eq(&index).is_none()).collect()
+        self.indexes.iter().copied().filter(|index| on_chain.next_if_eq(&index).is_none()).collect()
     }
 }
 
@@ -293,12 +357,19 @@ mod tests {
     use super::*;
     use crate::testing::chain::easy_spec;
     use proptest::prelude::*;
+    use std::collections::BTreeMap;
+
+    /// The growth of a node in docs/reference/performance.md, and the limits of exported pods, depend on it.
+    #[test]
+    fn entry_holds_little_besides_its_header_and_id() {
+        assert!(size_of::<TreeNode>() <= size_of::<Header>() + size_of::<BlockId>() + 32);
+    }
 
     proptest! {
         #[test]
         fn headers_are_found_whichever_were_pruned(rounds in prop::collection::vec(prop::collection::vec(any::<bool>(), 0..9), 1..6)) {
             let genesis = easy_spec().genesis().0.header;
-            let (mut tree, mut kept, mut pruned) = (Tree::new(genesis), BTreeMap::new(), Vec::new());
+            let (mut tree, mut kept, mut pruned) = (Tree::new(genesis, true), BTreeMap::new(), Vec::new());
             for round in rounds {
                 for is_kept in round {
                     let header = Header { height: 1, time: tree.next as u64, ..genesis };
@@ -307,6 +378,7 @@ mod tests {
                 }
                 tree.prune(&kept.keys().copied().collect());
                 prop_assert!(kept.iter().all(|(index, id)| tree.find(id) == Some(*index) && tree.get(*index).id == *id));
+                prop_assert!(kept.keys().all(|index| tree.last_of_stream(*index, 0) == *index));
                 prop_assert!(pruned.iter().all(|id| tree.find(id).is_none()));
                 for index in GENESIS..tree.next {
                     prop_assert_eq!(tree.after(index), Vec::from_iter(kept.range(index + 1..).map(|(index, _)| *index)));

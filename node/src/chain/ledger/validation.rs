@@ -271,7 +271,7 @@ pub(super) fn check(tree: &Tree, spec: &ChainSpec, id: &BlockId, header: &Header
     require(HeaderRule::Height, tree.height(parent).checked_add(1) == Some(header.height))?;
     require(HeaderRule::Difficulty, header.difficulty == next_difficulty(tree, spec, parent, header.stream, &stream))?;
     require(HeaderRule::Seal, seal::is_valid(spec, &tree.get(parent).header, id, header))?;
-    require(HeaderRule::MedianTime, header.time > tree.get(parent).median_time)?;
+    require(HeaderRule::MedianTime, header.time > tree.median_time(parent))?;
     let allowed = stream.max_future_ms();
     if header.time > now.saturating_add(allowed) {
         return Err(HeaderError::FromTheFuture { time: header.time, now, allowed });
