@@ -284,7 +284,7 @@ pub const EAGER_BLOCK_BYTES: usize = 64 * 1024;
 const _: () = assert!(EAGER_BLOCK_BYTES < crate::wire::limits::MAX_UNREQUESTED_BLOCK);
 /// Larger blocks are sent in the compact form. For smaller ones, a missing transaction would cost more than the form saves.
 pub const COMPACT_BLOCK_BYTES: usize = 8 * 1024;
-/// Blocks at most this far from the tip are requested in the compact form.
+/// Blocks at most this far from both the tip and the best header are requested in the compact form.
 pub const COMPACT_BLOCK_DISTANCE: u64 = 3;
 /// If this many bytes wait for a peer, it gets only the headers of new blocks. Unrequested blocks would delay the answers that it
 /// waits for. Four seconds at 32 kbit/s.

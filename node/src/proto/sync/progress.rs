@@ -14,7 +14,7 @@ impl Synchronizer {
     /// Whether a branch is more than `lag` blocks ahead, and its blocks arrive. Headers alone do not count, because any peer
     /// can make them up.
     pub(crate) fn is_behind(&self, now: Time, lag: u64) -> bool {
-        now < self.catching_up_until() && self.ledger.best_header().height > self.ledger.tip().height.saturating_add(lag)
+        now < self.catching_up_until() && self.ledger.best_header().height > self.ledger.height().saturating_add(lag)
     }
 
     /// Whether a synchronization is in progress.

@@ -84,11 +84,13 @@ fn pings_and_the_messages_of_a_run_are_one_step_away() {
 
     press(&mut app, "/get-block\n");
     app.views[app.ui.page(app.current)].step(&mut app.ui, isize::MIN);
-    while !screen(&mut app, 130, 40).contains("This is the first of 9.") {
+    let is_on_run = (0..30).any(|_| {
         press(&mut app, "j");
-    }
+        screen(&mut app, 130, 40).contains("This is the first of 12.")
+    });
+    assert!(is_on_run, "{}", screen(&mut app, 130, 40));
     press(&mut app, "\n");
-    assert_eq!(screen(&mut app, 130, 40).matches("─ get-block block ").count(), 9);
+    assert_eq!(screen(&mut app, 130, 40).matches("─ get-block block ").count(), 12);
 
     press_code(&mut app, KeyCode::Esc);
     press(&mut app, "f");
