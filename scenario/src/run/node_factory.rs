@@ -16,6 +16,7 @@ use rumormill_node::proto::{
 };
 use rumormill_node::store::{Batch, MemoryStore, Store, StoreError};
 use rumormill_node::util::derived_seed;
+use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -147,6 +148,16 @@ pub(super) fn connect_block(ledger: &mut Ledger, block: &Arc<Block>, now: u64) -
     Some(())
 }
 
+fn group_params(preset: &Preset) -> Vec<Arc<Map<String, Value>>> {
+    let mut all = Vec::new();
+    for group in &preset.nodes.groups {
+        let mut params = preset.params.clone();
+        params.extend(group.params.clone());
+        all.push(Arc::new(params));
+    }
+    all
+}
+
 /// Builds the nodes of a preset, and those that are added to its run.
 #[derive(Clone)]
 pub struct NodeFactory {
@@ -165,6 +176,10 @@ pub struct NodeFactory {
     pub ids: Arc<[NodeId]>,
     /// The accounts of the selfish miners whose blocks an honest miner prefers, sorted.
     preferred_miners: BTreeMap<u32, Arc<[AccountId]>>,
+    /// The parameters of custom protocols, which can be large, so the nodes share them.
+    params: Arc<Map<String, Value>>,
+    /// For each group, those with its own added.
+    group_params: Vec<Arc<Map<String, Value>>>,
     /// The preloaded chain. Mined when the first node needs it; all stores share its blocks.
     preloaded: OnceLock<Batch>,
     #[cfg(feature = "testing")]
@@ -219,6 +234,8 @@ impl NodeFactory {
             keys,
             ids,
             preferred_miners,
+            params: Arc::new(preset.params.clone()),
+            group_params: group_params(&preset),
             preset,
             protocols,
             preloaded,
@@ -311,9 +328,13 @@ impl NodeFactory {
 
     /// The members are the nodes of the preset, so one that is added to the run is none.
     fn situation(&self, node: u32) -> Situation {
-        let mut params = self.preset.params.clone();
-        params.extend(self.preset.group(node).into_iter().flat_map(|group| group.params.clone()));
-        Situation::new(self.preset.node_name(node), Arc::clone(&self.ids), params)
+        let situation = Situation::new(self.preset.node_name(node), Arc::clone(&self.ids), Map::new());
+        situation.with_shared_params(Arc::clone(self.params_of(node)))
+    }
+
+    fn params_of(&self, node: u32) -> &Arc<Map<String, Value>> {
+        let group = self.preset.nodes.groups.iter().position(|group| group.nodes().contains(&node));
+        group.and_then(|group| self.group_params.get(group)).unwrap_or(&self.params)
     }
 
     fn config(&self, node: u32, bootstrap: Vec<SocketAddr>) -> Config {

@@ -17,12 +17,29 @@ pub struct Situation {
     pub members: Arc<[NodeId]>,
     /// All protocols of the node get the same.
     pub params: Map<String, Value>,
+    /// Parameters that count unless `params` has one of the same name.
+    shared_params: Arc<Map<String, Value>>,
 }
 
 impl Situation {
     /// The situation of a node, for [`Config::situation`](crate::proto::Config::situation).
     pub fn new(name: String, members: Arc<[NodeId]>, params: Map<String, Value>) -> Self {
-        Self { name, members, params }
+        Self { name, members, params, shared_params: Arc::default() }
+    }
+
+    /// Adds parameters that many nodes have in common, without a copy for each. Those in [`Self::params`] take precedence.
+    #[must_use]
+    pub fn with_shared_params(self, shared_params: Arc<Map<String, Value>>) -> Self {
+        Self { shared_params, ..self }
+    }
+
+    fn all_params(&self) -> impl Iterator<Item = (&str, &Value)> {
+        let shared = self.shared_params.iter().filter(|(name, _)| !self.params.contains_key(*name));
+        shared.chain(&self.params).map(|(name, value)| (name.as_str(), value))
+    }
+
+    fn param(&self, name: &str) -> Option<&Value> {
+        self.params.get(name).or_else(|| self.shared_params.get(name))
     }
 }
 
@@ -40,7 +57,7 @@ impl ProtocolContext<'_> {
 
     /// All parameters of this node, by their names.
     pub fn params(&self) -> impl Iterator<Item = (&str, &Value)> {
-        self.situation().into_iter().flat_map(|situation| &situation.params).map(|(name, value)| (name.as_str(), value))
+        self.situation().into_iter().flat_map(Situation::all_params)
     }
 
     /// A parameter of this node; `None` if it is not set.
@@ -48,7 +65,7 @@ impl ProtocolContext<'_> {
     /// # Errors
     /// It has another type.
     pub fn param<'de, T: Deserialize<'de>>(&'de self, name: &str) -> Result<Option<T>, serde_json::Error> {
-        self.situation().and_then(|situation| situation.params.get(name)).map(T::deserialize).transpose()
+        self.situation().and_then(|situation| situation.param(name)).map(T::deserialize).transpose()
     }
 
     /// The time by this node's own clock, which a fault can skew. [`Self::now`] and timers are not affected by that.
@@ -58,5 +75,21 @@ impl ProtocolContext<'_> {
 
     fn situation(&self) -> Option<&Situation> {
         self.cx.config.situation.as_deref()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn own_parameters_take_precedence_over_shared_ones() {
+        let map = |value: Value| value.as_object().unwrap().clone();
+        let shared = Arc::new(map(json!({ "a": 1, "b": 1 })));
+        let situation = Situation::new("n0".to_owned(), Arc::default(), map(json!({ "b": 2 }))).with_shared_params(shared);
+
+        assert_eq!(situation.all_params().collect::<Vec<_>>(), [("a", &json!(1)), ("b", &json!(2))]);
+        assert_eq!(["a", "b", "c"].map(|name| situation.param(name)), [Some(&json!(1)), Some(&json!(2)), None]);
     }
 }
