@@ -88,9 +88,10 @@ fn run(nodes: usize, timing: Timing, load: u32, virtual_time: Duration, threads:
 /// Blocks in a run of the setting of SimBlock, on average.
 const BLOCKS: u32 = 100;
 
-/// A setting of SimBlock (<https://github.com/dsg-titech/simblock>): every node mines and has eight links.
+/// A setting of SimBlock (<https://github.com/dsg-titech/simblock>): every node mines and has about 17 links.
 fn simblock(blocks: u32) {
     const NODES: usize = 600;
+    const LINKS: usize = 17;
     const BLOCK_TIME: Duration = Duration::from_secs(600);
     let processor = processor_time();
     let spec = ChainSpec {
@@ -105,13 +106,14 @@ fn simblock(blocks: u32) {
     let bandwidth = Some(25_000_000 / 8);
     sim.set_links(LinkConditions { latency: Duration::from_millis(80), bandwidth, ..LinkConditions::default() });
     sim.set_block_padding(535_000);
-    // Four circles through all nodes in random order.
+    // Circles through all nodes in random order. Each gives a node two links, except the last, which has only every other link.
     let mut peers = vec![BTreeSet::new(); NODES];
     let mut seed = 0x1234_5678_9abc_def0;
-    for _ in 0..4 {
+    for circle in 0..LINKS.div_ceil(2) {
         let mut order: Vec<_> = (0..NODES).collect();
         (1..NODES).for_each(|index| order.swap(index, random(&mut seed, index + 1)));
-        for (a, b) in order.iter().zip(order.iter().cycle().skip(1)) {
+        let step = if 2 * circle + 1 == LINKS { 2 } else { 1 };
+        for (a, b) in order.iter().zip(order.iter().cycle().skip(1)).step_by(step) {
             peers[*a.max(b)].insert(*a.min(b));
         }
     }
@@ -119,6 +121,7 @@ fn simblock(blocks: u32) {
         let config = Config {
             bootstrap: peers.iter().copied().map(Simulation::address).collect(),
             discovery: Discovery::FIXED,
+            max_outbound: LINKS,
             timing: Timing { report: (Duration::ZERO, Duration::ZERO), ..Timing::PUBLIC },
             mining: Some(Mining { tries_per_second: 1 }),
             ..Config::default()

@@ -38,6 +38,8 @@ const MINER_INTERVAL: usize = 20;
 const TRIES_PER_SECOND: u64 = 20;
 const BLOCK_TIME: Duration = Duration::from_secs(600);
 const PAYMENT_INTERVAL: Duration = Duration::from_secs(15);
+/// By then, the nodes have found each other.
+const FIRST_FAULTS: Duration = Duration::from_secs(120);
 
 /// One-way latencies in milliseconds between western Europe, eastern and western North America, Japan and Brazil: about half of
 /// the round trips measured between data centers there.
@@ -357,8 +359,12 @@ impl Network {
                 last_payment = self.sim.elapsed();
                 self.pay();
             }
+            // A short run may not draw any pause that outlasts a ping and its timeout.
+            if self.sim.elapsed() == FIRST_FAULTS {
+                self.inject(Fault::Paused, (Timing::PUBLIC.ping + Timing::PUBLIC.pong) * 3 / 2);
+            }
             for (fault, per_hour, shortest, longest) in FAULTS {
-                if self.sim.elapsed() >= MINUTE * 2 && self.rng.random_bool(per_hour * density / HOUR.as_secs_f64()) {
+                if self.sim.elapsed() >= FIRST_FAULTS && self.rng.random_bool(per_hour * density / HOUR.as_secs_f64()) {
                     let duration = self.rng.random_range(shortest..longest);
                     self.inject(fault, duration);
                 }

@@ -276,6 +276,8 @@ pub struct Timing {
     pub report: (Duration, Duration),
     /// Interval between requests for introductions, and the pause after failed hole punching and between checks of the address.
     pub traversal: (Duration, Duration),
+    /// How many pings in a row the node can skip for a peer that has dialed it, as long as that peer's own pings keep arriving.
+    pub skipped_pings: u32,
 }
 
 impl Timing {
@@ -306,6 +308,8 @@ impl Timing {
         announce: Duration::from_millis(5),
         report: (Duration::from_secs(1), Duration::from_secs(10)),
         traversal: (Duration::from_secs(2), Duration::from_secs(60)),
+        // People watch the round-trip times, and expect a slow link to show at once.
+        skipped_pings: 0,
     };
 
     /// For the Internet, where traffic costs more.
@@ -339,6 +343,8 @@ impl Timing {
         announce: Duration::from_secs(2),
         report: (Duration::from_secs(1), Duration::from_secs(10)),
         traversal: (Duration::from_secs(15), Duration::from_secs(1_800)),
+        // The round-trip time is still measured every quarter of an hour.
+        skipped_pings: 3,
     };
 
     pub(super) const fn shortest_request_timeout(&self) -> Duration {

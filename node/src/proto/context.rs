@@ -26,8 +26,6 @@ pub(super) struct Context {
     pub(super) block_padding: usize,
     /// Set by [`Command::Shutdown`](super::Command::Shutdown): no new connections, no new work.
     pub(super) stopping: bool,
-    /// Whether the node has only exchanged pings since the last maintenance, and they changed nothing.
-    pub(super) is_idle: bool,
     pub(super) rng: ChaCha8Rng,
     pub(super) timers: Timers,
     pub(super) dials: Dials,
@@ -37,6 +35,11 @@ pub(super) struct Context {
     pub(super) out: Vec<Output>,
     /// Number of the last request to the driver or to a peer.
     requests: u64,
+}
+
+/// The most that [`Context::set_timer_with_jitter`] adds to an interval.
+pub(super) fn longest_jitter(interval: Duration) -> Duration {
+    interval / 10
 }
 
 impl Context {
@@ -51,7 +54,6 @@ impl Context {
             clock_skew: 0,
             block_padding: 0,
             stopping: false,
-            is_idle: false,
             rng: ChaCha8Rng::seed_from_u64(seed),
             timers: Timers::default(),
             dials: Dials::default(),
@@ -134,7 +136,7 @@ impl Context {
 
     /// Sets a timer with a tenth of random delay, so that nodes that started together do not act together. Returns when it fires.
     pub(super) fn set_timer_with_jitter(&mut self, after: Duration, timer: Timer) -> Time {
-        let at = self.now + after + self.jitter(after / 10);
+        let at = self.now + after + self.jitter(longest_jitter(after));
         self.timers.set(at, timer);
         at
     }

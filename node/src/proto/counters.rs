@@ -64,7 +64,7 @@ pub(super) struct Metrics {
     /// Messages and announcements without new content.
     pub(super) duplicates: u64,
     /// What the current message caused to be dropped.
-    drops: BTreeMap<DropReason, u64>,
+    drops: Drops,
     pub(super) messages: MessageCounts,
 }
 
@@ -131,16 +131,29 @@ impl MessageCounts {
     }
 }
 
-fn add_drops(counts: &mut KindCount, mut drops: BTreeMap<DropReason, u64>) {
-    counts.duplicates += drops.remove(&DropReason::Duplicate).unwrap_or(0);
-    for (reason, count) in drops {
+/// Duplicates are so frequent that counting one must not allocate.
+#[derive(Default)]
+struct Drops {
+    duplicates: u64,
+    others: BTreeMap<DropReason, u64>,
+}
+
+impl Drops {
+    fn is_empty(&self) -> bool {
+        self.duplicates == 0 && self.others.is_empty()
+    }
+}
+
+fn add_drops(counts: &mut KindCount, drops: Drops) {
+    counts.duplicates += drops.duplicates;
+    for (reason, count) in drops.others {
         *counts.dropped.entry(reason).or_default() += count;
     }
 }
 
 impl Default for Metrics {
     fn default() -> Self {
-        Self { counts: [0; NAMES.len()], duplicates: 0, drops: BTreeMap::new(), messages: MessageCounts::default() }
+        Self { counts: [0; NAMES.len()], duplicates: 0, drops: Drops::default(), messages: MessageCounts::default() }
     }
 }
 
@@ -157,8 +170,12 @@ impl Metrics {
 
     /// Counts something that is dropped while a message is handled.
     pub(super) fn count_drop(&mut self, reason: DropReason) {
-        self.duplicates += u64::from(reason == DropReason::Duplicate);
-        *self.drops.entry(reason).or_default() += 1;
+        if reason == DropReason::Duplicate {
+            self.duplicates += 1;
+            self.drops.duplicates += 1;
+        } else {
+            *self.drops.others.entry(reason).or_default() += 1;
+        }
     }
 
     /// Adds what was dropped since the last call to the counts of this message's kind.

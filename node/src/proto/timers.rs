@@ -94,6 +94,8 @@ pub(super) enum Timer {
     AnnouncedName,
     /// Delivers the messages that protocols have sent to their own node.
     OwnMessages,
+    /// This peer should have pinged the node again.
+    ExpectedPing(ConnectionId),
 }
 
 #[derive(Default)]

@@ -52,6 +52,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
+use windows::Load;
 use worker::Worker;
 use world::{PORT, World};
 
@@ -74,8 +75,7 @@ pub struct Simulation {
     threads: Option<usize>,
     /// The number of cores.
     cores: usize,
-    /// Events in each of the last windows.
-    load: u64,
+    load: Load,
 }
 
 /// The answer of a node to a transaction that was submitted to it.
@@ -102,7 +102,7 @@ impl Simulation {
             mailboxes: vec![mailbox],
             threads: None,
             cores: thread::available_parallelism().map_or(1, usize::from),
-            load: 0,
+            load: Load::default(),
         }
     }
 

@@ -76,6 +76,9 @@ pub(super) struct Queue {
 
 impl Queue {
     pub(super) fn push(&mut self, key: Key, event: SimEvent) {
+        if self.events.back().is_none_or(|(last, _)| *last < key) {
+            return self.events.push_back((key, event));
+        }
         let place = self.events.partition_point(|(other, _)| *other < key);
         self.events.insert(place, (key, event));
     }

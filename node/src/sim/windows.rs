@@ -15,17 +15,35 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, Scope};
 use std::time::Duration;
 
-/// Events in a window from which several threads are used. With fewer, their synchronization costs more than they save.
-const MIN_THREADED: u64 = 60;
+/// Events in a window from which several threads are used. With fewer, waking the threads and moving nodes between the caches of
+/// their cores costs more than it saves.
+const MIN_THREADED: u64 = 200;
 
 /// Partitions for each thread. A thread that is done early runs one more.
 const PARTITIONS: usize = 4;
 
-/// Windows until the number of threads is chosen again.
-const WINDOWS: u64 = 64;
-
 /// Maximum length of a window times the number of nodes. Such a window takes about 20 ms of processor time.
 const MAX_WINDOW: Duration = Duration::from_secs(200);
+
+/// How busy the last windows were. A block keeps a quiet network busy for only a few windows, so this has to follow quickly.
+#[derive(Default)]
+pub(super) struct Load {
+    /// A moving average of the events in a window.
+    events: u64,
+    /// Whether several threads pay off.
+    is_high: bool,
+}
+
+impl Load {
+    /// Adds a window. Returns whether the number of threads should change.
+    fn add(&mut self, events: u64) -> bool {
+        self.events = (self.events * 3 + events) / 4;
+        // Starting the threads takes time too, so they outlast a short lull.
+        let threshold = if self.is_high { MIN_THREADED / 2 } else { MIN_THREADED };
+        let is_high = self.events >= threshold;
+        std::mem::replace(&mut self.is_high, is_high) != is_high
+    }
+}
 
 /// Some of the nodes, which run on one thread at a time.
 struct Partition<'a> {
@@ -36,7 +54,7 @@ struct Partition<'a> {
     mailbox: &'a mut Mailbox,
     /// When the first event of all is due, except for the received ones.
     first: Time,
-    /// Number of processed events.
+    /// Number of events in the last window.
     events: u64,
 }
 
@@ -50,6 +68,7 @@ impl<'a> Partition<'a> {
     /// Processes all events before `end`.
     fn run(&mut self, end: Time, world: &World, worker: &mut Worker) {
         self.receive();
+        self.events = 0;
         let cx = &mut Context { now: end, world, worker, mailbox: self.mailbox };
         for (next, host) in self.next.iter_mut().zip(&mut self.hosts) {
             if *next < end {
@@ -131,8 +150,7 @@ impl Simulation {
         let window = self.world.lookahead().min(MAX_WINDOW / u32::try_from(self.len()).unwrap_or(u32::MAX).max(1));
         let mut proceeds = true;
         while proceeds && self.next().is_some_and(|next| next <= end) {
-            let automatic = if self.load < MIN_THREADED { 1 } else { self.cores };
-            let threads = self.threads.unwrap_or(automatic).clamp(1, self.len().max(1));
+            let threads = self.threads.unwrap_or(if self.load.is_high { self.cores } else { 1 }).clamp(1, self.len().max(1));
             proceeds = match threads {
                 1 => self.run_alone(end, window, &mut proceed),
                 _ => self.run_threads(end, window, threads, &mut proceed),
@@ -144,23 +162,26 @@ impl Simulation {
         proceeds
     }
 
-    /// Processes the events of some windows on this thread. A node without events takes no time. Returns false if `proceed` did.
+    /// Processes events on this thread until the load changes. A node without events takes no time. Returns false if `proceed` did.
     fn run_alone(&mut self, end: Time, window: Duration, proceed: &mut impl FnMut() -> bool) -> bool {
-        let (mut windows, mut events, mut proceeds) = (0, 0, true);
-        while proceeds && windows < WINDOWS && self.agenda.first() <= end {
+        let mut proceeds = true;
+        while proceeds && self.agenda.first() <= end {
             let window_end = (self.agenda.first() + window).min(end + Duration::from_micros(1));
             let (Some(worker), Some(mailbox)) = (self.workers.first_mut(), self.mailboxes.first_mut()) else { return false };
             let cx = &mut Context { now: window_end, world: &self.world, worker, mailbox };
+            let mut events = 0;
             while let Some(index) = self.agenda.before(window_end) {
                 events += self.hosts[index].run_before(window_end, cx);
                 self.agenda.set(index, self.hosts[index].next());
             }
             self.deliver();
             self.now = Time(window_end.0 - 1);
-            windows += 1;
+
             proceeds = proceed();
+            if self.load.add(events) {
+                break;
+            }
         }
-        self.load = events / windows.max(1);
         proceeds
     }
 
@@ -183,8 +204,8 @@ impl Simulation {
         thread::scope(|scope| {
             let others = others.iter_mut().take(threads - 1);
             let threads: Vec<_> = others.map(|worker| spawn(scope, &waiting, world, worker)).collect();
-            let (mut windows, mut next) = (0, self.agenda.first());
-            while proceeds && windows < WINDOWS && next <= end {
+            let mut next = self.agenda.first();
+            while proceeds && next <= end {
                 let window_end = (next + window).min(end + Duration::from_micros(1));
                 lock(&waiting).extend(partitions.drain(..));
                 // Sending and receiving fail only after a panic.
@@ -201,13 +222,29 @@ impl Simulation {
                 next = exchange(&mut partitions);
                 events.extend(partitions.iter_mut().flat_map(|partition| partition.mailbox.reported.drain(..)));
                 self.now = Time(window_end.0 - 1);
-                windows += 1;
+
+                if self.load.add(partitions.iter().map(|partition| partition.events).sum()) {
+                    break;
+                }
             }
-            self.load = partitions.iter().map(|partition| partition.events).sum::<u64>() / windows.max(1);
         });
         world.report(&mut events);
         partitions.iter_mut().for_each(Partition::receive);
         self.agenda = Agenda::new((0..nodes).map(|index| partitions[index % count].next[index / count]));
         proceeds
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn threads_run_during_a_burst_and_not_long_after_it() {
+        let mut load = Load::default();
+        assert!((0..100).all(|_| !load.add(MIN_THREADED - 1)));
+        assert!(load.add(4 * MIN_THREADED) && load.is_high);
+        assert!(!load.add(0), "one quiet window is only a lull");
+        assert!((0..10).any(|_| load.add(0)) && !load.is_high);
     }
 }

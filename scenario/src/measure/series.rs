@@ -142,7 +142,10 @@ impl Series {
     }
 
     pub(super) fn on_transaction(&mut self, id: &[u8; 32], at: Time, node: u32, from: Option<u32>) {
-        note_arrival(&mut self.transactions, id, at, node, from);
+        // Transactions are only drawn in diagrams.
+        if node < DIAGRAM_NODES {
+            note_arrival(&mut self.transactions, id, at, node, from);
+        }
     }
 
     /// A block has reached all nodes that run.

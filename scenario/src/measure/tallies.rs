@@ -72,9 +72,15 @@ impl Tallies {
     /// Counts an event if nothing else is done with events of its kind. Returns whether it did. Others can be passed more than once.
     pub(crate) fn count(&self, event: &NodeEvent) -> bool {
         let Some(tally) = self.0.get(event.node as usize) else { return false };
-        let name = match &event.event {
+        // Its position in `KINDS`.
+        let kind = match &event.event {
             // The loss of reputation has a log line.
             Event::Reputation { delta: ..0, .. } => return false,
+            Event::RoundTrip { .. } => 0,
+            Event::Dropped { .. } => 1,
+            Event::PeerHeight { .. } => 2,
+            Event::PeerTip { .. } => 3,
+            Event::Reputation { .. } => 4,
             Event::Connected { connection, peer, .. } => {
                 lock(tally).connections.get_or_insert_with(*connection, || (*peer, RoundTrips::default()));
                 return false;
@@ -90,9 +96,10 @@ impl Tallies {
                 ended.into_iter().for_each(|connection| tally.end(connection));
                 return false;
             }
-            event => event.name(),
+            _ => return false,
         };
-        let Some(kind) = KINDS.iter().position(|kind| *kind == name) else { return false };
+        debug_assert_eq!(KINDS[kind], event.event.name());
+
         let mut tally = lock(tally);
         tally.counts[kind] += 1;
         if let Event::RoundTrip { connection, time } = event.event

@@ -12,7 +12,7 @@ use super::limits::{
 };
 use super::{Time, config};
 use crate::chain::{BlockId, NodeId, TxId};
-use crate::util::{Rate, TokenBucket};
+use crate::util::{Rate, TokenBucket, id_suffix};
 use crate::wire::{Hello, PeerAddress};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, SocketAddr};
@@ -145,8 +145,9 @@ pub(crate) struct PeerSync {
     pub(crate) work: u128,
     /// The best block that the peer is known to have. Its header may still be unknown.
     pub(crate) best_known: Option<BlockId>,
-    /// Recent blocks that the peer has: those that it announced, and those announced to it.
-    pub(crate) known_blocks: VecDeque<BlockId>,
+    /// Recent blocks that the peer has: those that it announced, and those announced to it. Each new block is looked for in the
+    /// lists of all peers, so they hold only [suffixes](id_suffix).
+    pub(crate) known_blocks: VecDeque<u64>,
     /// The latest block that the peer has, until its header is known.
     pub(crate) claimed_tip: Option<BlockId>,
     /// Whether the peer announced a block on an unknown chain, whose headers are to be requested.
@@ -201,13 +202,13 @@ impl PeerSync {
             if self.known_blocks.len() >= KNOWN_BLOCKS_PER_PEER {
                 self.known_blocks.pop_front();
             }
-            self.known_blocks.push_back(id);
+            self.known_blocks.push_back(id_suffix(&id.0));
         }
         is_new
     }
 
     pub(crate) fn knows_block(&self, id: &BlockId) -> bool {
-        self.known_blocks.contains(id)
+        self.known_blocks.contains(&id_suffix(&id.0))
     }
 
     /// The handshake completed, and the peer reported the height and work of its chain.

@@ -6,7 +6,7 @@
 use super::Peers;
 use crate::proto::context::Context;
 use crate::proto::limits::NEAR;
-use crate::proto::{ConnectionId, Event, Time};
+use crate::proto::{ConnectionId, Event};
 use std::time::Duration;
 
 /// Below this score a peer is not protected from eviction for its age, round-trip time or network.
@@ -26,13 +26,14 @@ pub(crate) struct Health {
     answers: u32,
     /// The requests that were answered in time, and all that were answered or given up.
     pub(super) requests: (u64, u64),
-    score: u8,
+    /// How short the round-trip time is beside those of the other peers, in percent.
+    proximity: u32,
     reported: Option<u8>,
 }
 
 impl Default for Health {
     fn default() -> Self {
-        Self { pongs: ONE, answers: ONE, requests: (0, 0), score: score(None, None, ONE, ONE), reported: None }
+        Self { pongs: ONE, answers: ONE, requests: (0, 0), proximity: proximity(None, None), reported: None }
     }
 }
 
@@ -50,7 +51,9 @@ impl Health {
     }
 
     pub(crate) fn score(&self) -> u8 {
-        self.score
+        let parts = [self.proximity * 100, self.pongs, self.answers];
+        let percent: u32 = parts.iter().zip(WEIGHTS).map(|(part, weight)| part * weight).sum();
+        u8::try_from(percent / ONE).unwrap_or(100)
     }
 }
 
@@ -61,16 +64,10 @@ fn averaged(old: u32, good: bool) -> u32 {
     if good { sum.div_ceil(NEWEST) } else { sum / NEWEST }
 }
 
-fn score(rtt: Option<Duration>, median: Option<Duration>, pongs: u32, answers: u32) -> u8 {
-    let proximity = match (rtt, median) {
-        (Some(rtt), Some(median)) => {
-            let (rtt, fair) = (rtt.as_micros().max(1), median.max(NEAR).as_micros());
-            u32::try_from((fair * 100 / rtt).min(100)).unwrap_or(100)
-        }
-        _ => 50,
-    };
-    let percent = [proximity * 100, pongs, answers].iter().zip(WEIGHTS).map(|(part, weight)| part * weight).sum::<u32>();
-    u8::try_from(percent / ONE).unwrap_or(100)
+fn proximity(rtt: Option<Duration>, median: Option<Duration>) -> u32 {
+    let (Some(rtt), Some(median)) = (rtt, median) else { return 50 };
+    let percent = median.max(NEAR).as_micros() * 100 / rtt.as_micros().max(1);
+    u32::try_from(percent.min(100)).unwrap_or(100)
 }
 
 /// The median, or the lower of the two middle values.
@@ -80,14 +77,17 @@ fn median(mut times: Vec<Duration>) -> Option<Duration> {
 }
 
 impl Peers {
-    /// Updates all scores and limits. Each score depends on the round-trip times of all peers.
-    pub(crate) fn update_health(&mut self, now: Time) {
+    /// Compares the round-trip times of all peers, if they have changed.
+    pub(crate) fn update_health(&mut self) {
+        if !std::mem::take(&mut self.has_new_round_trips) {
+            return;
+        }
+
         let mut times = Vec::with_capacity(self.connections.len());
         times.extend(self.ready().filter_map(|(_, peer)| peer.ping.rtt));
         let median = median(times);
         for peer in self.connections.values_mut() {
-            peer.set_reputation(self.reputations.value(&peer.id, now));
-            peer.health.score = score(peer.ping.rtt, median, peer.health.pongs, peer.health.answers);
+            peer.health.proximity = proximity(peer.ping.rtt, median);
         }
     }
 
@@ -100,7 +100,7 @@ impl Peers {
     pub(crate) fn report_health(&mut self, cx: &mut Context) {
         let mut scores = Vec::new();
         for (connection, peer) in self.iter_mut().filter(|(_, peer)| peer.is_ready()) {
-            let score = peer.health.score;
+            let score = peer.health.score();
             if peer.health.reported.replace(score) != Some(score) {
                 scores.push((*connection, score));
             }
@@ -117,6 +117,10 @@ mod tests {
 
     const fn ms(millis: u64) -> Duration {
         Duration::from_millis(millis)
+    }
+
+    fn score(rtt: Option<Duration>, median: Option<Duration>, pongs: u32, answers: u32) -> u8 {
+        Health { proximity: proximity(rtt, median), pongs, answers, ..Health::default() }.score()
     }
 
     #[test]

@@ -60,6 +60,8 @@ pub(super) struct Peers {
     /// Connections closed since [`Peers::take_closed`].
     closed: Vec<ConnectionId>,
     ping_timers: PingTimers,
+    /// Whether a round-trip time has changed, or its peer has left, since [`Peers::update_health`].
+    has_new_round_trips: bool,
 }
 
 /// Bytes that a message takes on a link.
@@ -78,14 +80,17 @@ impl Peers {
             clock_warnings: LogThrottle::default(),
             closed: Vec::new(),
             ping_timers: PingTimers::default(),
+            has_new_round_trips: false,
         }
     }
 
-    pub(super) fn insert(&mut self, connection: ConnectionId, peer: Peer) {
+    pub(super) fn insert(&mut self, connection: ConnectionId, mut peer: Peer) {
+        peer.set_reputation(self.reputations.value(&peer.id, peer.times.connected));
         self.connections.insert(connection, peer);
     }
 
     pub(super) fn remove(&mut self, connection: &ConnectionId) -> Option<Peer> {
+        self.has_new_round_trips = true;
         self.connections.remove(connection)
     }
 
@@ -224,7 +229,6 @@ impl Peers {
         let Some(peer) = self.connections.get_mut(&connection).filter(|peer| !peer.is_closing()) else { return };
         let (CloseReason::Graceful(why) | CloseReason::Abrupt(why)) = &reason;
         peer.phase = Phase::Closing(why.clone());
-        cx.is_idle = false;
         cx.out.push(Output::Close { connection, reason });
         self.closed.push(connection);
         self.update_shortage(cx);

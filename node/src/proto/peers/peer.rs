@@ -305,6 +305,10 @@ impl Peer {
         self.budgets.bonus = u32::try_from(reputation * 3 / 100).unwrap_or(0);
     }
 
+    pub(super) fn has_raised_limits(&self) -> bool {
+        self.budgets.bonus > 0
+    }
+
     /// The counters of the connection.
     pub(crate) fn traffic(&self, connection: ConnectionId, now: Time) -> PeerTraffic {
         let quiet_ms = u64::try_from(now.since(self.times.received).as_millis()).ok();

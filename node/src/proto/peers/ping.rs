@@ -1,12 +1,15 @@
 //! Pings: round-trip times and dead connections, and whether a peer or only its connection is silent.
+//!
+//! One exchange shows both ends that a connection works. So a node can rely on the pings of a peer that has dialed it, and leave that
+//! peer out of its own rounds. It pings as soon as one is overdue, so a dead peer is noticed just as quickly.
 
 use super::{Peer, Peers};
-use crate::proto::context::Context;
+use crate::proto::context::{Context, longest_jitter};
 use crate::proto::limits::{
     ANSWER_TIMEOUT, CLOCK_WARNING, LONGEST_MESSAGE, LONGEST_PONG, SILENCE, SILENT_TRIPS, SLOWEST_CONNECTION,
 };
 use crate::proto::timers::Timer;
-use crate::proto::{CloseReason, ConnectionId, DisconnectReason, DropReason, Event, Misbehavior, Time};
+use crate::proto::{CloseReason, ConnectionId, Direction, DisconnectReason, DropReason, Event, Misbehavior, Time, Timing};
 use crate::wire::{Capabilities, Message};
 use rand::Rng;
 use std::time::Duration;
@@ -30,6 +33,10 @@ pub(crate) struct PingState {
     /// Smoothed round-trip time.
     pub(crate) rtt: Option<Duration>,
     pending: Option<PendingPing>,
+    /// When this node last sent a ping.
+    sent: Time,
+    /// When the peer's next ping is overdue, while the node relies on them.
+    expected: Option<Time>,
     /// Bytes sent to the peer that are known to have arrived.
     bytes_confirmed: u64,
     /// Requests that the peer seems not to answer.
@@ -63,6 +70,7 @@ impl PingState {
         if let Some(ping) = &mut self.pending {
             (ping.at, ping.deadline) = (ping.at + pause, ping.deadline + pause);
         }
+        self.expected = self.expected.map(|expected| expected + pause);
         self.given_up = self.given_up + pause;
         self.silent_since = self.silent_since + pause;
     }
@@ -115,14 +123,16 @@ impl Peers {
         self.ping_timers.pings = false;
         for (connection, peer) in self.connections.iter_mut().filter(|(_, peer)| peer.is_ready()) {
             self.ping_timers.pings = true;
+            // A good reputation decays, and with it the limits that it has raised.
+            if peer.has_raised_limits() {
+                peer.set_reputation(self.reputations.value(&peer.id, now));
+            }
             match &peer.ping.pending {
+                None if peer.ping.expected.is_some() => {}
                 None => answered.push(*connection),
                 Some(ping) if now.since(ping.at) < interval => {}
                 // It has its own deadline. A second one would hide how late the pong is.
-                Some(_) => {
-                    peer.health.note_ping(false);
-                    cx.is_idle = false;
-                }
+                Some(_) => peer.health.note_ping(false),
             }
         }
         self.ping_now(cx, answered);
@@ -135,6 +145,7 @@ impl Peers {
         let (nonce, at, deadline) = (cx.rng.next_u64(), cx.now, cx.now + cx.config.timing.pong);
         for connection in &to {
             let Some(peer) = self.connections.get_mut(connection) else { continue };
+            peer.ping.sent = at;
             peer.ping.pending =
                 Some(PendingPing { nonce, at, deadline, bytes_out: peer.traffic.bytes_out, received: peer.times.received });
         }
@@ -199,6 +210,37 @@ impl Peers {
             Message::Pong { nonce, time: cx.clock() }
         };
         self.send(cx, connection, pong);
+        self.rely_on_pings(cx, connection, height);
+    }
+
+    /// A peer has pinged this node, whose tip is at `height`. If the peer has dialed it, that can stand in for the node's own ping.
+    fn rely_on_pings(&mut self, cx: &mut Context, connection: ConnectionId, height: u64) {
+        let Timing { ping: interval, skipped_pings, .. } = cx.config.timing;
+        let Some(peer) = self.get_mut(&connection) else { return };
+        if skipped_pings == 0 || peer.direction == Direction::Outbound || !peer.is_ready() {
+            return;
+        }
+
+        // The latest time at which the node would have sent its own next ping.
+        let expected = cx.now + interval + longest_jitter(interval);
+        if let Some(earlier) = peer.ping.expected.replace(expected) {
+            cx.timers.cancel(earlier, Timer::ExpectedPing(connection));
+        }
+        cx.timers.set(expected, Timer::ExpectedPing(connection));
+
+        // Only a pong reveals the round-trip time and the peer's height. A peer that may be behind is asked every time.
+        let may_skip = if peer.is_known_at(height) { skipped_pings } else { 0 };
+        if cx.now.since(peer.ping.sent) > interval.saturating_mul(may_skip).saturating_add(interval / 2) {
+            self.ping_if_idle(cx, connection);
+        }
+    }
+
+    /// A peer has stopped pinging, so the node goes back to pinging it.
+    pub(crate) fn on_expected_ping_timer(&mut self, cx: &mut Context, connection: ConnectionId) {
+        if let Some(peer) = self.get_mut(&connection) {
+            peer.ping.expected = None;
+            self.ping_if_idle(cx, connection);
+        }
     }
 
     /// `height` is that of the peer's tip, if the pong reports it.
@@ -206,12 +248,12 @@ impl Peers {
         let Some(peer) = self.get_mut(&connection) else { return };
         let Some(ping) = peer.ping.pending.take_if(|ping| ping.nonce == nonce) else { return };
         let time = cx.now.since(ping.at);
-        let before = (peer.ping.rtt, peer.health);
         peer.ping.bytes_confirmed = ping.bytes_out;
         peer.health.note_ping(true);
         // Smoothed as in TCP (RFC 6298).
-        peer.ping.rtt = Some(peer.ping.rtt.map_or(time, |old| (old * 7 + time) / 8));
-        cx.is_idle &= (peer.ping.rtt, peer.health) == before;
+        let rtt = peer.ping.rtt.map_or(time, |old| (old * 7 + time) / 8);
+        let has_changed = peer.ping.rtt.replace(rtt).is_none_or(|old| old.as_millis() != rtt.as_millis());
+        self.has_new_round_trips |= has_changed;
         cx.event(Event::RoundTrip { connection, time });
         self.on_reported_tip(cx, connection, height);
         self.penalize_unanswered(cx, connection, ping.at);
@@ -232,7 +274,6 @@ impl Peers {
 
     fn on_late_pong(&mut self, cx: &mut Context, connection: ConnectionId) {
         let least = cx.config.timing.pong;
-        cx.is_idle = false;
         let Some(peer) = self.connections.get_mut(&connection) else { return };
         let allowed = allowed_pong_time(peer, least);
         let received = peer.times.received;

@@ -151,10 +151,12 @@ impl Peers {
         if self.is_banned(&id, cx.now) {
             return;
         }
-        cx.is_idle = false;
         let before = self.reputations.value(&id, cx.now);
         let delta = if misbehavior.is_fatal() { LOWEST - before } else { misbehavior.points() };
         let value = self.reputations.change(&id, delta, cx.now);
+        if let Some(peer) = self.get_mut(&connection) {
+            peer.set_reputation(value);
+        }
         cx.event(Event::Reputation { connection, peer: id, delta, value, reason: ReputationReason::Misbehavior(misbehavior) });
         if value <= cx.config.reputation.ban {
             self.ban(cx, id, Some(ip), BanReason::Misbehavior(misbehavior), None);
@@ -183,6 +185,9 @@ impl Peers {
             return;
         }
         let value = self.reputations.change(&id, delta, cx.now);
+        if let Some(peer) = self.get_mut(&connection) {
+            peer.set_reputation(value);
+        }
         cx.event(Event::Reputation { connection, peer: id, delta, value, reason: ReputationReason::Contribution(contribution) });
     }
 }

@@ -1,10 +1,10 @@
 //! Where each peer's tip is, as far as the peer has told or shown this node.
 //!
-//! These heights are claims, so they only go into [`Event::PeerTip`], and nothing in the node depends on them. A peer reports its tip
+//! These heights are claims, so they only go into [`Event::PeerTip`], and decide whether to ask again. A peer reports its tip
 //! in the handshake and in each [`Message::TipPong`]. Of an older peer, the node only learns the blocks that the peer announces or
 //! confirms. Since a peer doesn't announce what it got from this node, that is a lower bound.
 
-use super::Peers;
+use super::{Peer, Peers};
 use crate::proto::context::Context;
 use crate::proto::{ConnectionId, Event};
 use crate::wire::Message;
@@ -13,6 +13,13 @@ use crate::wire::Message;
 pub(super) struct ReportedTip {
     height: u64,
     is_lower_bound: bool,
+}
+
+impl Peer {
+    /// Whether the peer has last said or shown that its tip is at this height.
+    pub(super) fn is_known_at(&self, height: u64) -> bool {
+        self.tip.is_some_and(|tip| tip.height == height)
+    }
 }
 
 impl Peers {

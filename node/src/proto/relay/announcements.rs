@@ -14,7 +14,6 @@ use crate::proto::timers::Timer;
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message};
 use rand::RngExt;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 impl Relay {
@@ -80,30 +79,27 @@ impl Relay {
     /// Sends the queued transactions and announcements. Peers with the same ones share a message.
     fn send_announcements(&mut self, cx: &mut Context, peers: &mut Peers, mempool: &Mempool) {
         self.next_announcement = cx.now + cx.config.timing.announce;
-        let [mut in_full, mut announced] = [(); 2].map(|()| BTreeMap::<Vec<TxId>, Vec<ConnectionId>>::new());
+        let mut in_full = Batches::default();
+        let mut announced = Batches::default();
         for (connection, peer) in peers.iter_mut().filter(|(_, peer)| peer.is_ready()) {
-            for (queue, batches) in
-                [(&mut peer.relay.transactions, &mut in_full), (&mut peer.relay.announcements, &mut announced)]
-            {
-                if !queue.is_empty() {
-                    batches.entry(std::mem::take(queue)).or_default().push(*connection);
-                }
+            in_full.take(&mut peer.relay.transactions, *connection);
+            announced.take(&mut peer.relay.announcements, *connection);
+        }
+        for (ids, to) in in_full.0.iter().chain(&announced.0) {
+            for id in ids {
+                cx.report_relayed(Hash256(id.0), to);
             }
         }
-        for (ids, to) in in_full.iter().chain(&announced) {
-            ids.iter().for_each(|id| cx.report_relayed(Hash256(id.0), to));
-        }
-        for (ids, to) in in_full {
+
+        for (ids, to) in in_full.0 {
             // Some may have been mined meanwhile.
-            let transactions: Vec<_> = ids.iter().filter_map(|id| mempool.get(id).copied()).collect();
-            for batch in transactions.chunks(TRANSACTIONS_BYTES / Transaction::SIZE) {
-                peers.broadcast(cx, to.clone(), Message::Transactions { transactions: batch.to_vec() });
-            }
+            let mut transactions = Vec::with_capacity(ids.len());
+            transactions.extend(ids.iter().filter_map(|id| mempool.get(id).copied()));
+            let most = TRANSACTIONS_BYTES / Transaction::SIZE;
+            send_in_parts(cx, peers, to, transactions, most, |transactions| Message::Transactions { transactions });
         }
-        for (ids, to) in announced {
-            for ids in ids.chunks(MAX_IDS) {
-                peers.broadcast(cx, to.clone(), Message::Announce { ids: ids.to_vec() });
-            }
+        for (ids, to) in announced.0 {
+            send_in_parts(cx, peers, to, ids, MAX_IDS, |ids| Message::Announce { ids });
         }
     }
 
@@ -148,6 +144,42 @@ impl Relay {
             peer.relay.declined = true;
             peers.send(cx, connection, Message::AnnounceOnly);
         }
+    }
+}
+
+/// Lists of transactions in sorted order, each with the peers that get it.
+#[derive(Default)]
+struct Batches(Vec<(Vec<TxId>, Vec<ConnectionId>)>);
+
+impl Batches {
+    /// Empties the queue of a peer.
+    fn take(&mut self, queue: &mut Vec<TxId>, peer: ConnectionId) {
+        if queue.is_empty() {
+            return;
+        }
+
+        let ids = std::mem::take(queue);
+        match self.0.binary_search_by(|(other, _)| other.cmp(&ids)) {
+            Ok(place) => self.0[place].1.push(peer),
+            Err(place) => self.0.insert(place, (ids, vec![peer])),
+        }
+    }
+}
+
+/// Sends a list in messages of at most `most` items. Nearly all lists fit into one, and aren't copied.
+fn send_in_parts<T: Clone>(
+    cx: &mut Context,
+    peers: &mut Peers,
+    to: Vec<ConnectionId>,
+    items: Vec<T>,
+    most: usize,
+    message: fn(Vec<T>) -> Message,
+) {
+    if (1..=most).contains(&items.len()) {
+        return peers.broadcast(cx, to, message(items));
+    }
+    for part in items.chunks(most) {
+        peers.broadcast(cx, to.clone(), message(part.to_vec()));
     }
 }
 

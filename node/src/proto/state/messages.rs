@@ -168,7 +168,7 @@ impl State {
         match message {
             Message::FindNode { .. } => discovery.on_find_node(cx, peers, connection, message),
             Message::Nodes { .. } => discovery.on_nodes(cx, peers, connection, message),
-            Message::Ping { nonce, time } => peers.on_ping(cx, connection, *nonce, *time, sync.ledger.tip().height),
+            Message::Ping { nonce, time } => peers.on_ping(cx, connection, *nonce, *time, sync.ledger.height()),
             Message::Goodbye { reason } => {
                 discovery.on_goodbye(cx, peers, connection, *reason);
                 peers.on_goodbye(cx, connection, *reason);

@@ -37,7 +37,7 @@ use super::{
 use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{KeyPair, Ledger, Mempool, NodeId};
 use crate::store::{SavedAddresses, SavedBan};
-use crate::wire::{Message, MessageKind};
+use crate::wire::MessageKind;
 use decisions::Decisions;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -300,10 +300,10 @@ impl State {
 
     fn on_timer(&mut self, timer: Timer) {
         let Self { cx, peers, .. } = self;
-        cx.is_idle &= matches!(timer, Timer::Ping | Timer::Pong | Timer::ExpireMempool | Timer::Traversal);
         match timer {
             Timer::Handshake(connection) => peers.on_handshake_timer(cx, connection),
             Timer::Ping => peers.on_ping_timer(cx),
+            Timer::ExpectedPing(connection) => peers.on_expected_ping_timer(cx, connection),
             Timer::Pong => peers.on_pong_timer(cx),
             Timer::InboundQuery(connection) => peers.on_query_timer(cx, connection),
             Timer::Headers(connection, request) => self.sync.on_headers_timer(cx, peers, connection, request),
@@ -378,14 +378,10 @@ impl State {
         if self.cx.now.since(self.maintained) < MAINTENANCE || self.cx.stopping {
             return;
         }
-        if !self.cx.is_idle {
-            self.note_others();
-        }
+        self.note_others();
         let Self { cx, peers, .. } = self;
         self.maintained = cx.now;
-        if !std::mem::replace(&mut cx.is_idle, true) {
-            peers.update_health(cx.now);
-        }
+        peers.update_health();
         if peers.has_scarce_slots() {
             peers.evict_idle(cx);
             // A peer can be evicted once it is old enough, so time alone may change this.
@@ -438,17 +434,6 @@ impl State {
     }
 }
 
-/// Whether an input concerns nothing but the connection with one peer, or is a timer.
-fn is_routine(input: &Input) -> bool {
-    match input {
-        Input::Deadline | Input::ReceivedChunk { .. } | Input::Shortened { .. } => true,
-        Input::Received { message, .. } => {
-            matches!(**message, Message::Ping { .. } | Message::Pong { .. } | Message::TipPong { .. })
-        }
-        _ => false,
-    }
-}
-
 impl NodeBehavior for State {
     fn start(&mut self, now: Time, out: &mut Vec<Output>) {
         self.run(now, out, |state| {
@@ -477,7 +462,6 @@ impl NodeBehavior for State {
             if is_reading {
                 return state.on_input(input);
             }
-            state.cx.is_idle &= is_routine(&input);
             state.postpone_after_pause();
             state.on_input(input);
             state.maintain();

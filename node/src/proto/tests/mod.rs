@@ -27,6 +27,7 @@ mod misbehavior;
 mod neighbors;
 mod outbound;
 mod payments;
+mod pings;
 mod query_connections;
 mod slots;
 mod tips;

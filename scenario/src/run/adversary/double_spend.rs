@@ -31,7 +31,15 @@ pub(crate) struct Series {
 pub(crate) fn wrapper(keys: KeyPair, series: Option<Series>) -> BehaviorWrapper {
     let keys = Arc::new(keys);
     Arc::new(move |node| {
-        Box::new(DoubleSpender { node, keys: Arc::clone(&keys), series, paused: None, race: None, reported: BTreeSet::new() })
+        Box::new(DoubleSpender {
+            node,
+            has_attacked: series.is_some(),
+            keys: Arc::clone(&keys),
+            series,
+            paused: None,
+            race: None,
+            reported: BTreeSet::new(),
+        })
     })
 }
 
@@ -79,6 +87,8 @@ impl Race {
 
 struct DoubleSpender {
     node: State,
+    /// Most nodes never attack, and then no input has to look at the other fields.
+    has_attacked: bool,
     keys: Arc<KeyPair>,
     /// `None` while the node is honest.
     series: Option<Series>,
@@ -214,6 +224,11 @@ impl NodeBehavior for DoubleSpender {
     }
 
     fn handle(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
+        if !self.has_attacked && !matches!(input, Input::Command(Command::DoubleSpend(_))) {
+            return self.node.handle(now, input, out);
+        }
+        self.has_attacked = true;
+
         if let Some((_, series)) = self.paused.take_if(|(until, _)| *until <= now && matches!(input, Input::Deadline)) {
             self.series = Some(series);
             self.renew_job(now, out);
@@ -238,6 +253,9 @@ impl NodeBehavior for DoubleSpender {
     }
 
     fn next_deadline(&self) -> Time {
+        if !self.has_attacked {
+            return self.node.next_deadline();
+        }
         let delivery = self.race.as_ref().and_then(|race| race.delivery.filter(|_| !race.is_delivered));
         self.node.next_deadline().min(delivery.or(self.paused.map(|(until, _)| until)).unwrap_or(Time::MAX))
     }

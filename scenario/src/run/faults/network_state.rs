@@ -34,10 +34,13 @@ pub(super) struct NetworkState {
 
 /// The state of the nodes with these faults. `should_run` contains the nodes that run without them.
 pub(super) fn nodes_with_faults(count: u32, should_run: &BTreeSet<u32>, faults: &[ActiveFault]) -> Vec<NodeState> {
-    let run_state = |node| if should_run.contains(&node) { Lifecycle::Running } else { Lifecycle::Stopped };
     // Only a running node can end.
     let end = |node: &mut NodeState, how| node.run = if node.run == Lifecycle::Running { how } else { node.run };
-    let mut nodes: Vec<_> = (0..count).map(|node| NodeState { run: run_state(node), ..NodeState::default() }).collect();
+    let mut nodes = vec![NodeState::default(); count as usize];
+    for node in should_run.range(..count) {
+        nodes[*node as usize].run = Lifecycle::Running;
+    }
+
     for active in faults {
         let mut change_nodes = |selection: &Selection, change: &dyn Fn(&mut NodeState)| {
             for index in selection.iter(count).filter(|index| !active.released.contains(index)) {
@@ -112,8 +115,11 @@ impl NetworkState {
         actions: &mut Vec<Action>,
     ) {
         self.nodes.resize(target_nodes.len(), NodeState::default());
-        let nodes = || (0..).zip(self.nodes.iter().zip(&target_nodes));
-        for (index, (current, target)) in nodes() {
+        let nodes = (0..).zip(self.nodes.iter().zip(&target_nodes));
+        // A fault usually changes one node of many.
+        let changed: Vec<_> = nodes.filter(|(_, (current, target))| current != target).collect();
+
+        for &(index, (current, target)) in &changed {
             if current.run == Lifecycle::Running && target.run != Lifecycle::Running {
                 actions.push(match target.run {
                     Lifecycle::Killed => Action::Control(index, NodeAction::Kill),
@@ -126,7 +132,7 @@ impl NetworkState {
                 actions.push(Action::Control(*from, NodeAction::SetLink { to: *to, conditions: *conditions }));
             }
         }
-        for (index, (current, target)) in nodes() {
+        for (index, (current, target)) in changed {
             let starts = current.run != Lifecycle::Running && target.run == Lifecycle::Running;
             // The disk keeps its state while the node is down, so it is set before the start.
             if current.disk_full != target.disk_full {
