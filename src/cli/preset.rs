@@ -94,6 +94,9 @@ fn export(preset: &Preset, target: Target, out: Option<&Path>, force: bool) -> R
         None if is_network => files.values().for_each(|text| write_document(text)),
         None => files.iter().for_each(|(name, text)| write_document(&format!("# {name}\n{text}---\n"))),
     }
+    if let Some(notice) = export::growth_notice(preset, target) {
+        write_stderr(format_args!("{notice}"));
+    }
     let omitted = export::omitted(preset, is_network);
     if !omitted.is_empty() {
         write_stderr(format_args!("not part of the files: {}", omitted.join(", ")));

@@ -1,6 +1,7 @@
 //! Kubernetes manifests: a StatefulSet with stable names and what belongs to it, and a Job for a study.
 
-use super::{ExportError, IMAGE, PORT, RPC_PORT, USER, node_files, project_name, yaml};
+use super::capacity::Capacity;
+use super::{ExportError, IMAGE, PORT, RPC_PORT, USER, chain_of, node_files, project_name, yaml};
 use crate::rpc::TOKEN_VARIABLE;
 use rumormill_scenario::{NetworkFile, Preset};
 use serde_json::{Value, json};
@@ -59,11 +60,12 @@ pub(super) fn files(preset: &Preset, token: &str) -> Result<BTreeMap<String, Str
         "ports": [{ "name": "p2p", "port": PORT }, { "name": "rpc", "port": RPC_PORT }],
     });
     let budget = json!({ "maxUnavailable": 1, "selector": { "matchLabels": labels(name) } });
+    let capacity = Capacity::of(&chain_of(preset).spec());
     let manifests = [
         ("secret.yaml", "v1", "Secret", ("stringData", json!({ TOKEN_VARIABLE: token }))),
         ("service.yaml", "v1", "Service", ("spec", service)),
         ("disruption-budget.yaml", "policy/v1", "PodDisruptionBudget", ("spec", budget)),
-        ("stateful-set.yaml", "apps/v1", "StatefulSet", ("spec", stateful_set(preset.nodes.count, name, &maps))),
+        ("stateful-set.yaml", "apps/v1", "StatefulSet", ("spec", stateful_set(preset.nodes.count, name, &maps, &capacity))),
     ];
     let file = |(file, version, kind, content): (&str, _, _, _)| {
         Ok((file.to_owned(), yaml(&object(version, kind, name, name, content))?))
@@ -91,7 +93,7 @@ fn split(files: impl Iterator<Item = (String, String)>) -> Vec<BTreeMap<String, 
 }
 
 /// `maps` are the names of the ConfigMaps with the files of the nodes.
-fn stateful_set(replicas: u32, name: &str, maps: &[String]) -> Value {
+fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity) -> Value {
     let sources: Vec<_> = maps.iter().map(|name| json!({ "configMap": { "name": name } })).collect();
     let volume = match maps {
         [only] => json!({ "name": "config", "configMap": { "name": only } }),
@@ -109,7 +111,10 @@ fn stateful_set(replicas: u32, name: &str, maps: &[String]) -> Value {
         "ports": [{ "name": "p2p", "containerPort": PORT }, { "name": "rpc", "containerPort": RPC_PORT }],
         "livenessProbe": probe("/health"),
         "readinessProbe": probe("/ready"),
-        "resources": { "requests": { "cpu": "50m", "memory": "64Mi" }, "limits": { "memory": "512Mi" } },
+        "resources": {
+            "requests": { "cpu": "50m", "memory": "64Mi" },
+            "limits": { "memory": format!("{}Gi", capacity.memory_gib) },
+        },
         "securityContext": container_security(),
         "volumeMounts": [{ "name": "config", "mountPath": "/config" }, { "name": "data", "mountPath": "/data" }],
     });
@@ -118,7 +123,8 @@ fn stateful_set(replicas: u32, name: &str, maps: &[String]) -> Value {
         "prometheus.io/port": RPC_PORT.to_string(),
         "prometheus.io/scrape": "true",
     });
-    let claim = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": "1Gi" } } });
+    let storage = format!("{}Gi", capacity.disk_gib);
+    let claim = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": storage } } });
     json!({
         "serviceName": name,
         "replicas": replicas,

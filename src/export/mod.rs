@@ -3,6 +3,7 @@
 //! The nodes connect along the preset's topology. Link conditions, traffic, faults, adversaries and expectations are not part of the
 //! files: on real machines, other tools provide them.
 
+mod capacity;
 mod kubernetes;
 mod omitted;
 
@@ -12,6 +13,7 @@ pub use omitted::omitted;
 
 use crate::config::values::ChainName;
 use crate::rpc::{TOKEN_VARIABLE, new_token};
+use capacity::Capacity;
 use clap::ValueEnum;
 use rumormill_node::proto::Mining;
 use rumormill_node::store::directory::replace_file;
@@ -103,6 +105,16 @@ fn chain_of(preset: &Preset) -> ChainName {
         Seal::Work => ChainName::Tristream,
         Seal::Space => ChainName::Space,
         Seal::Clock => ChainName::Clock,
+    }
+}
+
+/// Says how long the exported nodes can run while their chain grows; `None` if the target has no nodes.
+pub(crate) fn growth_notice(preset: &Preset, target: Target) -> Option<String> {
+    let capacity = Capacity::of(&chain_of(preset).spec());
+    match target {
+        Target::Compose => Some(capacity.daily_growth()),
+        Target::Kubernetes => Some(capacity.lifetime()),
+        Target::Graphml | Target::Csv => None,
     }
 }
 

@@ -28,6 +28,24 @@ fn pods_find_each_other_by_stable_names() {
 }
 
 #[test]
+fn limits_of_pods_follow_from_the_growth_of_their_chain() {
+    for (name, memory, disk, days) in [("ring-8", 3, 3, 182), ("tristream", 4, 6, 7)] {
+        let set = &exported(name, Target::Kubernetes)["stateful-set.yaml"];
+        assert!(set.contains(&format!("memory: {memory}Gi")) && set.contains(&format!("storage: {disk}Gi")), "{set}");
+
+        let notice = growth_notice(&Preset::find(name).unwrap(), Target::Kubernetes).unwrap();
+        assert!(
+            notice.contains(&format!("{memory} GiB of memory and {disk} GiB of disk, which last about {days} days")),
+            "{notice}"
+        );
+    }
+
+    let preset = Preset::find("ring-8").unwrap();
+    assert!(growth_notice(&preset, Target::Compose).unwrap().contains("12 MB of memory and 16 MB of disk"));
+    assert_eq!(growth_notice(&preset, Target::Csv), None);
+}
+
+#[test]
 fn large_presets_are_rejected_and_missing_parts_are_named() {
     let error = files(&Preset::find("thousand").unwrap(), Target::Compose).unwrap_err();
     assert!(error.to_string().contains("1000 nodes"), "{error}");
