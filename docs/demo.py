@@ -297,8 +297,8 @@ def record_sequence(painter):
     program, protocol = os.path.abspath(PROGRAM), ["--protocol", "python3 raft.py"]
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([program, "protocol", "new", "raft", "--from", "raft"], cwd=folder, check=True)
-        subprocess.run([program, "cluster", "raft.toml", *protocol, "--seeds", "1..50", "--set", "params.bug=1", "--shrink"], cwd=folder)
-        terminal = Terminal(["env", "-C", folder, program, "cluster", "raft-shrunk.toml", *protocol], rows=42)
+        subprocess.run([program, "cluster", "chaos", *protocol, "--seeds", "1..200", "--set", "params.bug=1", "--set", "nodes.count=3", "--shrink"], cwd=folder)
+        terminal = Terminal(["env", "-C", folder, program, "cluster", "chaos-shrunk.toml", *protocol], rows=42)
         terminal.wait_for("The run has failed")
         terminal.run(1)
         painter.draw(terminal.screen).save("docs/guide/sequence.png", optimize=True)

@@ -1,25 +1,30 @@
-"""Raft: leader election and log replication, after Figure 2 of "In Search of an Understandable Consensus Algorithm" (Ongaro and
-Ousterhout, 2014). All messages are datagrams. In place of clients, a leader makes up commands.
+"""Raft: leader election, log replication and snapshots, after Figures 2 and 13 of "In Search of an Understandable Consensus
+Algorithm" (Ongaro and Ousterhout, 2014). All messages are datagrams. In place of clients, a leader makes up commands, and the
+state machine is their checksum.
 
 The parameter `bug` plants a mistake: 1, 2 or 3. Try to find it from a failing seed, before you read the lines with `self.bug`.
 """
 
 from typing import Any
+from zlib import crc32
 
 from rumormill import Protocol, run
 
 HEARTBEAT = 0.2  # seconds
 ELECTION_TIMEOUT = (0.4, 0.7)
+SNAPSHOT_INTERVAL = 20  # entries
 
 
 class Raft(Protocol):
     def on_start(self) -> None:
-        # Persistent state. An entry is [term, command], and the first one stands for the empty log.
+        # Persistent state. An entry is [term, command]. The log begins with the last entry that the snapshot covers.
         self.store.setdefault("term", 0)
         self.store.setdefault("voted_for", None)
+        self.snapshot: dict[str, int] = self.store.setdefault("snapshot", {"index": 0, "state": 0})
         self.log: list[list[Any]] = self.store.setdefault("log", [[0, None]])
         # Volatile state.
-        self.commit_index = 0
+        self.commit_index = self.snapshot["index"]
+        self.state = self.snapshot["state"]
         self.votes: set[str] = set()
         self.next_index: dict[str, int] = {}
         self.match_index: dict[str, int] = {}
@@ -39,12 +44,24 @@ class Raft(Protocol):
     def term(self) -> int:
         return int(self.store["term"])
 
+    @property
+    def last_index(self) -> int:
+        return self.snapshot["index"] + len(self.log) - 1
+
+    def position(self, index: int) -> int:
+        """Where an entry is in `self.log`."""
+        return index - self.snapshot["index"]
+
+    def term_at(self, index: int) -> Any:
+        """None if the log doesn't have the entry."""
+        return self.log[self.position(index)][0] if self.snapshot["index"] <= index <= self.last_index else None
+
     def show(self) -> None:
         """Gives the dashboard its columns, and the diagram its marks."""
         self.set("role", self.role)
         self.set("term", self.term)
         self.set("voted_for", self.store["voted_for"] or "nobody")
-        self.set("last_index", len(self.log) - 1)
+        self.set("last_index", self.last_index)
         self.set("last_term", self.log[-1][0])
         self.set("commit", self.commit_index)
 
@@ -59,7 +76,7 @@ class Raft(Protocol):
             self.send_datagram(peer, kind, {"term": self.term, **fields})
 
     def wait_for_command(self) -> None:
-        if rate := self.params.get("commands_per_second", 0.5):
+        if rate := self.params.get("commands_per_second", 2):
             self.set_timer(self.random.uniform(0, 2 / rate), "command")
 
     def on_timer(self, name: str, data: Any) -> None:
@@ -90,7 +107,7 @@ class Raft(Protocol):
             self.role = "follower"
         if term == self.term and kind != "outdated":
             getattr(self, f"handle_{kind}")(peer, **message)
-        elif kind in ("request_vote", "append_entries"):
+        elif kind in ("request_vote", "append_entries", "install_snapshot"):
             self.tell(peer, "outdated")  # The sender learns the newer term, and steps down.
         self.show()
 
@@ -106,10 +123,10 @@ class Raft(Protocol):
     def request_votes(self) -> None:
         for member in self.members:
             if member not in self.votes:
-                self.tell(member, "request_vote", last_term=self.log[-1][0], last_index=len(self.log) - 1)
+                self.tell(member, "request_vote", last_term=self.log[-1][0], last_index=self.last_index)
 
     def handle_request_vote(self, candidate: str, last_term: int, last_index: int) -> None:
-        is_up_to_date = (last_term, last_index) >= (self.log[-1][0], len(self.log) - 1)
+        is_up_to_date = (last_term, last_index) >= (self.log[-1][0], self.last_index)
         granted = is_up_to_date and self.store["voted_for"] in (None, candidate)
         if granted:
             self.store["voted_for"] = candidate
@@ -123,7 +140,7 @@ class Raft(Protocol):
             self.role = "leader"
             self.report(f"leads term {self.term}")
             self.agree(f"the leader of term {self.term}", self.id)
-            self.next_index = dict.fromkeys(self.members, len(self.log))
+            self.next_index = dict.fromkeys(self.members, self.last_index + 1)
             self.match_index = dict.fromkeys(self.members, 0)
             self.append_entries()
 
@@ -135,21 +152,27 @@ class Raft(Protocol):
 
     def replicate(self, follower: str) -> None:
         index = self.next_index[follower] - 1
-        previous, entries = [index, self.log[index][0]], self.log[index + 1 : index + 1 + self.batch]
+        if index < self.snapshot["index"]:
+            return self.tell(follower, "install_snapshot", last_term=self.log[0][0], **self.snapshot)
+        previous = [index, self.term_at(index)]
+        entries = self.log[self.position(index) + 1 :][: self.batch]
         self.tell(follower, "append_entries", previous=previous, entries=entries, leader_commit=self.commit_index)
 
     def handle_append_entries(self, leader: str, previous: list[int], entries: list[list[Any]], leader_commit: int) -> None:
         self.role = "follower"
         self.reset_election_timer()
         index, term = previous
-        if index >= len(self.log) or self.log[index][0] != term:
-            return self.tell(leader, "appended", success=False, index=min(index, len(self.log)))
+        if index < self.snapshot["index"]:
+            # A snapshot covers only committed entries, which every leader has.
+            return self.tell(leader, "appended", success=True, index=self.snapshot["index"])
+        if self.term_at(index) != term:
+            return self.tell(leader, "appended", success=False, index=min(index, self.last_index + 1))
         if self.bug == 2:
-            del self.log[index + 1 :]
+            del self.log[self.position(index) + 1 :]
         for entry in entries:
             index += 1
-            if index == len(self.log) or self.log[index][0] != entry[0]:
-                self.log[index:] = [entry]
+            if self.term_at(index) != entry[0]:
+                self.log[self.position(index) :] = [entry]
         self.commit(min(leader_commit, index))
         self.tell(leader, "appended", success=True, index=index)
 
@@ -162,21 +185,43 @@ class Raft(Protocol):
             self.match_index[follower] = max(self.match_index[follower], index)
         # Answers can be late or repeated, so this never goes back behind what is known to match.
         self.next_index[follower] = max(self.match_index[follower] + 1, min(before, index))
-        if self.next_index[follower] != before and self.next_index[follower] < len(self.log):
+        if self.next_index[follower] != before and self.next_index[follower] <= self.last_index:
             self.replicate(follower)
         self.count_replicas()
 
     def count_replicas(self) -> None:
         """Section 5.4.2: that commits only an entry of the leader's own term."""
-        self.match_index[self.id] = len(self.log) - 1
+        self.match_index[self.id] = self.last_index
         replicated = sorted(self.match_index.values())[-self.majority]
-        if self.log[replicated][0] == self.term or self.bug == 3:
+        if self.term_at(replicated) == self.term or self.bug == 3:
             self.commit(replicated)
 
     def commit(self, index: int) -> None:
         while self.commit_index < index:
             self.commit_index += 1
-            self.agree(f"entry {self.commit_index}", self.log[self.commit_index])
+            term, command = self.log[self.position(self.commit_index)]
+            self.state = crc32(command.encode(), self.state)
+            self.agree(f"entry {self.commit_index}", [term, command])
+            if self.commit_index % SNAPSHOT_INTERVAL == 0:
+                self.save_snapshot(self.commit_index, term, self.state)
+
+    # Log compaction (section 7)
+
+    def save_snapshot(self, index: int, last_term: int, state: int) -> None:
+        """Discards the entries up to `index`, and the later ones too if they belong to another history."""
+        later = self.log[self.position(index) + 1 :] if self.term_at(index) == last_term else []
+        self.log[:] = [[last_term, None], *later]
+        self.snapshot.update(index=index, state=state)
+        self.agree(f"the state after entry {index}", state)
+
+    def handle_install_snapshot(self, leader: str, index: int, last_term: int, state: int) -> None:
+        self.role = "follower"
+        self.reset_election_timer()
+        if index > self.commit_index:
+            self.save_snapshot(index, last_term, state)
+            self.commit_index = index
+            self.state = state
+        self.tell(leader, "appended", success=True, index=index)
 
 
 if __name__ == "__main__":

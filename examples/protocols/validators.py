@@ -40,6 +40,7 @@ class Validator(Protocol):
         assert len(self.members) > 1, "alone, this node would make its own chain final. Name the validators with --members"
         assert self.store.setdefault("epoch_seconds", self.epoch_seconds) == self.epoch_seconds, "a chain keeps its epoch_seconds"
         self.set("final_height", 0)
+        self.set("setbacks", 0)
         self.wait_for_epoch()
 
     def known(self, which: int | str) -> Block:
@@ -115,7 +116,14 @@ class Validator(Protocol):
     def on_fetched(self, block_id: str, height: int) -> None:
         self.valid[block_id] = self.known(block_id)
         self.vote()
+        self.look_for_setbacks()
         self.look_for_final_block()
+
+    def on_refused(self, block_id: str, reason: str) -> None:
+        if reason == "displaced" and block_id in self.notarized.values():
+            self.fetch(block_id)  # The node was waiting for too many blocks at once.
+        else:
+            self.report(f"ignores the block {block_id}: {reason}")
 
     def vote(self) -> None:
         (epoch, block_id), last = self.proposal, self.store["last_vote"]
@@ -125,6 +133,12 @@ class Validator(Protocol):
         if epoch == self.epoch() and epoch > last["epoch"] and block.height >= last["height"]:
             self.store["last_vote"] = {"epoch": epoch, "height": block.height}
             self.broadcast("vote", epoch, block_id)
+
+    def look_for_setbacks(self) -> None:
+        """Two quorums share an honest voter, so no notarized block is lower than one of an earlier epoch. Safety rests on it."""
+        heights = [block.height for _, block in sorted(self.notarized_blocks().items())]
+        if heights != sorted(heights):
+            self.set("setbacks", 1)
 
     # Finalize
 
@@ -139,9 +153,6 @@ class Validator(Protocol):
     def on_final(self, block_id: str, height: int) -> None:
         self.final, self.final_since = self.known(block_id), self.now
         self.set("final_height", height)
-        # Several blocks can become final at once. Chains that differ at one height differ at all later ones.
-        for below in range(max(1, height - 3), height + 1):
-            self.agree(f"the final block {below}", self.known(below).id)
         # Forget the past.
         since = self.store["final_epoch"]
         self.store["announced"] = [entry for entry in self.store["announced"] if entry[0] > since]

@@ -160,7 +160,12 @@ pub const MAX_MINED_BLOCKS: u32 = 100;
 /// Longest name of a node, in characters: what a table's column holds.
 pub const MAX_NODE_NAME: usize = 16;
 
-/// Keys on which the nodes have to agree that a run remembers. They take at most 70 MB, and usually a quarter of that.
+/// Keys on which the nodes have to agree that a run remembers. They take at most 75 MB, and usually a quarter of that.
 pub(crate) const AGREED_KEYS: usize = 100_000;
+/// Bytes of their values that it keeps whole, to show where two of them differ. Of further ones it keeps a hash and [`SHORT_VALUE`] bytes.
+pub(crate) const AGREED_BYTES: usize = 32 << 20;
+pub(crate) const SHORT_VALUE: usize = 256;
+/// Heights at which a run remembers the final block: more than a day with a block each second, in about 10 MB.
+pub(crate) const FINAL_HEIGHTS: usize = 100_000;
 /// Nodes of the largest cluster in which each counts the messages of its peers by kind. That takes half a kilobyte for each connection.
 pub(crate) const DETAILED_NODES: u32 = 64;

@@ -1,7 +1,7 @@
 //! `rumormill cluster`: runs the nodes of a preset, in this process or one process each.
 
 use super::preset::{check_story, print_remarks};
-use crate::config::values;
+use crate::config::{paths, values};
 use crate::error::CliError;
 use crate::output::guard::Files;
 use crate::output::report::ReportArguments;
@@ -14,11 +14,13 @@ use crate::session::{signals, start_runtime, thread_count};
 use crate::shutdown::Shutdown;
 use crate::study;
 use crate::study::seed_list::Seeds;
+use crate::study::shrink::Shrink;
 use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
 use rumormill_scenario::{DEFAULT, Preset, Speed, preset_change};
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -59,8 +61,11 @@ pub(super) struct ClusterArguments {
     #[arg(long, value_name = "N", value_parser = values::run_seed, allow_negative_numbers = true)]
     seed: Option<u64>,
     /// Run once for each seed, such as 1..5 or 1,5,9, on all cores and without the dashboard, and print the mean of the results
-    #[arg(long, value_name = "SEEDS", conflicts_with_all = ["seed", "record", "junit", "keep"])]
+    #[arg(long, value_name = "SEEDS", conflicts_with_all = ["seed", "record", "keep"])]
     seeds: Option<Seeds>,
+    /// Number of seeds that run at the same time, with --seeds or --shrink [default: one for each core]
+    #[arg(long, value_name = "N")]
+    jobs: Option<NonZeroUsize>,
     /// Take the first seed that fails, and save a preset with few faults that fails in the same way (simulation only)
     #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "processes", "json"])]
     shrink: bool,
@@ -102,7 +107,7 @@ Examples:
   rumormill cluster churn --engine simulation --headless  as fast as possible
   rumormill cluster mesh-16 --set relay.fan_out=0        with another value in the preset
   rumormill cluster mesh-16 --seeds 1..5 --report runs.json  for `rumormill compare`
-  rumormill cluster my-preset.toml --seeds 1..200 --shrink   finds a failure, and makes it small
+  rumormill cluster chaos --protocol \"python3 raft.py\" --seeds 1..200 --shrink  finds a bug, and its cause
   rumormill cluster churn --record run.jsonl             for `rumormill replay run.jsonl`
   rumormill cluster churn --processes                    one process per node: kill one and watch
   rumormill cluster ring-8 --transport quic              over QUIC instead of TCP
@@ -111,6 +116,17 @@ Examples:
 
 fn engine(text: &str) -> Result<EngineKind, String> {
     text.parse().map_err(|_| "choose simulation or sockets".to_owned())
+}
+
+/// The file of `cluster --junit`. It is taken from the bare words, because another argument may be invalid.
+pub(super) fn junit_file() -> Option<PathBuf> {
+    let mut words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    if words.next()? != "cluster" {
+        return None;
+    }
+    let option = words.find(|word| word == "--junit" || word.starts_with("--junit="))?;
+    let path = option.strip_prefix("--junit=").map(str::to_owned).or_else(|| words.next())?;
+    Some(paths::expand_text(&path).into())
 }
 
 pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shutdown: Shutdown) -> Result<ExitCode, CliError> {
@@ -122,7 +138,10 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
         ));
     }
     let mut preset = arguments.find_preset()?;
-    preset.seed = arguments.seed.unwrap_or(preset.seed);
+    if let Some(seed) = arguments.seed {
+        preset = preset.with_seed(seed)?;
+    }
+    protocols.check_needs(&preset)?;
     // The runtime's threads handle signals and sockets, and this one runs the scenario.
     let runtime = start_runtime(thread_count())?;
     let _context = runtime.enter();
@@ -139,9 +158,10 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
     preset.transport = arguments.transport.unwrap_or(preset.transport);
     arguments.check(&preset)?;
     if arguments.shrink {
-        preset.duration = arguments.duration.or(preset.duration);
-        let seeds = arguments.seeds.unwrap_or_else(|| preset.seed.into());
-        return study::shrink::run(&preset, seeds.all(), &protocols, &shutdown.flag);
+        let seeds = arguments.seeds.as_ref().map_or(std::slice::from_ref(&preset.seed), Seeds::all);
+        let ClusterArguments { duration, jobs, .. } = arguments;
+        let search_command = arguments.without_shrink();
+        return Shrink { preset: &preset, seeds, duration, jobs, protocols: &protocols, search_command }.run(&shutdown.flag);
     }
     if arguments.seeds.is_none() {
         arguments.display.check()?;
@@ -166,7 +186,7 @@ pub(super) fn run(arguments: ClusterArguments, protocols: ProtocolFactories, shu
         display: &arguments.display,
     };
     if let Some(seeds) = &arguments.seeds {
-        return study::seeds::run(&cluster, &preset, seeds, &shutdown);
+        return study::seeds::run(&cluster, &preset, seeds, arguments.jobs, &shutdown);
     }
     let backend = cluster.create_backend(&preset)?;
     if !listens_first {
@@ -188,6 +208,13 @@ impl ClusterArguments {
         check_story(&preset).map_err(|error| CliError::Usage(format!("PRESET: {error}")))?;
         print_remarks(&preset);
         Ok(preset)
+    }
+
+    /// The user's command, as one that only runs its seeds.
+    fn without_shrink(&self) -> String {
+        let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).filter(|word| word != "--shrink");
+        let headless = if self.seeds.is_none() && self.display.format().is_none() { " --headless" } else { "" };
+        format!("rumormill {}{headless}", shell_words::join(words))
     }
 
     /// Opens the data directory, if there is one. Also returns the port of the first node, which the directory remembers.

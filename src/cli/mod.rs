@@ -157,8 +157,14 @@ pub fn main() -> ExitCode {
 ///
 /// All subcommands and options work, such as `cluster mesh-16`, except `cluster --processes`.
 pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
+    let matches = help::group_commands(paths::expand_arguments(Arguments::command())).try_get_matches();
+    let is_only_help = matches.as_ref().is_err_and(|error| !error.use_stderr());
+    if !is_only_help && let Some(path) = cluster::junit_file() {
+        crate::output::junit::void(&path);
+    }
+
     // On an invalid argument, `--help` and `--version` clap prints, and the program exits here.
-    let matches = help::group_commands(paths::expand_arguments(Arguments::command())).try_get_matches().unwrap_or_else(|error| {
+    let matches = matches.unwrap_or_else(|error| {
         let printed = error.print().and_then(|()| io::stdout().flush());
         if !error.use_stderr() {
             check_stdout(printed);

@@ -54,7 +54,7 @@ const MODULE: (&str, &str) = ("rumormill.py", include_str!("../../examples/proto
 /// Python imports these for the module or the examples, and would get a script of the same name instead.
 const IMPORTED: &str = "rumormill annotationlib ast bisect collections contextlib copy copyreg dataclasses dis enum functools hashlib \
     importlib inspect json keyword linecache math opcode operator random re reprlib textwrap token tokenize traceback types typing \
-    warnings weakref";
+    warnings weakref zlib";
 
 impl Example {
     /// How the names of its files end, and their contents.

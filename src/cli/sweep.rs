@@ -55,7 +55,7 @@ pub(super) struct SweepArguments {
     jobs: Option<NonZeroUsize>,
     /// Print the manifests of a Job that runs the sweep, instead of running it
     #[cfg(feature = "export")]
-    #[arg(long, value_enum, value_name = "TARGET", conflicts_with_all = ["out", "report", "shard", "jobs", "protocol"])]
+    #[arg(long, value_enum, value_name = "TARGET", conflicts_with_all = ["out", "report", "shard", "jobs", "protocol_debug"])]
     to: Option<Target>,
     /// Number of pods of the Job, each with a part of the sweep
     #[cfg(feature = "export")]
@@ -82,7 +82,7 @@ To continue after an interruption, run the same command again. docs/guide/experi
 Exit codes:
   0    all runs are complete
   1    a run missed an expectation, or a runtime error
-  130  the sweep was interrupted: its complete runs are in the file";
+  130  the sweep was interrupted, or a protocol's program was killed: the complete runs are in the file";
 
 /// The heading of a warning. The rest differs from setting to setting, and one example is enough.
 fn gist(warning: &str) -> Option<&str> {
@@ -104,6 +104,7 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
     }
     #[cfg(feature = "export")]
     if let Some(Target::Kubernetes) = arguments.to {
+        Protocols::new(protocols, &arguments.programs, shutdown).check_needs(&study.base)?;
         return print_job(arguments, &study);
     }
     let programs = Files::default().reads(arguments.programs.files());
@@ -114,8 +115,7 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
     let _context = runtime.enter();
     signals::listen(shutdown.clone())?;
     let protocols = Protocols::new(protocols, &arguments.programs, shutdown);
-    study.add_protocols(&protocols, &shutdown.flag)?;
-    if shutdown.is_triggered() {
+    if !study.add_protocols(&protocols, &shutdown.flag)? || shutdown.is_triggered() {
         return Ok(ExitCode::from(INTERRUPTED));
     }
     let SweepArguments { preset, out, report, shard, jobs, .. } = arguments;
@@ -127,6 +127,7 @@ pub(super) fn run(arguments: &SweepArguments, protocols: ProtocolFactories, shut
     let end = sweep.run(&protocols, &shutdown.flag)?;
     Ok(match shutdown.reason() {
         Some(Reason::Signal) if !end.is_complete => ExitCode::from(INTERRUPTED),
+        _ if end.has_killed_runs => ExitCode::from(INTERRUPTED),
         _ if end.has_failed || !end.is_complete => ExitCode::FAILURE,
         _ => ExitCode::SUCCESS,
     })
@@ -141,8 +142,15 @@ fn print_job(arguments: &SweepArguments, study: &Study) -> Result<ExitCode, CliE
     let vary = arguments.vary.iter().flat_map(|vary| ["--vary".to_owned(), vary.text.clone()]);
     let set = arguments.set.iter().flat_map(|set| ["--set".to_owned(), set.clone()]);
     let seeds = ["--seeds".to_owned(), study.seeds.to_string()];
-    let options = vary.chain(set).chain(seeds).collect();
-    let manifests = crate::export::job_manifests(&study.base, &text, options, arguments.pods)?;
+    let protocols = arguments.programs.commands().flat_map(|command| ["--protocol".to_owned(), command.to_owned()]);
+    let options = vary.chain(set).chain(seeds).chain(protocols).collect();
+
+    let has_programs = !arguments.programs.protocol.is_empty();
+    let files = has_programs.then(|| crate::export::ProgramFiles::read(&arguments.programs.files())).transpose()?;
+    let manifests = crate::export::job_manifests(&study.base, &text, options, arguments.pods, files.as_ref())?;
+    if let Some(files) = &files {
+        write_stderr(format_args!("{}", files.notice()));
+    }
     crate::output::write_document(&manifests.text);
     if manifests.is_large {
         crate::output::write_stderr(format_args!("the Job is too large for a plain `kubectl apply`: add --server-side"));

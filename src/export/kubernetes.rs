@@ -1,7 +1,7 @@
 //! Kubernetes manifests: a StatefulSet with stable names and what belongs to it, and a Job for a study.
 
 use super::capacity::Capacity;
-use super::{ExportError, IMAGE, PORT, RPC_PORT, USER, chain_of, node_files, project_name, yaml};
+use super::{ExportError, IMAGE, PORT, PYTHON_IMAGE, ProgramFiles, RPC_PORT, USER, chain_of, node_files, project_name, yaml};
 use crate::rpc::TOKEN_VARIABLE;
 use rumormill_scenario::{NetworkFile, Preset};
 use serde_json::{Value, json};
@@ -10,6 +10,9 @@ use std::path::Path;
 
 /// Has a shell, to read the results of a study.
 const SHELL_IMAGE: &str = "busybox:1.37";
+
+/// The mode of a program's files, because a command can name a script without its interpreter.
+const EXECUTABLE: u32 = 0o755;
 
 /// Largest preset of a study: a `ConfigMap` can have 1 MiB.
 const MAX_PRESET: usize = 1_000_000;
@@ -162,7 +165,7 @@ fn read_network(path: &Path, most: usize) -> Result<String, ExportError> {
 
 /// The manifests of a Job with `pods` pods. `text` is the file of the preset, and `options` are those of `rumormill sweep`.
 pub fn sweep_job(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -> Result<String, ExportError> {
-    job_manifests(preset, text, options, pods).map(|job| job.text)
+    job_manifests(preset, text, options, pods, None).map(|job| job.text)
 }
 
 pub(crate) struct JobManifests {
@@ -171,19 +174,37 @@ pub(crate) struct JobManifests {
     pub(crate) is_large: bool,
 }
 
-pub(crate) fn job_manifests(preset: &Preset, text: &str, options: Vec<String>, pods: u32) -> Result<JobManifests, ExportError> {
-    if text.len() > MAX_PRESET {
-        return Err(ExportError::Format(format!("the preset has {} bytes, and a ConfigMap can have {MAX_PRESET}", text.len())));
+/// `programs` are the files of the protocols, if the sweep has any.
+pub(crate) fn job_manifests(
+    preset: &Preset,
+    text: &str,
+    options: Vec<String>,
+    pods: u32,
+    programs: Option<&ProgramFiles>,
+) -> Result<JobManifests, ExportError> {
+    let bytes = text.len() + programs.map_or(0, ProgramFiles::bytes);
+    if bytes > MAX_PRESET {
+        let subject = if programs.is_some() { "the preset and the programs have" } else { "the preset has" };
+        return Err(ExportError::Format(format!("{subject} {bytes} bytes, and a ConfigMap can have {MAX_PRESET}")));
     }
     let name = format!("{}-sweep", project_name(preset));
     let file = format!("{}.toml", preset.name);
     let (mut data, mut files, mut network) = (json!({ "preset": text }), vec![json!({ "key": "preset", "path": file })], None);
     if let Some(path) = preset.topology.file().map(NetworkFile::path) {
-        let content = read_network(path, MAX_PRESET - text.len())?;
+        let content = read_network(path, MAX_PRESET - bytes)?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         data["network"] = content.into();
         files.push(json!({ "key": "network", "path": name }));
         network = Some(format!("--set=topology.file={name}"));
+    }
+    for (number, (path, content)) in programs.iter().flat_map(|programs| &programs.0).enumerate() {
+        // A program can take the preset or the network as its argument.
+        if files.iter().any(|file| file["path"] == *path) {
+            continue;
+        }
+        let key = format!("program-{number}");
+        data[&key] = content.as_str().into();
+        files.push(json!({ "key": key, "path": path, "mode": EXECUTABLE }));
     }
     // `$(PART)` is the number of the pod. Other text with parentheses stays as it is.
     let options = options.into_iter().chain(network).map(|option| option.replace("$(", "$$("));
@@ -194,7 +215,7 @@ pub(crate) fn job_manifests(preset: &Preset, text: &str, options: Vec<String>, p
         .collect();
     let results = json!({ "name": "results", "persistentVolumeClaim": { "claimName": name } });
     let claim = json!({ "accessModes": ["ReadWriteMany"], "resources": { "requests": { "storage": "1Gi" } } });
-    let job = json!({
+    let mut job = json!({
         "completionMode": "Indexed",
         "completions": pods,
         "parallelism": pods,
@@ -228,6 +249,9 @@ pub(crate) fn job_manifests(preset: &Preset, text: &str, options: Vec<String>, p
             ],
         } },
     });
+    if programs.is_some() {
+        prepare_for_programs(&mut job["template"]["spec"]);
+    }
     let reader = json!({
         "terminationGracePeriodSeconds": 0,
         "automountServiceAccountToken": false,
@@ -253,6 +277,19 @@ pub(crate) fn job_manifests(preset: &Preset, text: &str, options: Vec<String>, p
     ];
     let texts = manifests.iter().map(yaml).collect::<Result<Vec<_>, _>>()?;
     Ok(JobManifests { text: advice.to_owned() + &texts.join("---\n"), is_large })
+}
+
+/// Gives a pod Python, the directory with the programs, and room for what they write to standard error.
+fn prepare_for_programs(pod: &mut Value) {
+    let container = &mut pod["containers"][0];
+    container["image"] = PYTHON_IMAGE.into();
+    container["workingDir"] = "/study".into();
+    if let Some(mounts) = container["volumeMounts"].as_array_mut() {
+        mounts.push(json!({ "name": "tmp", "mountPath": "/tmp" }));
+    }
+    if let Some(volumes) = pod["volumes"].as_array_mut() {
+        volumes.push(json!({ "name": "tmp", "emptyDir": {} }));
+    }
 }
 
 #[cfg(test)]

@@ -6,10 +6,12 @@
 mod capacity;
 mod kubernetes;
 mod omitted;
+mod program_files;
 
 pub(crate) use kubernetes::job_manifests;
 pub use kubernetes::{SERVER_SIDE, sweep_job};
 pub use omitted::omitted;
+pub(crate) use program_files::ProgramFiles;
 
 use crate::config::values::ChainName;
 use crate::rpc::{TOKEN_VARIABLE, new_token};
@@ -30,6 +32,8 @@ const PORT: u16 = 8080;
 const RPC_PORT: u16 = 9080;
 /// The image, which the project's `Dockerfile` builds.
 const IMAGE: &str = concat!("rumormill:", env!("CARGO_PKG_VERSION"));
+/// The same on top of Python, for protocol programs.
+const PYTHON_IMAGE: &str = concat!("rumormill:", env!("CARGO_PKG_VERSION"), "-python");
 /// The file with the variable that contains the token.
 const TOKEN_FILE: &str = "token.env";
 /// The user in the image.

@@ -7,6 +7,7 @@
 
 pub(crate) mod file;
 pub(crate) mod guard;
+pub(crate) mod junit;
 pub(crate) mod progress;
 pub(crate) mod report;
 pub(crate) mod time_zone;

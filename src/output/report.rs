@@ -4,7 +4,7 @@ use super::guard::{Files, Force};
 use super::{file, write_stderr, write_stdout};
 use crate::error::CliError;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::report::{ARRIVAL_COLUMNS, Report, RunReport, to_csv, to_dot, to_html, to_json};
+use rumormill_scenario::report::{ARRIVAL_COLUMNS, Report, RunReport, junit_of_suites, to_csv, to_dot, to_html, to_json};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::state::model::{Snapshot, Verdict};
 use rumormill_scenario::values::format::short_id;
@@ -86,6 +86,12 @@ impl ReportArguments {
             .map_or(Ok(()), |path| file::write(path, report.junit()).map_err(|error| write_error("--junit", path, &error)));
         let data = if self.report.is_some() { self.write_run(&report.data()) } else { Ok(()) };
         data.and(junit).and(self.write_arrivals(&mut None, |mut out| report.write_arrivals(&mut out)))
+    }
+
+    /// Writes the JUnit file of runs with different seeds.
+    pub(crate) fn write_junit_suites(&self, suites: &[String]) -> Result<(), CliError> {
+        let Some(path) = &self.junit else { return Ok(()) };
+        file::write(path, junit_of_suites(suites)).map_err(|error| write_error("--junit", path, &error))
     }
 
     /// Writes the arrivals of a run, or adds them to those of earlier ones. The caller keeps the file `open` between runs.

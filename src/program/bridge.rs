@@ -49,9 +49,12 @@ impl Bridge {
         };
         match self.exchange(cx, process, &line).and_then(|()| process.finish_event()) {
             Ok(stderr) => shared.log(cx, &stderr),
-            Err(_) if process.may_have_been_stopped() && shared.protocols.is_stopping() => *state = State::Ended,
+            Err(_) if process.may_have_been_stopped() && shared.protocols.is_stopping() => {
+                shared.note_kill("it was stopped along with this process");
+                *state = State::Ended;
+            }
             Err(problem) => {
-                shared.fail(cx, &problem, &process.abort(), &line, *began);
+                shared.fail(cx, &problem, process, &line, *began);
                 *state = State::Ended;
             }
         }

@@ -80,6 +80,12 @@ pub(crate) struct ProgramArguments {
 }
 
 impl ProgramArguments {
+    /// As the user wrote them.
+    #[cfg(feature = "export")]
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &str> {
+        self.protocol.iter().map(|program| program.command.as_str())
+    }
+
     /// The existing files that the commands name: as a word, as the value of an option, in the command of a shell, or as a module of Python.
     pub(crate) fn files(&self) -> Vec<PathBuf> {
         let mut files = Vec::new();
@@ -107,6 +113,8 @@ pub(crate) struct Protocols {
     pub is_watched: bool,
     /// Why the whole command has ended: a program cannot be started, or that of a single node has failed.
     failure: Arc<OnceLock<String>>,
+    /// How a program was killed from outside. Its run then has no result.
+    kill: Arc<OnceLock<String>>,
     /// Those of all runs.
     warnings: Arc<Warnings>,
     shutdown: Shutdown,
@@ -121,6 +129,7 @@ impl Protocols {
             is_debugged,
             is_watched: false,
             failure: Arc::default(),
+            kill: Arc::default(),
             warnings: Arc::default(),
             shutdown: shutdown.clone(),
         }
@@ -128,6 +137,34 @@ impl Protocols {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.compiled.is_empty() && self.programs.is_empty()
+    }
+
+    /// # Errors
+    /// The preset needs a protocol, and there is none.
+    pub(crate) fn check_needs(&self, preset: &Preset) -> Result<(), CliError> {
+        match &preset.needs_protocol {
+            Some(name) if self.is_empty() => Err(CliError::Usage(format!(
+                "PRESET: {} needs the protocol {name:?}. Name its program, as in --protocol {}",
+                preset.name,
+                shell_words::quote(&format!("python3 {name}.py"))
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// The name of the first program.
+    pub(crate) fn name(&self) -> Option<&str> {
+        self.programs.first().map(|program| program.name)
+    }
+
+    /// The same for one of several runs, so that the others go on if its program is killed.
+    pub(crate) fn for_one_of_many(&self) -> Self {
+        Self { kill: Arc::default(), ..self.clone() }
+    }
+
+    /// How a program was killed from outside, if one was.
+    pub(crate) fn kill(&self) -> Option<&String> {
+        self.kill.get()
     }
 
     /// The protocols of one run, which has its own processes: that of a preset, or of a single node. They start with its first node, and
@@ -169,7 +206,13 @@ impl Protocols {
     /// # Errors
     /// Why a program has ended all runs, if one has. Their results are worthless.
     pub(crate) fn check(&self) -> Result<(), CliError> {
-        self.failure.get().map_or(Ok(()), |message| Err(CliError::Runtime(message.clone())))
+        match (self.failure.get(), self.kill()) {
+            (Some(message), _) => Err(CliError::Runtime(message.clone())),
+            (None, Some(kill)) if self.shutdown.reason() != Some(Reason::Signal) => {
+                Err(CliError::Runtime(format!("{kill}, so the run has no result")))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Prints the warnings about programs that have not been printed, for a user who may not see the log.

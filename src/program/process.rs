@@ -35,6 +35,11 @@ pub(super) struct Process {
     watched: Arc<Watched>,
     /// How it ended, if it has closed its output.
     status: Option<ExitStatus>,
+    /// Whether it has ended before this process could end it.
+    has_ended_by_itself: bool,
+    has_finished_an_event: bool,
+    /// Whether an event couldn't be written, because it had closed its input.
+    is_deaf: bool,
 }
 
 /// What the watchdog shares with the node.
@@ -83,6 +88,17 @@ fn has_exited(child: &mut Child) -> bool {
 #[cfg(not(unix))]
 fn has_exited(child: &mut Child) -> bool {
     !matches!(child.try_wait(), Ok(None))
+}
+
+/// Only Linux tells the writer of a pipe.
+#[cfg(target_os = "linux")]
+fn has_unread_bytes(input: &ChildStdin) -> bool {
+    rustix::io::ioctl_fionread(input).is_ok_and(|bytes| bytes > 0)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn has_unread_bytes(_: &ChildStdin) -> bool {
+    false
 }
 
 fn watch(watched: &Weak<Watched>, stderr: &File) {
@@ -146,7 +162,18 @@ impl Process {
             return Err(format!("cannot start a thread: {error}"));
         }
         let limit = (!is_debugged).then_some(FIRST_ANSWER);
-        Ok(Self { input, output: BufReader::new(output), stderr, stderr_read: 0, limit, watched, status: None })
+        Ok(Self {
+            input,
+            output: BufReader::new(output),
+            stderr,
+            stderr_read: 0,
+            limit,
+            watched,
+            status: None,
+            has_ended_by_itself: false,
+            has_finished_an_event: false,
+            is_deaf: false,
+        })
     }
 
     pub(super) fn begin_event(&self) {
@@ -157,6 +184,7 @@ impl Process {
     pub(super) fn finish_event(&mut self) -> Result<String, String> {
         self.watched.allow(Duration::ZERO);
         self.limit = self.limit.and(Some(ANSWER));
+        self.has_finished_an_event = true;
         let mut new = Vec::new();
         let unreadable = |error: io::Error| format!("cannot read its standard error: {error}");
         let count = (&self.stderr).take(MAX_STDERR + 1).read_to_end(&mut new).map_err(unreadable)? as u64;
@@ -176,7 +204,7 @@ impl Process {
         let mut line = serde_json::to_vec(value).map_err(|error| error.to_string())?;
         line.push(b'\n');
         // If the program has ended, its last output says more than this failure, and the next read returns it.
-        let _ = self.input.as_mut().map(|input| input.write_all(&line));
+        self.is_deaf |= self.input.as_mut().is_some_and(|input| input.write_all(&line).is_err());
         Ok(())
     }
 
@@ -196,6 +224,7 @@ impl Process {
         while closed.elapsed() < EXIT / 2 && self.watched.is_running() {
             std::thread::sleep(EXIT / 200);
         }
+        self.has_ended_by_itself = !self.watched.is_running() && self.watched.verdict.get().is_none();
         let status = self.watched.end();
         self.status = status;
         match self.watched.verdict.get() {
@@ -211,6 +240,26 @@ impl Process {
             }
             None => format!("it has ended{}", status.map(|status| format!(" ({status})")).unwrap_or_default()),
         }
+    }
+
+    /// Whether it has ended without reading its first event, as an interpreter does that can't find or parse its script.
+    pub(super) fn has_never_started(&self) -> bool {
+        let has_ended = self.status.is_some() || self.watched.verdict.get().is_some();
+        has_ended && !self.has_finished_an_event && (self.is_deaf || self.input.as_ref().is_some_and(has_unread_bytes))
+    }
+
+    /// Whether a signal from outside has ended it, as a scheduler or a lack of memory sends one. A crash has other signals.
+    pub(super) fn was_killed(&self) -> bool {
+        /// SIGHUP, SIGINT, SIGKILL and SIGTERM.
+        const SIGNALS: [i32; 4] = [1, 2, 9, 15];
+        let Some(status) = self.status else { return false };
+        #[cfg(unix)]
+        let signal = std::os::unix::process::ExitStatusExt::signal(&status);
+        #[cfg(not(unix))]
+        let signal = None;
+        // A shell reports the signal of its child in its own exit code.
+        let signal = signal.or_else(|| status.code()?.checked_sub(128));
+        self.has_ended_by_itself && signal.is_some_and(|signal| SIGNALS.contains(&signal))
     }
 
     /// Whether it has ended the way programs do on SIGTERM: by the signal, or with the exit code of a handler.

@@ -80,14 +80,36 @@ impl Shared {
         }
     }
 
+    /// The run has no result, whatever happens in it from now on.
+    pub(super) fn note_kill(&self, problem: &str) {
+        self.protocols.kill.get_or_init(|| format!("--protocol {:?} was killed from outside: {problem}", self.program.command));
+    }
+
     /// Ends the run, with what went wrong, in the program's own words too, and how to repeat it.
-    pub(super) fn fail(&self, cx: &mut ProtocolContext<'_>, problem: &str, stderr: &str, event: &EventLine<'_>, began: Time) {
+    pub(super) fn fail(
+        &self,
+        cx: &mut ProtocolContext<'_>,
+        problem: &str,
+        process: &mut Process,
+        event: &EventLine<'_>,
+        began: Time,
+    ) {
+        let stderr = process.abort();
         let mut details = format!("--protocol {:?}: {problem}\n", self.program.command);
         let lines: Vec<_> = stderr.lines().collect();
         // Writing to a string cannot fail.
         for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
             let _ = writeln!(details, "  | {}", quote(line));
         }
+        if self.cluster.is_some() && process.was_killed() {
+            self.note_kill(problem);
+        } else if self.cluster.is_some() && process.has_never_started() {
+            // That says nothing about the protocol, and no other seed would do better.
+            let message = format!("{details}  The program couldn't start: it never read its first event");
+            self.protocols.abort(message.clone(), message);
+            return;
+        }
+
         let (after, event) = (seconds(cx.now().since(began)), serde_json::to_string(event).unwrap_or_default());
         let _ = write!(details, "  node:  {}, {after} s after the start\n  event: {}", cx.name(), quote(&event));
         let summary = quote(exception(&lines).unwrap_or(problem));

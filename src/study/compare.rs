@@ -41,7 +41,8 @@ impl Runs {
 
     /// The same with only what the table shows, which is a small part of each report.
     fn read_figures(path: &Path) -> Result<Self, CliError> {
-        Self::read_with(path, |RunReport { preset, seed, set, verdict, figures, .. }| RunReport {
+        Self::read_with(path, |RunReport { preset, seed, set, verdict, figures, nothing_checked, .. }| RunReport {
+            nothing_checked,
             preset,
             seed,
             set,
@@ -224,6 +225,8 @@ fn properties(columns: &[Runs]) -> Vec<Row> {
         [run] => run.verdict.into_str().to_owned(),
         runs => format!("met in {} of {}", runs.iter().filter(|run| run.verdict == Verdict::Met).count(), runs.len()),
     };
+    let unchecked = |column: &Runs| column.reports.iter().filter(|run| run.nothing_checked).count();
+    let has_unchecked = columns.iter().any(|column| unchecked(column) > 0);
     let has_changes = columns.iter().filter_map(|column| column.reports.first()).any(|run| !changes(run).is_empty());
     let differ = |texts: &[String]| texts.windows(2).any(|pair| pair[0] != pair[1]);
     let (presets, seeds): (_, Vec<_>) = (first(&preset), columns.iter().map(seeds).collect());
@@ -232,6 +235,7 @@ fn properties(columns: &[Runs]) -> Vec<Row> {
         has_changes.then(|| row("changed", first(&changes))),
         differ(&seeds).then(|| row("seed", seeds)),
         Some(row("verdict", columns.iter().map(met))),
+        has_unchecked.then(|| row("  nothing checked", columns.iter().map(|column| format!("in {}", unchecked(column))))),
     ];
     rows.into_iter().flatten().collect()
 }

@@ -3,7 +3,9 @@
 use super::seed_list::{MAX_RUNS, Seeds};
 use super::vary::Vary;
 use crate::error::CliError;
+use crate::output::write_stderr;
 use crate::program::Protocols;
+use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Event;
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::{AttackKind, Fault};
@@ -14,6 +16,7 @@ use rumormill_scenario::report::{
 use rumormill_scenario::{BUILT_IN, Preset, PresetError, preset_change};
 use serde::Serialize;
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::str::FromStr;
 use std::sync::atomic::AtomicBool;
@@ -111,15 +114,21 @@ pub(crate) struct Study {
 impl Study {
     /// Checks all settings.
     pub(crate) fn new(preset: &str, set: &[String], vary: &[Vary], seeds: Option<Seeds>) -> Result<Self, CliError> {
-        let mut base = Preset::find_with(preset, set)?;
+        let base = Preset::find_with(preset, set)?;
         let seeds = seeds.unwrap_or_else(|| base.seed.into());
         // The results have the seed of each run.
-        base.seed = 0;
-        let (hash, hash_of_0_1_0) = (preset_hash(&base), preset_hash_of_0_1_0(&base));
+        let base = base.with_seed(0)?;
+        let hash = hash_with_draws(&base);
+        let hash_of_0_1_0 = preset_hash_of_0_1_0(&base);
         check_size(vary, &seeds)?;
 
         // Lists are no columns, but a missing one would be.
-        let report = RunReport { preset_file: Some(Vec::new()), figures: possible_figures(&base, vary), ..RunReport::default() };
+        let report = RunReport {
+            preset_file: Some(Vec::new()),
+            figures: possible_figures(&base, vary),
+            drawn: base.draws.drawn().to_vec(),
+            ..RunReport::default()
+        };
         let figures = report_columns(&report.figures).collect();
         let mut others: Vec<_> = [VERSION, HASH].map(str::to_owned).into_iter().chain(report_columns(&report)).collect();
         sort_columns(&mut others);
@@ -182,16 +191,28 @@ impl Study {
 
     /// Makes the programs of protocols a part of the study's identity, and adds columns for the values that protocols set. The columns are
     /// needed before the first row, so they are those of an extra run with the first setting and seed, and those that expectations name.
-    pub(crate) fn add_protocols(&mut self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<(), CliError> {
+    ///
+    /// Returns false if that run was cut short. Its columns could then differ from those of the other parts of the study.
+    pub(crate) fn add_protocols(&mut self, protocols: &Protocols, cancelled: &AtomicBool) -> Result<bool, CliError> {
+        protocols.check_needs(&self.base)?;
         if protocols.is_empty() {
-            return Ok(());
+            return Ok(true);
         }
         let programs = protocols.hash();
         self.has_programs = programs.is_some();
         self.hash.extend(programs.map(|programs| format!("-{programs}")));
+
+        let preset = self.preset(0)?;
         // The run with the same number reports a panic.
-        let first = rumormill_node::util::catch_panic(|| super::runs::simulate(&self.preset(0), protocols, cancelled));
+        let first = rumormill_node::util::catch_panic(|| super::runs::simulate(&preset, protocols, cancelled));
         protocols.check()?;
+        if let Some(first) = first.as_ref().filter(|first| !first.is_complete) {
+            if let Some(kill) = &first.kill {
+                write_stderr(format_args!("{kill}. To continue, run the same command again"));
+            }
+            return Ok(false);
+        }
+
         let mut values: BTreeMap<_, _> = first.map(|first| first.report.figures.values).unwrap_or_default();
         let expected = self.base.expectations.iter().filter_map(|expectation| expectation.what.value_name());
         values.extend(expected.map(|name| (name.to_owned(), Default::default())));
@@ -200,18 +221,16 @@ impl Study {
         self.columns.extend(columns);
         let keys = keys_of(&self.columns).len();
         sort_columns(&mut self.columns[keys..]);
-        Ok(())
+        Ok(true)
     }
 
     /// Takes the columns of a file in which another version has varied the same keys, because each version can add columns.
     pub(crate) fn adopt_columns(&mut self, header: Vec<String>, first_row: &[String]) {
         let keys = keys_of(&header);
-        // This column was added without a new version.
-        let lacks_only_failure = self.columns.iter().filter(|column| *column != "failure").eq(&header);
         if keys == keys_of(&self.columns)
             && header.get(keys.len() + 1).is_some_and(|column| column == HASH)
             && first_row.len() == header.len()
-            && (first_row[keys.len()] != THIS_VERSION || lacks_only_failure)
+            && first_row[keys.len()] != THIS_VERSION
         {
             self.columns = header;
         }
@@ -284,10 +303,13 @@ impl Study {
         run / self.seed_count()
     }
 
-    /// The preset of a run, with its seed.
-    pub(crate) fn preset(&self, run: usize) -> Preset {
-        let seed = self.seeds.all()[run % self.seed_count()];
-        Preset { seed, ..self.settings[self.setting(run)].preset.clone() }
+    pub(crate) fn seed(&self, run: usize) -> u64 {
+        self.seeds.all()[run % self.seed_count()]
+    }
+
+    /// The preset of a run, with its seed and what that draws.
+    pub(crate) fn preset(&self, run: usize) -> Result<Preset, PresetError> {
+        self.settings[self.setting(run)].preset.with_seed(self.seed(run))
     }
 
     /// The cells of a run. Without a report, it crashed.
@@ -295,13 +317,17 @@ impl Study {
         let known = match report {
             Some(report) => csv_cells(report),
             None => {
-                let Preset { name, seed, changes, .. } = self.preset(run);
-                csv_cells(&json!({ "preset": name, "seed": seed, "set": changes, "verdict": CRASHED }))
+                let Preset { name, changes, .. } = &self.settings[self.setting(run)].preset;
+                let failure = "Rumormill itself has crashed";
+                csv_cells(
+                    &json!({ "preset": name, "seed": self.seed(run), "set": changes, "verdict": CRASHED, "failure": failure }),
+                )
             }
         };
         let known: HashMap<_, _> = known.into_iter().collect();
         let missing = |name: &str| {
-            if report.is_some() && !name.starts_with("values_") && !name.starts_with("nat_") { ABSENT_EVENTS } else { "" }
+            let is_optional = name.starts_with("values_") || name.starts_with("nat_") || name == "drawn";
+            if report.is_some() && !is_optional { ABSENT_EVENTS } else { "" }
         };
         let mut row = self.key_cells(self.setting(run));
         row.extend([THIS_VERSION.to_owned(), self.setting_hash(self.setting(run))]);
@@ -372,6 +398,15 @@ impl Study {
             (None, Some(more)) => format!("the column {more} is not part of the results. Remove it"),
             (None, None) => "its columns are in another order".to_owned(),
         }
+    }
+}
+
+/// The hash of a preset, which also covers the lists that its seeds draw from.
+fn hash_with_draws(preset: &Preset) -> String {
+    let hash = preset_hash(preset);
+    match &*preset.draws.to_toml() {
+        "" => hash,
+        lists => Hash256(Sha256::digest(hash + lists).into()).to_string(),
     }
 }
 

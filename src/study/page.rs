@@ -2,9 +2,10 @@
 
 use super::design::Study;
 use super::figure_style::{Unit, by_importance, mean, title};
-use super::summary::Group;
+use super::summary::{FailedRun, Group};
 use quick_xml::escape::escape;
 use rumormill_scenario::measure::Sample;
+use rumormill_scenario::report::NOTHING_CHECKED;
 use std::fmt::Write;
 
 const TEMPLATE: &str = include_str!("page.html");
@@ -61,7 +62,7 @@ impl Axis {
 }
 
 /// `version` is that of the program that made the runs.
-pub(super) fn html(study: &Study, groups: &[Group], version: &str) -> String {
+pub(super) fn html(study: &Study, groups: &[Group], failed: &[FailedRun], version: &str) -> String {
     let axis = Axis::new(study);
     // The first key changes last.
     let lines = study.settings.len() / axis.labels.len();
@@ -87,12 +88,13 @@ pub(super) fn html(study: &Study, groups: &[Group], version: &str) -> String {
     let parts = [
         ("{title}", title.clone()),
         ("{title}", title),
+        ("{failures}", failures(study, groups, failed)),
         ("{about}", about(study, groups, version)),
         ("{legend}", legend(study, lines)),
         ("{charts}", charts(figures)),
         ("{events}", charts(events)),
         ("{table}", table(study, groups)),
-        ("{preset}", escape(study.base.to_toml()).into_owned()),
+        ("{preset}", escape(study.base.to_toml() + &study.base.draws.to_toml()).into_owned()),
     ];
     // A value could contain the name of a later part, so each is searched behind the last one.
     let (mut page, mut rest) = (String::new(), TEMPLATE);
@@ -102,6 +104,36 @@ pub(super) fn html(study: &Study, groups: &[Group], version: &str) -> String {
         rest = after;
     }
     page + rest
+}
+
+/// What is wrong with the runs, which comes before any curve; empty if nothing is.
+fn failures(study: &Study, groups: &[Group], failed: &[FailedRun]) -> String {
+    let runs: u64 = groups.iter().map(|group| group.runs).sum();
+    let mut html = String::new();
+    if let unchecked @ 1.. = groups.iter().map(|group| group.unchecked).sum::<u64>() {
+        let _ = write!(html, "<p><strong>In {unchecked} of {runs} runs, {}.</strong></p>", escape(NOTHING_CHECKED));
+    }
+    if failed.is_empty() {
+        return html;
+    }
+
+    let all: u64 = groups.iter().map(|group| group.missed + group.crashed).sum();
+    let part = if all > failed.len() as u64 { format!("; these are the first {}", failed.len()) } else { String::new() };
+    let keys: String = study.vary.iter().map(|vary| format!("<th>{}</th>", escape(&vary.key))).collect();
+    let _ = write!(
+        html,
+        "<h2>{all} of {runs} runs failed{part}</h2><table class=\"failures\"><tr>{keys}<th>Seed</th><th>Failure</th></tr>"
+    );
+
+    let mut failed: Vec<_> = failed.iter().collect();
+    failed.sort_by_key(|failed| failed.run);
+    for FailedRun { run, failure, drawn } in failed {
+        let values = study.settings[study.setting(*run)].values.iter();
+        let values: String = values.map(|value| format!("<td>{}</td>", escape(value))).collect();
+        let drawn = if drawn.is_empty() { String::new() } else { format!("<br><small>{}</small>", escape(drawn)) };
+        let _ = writeln!(html, "<tr>{values}<td>{}</td><td>{}{drawn}</td></tr>", study.seed(*run), escape(failure));
+    }
+    html + "</table>"
 }
 
 fn about(study: &Study, groups: &[Group], version: &str) -> String {
@@ -236,7 +268,7 @@ mod tests {
             group.runs = 3;
             [1.0, 2.0, 3.0].into_iter().for_each(|value| group.figures[figure].add(value + index as f64));
         }
-        let page = html(&study, &groups, "0.1.0");
+        let page = html(&study, &groups, &[], "0.1.0");
         // A line for each block time, with two points.
         assert_eq!((page.matches("<section>").count(), page.matches("<circle").count()), (1, 6), "{page}");
         assert_eq!(page.matches("<polyline").count(), 3 + 3, "chart and legend");

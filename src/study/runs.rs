@@ -7,6 +7,7 @@ use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::{Report, RunReport};
 use rumormill_scenario::state::model::{RunFailure, UserCommand};
 use rumormill_scenario::{Backend, Plan, Preset, RunListener, RunSettings, ScenarioRunner, What};
+use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -20,25 +21,54 @@ const TICK: Duration = Duration::from_secs(1);
 pub(crate) struct FinishedRun {
     /// Whether it lasted until its verdict.
     pub is_complete: bool,
+    /// How its program was killed from outside, which leaves it incomplete.
+    pub kill: Option<String>,
     pub has_failed: bool,
     pub report: RunReport,
     /// The verdict in one line.
     pub line: String,
+    pub junit_suite: String,
     /// The lines of [`Report::write_arrivals`], if the plan keeps them.
     pub arrivals: Vec<u8>,
     pub failures: Vec<RunFailure>,
     /// All faults that have begun, with fixed times and nodes.
     pub faults: Vec<TimelineEntry>,
+    /// The times of those that aren't random.
+    pub scripted_times: BTreeSet<Duration>,
 }
 
 /// Simulates a preset up to its verdict.
 pub(crate) fn simulate(preset: &Preset, protocols: &Protocols, cancelled: &AtomicBool) -> FinishedRun {
+    simulate_for(preset, None, protocols, cancelled)
+}
+
+/// The same with the `duration` of `--duration`, which leaves expectations undecided if it is too short for them.
+pub(super) fn simulate_for(
+    preset: &Preset,
+    duration: Option<Duration>,
+    protocols: &Protocols,
+    cancelled: &AtomicBool,
+) -> FinishedRun {
     let plan = Plan::new(preset);
-    let settings = RunSettings { duration: Some(plan.default_duration()), ..RunSettings::default() };
+    let settings = RunSettings { duration: duration.or(Some(plan.default_duration())), ..RunSettings::default() };
+    let protocols = protocols.for_one_of_many();
     let mut backend = protocols.simulation(preset);
     // Others run at the same time.
     backend.set_threads(1);
-    finish(&mut backend, preset, &plan, settings, Arc::new(()), cancelled)
+    finish(&mut backend, preset, &plan, settings, Arc::new(()), cancelled).unless_killed(&protocols)
+}
+
+impl FinishedRun {
+    /// Voids the verdict if one of these protocols, which only this run has used, was killed.
+    pub(super) fn unless_killed(self, protocols: &Protocols) -> Self {
+        let kill = protocols.kill().cloned();
+        Self { is_complete: self.is_complete && kill.is_none(), kill, ..self }
+    }
+}
+
+/// What JUnit calls the run with a seed.
+pub(super) fn suite_name(preset: &Preset, seed: u64) -> String {
+    format!("{}.seed-{seed}", preset.name)
 }
 
 /// Runs the nodes of a backend until the run ends by itself.
@@ -61,19 +91,29 @@ pub(crate) fn finish(
         // Writing to memory cannot fail.
         let _ = report.write_arrivals(&mut arrivals);
     }
-    let (is_complete, has_failed) = (outcome.has_verdict, outcome.has_failed());
-    let (failures, faults) = (checker.facts().failures.clone(), faults.into_timeline());
-    FinishedRun { is_complete, has_failed, report: report.data(), line: report.line(), arrivals, failures, faults }
+    FinishedRun {
+        is_complete: outcome.has_verdict,
+        kill: None,
+        has_failed: outcome.has_failed(),
+        report: report.data(),
+        line: report.line(),
+        junit_suite: report.junit_suite(&suite_name(preset, preset.seed)),
+        arrivals,
+        failures: checker.facts().failures.clone(),
+        scripted_times: faults.scripted_times(),
+        faults: faults.into_timeline(),
+    }
 }
 
 /// How many runs of a preset can take place at the same time without an effect on their results. Nodes on sockets run in real time,
-/// and would slow each other down. Memory is that of the whole process.
-pub(crate) fn parallel_runs(preset: &Preset) -> usize {
+/// and would slow each other down. Memory is that of the whole process. `jobs` is the user's limit.
+pub(crate) fn parallel_runs(preset: &Preset, jobs: Option<NonZeroUsize>) -> usize {
     let measures_memory = preset.expectations.iter().any(|expectation| expectation.what == What::Memory);
     if preset.engine == EngineKind::Sockets || measures_memory {
         return 1;
     }
-    thread::available_parallelism().map_or(1, NonZeroUsize::get)
+    let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    jobs.map_or(cores, |jobs| jobs.get().min(cores))
 }
 
 /// Does `work` for each item on several threads. `on_result` gets each result on this thread, in the order in which they are there,
@@ -118,7 +158,6 @@ pub(crate) fn for_each<I: Send, R: Send>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeSet;
 
     #[test]
     fn all_items_are_processed_on_several_threads() {

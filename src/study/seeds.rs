@@ -8,83 +8,182 @@ use crate::output::progress::replace_line;
 use crate::output::{report, write_stderr, write_stdout};
 use crate::session::cluster::{Cluster, exit_code};
 use crate::shutdown::{Reason, Shutdown};
-use rumormill_scenario::report::RunReport;
+use rumormill_scenario::report::{NOTHING_CHECKED, RunReport, junit_suite_without_result};
 use rumormill_scenario::state::Format;
 use rumormill_scenario::{Outcome, Plan, Preset, Readers, RunListener};
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::num::NonZeroUsize;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// Runs a preset with several seeds, in a simulation on all cores. If it is ended early, it reports the runs that are complete.
-pub(crate) fn run(cluster: &Cluster<'_>, preset: &Preset, seeds: &Seeds, shutdown: &Shutdown) -> Result<ExitCode, CliError> {
-    let is_json = cluster.display.format() == Some(Format::Json);
+pub(crate) fn run(
+    cluster: &Cluster<'_>,
+    preset: &Preset,
+    seeds: &Seeds,
+    jobs: Option<NonZeroUsize>,
+    shutdown: &Shutdown,
+) -> Result<ExitCode, CliError> {
     let count = seeds.all().len() as u64;
-    let readers = Readers { charts: cluster.reports.has_charts(), ..Readers::default() };
     let progress = Arc::new(AtomicU64::new(0));
-    let work = |seed: u64| {
-        let _context = cluster.runtime.enter();
-        let preset = Preset { seed, ..preset.clone() };
-        let mut plan = Plan::new(&preset);
-        cluster.reports.prepare(&mut plan, !cluster.protocols.is_empty());
-        let settings = cluster.run_settings(&preset, &plan, true, readers);
-        let mut backend = cluster.create_backend(&preset)?;
-        let listener = Arc::new(SeedProgress { all: Arc::clone(&progress), own: AtomicU64::new(0) });
-        let run = runs::finish(backend.as_mut(), &preset, &plan, settings, listener.clone(), &shutdown.flag);
-        listener.set(100);
-        cluster.protocols.check().map(|()| (seed, run))
-    };
-    let (mut reports, mut has_failed, mut error) = (Vec::new(), false, None);
-    let mut arrivals = None;
-    let mut show = |run: FinishedRun| {
-        replace_line("");
-        write_stdout(&if is_json { format!("{}\n", serde_json::json!(run.report)) } else { format!("{}\n", run.line) });
-        cluster.protocols.print_warnings();
-        // Later errors are usually the same one.
-        if reports.iter().all(|earlier: &RunReport| earlier.failure_details.is_empty()) {
-            report::print_error(&run.report.failure_details.join("\n"));
-        }
-        has_failed |= run.has_failed;
-        let written = cluster.reports.write_arrivals(&mut arrivals, |out| out.write_all(&run.arrivals));
-        reports.push(run.report);
-        written
-    };
-    let fail = |error: &mut Option<CliError>, failed| {
-        error.get_or_insert(failed);
-        shutdown.flag.store(true, Ordering::Release);
-    };
+    let work = |seed: u64| run_seed(cluster, &preset.with_seed(seed)?, &progress, shutdown).map(|run| (seed, run));
+
+    let mut results = Results::new(cluster, preset, shutdown);
     // Runs are shown in the order of their seeds, and wait for earlier ones.
-    let (mut waiting, mut next) = (BTreeMap::new(), 0);
-    runs::for_each(runs::parallel_runs(preset), seeds.all().iter().copied(), &shutdown.flag, work, |result| match result {
-        Some(Ok((seed, run))) if run.is_complete => {
-            waiting.insert(seed, run);
-            while let Some(run) = seeds.all().get(next).and_then(|seed| waiting.remove(seed)) {
-                show(run).unwrap_or_else(|failed| fail(&mut error, failed));
-                next += 1;
+    let mut waiting = BTreeMap::new();
+    let mut next = 0;
+    runs::for_each(
+        runs::parallel_runs(preset, jobs),
+        seeds.all().iter().copied(),
+        &shutdown.flag,
+        work,
+        |result| match result {
+            Some(Ok((seed, run))) if run.is_complete || run.kill.is_some() && !shutdown.is_triggered() => {
+                waiting.insert(seed, run);
+                while let Some((seed, run)) = seeds.all().get(next).and_then(|seed| waiting.remove_entry(seed)) {
+                    results.add(seed, run);
+                    next += 1;
+                }
             }
-        }
-        Some(Err(failed)) => fail(&mut error, failed),
-        _ => replace_line(&format!("{}% of {count} runs", progress.load(Ordering::Relaxed) / count)),
-    })?;
+            Some(Err(error)) => results.fail(error),
+            _ => replace_line(&format!("{}% of {count} runs", progress.load(Ordering::Relaxed) / count)),
+        },
+    )?;
     replace_line("");
     cluster.protocols.check()?;
-    waiting.into_values().for_each(|run| show(run).unwrap_or_else(|failed| fail(&mut error, failed)));
-    drop(arrivals);
-    let completed = reports.len() as u64;
-    let is_missing = completed < count;
-    if is_missing {
-        write_stderr(format_args!("ended after {completed} of {count} runs"));
+
+    for (seed, run) in waiting {
+        results.add(seed, run);
     }
-    if completed > 0 {
-        let name = if is_missing { format!("{completed} of {count} runs") } else { format!("{count} runs") };
-        let runs = Runs { name, reports };
-        if !is_json {
-            write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
+    results.finish(count)
+}
+
+fn run_seed(
+    cluster: &Cluster<'_>,
+    preset: &Preset,
+    progress: &Arc<AtomicU64>,
+    shutdown: &Shutdown,
+) -> Result<FinishedRun, CliError> {
+    let _context = cluster.runtime.enter();
+    let protocols = cluster.protocols.for_one_of_many();
+    let own = Cluster { protocols: &protocols, directory: None, ..*cluster };
+
+    let mut plan = Plan::new(preset);
+    own.reports.prepare(&mut plan, !protocols.is_empty());
+    let readers = Readers { charts: own.reports.has_charts(), ..Readers::default() };
+    let settings = own.run_settings(preset, &plan, true, readers);
+    let mut backend = own.create_backend(preset)?;
+
+    let listener = Arc::new(SeedProgress { all: Arc::clone(progress), own: AtomicU64::new(0) });
+    let run = runs::finish(backend.as_mut(), preset, &plan, settings, listener.clone(), &shutdown.flag);
+    listener.set(100);
+    cluster.protocols.check()?;
+    Ok(run.unless_killed(&protocols))
+}
+
+/// Prints the runs that have ended, and collects them for the table and the files.
+struct Results<'a> {
+    cluster: &'a Cluster<'a>,
+    preset: &'a Preset,
+    shutdown: &'a Shutdown,
+    reports: Vec<RunReport>,
+    junit_suites: Vec<String>,
+    arrivals: Option<File>,
+    /// Runs without a result, because their program was killed.
+    killed: u64,
+    has_failed: bool,
+    error: Option<CliError>,
+}
+
+impl<'a> Results<'a> {
+    fn new(cluster: &'a Cluster<'a>, preset: &'a Preset, shutdown: &'a Shutdown) -> Self {
+        Self {
+            cluster,
+            preset,
+            shutdown,
+            reports: Vec::new(),
+            junit_suites: Vec::new(),
+            arrivals: None,
+            killed: 0,
+            has_failed: false,
+            error: None,
         }
-        cluster.reports.write_runs(&runs.reports)?;
     }
-    error.map_or_else(|| Ok(exit_code(has_failed, is_missing, shutdown.reason().unwrap_or(Reason::TimeUp))), Err)
+
+    fn is_json(&self) -> bool {
+        self.cluster.display.format() == Some(Format::Json)
+    }
+
+    fn add(&mut self, seed: u64, run: FinishedRun) {
+        replace_line("");
+        if let Some(kill) = &run.kill {
+            write_stderr(format_args!("seed {seed}: no result; {kill}"));
+            self.junit_suites.push(junit_suite_without_result(&runs::suite_name(self.preset, seed), kill));
+            self.killed += 1;
+            return;
+        }
+
+        let line = if self.is_json() { serde_json::json!(run.report).to_string() } else { run.line };
+        write_stdout(&format!("{line}\n"));
+        if run.has_failed && !run.report.drawn.is_empty() && !self.is_json() {
+            write_stdout(&format!("  drawn: {}\n", run.report.drawn.join(", ")));
+        }
+        self.cluster.protocols.print_warnings();
+        // Later errors are usually the same one.
+        if self.reports.iter().all(|earlier| earlier.failure_details.is_empty()) {
+            report::print_error(&run.report.failure_details.join("\n"));
+        }
+
+        if let Err(error) = self.cluster.reports.write_arrivals(&mut self.arrivals, |out| out.write_all(&run.arrivals)) {
+            self.fail(error);
+        }
+        self.has_failed |= run.has_failed;
+        self.junit_suites.push(run.junit_suite);
+        self.reports.push(run.report);
+    }
+
+    /// Ends the other runs.
+    fn fail(&mut self, error: CliError) {
+        self.error.get_or_insert(error);
+        self.shutdown.flag.store(true, Ordering::Release);
+    }
+
+    /// Prints the table and writes the files. `count` runs were planned.
+    fn finish(mut self, count: u64) -> Result<ExitCode, CliError> {
+        self.arrivals = None;
+        let completed = self.reports.len() as u64;
+        let is_missing = completed < count;
+        if completed + self.killed < count {
+            let text = format!("ended after {completed} of {count} runs");
+            write_stderr(format_args!("{text}"));
+            self.junit_suites.push(junit_suite_without_result(&self.preset.name, &text));
+        }
+        let junit = self.cluster.reports.write_junit_suites(&self.junit_suites);
+
+        if completed > 0 {
+            let name = if is_missing { format!("{completed} of {count} runs") } else { format!("{count} runs") };
+            let runs = Runs { name, reports: std::mem::take(&mut self.reports) };
+            if !self.is_json() {
+                write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
+            }
+            if let unchecked @ 1.. = runs.reports.iter().filter(|run| run.nothing_checked).count() {
+                write_stderr(format_args!("warning: in {unchecked} of {completed} runs, {NOTHING_CHECKED}"));
+            }
+            self.cluster.reports.write_runs(&runs.reports)?;
+        }
+        junit?;
+
+        match self.error {
+            Some(error) => Err(error),
+            None if self.killed > 0 => {
+                Err(CliError::Runtime(format!("{} of {count} runs have no result. Repeat them", self.killed)))
+            }
+            None => Ok(exit_code(self.has_failed, is_missing, self.shutdown.reason().unwrap_or(Reason::TimeUp))),
+        }
+    }
 }
 
 /// Measures the progress of one of several runs.

@@ -11,6 +11,16 @@ use rumormill_scenario::state::model::Verdict;
 /// Longest table, in rows.
 const MAX_ROWS: usize = 100;
 
+/// Failed runs that the page lists.
+const MAX_FAILURES: usize = 100;
+
+/// A run whose row says that it has failed.
+pub(super) struct FailedRun {
+    pub run: usize,
+    pub failure: String,
+    pub drawn: String,
+}
+
 /// The runs of a setting.
 #[derive(Clone, Default)]
 pub(super) struct Group {
@@ -19,6 +29,8 @@ pub(super) struct Group {
     pub met: u64,
     pub missed: u64,
     pub crashed: u64,
+    /// Runs that are met, although nothing was checked.
+    pub unchecked: u64,
     /// One for each of [`Study::figures`].
     pub figures: Vec<Sample>,
 }
@@ -33,6 +45,8 @@ pub(super) struct Summary {
     pub is_done: Vec<bool>,
     /// The number of rows with other values or seeds.
     pub others: usize,
+    /// The first ones in the file.
+    pub failures: Vec<FailedRun>,
 }
 
 /// Reads the results. Fails if they are not those of this study, or come from several versions of the program.
@@ -42,6 +56,7 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
     let (mut version, mut is_done, mut others) = (None, vec![false; study.len()], 0);
     let position = |name: &String| study.columns.iter().position(|column| column == name);
     let positions: Vec<_> = study.figures.iter().map(position).collect();
+    let mut failures = Vec::new();
     let path = results.path().to_owned();
     results.read(|row| {
         let (first, this) = (version.get_or_insert_with(|| study.version(row).to_owned()), study.version(row));
@@ -62,6 +77,13 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
         group.met += u64::from(verdict == Verdict::Met.into_str());
         group.missed += u64::from(verdict == Verdict::Missed.into_str());
         group.crashed += u64::from(verdict == CRASHED);
+        // A spreadsheet saves it in capitals.
+        group.unchecked += u64::from(study.cell(row, "nothing_checked").eq_ignore_ascii_case("true"));
+        if [Verdict::Missed.into_str(), CRASHED].contains(&verdict) && failures.len() < MAX_FAILURES {
+            // Earlier versions only named the failures of protocols.
+            let failure = Some(study.cell(row, "failure")).filter(|failure| !failure.is_empty()).unwrap_or(verdict);
+            failures.push(FailedRun { run, failure: failure.to_owned(), drawn: study.cell(row, "drawn").to_owned() });
+        }
         for (sample, position) in group.figures.iter_mut().zip(&positions) {
             // A figure that a run does not have is an empty cell.
             let Some(position) = position.filter(|position| !row[*position].is_empty()) else { continue };
@@ -75,7 +97,7 @@ pub(super) fn read(study: &Study, results: &mut Results) -> Result<Summary, CliE
         }
         Ok(true)
     })?;
-    Ok(Summary { groups, version: version.unwrap_or_else(|| THIS_VERSION.to_owned()), is_done, others })
+    Ok(Summary { groups, version: version.unwrap_or_else(|| THIS_VERSION.to_owned()), is_done, others, failures })
 }
 
 /// A row for each setting with its means. `±` is half of the 95 % confidence interval.

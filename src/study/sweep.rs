@@ -13,6 +13,7 @@ use crate::program::Protocols;
 use rumormill_node::util::catch_panic;
 use rumormill_scenario::Preset;
 use rumormill_scenario::recording::destination::is_stream;
+use rumormill_scenario::report::NOTHING_CHECKED;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,7 +22,7 @@ use std::time::Duration;
 /// Interval between two lines of progress without a terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Failures of protocols that a sweep prints. Its results have all of them.
+/// Failures that a sweep prints. Its results have all of them.
 const SHOWN_FAILURES: usize = 5;
 
 /// A study, the part of it that runs here, and its files.
@@ -46,6 +47,8 @@ pub(crate) struct SweepEnd {
     pub is_complete: bool,
     /// Whether a run missed an expectation or crashed.
     pub has_failed: bool,
+    /// Whether a run has no row because its program was killed.
+    pub has_killed_runs: bool,
 }
 
 impl Sweep<'_> {
@@ -59,16 +62,17 @@ impl Sweep<'_> {
             let (path, others) = (self.out.display(), summary.others);
             write_stderr(format_args!("{path} also has {others} runs with other values or seeds, which stay in it"));
         }
+        let mut killed = 0;
         if summary.version == THIS_VERSION {
             results.repair()?;
-            self.run_missing(&summary, &mut results, protocols, cancelled)?;
+            killed = self.run_missing(&summary, &mut results, protocols, cancelled)?;
             summary = summary::read(study, &mut results)?;
         }
 
-        let Summary { groups, version, .. } = &summary;
+        let Summary { groups, version, failures, .. } = &summary;
         write_stdout(&summary::table(study, groups));
         if let Some(path) = self.page {
-            let text = page::html(study, groups, version);
+            let text = page::html(study, groups, failures, version);
             output::file::write(path, text).map_err(|error| write_error("--report", path, &error))?;
         }
         if version != THIS_VERSION {
@@ -87,7 +91,11 @@ impl Sweep<'_> {
                 write_stderr(format_args!("{count} of {all} runs {what}"));
             }
         }
-        Ok(SweepEnd { is_complete: self.missing(&summary).next().is_none(), has_failed: missed + crashed > 0 })
+        if let unchecked @ 1.. = sum(|group| group.unchecked) {
+            write_stderr(format_args!("warning: in {unchecked} of {all} runs, {NOTHING_CHECKED}"));
+        }
+        let is_complete = self.missing(&summary).next().is_none();
+        Ok(SweepEnd { is_complete, has_failed: missed + crashed > 0, has_killed_runs: killed > 0 })
     }
 
     /// The runs of the shard that have no row.
@@ -111,19 +119,18 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    /// Adds the missing runs to the results.
+    /// Adds the missing runs to the results. Returns how many of them were killed, and are still missing.
     fn run_missing(
         &self,
         summary: &Summary,
         results: &mut Results,
         protocols: &Protocols,
         cancelled: &AtomicBool,
-    ) -> Result<(), CliError> {
+    ) -> Result<usize, CliError> {
         let (study, path) = (self.study, self.out.display());
         let all = study.runs(self.shard).count();
         let before = all - self.missing(summary).count();
-        let most = study.settings.iter().map(|setting| runs::parallel_runs(&setting.preset)).min().unwrap_or(1);
-        let threads = self.jobs.map_or(most, |jobs| jobs.get().min(most));
+        let threads = study.settings.iter().map(|setting| runs::parallel_runs(&setting.preset, self.jobs)).min().unwrap_or(1);
         let plural = |count: usize, one: &str| format!("{count} {one}{}", if count == 1 { "" } else { "s" });
         let (settings, seeds) =
             (plural(study.settings.len(), "setting"), plural(study.len() / study.settings.len().max(1), "seed"));
@@ -131,56 +138,90 @@ impl Sweep<'_> {
         let part = if all < study.len() { format!("{all} of {} runs", study.len()) } else { format!("{all} runs") };
         write_stderr(format_args!("{part}: {settings} with {seeds}, {threads} at a time{continued}"));
 
-        let (mut done, mut error, mut progress) =
-            (before, None, Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress));
-        let mut failures = 0;
-        let work = |run: usize| (run, catch_panic(|| runs::simulate(&study.preset(run), protocols, cancelled)));
+        let mut progress = Progress::new(before as u64, all as u64, LINE_INTERVAL, describe_progress);
+        let mut counts = Counts { done: before, failed: 0, killed: 0 };
+        let mut error = None;
+        let work = |run: usize| -> Result<_, CliError> {
+            let preset = study.preset(run)?;
+            Ok((run, catch_panic(|| runs::simulate(&preset, protocols, cancelled))))
+        };
         runs::for_each(threads, self.missing(summary), cancelled, work, |result| {
-            if let Some((run, finished)) = result
+            if let Some(result) = result
                 && error.is_none()
                 && protocols.check().is_ok()
-                && finished.as_ref().is_none_or(|finished| finished.is_complete)
+                && let Err(failed) = result.and_then(|(run, finished)| self.add(run, finished, results, protocols, &mut counts))
             {
-                if finished.is_none() {
-                    replace_line("");
-                    write_stderr(format_args!("a run crashed. To see why: {}", self.command(run, protocols)));
-                }
-                protocols.print_warnings();
-                if let Some(FinishedRun { report, .. }) = &finished
-                    && let Some(failure) = report.failure.as_ref().filter(|_| failures < SHOWN_FAILURES)
-                {
-                    replace_line("");
-                    write_stderr(format_args!("a run failed: {failure}\n  To repeat it: {}", self.command(run, protocols)));
-                    if failures == 0 {
-                        print_error(&report.failure_details.join("\n"));
-                    }
-                    failures += 1;
-                }
-                match results.append(&study.row(run, finished.as_ref().map(|finished| &finished.report))) {
-                    Ok(()) => done += 1,
-                    Err(failed) => {
-                        error = Some(failed);
-                        cancelled.store(true, Ordering::Release);
-                    }
-                }
+                error = Some(failed);
+                cancelled.store(true, Ordering::Release);
             }
-            progress.show(done as u64);
+            progress.show(counts.done as u64);
         })?;
         replace_line("");
         error.map_or_else(|| results.sync(), Err)?;
         protocols.check()?;
-        if done < all {
-            write_stderr(format_args!("ended after {done} of {all} runs. To continue, run the same command again"));
+        if counts.done < all {
+            write_stderr(format_args!("ended after {} of {all} runs. To continue, run the same command again", counts.done));
         }
+        Ok(counts.killed)
+    }
+
+    /// Adds the row of a run if it has a result, and tells the user what went wrong with it. Without `finished`, it has crashed.
+    fn add(
+        &self,
+        run: usize,
+        finished: Option<FinishedRun>,
+        results: &mut Results,
+        protocols: &Protocols,
+        counts: &mut Counts,
+    ) -> Result<(), CliError> {
+        let say = |text: String| {
+            replace_line("");
+            write_stderr(format_args!("{text}"));
+        };
+        protocols.print_warnings();
+
+        match &finished {
+            None => say(format!("a run crashed. To see why: {}", self.command(run, protocols))),
+            Some(FinishedRun { kill: Some(kill), .. }) => {
+                say(format!("a run with the seed {} has no result: {kill}", self.study.seed(run)));
+                counts.killed += 1;
+                return Ok(());
+            }
+            Some(FinishedRun { is_complete: false, .. }) => return Ok(()),
+            Some(FinishedRun { report, .. }) => {
+                if let Some(failure) = &report.failure
+                    && counts.failed < SHOWN_FAILURES
+                {
+                    say(format!("a run failed: {failure}\n  To repeat it: {}", self.command(run, protocols)));
+                    if counts.failed == 0 {
+                        print_error(&report.failure_details.join("\n"));
+                    }
+                    counts.failed += 1;
+                }
+            }
+        }
+
+        results.append(&self.study.row(run, finished.as_ref().map(|finished| &finished.report)))?;
+        counts.done += 1;
         Ok(())
     }
 
     /// The command that repeats a run.
     fn command(&self, run: usize, protocols: &Protocols) -> String {
-        let Preset { changes, seed, .. } = self.study.preset(run);
-        let changes: String = changes.iter().map(|change| format!(" --set '{change}'")).collect();
-        format!("rumormill cluster {} --headless --seed {seed}{changes}{}", self.preset, protocols.arguments())
+        let Preset { changes, .. } = &self.study.settings[self.study.setting(run)].preset;
+        let changes: String = changes.iter().map(|change| format!(" --set {}", shell_words::quote(change))).collect();
+        let preset = shell_words::quote(self.preset);
+        format!("rumormill cluster {preset} --headless --seed {}{changes}{}", self.study.seed(run), protocols.arguments())
     }
+}
+
+/// What has become of the runs so far.
+struct Counts {
+    /// Those with a row, including earlier ones.
+    done: usize,
+    /// The failures that were printed.
+    failed: usize,
+    killed: usize,
 }
 
 /// A path beside `old` that names this version and does not exist: `runs-0.1.2.csv`.
@@ -243,7 +284,7 @@ mod tests {
     #[test]
     fn study_has_the_hash_of_its_reports() {
         let study = Study::new("hello", &["engine = \"simulation\"".to_owned()], &[], Some(3.into())).unwrap();
-        let run = runs::simulate(&study.preset(0), &Protocols::of(ProtocolFactories::default()), &true.into());
+        let run = runs::simulate(&study.preset(0).unwrap(), &Protocols::of(ProtocolFactories::default()), &true.into());
         assert_eq!(run.report.preset_hash, Some(study.hash));
     }
 

@@ -12,6 +12,9 @@ use std::time::Duration;
 /// How much of each preset is repeated by default: the first connections, blocks, transfers and attacks.
 const BEGINNING: Duration = Duration::from_secs(12);
 
+/// `chaos` leaves its checks to a protocol. This one holds only if its faults end in time.
+const CALM_AFTER_CHAOS: &str = "expect = [{ what = 'connected', at_least = 2, from = '40s' }]";
+
 /// Runs a preset. Also returns a hash of all events of its beginning.
 fn run(preset: &Preset, duration: Option<Duration>) -> (Outcome, ExpectationChecker, u64) {
     let plan = Plan::new(preset);
@@ -97,13 +100,15 @@ presets! {
     behind_routers: "behind-routers", [];
     fee_market: "fee-market", [];
     proof_of_work: "proof-of-work", [];
+    chaos: "chaos", [CALM_AFTER_CHAOS];
 }
 
 #[test]
 #[ignore = "takes minutes: run it manually, in release mode"]
 fn every_preset_repeats_to_its_end() {
     for (name, _) in BUILT_IN {
-        let preset = Preset::find(name).unwrap_or_else(|error| panic!("{error}"));
+        let changes = if *name == "chaos" { vec![CALM_AFTER_CHAOS.to_owned()] } else { Vec::new() };
+        let preset = Preset::find_with(name, &changes).unwrap_or_else(|error| panic!("{error}"));
         let (first, first_checker, first_hash) = meets_expectations(&preset);
         let (second, second_checker, second_hash) = run(&preset, None);
         assert_eq!(first_hash, second_hash, "{name}: the events of two runs differ");

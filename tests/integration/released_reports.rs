@@ -159,7 +159,8 @@ fn study_of_an_earlier_version_is_shown_but_not_continued() {
         let (code, rows, errors) = sweep(text.trim_end(), &file, "1..2");
         assert!(code == Some(2) && errors.contains("the missing 1 of 4 runs") && rows.contains(": 1"), "{rows}: {errors}");
 
-        let mixed = text.replacen(&format!(",{version},"), concat!(",", env!("CARGO_PKG_VERSION"), ","), 1);
+        let (earlier_rows, rest_of_last_row) = text.rsplit_once(&format!(",{version},")).unwrap();
+        let mixed = format!("{earlier_rows},{},{rest_of_last_row}", env!("CARGO_PKG_VERSION"));
         let (code, _, errors) = sweep(&mixed, &file, "1..2");
         assert!(code == Some(2) && errors.contains("results of the versions") && errors.contains(version), "{errors}");
     }

@@ -48,12 +48,12 @@ fn sorted(directory: &Path, name: &str) -> Vec<String> {
     rows
 }
 
-/// The cells of a simple file, which has no quotes in the requested columns.
+/// The cells of a column, in the order of the sorted rows.
 fn column(directory: &Path, name: &str, column: &str) -> Vec<String> {
-    let rows = sorted(directory, name);
-    let names: Vec<_> = rows[0].split(',').collect();
-    let from_end = names.len() - names.iter().position(|name| *name == column).unwrap();
-    rows[1..].iter().map(|row| row.rsplit(',').nth(from_end - 1).unwrap().to_owned()).collect()
+    let text = sorted(directory, name).join("\n");
+    let mut reader = csv::Reader::from_reader(text.as_bytes());
+    let index = reader.headers().unwrap().iter().position(|name| name == column).unwrap();
+    reader.records().map(|row| row.unwrap()[index].to_owned()).collect()
 }
 
 #[test]

@@ -36,9 +36,13 @@ impl Settings {
         if let Some(reason) = preset.rejected_by(EngineKind::Simulation) {
             return Err(format!("a page can only simulate: {reason}"));
         }
+        if let Some(protocol) = &preset.needs_protocol {
+            return Err(format!("this preset needs the protocol {protocol:?}, and a page can't run protocols"));
+        }
         preset.engine = EngineKind::Simulation;
         if !seed.is_empty() {
-            preset.seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed: write an integer"))?;
+            let seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed: write an integer"))?;
+            preset = preset.with_seed(seed).map_err(|error| error.to_string())?;
         }
         let speed = if speed.is_empty() { None } else { Some(speed.parse()?) };
         let moment = || parse_moment(at).ok_or_else(|| format!("{at:?} is not a moment: write 1:10 or 70s"));

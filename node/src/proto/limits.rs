@@ -483,8 +483,10 @@ pub(crate) const HELD_MESSAGES: usize = 10_000;
 /// How long the message of a node to itself takes, like one over loopback. With none, answers to answers would stop the time.
 pub(crate) const OWN_MESSAGE_DELAY: Duration = Duration::from_micros(50);
 
-/// Bytes of a key or a value in [`Event::Agreed`](super::Event::Agreed): room for a few ids, and little enough to keep many.
-pub(crate) const MAX_AGREED_TEXT: usize = 256;
+/// Bytes of a key in [`Event::Agreed`](super::Event::Agreed): room for a few ids, and little enough to keep many.
+pub(crate) const MAX_AGREED_KEY: usize = 256;
+/// Bytes of its value. A violation can only show where two values differ if it has them up to there.
+pub(crate) const MAX_AGREED_VALUE: usize = 16 << 10;
 
 /// Bytes of a message's data in [`Event::ProtocolMessage`](super::Event::ProtocolMessage): as much as a panel of the dashboard shows.
 pub(crate) const MAX_TRACED_DATA: usize = 1_024;

@@ -277,6 +277,17 @@ impl Measurement {
         }
     }
 
+    /// Whether there is nothing to hold against the bounds: no node runs, none has set the value, or nothing was there to measure.
+    pub(super) fn is_empty(&self, facts: &RunFacts) -> bool {
+        match self.expectation.what {
+            What::SameValue { .. } | What::Value { .. } => self.values(facts).flatten().next().is_none(),
+            What::SameTip => self.tips.values.is_empty(),
+            What::Synced => self.numbers.values.is_empty(),
+            What::TransactionsMined => false,
+            _ => self.range(facts).0.is_none(),
+        }
+    }
+
     /// Whether a value that is out of its bounds may reach them with more time: nodes still synchronize, a count is too low, a share
     /// is that of few blocks, or nothing was measured yet.
     pub(super) fn may_still_hold(&self, facts: &RunFacts) -> bool {

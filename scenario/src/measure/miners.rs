@@ -88,6 +88,10 @@ impl Miners {
         Some(first.0)
     }
 
+    pub(super) fn parent(&self, height: u64, id: BlockId) -> Option<BlockId> {
+        self.blocks.get(&(height, id)).map(|block| block.parent)
+    }
+
     /// Whether a block was mined on top of the one with this height and id.
     pub(crate) fn has_child(&self, height: u64, id: BlockId) -> bool {
         let above = self.blocks.range((height.saturating_add(1), BlockId::default())..);

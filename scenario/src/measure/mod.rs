@@ -6,6 +6,7 @@
 
 mod block_history;
 mod checker;
+mod final_blocks;
 mod histogram;
 mod measurement;
 mod miners;

@@ -1,22 +1,40 @@
-//! What custom protocols add to the verdict of a run: whether the nodes agree on each key, and whether a protocol has failed.
+//! What custom protocols add to the verdict of a run: whether the nodes agree on each key and on their final blocks, and whether a
+//! protocol has failed.
 
-use crate::limits::AGREED_KEYS;
+use super::final_blocks::{FinalBlock, FinalBlocks};
+use super::miners::Miners;
+use crate::limits::{AGREED_BYTES, AGREED_KEYS, SHORT_VALUE};
 use crate::state::model::{ExpectationLine, FailureKind, FailureMark, RunFailure, Verdict};
 use crate::state::{replace_ids, with_short_ids};
-use crate::values::format::plural;
+use crate::values::format::{exact, plural};
 use crate::values::{NameTable, format_duration};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Event;
 use rumormill_node::util::sanitize;
+use sha2::{Digest, Sha256};
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The first value of a key.
+/// Characters of a value that a violation shows, which fit into a mark of the diagram, and how many of them precede the difference.
+const SHOWN: usize = 48;
+const BEFORE_DIFFERENCE: usize = 16;
+
+/// What a node has said that a key is.
 struct Claim {
+    /// The start of it, if there was no room for all.
     value: String,
+    hash: [u8; 32],
     node: u32,
     at: Duration,
+    /// Whether another node has claimed the key too.
+    is_compared: bool,
+}
+
+impl Claim {
+    fn new(value: &str, node: u32, at: Duration) -> Self {
+        Self { value: value.to_owned(), hash: Sha256::digest(value).into(), node, at, is_compared: false }
+    }
 }
 
 /// The name of a protocol, and a key of it.
@@ -25,11 +43,20 @@ type Key = Arc<(String, String)>;
 #[derive(Default)]
 pub struct ProtocolVerdicts {
     names: NameTable,
+    /// The first claim of each key.
     claims: HashMap<Key, Claim>,
     /// The keys of `claims`, the oldest first.
     order: VecDeque<Key>,
+    /// Of the values in `claims`.
+    bytes: usize,
     forgotten: u64,
+    /// Keys that at least two nodes have claimed.
+    compared: u64,
+    /// Whether any key was claimed twice, even if by the same node.
+    has_second_claim: bool,
     violation: Option<RunFailure>,
+    final_blocks: FinalBlocks,
+    conflict: Option<RunFailure>,
     /// With the name of the protocol.
     error: Option<(String, RunFailure)>,
 }
@@ -43,12 +70,7 @@ impl ProtocolVerdicts {
     pub(super) fn on_event(&mut self, event: &Event, node: u32, at: Duration, indices: &HashMap<NodeId, u32>) {
         match event {
             Event::Agreed { protocol, key, value } if self.violation.is_none() => {
-                let (key, claim) = (Arc::new((protocol.clone(), key.clone())), Claim { value: value.clone(), node, at });
-                match self.claims.get(&key) {
-                    None => self.remember(key, claim),
-                    Some(first) if first.value == claim.value => {}
-                    Some(first) => self.violation = Some(self.violation_of(&key.1, [first, &claim], indices)),
-                }
+                self.on_claim(Arc::new((protocol.clone(), key.clone())), Claim::new(value, node, at), indices);
             }
             Event::ProtocolFailed { protocol, text, details } if self.error.is_none() => {
                 let (name, protocol) = (self.names.of(node), sanitize(protocol));
@@ -62,26 +84,60 @@ impl ProtocolVerdicts {
         }
     }
 
-    fn violation_of(&self, key: &str, claims: [&Claim; 2], indices: &HashMap<NodeId, u32>) -> RunFailure {
-        let (kind, key) = (FailureKind::Violation(words_of(key)), self.with_names(key, indices));
-        let whole = claims.map(|claim| (claim, self.with_names(&claim.value, indices)));
-        let short = whole.each_ref().map(|(claim, value)| (*claim, with_short_ids(value)));
-        // Different values must not look equal.
-        let values = if short[0].1 == short[1].1 { whole } else { short };
-        let [first, second] = values
-            .each_ref()
-            .map(|(claim, value)| format!("{value} on {} at {}", self.names.of(claim.node), format_duration(claim.at)));
-        let marks =
-            values.map(|(claim, value)| FailureMark { at: claim.at, node: claim.node, text: format!("{key} is {value}") });
-        let (title, text) = (format!("two values for {key}"), format!("{key} is {first}, but {second}"));
-        RunFailure { marks: marks.into(), ..RunFailure::new(claims[1].at, kind, title, text) }
+    fn on_claim(&mut self, key: Key, claim: Claim, indices: &HashMap<NodeId, u32>) {
+        let Some(first) = self.claims.get_mut(&key) else { return self.remember(key, claim) };
+        self.has_second_claim = true;
+        if first.node != claim.node && !first.is_compared {
+            first.is_compared = true;
+            self.compared += 1;
+        }
+        if first.hash != claim.hash {
+            self.violation = Some(self.violation_of(&key.1, [&self.claims[&key], &claim], indices));
+        }
     }
 
-    fn remember(&mut self, key: Key, claim: Claim) {
+    /// An honest node has made a block final.
+    pub(super) fn on_final(&mut self, block: FinalBlock, miners: &Miners) {
+        if self.conflict.is_some() {
+            return;
+        }
+        let Some(blocks) = self.final_blocks.add(block, miners) else { return };
+        let [first, second] = blocks.map(|block| Claim::new(&block.id.to_string(), block.node, block.at));
+        let key = format!("the final block {}", blocks[0].height);
+        self.conflict = Some(self.violation_of(&key, [&first, &second], &HashMap::new()));
+    }
+
+    fn violation_of(&self, key: &str, claims: [&Claim; 2], indices: &HashMap<NodeId, u32>) -> RunFailure {
+        let kind = FailureKind::Violation(words_of(key));
+        let key = self.with_names(key, indices);
+        let whole = claims.map(|claim| self.with_names(&claim.value, indices));
+        let short = whole.each_ref().map(|value| with_short_ids(value));
+        // Different values must not look equal.
+        let values = around_difference(if short[0] == short[1] { &whole } else { &short });
+
+        let said = |which: usize| {
+            let Claim { node, at, .. } = claims[which];
+            format!("{} on {} at {}", values[which], self.names.of(*node), format_duration(*at))
+        };
+        let mark = |which: usize| FailureMark {
+            at: claims[which].at,
+            node: claims[which].node,
+            text: format!("{key} is {}", values[which]),
+        };
+        let text = format!("{key} is {}, but {}", said(0), said(1));
+        RunFailure { marks: vec![mark(0), mark(1)], ..RunFailure::new(claims[1].at, kind, format!("two values for {key}"), text) }
+    }
+
+    fn remember(&mut self, key: Key, mut claim: Claim) {
         if let Some(oldest) = self.order.pop_front_if(|_| self.claims.len() == AGREED_KEYS) {
-            self.claims.remove(&oldest);
+            self.bytes -= self.claims.remove(&oldest).map_or(0, |claim| claim.value.len());
             self.forgotten += 1;
         }
+        if claim.value.len() > SHORT_VALUE && self.bytes + claim.value.len() > AGREED_BYTES {
+            claim.value = format!("{}…", &claim.value[..claim.value.floor_char_boundary(SHORT_VALUE)]);
+        }
+
+        self.bytes += claim.value.len();
         self.order.push_back(Arc::clone(&key));
         self.claims.insert(key, claim);
     }
@@ -96,31 +152,78 @@ impl ProtocolVerdicts {
         self.error.as_ref().map(|(_, failure)| failure)
     }
 
-    /// The first violated agreement, and then that failure.
+    /// The first violated agreement, the first conflict of final blocks, and then that failure.
     pub fn failures(&self) -> impl Iterator<Item = &RunFailure> {
-        self.violation.iter().chain(self.error())
+        self.violation.iter().chain(&self.conflict).chain(self.error())
     }
 
-    /// A line for the agreement, if a protocol has asked for it, and one for a failure. Each has the time of its failure.
-    /// `is_complete`: the run has reached its end.
-    pub(super) fn lines(&self, is_complete: bool) -> impl Iterator<Item = (ExpectationLine, Option<Duration>)> {
-        let agreement = (!self.claims.is_empty()).then(|| {
-            let text = "the nodes agree on the value of each key".to_owned();
-            let keys = plural(self.claims.len() as u64 + self.forgotten, "key", "keys");
-            let so_far = if is_complete { Verdict::Met } else { Verdict::Pending };
-            let (verdict, measured) = match (&self.violation, self.forgotten) {
-                (Some(violation), _) => (Verdict::Missed, violation.text.clone()),
-                (None, 0) => (so_far, keys),
-                (None, _) => (so_far, format!("{keys}, each compared until {AGREED_KEYS} newer ones had followed")),
-            };
-            (ExpectationLine { text, verdict, measured }, self.violation.as_ref().map(|violation| violation.at))
-        });
-        let error = self.error.as_ref().map(|(protocol, failure)| {
-            let text = format!("the protocol {protocol} runs without an error");
-            (ExpectationLine { text, verdict: Verdict::Missed, measured: failure.text.clone() }, Some(failure.at))
-        });
-        agreement.into_iter().chain(error)
+    /// Whether a claim or a final block was held against another one.
+    pub(crate) fn has_compared(&self) -> bool {
+        self.has_second_claim || self.final_blocks.compared_height().is_some()
     }
+
+    /// `27 keys, 25 compared between nodes`; `None` if no protocol has claimed any.
+    pub(crate) fn compared_keys(&self) -> Option<String> {
+        if self.claims.is_empty() {
+            return None;
+        }
+        let keys = plural(self.claims.len() as u64 + self.forgotten, "key", "keys");
+        let text = format!("{keys}, {} compared between nodes", exact(self.compared));
+        Some(if self.forgotten == 0 { text } else { format!("{text}, each until {AGREED_KEYS} newer ones had followed") })
+    }
+
+    /// `final blocks compared up to height 12`; `None` if no honest node has any.
+    pub(crate) fn compared_blocks(&self) -> Option<String> {
+        match self.final_blocks.compared_height() {
+            Some(height) => Some(format!("final blocks compared up to height {height}")),
+            None if self.final_blocks.is_empty() => None,
+            None => Some("only one node has final blocks".to_owned()),
+        }
+    }
+
+    /// A line each for the keys and the final blocks, if there are any, and one for a failure. Each has the time of its failure.
+    /// `is_complete`: the run has reached its end.
+    pub(super) fn lines(
+        &self,
+        is_complete: bool,
+        has_expectations: bool,
+    ) -> impl Iterator<Item = (ExpectationLine, Option<Duration>)> {
+        let so_far = if is_complete { Verdict::Met } else { Verdict::Pending };
+        let line = |text: String, failure: Option<&RunFailure>, compared: String| match failure {
+            Some(failure) => {
+                (ExpectationLine { text, verdict: Verdict::Missed, measured: failure.text.clone() }, Some(failure.at))
+            }
+            None => (ExpectationLine { text, verdict: so_far, measured: compared }, None),
+        };
+
+        let mut lines = Vec::new();
+        if let Some(compared) = self.compared_keys() {
+            lines.push(line("the nodes agree on the value of each key".to_owned(), self.violation.as_ref(), compared));
+        }
+        // A run without any line is judged by its tips, and final blocks that agree must not replace that check.
+        let is_judged_by_tips = lines.is_empty() && !has_expectations && self.conflict.is_none();
+        if !is_judged_by_tips && let Some(compared) = self.compared_blocks() {
+            lines.push(line("the final blocks of honest nodes are on one chain".to_owned(), self.conflict.as_ref(), compared));
+        }
+        if let Some((protocol, failure)) = &self.error {
+            lines.push(line(format!("the protocol {protocol} runs without an error"), Some(failure), String::new()));
+        }
+        lines.into_iter()
+    }
+}
+
+/// Cuts long values down to the part in which they first differ.
+fn around_difference(values: &[String; 2]) -> [String; 2] {
+    let common = values[0].chars().zip(values[1].chars()).take_while(|(first, second)| first == second).count();
+    let is_early = common + BEFORE_DIFFERENCE <= SHOWN || values.iter().all(|value| value.chars().count() <= SHOWN);
+    let start = if is_early { 0 } else { common - BEFORE_DIFFERENCE };
+
+    values.each_ref().map(|value| {
+        let mut rest = value.chars().skip(start);
+        let shown: String = rest.by_ref().take(SHOWN).collect();
+        let ellipsis = |is_cut| if is_cut { "…" } else { "" };
+        format!("{}{shown}{}", ellipsis(start > 0), ellipsis(rest.next().is_some()))
+    })
 }
 
 /// The words of a text without its numbers and ids.
@@ -139,7 +242,7 @@ mod tests {
     }
 
     fn lines(verdicts: &ProtocolVerdicts) -> Vec<(Verdict, String)> {
-        verdicts.lines(true).map(|(line, _)| (line.verdict, line.measured)).collect()
+        verdicts.lines(true, false).map(|(line, _)| (line.verdict, line.measured)).collect()
     }
 
     #[test]
@@ -150,7 +253,7 @@ mod tests {
         agree(&mut verdicts, 1, "raft", "leader", &alice);
         agree(&mut verdicts, 2, "raft", "leader", &alice);
         agree(&mut verdicts, 3, "other", "leader", "2");
-        assert_eq!(lines(&verdicts), [(Verdict::Met, "2 keys".to_owned())]);
+        assert_eq!(lines(&verdicts), [(Verdict::Met, "2 keys, 1 compared between nodes".to_owned())]);
         agree(&mut verdicts, 4, "raft", "leader", "\u{1b}");
         agree(&mut verdicts, 5, "raft", "leader", "5");
         assert_eq!(
@@ -162,11 +265,34 @@ mod tests {
     #[test]
     fn ids_of_blocks_are_short_unless_the_values_would_look_equal() {
         let id = |first: u8, last: u8| format!("00{}{last:02x}", format!("{first:02x}").repeat(30));
-        for (other, shown) in [(id(0xcd, 1), "cdcdcdcd".to_owned()), (id(0xab, 2), id(0xab, 2))] {
+        for (other, shown) in [(id(0xcd, 1), "cdcdcdcd".to_owned()), (id(0xab, 2), "…bababababababab02".to_owned())] {
             let mut verdicts = ProtocolVerdicts::default();
             [id(0xab, 1), other].iter().for_each(|value| agree(&mut verdicts, 0, "chain", "block 3", value));
             assert_eq!(verdicts.violation.unwrap().marks[1].text, format!("block 3 is {shown}"));
         }
+    }
+
+    #[test]
+    fn long_values_are_shown_where_they_differ() {
+        let mut verdicts = ProtocolVerdicts::default();
+        for middle in ["x", "y"] {
+            agree(&mut verdicts, 0, "raft", "log", &format!("{}{middle}{}", "ä".repeat(5_000), "z".repeat(500)));
+        }
+        let wanted = format!("log is …{}y{}…", "ä".repeat(BEFORE_DIFFERENCE), "z".repeat(SHOWN - BEFORE_DIFFERENCE - 1));
+        assert_eq!(verdicts.violation.unwrap().marks[1].text, wanted);
+    }
+
+    #[test]
+    fn values_beyond_the_memory_limit_are_still_compared_whole() {
+        let mut verdicts = ProtocolVerdicts::default();
+        let long = "a".repeat(AGREED_BYTES / 2);
+        for key in ["1", "2", "3", "3"] {
+            agree(&mut verdicts, 0, "raft", key, &long);
+        }
+        assert!(verdicts.violation.is_none() && verdicts.bytes < AGREED_BYTES + 2 * SHORT_VALUE);
+
+        agree(&mut verdicts, 0, "raft", "3", &long[..2 * SHORT_VALUE]);
+        assert!(verdicts.violation.is_some());
     }
 
     #[test]
@@ -183,7 +309,7 @@ mod tests {
     fn oldest_keys_are_forgotten_and_the_verdict_says_so() {
         let mut verdicts = ProtocolVerdicts::default();
         (0..=AGREED_KEYS).for_each(|key| agree(&mut verdicts, 0, "raft", &key.to_string(), "a"));
-        assert!(verdicts.claims.len() == AGREED_KEYS && lines(&verdicts)[0].1.contains("each compared until"));
+        assert!(verdicts.claims.len() == AGREED_KEYS && lines(&verdicts)[0].1.contains("each until"));
         agree(&mut verdicts, 0, "raft", "1", "b");
         assert_eq!(lines(&verdicts)[0].0, Verdict::Missed);
     }

@@ -2,6 +2,7 @@
 
 use super::TipStatus;
 use super::block_history::BlockHistory;
+use super::final_blocks::FinalBlock;
 use super::miners::Miners;
 use super::payments::{DoubleSpends, FeeWaits};
 use super::propagation::Propagation;
@@ -363,6 +364,10 @@ impl RunFacts {
             Event::Value { name, value } => self.values.set(index, name, value),
             Event::Agreed { .. } | Event::ProtocolFailed { .. } => {
                 self.verdicts.on_event(&event.event, index, event.at.since(self.start), &self.indices);
+            }
+            Event::Finalized { id, height } if is_honest => {
+                let block = FinalBlock { id: *id, height: *height, node: index, at: event.at.since(self.start) };
+                self.verdicts.on_final(block, &self.miners);
             }
             Event::MiningChanged { tries_per_second } => node.tries = tries_per_second.unwrap_or(0),
             Event::Payment { .. } | Event::DoubleSpend { .. } => {

@@ -89,6 +89,8 @@ pub enum AttackKind {
         /// Who runs the nodes. Nodes collude if this and all other keys are the same. Default: one operator runs all of them.
         operator: Option<String>,
     },
+    /// The node itself behaves, but its custom protocol may lie, so its tip and its final blocks needn't match those of the others.
+    Liar,
 }
 
 impl AttackKind {

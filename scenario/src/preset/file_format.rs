@@ -126,6 +126,11 @@ pub struct Preset {
     /// The expectations of a built-in preset that its changes have left without any nodes or time to check.
     #[serde(skip)]
     pub skipped_expectations: Vec<String>,
+    /// The name of the custom protocol that the preset is for. It then refuses to run without a protocol.
+    pub needs_protocol: Option<String>,
+    /// What its seed has drawn. The other fields have these values, so change the seed with [`Self::with_seed`].
+    #[serde(skip)]
+    pub draws: super::Draws,
 }
 
 /// The nodes `n0` and following. Those of groups come last.

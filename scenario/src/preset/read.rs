@@ -2,6 +2,7 @@
 
 use super::StagePanel;
 use super::document::{Checker, KeyValue, SpannedValue};
+use super::draw::{self, Choice, Draws};
 use super::file_format::{Nodes, Preset};
 use super::fit::{Adjustments, fit};
 use super::names::NodeNames;
@@ -15,7 +16,7 @@ use super::{
 use super::{changes, params};
 use crate::limits::MAX_NODE_NAME;
 use crate::topology::{NetworkFile, Region, Topology, TopologyTable, is_defined};
-use crate::values::toml_errors::{Diagnostic, Report, Span};
+use crate::values::toml_errors::{Diagnostic, Report, Span, whole};
 use crate::values::{LinkChange, Selection};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -25,6 +26,18 @@ use toml::de::DeTable;
 
 /// Parses a preset. Errors call its file `origin`. `changes` are lines of TOML that replace values of the file.
 pub(super) fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> Result<Preset, PresetError> {
+    let preset = read_with(name, origin, text, changes, Choice::OfOwnSeed)?;
+    // A wrong value must not wait for the seed that draws it. A sweep reads thousands of changed presets, which are spared this.
+    if changes.is_empty() {
+        for position in 0..preset.draws.longest_list() {
+            read_with(name, origin, text, changes, Choice::At(position))?;
+        }
+    }
+    Ok(preset)
+}
+
+/// The same with one `choice` of the values in `[draw]`.
+pub(super) fn read_with(name: &str, origin: &str, text: &str, changes: &[String], choice: Choice) -> Result<Preset, PresetError> {
     let (document, syntax) = DeTable::parse_recoverable(text);
     let mut document = document.into_inner();
     rename_keys(&mut document);
@@ -49,6 +62,14 @@ pub(super) fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> 
         changes::apply(&mut document, &changed, schema(), &report);
         report.add_syntax(change, &syntax);
     }
+
+    let lists = draw::take_lists(&mut document, text.len(), &report);
+    let own_seed = document.get("seed").and_then(|seed| whole(seed.get_ref())).unwrap_or_default();
+    let picks: Vec<_> = lists.iter().map(|list| list.pick(choice, own_seed)).collect();
+    for pick in &picks {
+        changes::apply(&mut document, &pick.change(), schema(), &report);
+    }
+
     // Users cannot edit a built-in preset, so its own entries give way to their changes.
     let is_built_in = BUILT_IN.iter().any(|(_, built_in)| *built_in == text);
     let mut adjustments = Adjustments::default();
@@ -64,6 +85,7 @@ pub(super) fn read(name: &str, origin: &str, text: &str, changes: &[String]) -> 
     if let Some(preset) = &mut preset {
         let source = format!("{text}\n{}", changes.join("\n"));
         params::keep_types(preset, &unchanged, &document, &source, &report);
+        preset.draws = Draws::new(&picks, origin, text, &source);
         if !adjustments.skipped.is_empty() {
             preset.skipped_expectations = skipped_expectations(&read(name, origin, text, &[])?, &unchanged, &adjustments);
         }
@@ -260,6 +282,8 @@ impl<'d, 'i> Reader<'d, 'i> {
             params,
             stage,
             skipped_expectations: Vec::new(),
+            needs_protocol: self.read("needs_protocol"),
+            draws: Draws::default(),
         };
         self.check_hash_rates(&preset);
         Some(preset)
@@ -286,7 +310,8 @@ impl<'d, 'i> Reader<'d, 'i> {
             | TimelineItem::Once { scene, .. }) = &item;
             table.get_ref().get("stage").into_iter().for_each(|written| self.check_stage(&scene.stage, written));
             let (at, fault, name, scene) = match item {
-                TimelineItem::Random { fault, name, scene } => {
+                TimelineItem::Random { enabled: false, .. } => continue,
+                TimelineItem::Random { fault, name, scene, .. } => {
                     let at = fault.at;
                     parts.random.push((fault, table));
                     (at, None, name, scene)

@@ -1,7 +1,7 @@
 //! The JSON schema of preset files, derived from the types in [`file_format`](super::file_format). Editors complete and check with it, and so
 //! do [`document`](super::document) and [`write`](super::write).
 
-use super::Preset;
+use super::{Preset, draw};
 use crate::values::units::Unit;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
@@ -38,6 +38,7 @@ pub(super) fn derived_schema() -> &'static Value {
         let mut schema = settings.into_generator().into_root_schema_for::<Preset>().to_value();
         schema["title"] = json!("Rumormill preset");
         simplify(&mut schema);
+        schema["properties"][draw::TABLE] = draw::schema();
         schema
     });
     &SCHEMA

@@ -130,6 +130,10 @@ fn is_false(value: &bool) -> bool {
     !value
 }
 
+fn is_enabled_by_default() -> bool {
+    true
+}
+
 /// An entry without any time is one that needs `at`. Serde tries the variants in their order, and so needs the other one.
 fn once_first(schema: &mut Schema) {
     if let Some(variants) = schema.get_mut("anyOf").and_then(|variants| variants.as_array_mut()) {
@@ -155,6 +159,9 @@ pub(crate) enum TimelineItem {
     Random {
         #[serde(flatten)]
         fault: RandomFault,
+        /// If false, the entry is ignored. With `[draw]`, that turns a fault on for only some seeds.
+        #[serde(default = "is_enabled_by_default")]
+        enabled: bool,
         /// What `after` and `before` of other entries call this one.
         name: Option<String>,
         #[serde(flatten)]

@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 use std::time::Duration;
 
 impl Preset {
-    /// The preset as a TOML file. Parsing it gives the same preset, except for its name.
+    /// The preset as a TOML file. Parsing it gives the same preset, except for its name. Drawn values become fixed ones.
     pub fn to_toml(&self) -> String {
         let mut preset = self.clone();
         preset.nodes.count -= preset.nodes.groups.iter().map(|group| group.count).sum::<u32>();
@@ -413,7 +413,7 @@ mod tests {
                         reward: blocks,
                     }).collect(),
                 };
-            let mut preset = Preset { skipped_expectations: Vec::new(), stage: stage(), headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
+            let mut preset = Preset { skipped_expectations: Vec::new(), needs_protocol: push.then(|| "raft".to_owned()), draws: Default::default(), stage: stage(), headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
                 name: "mine".to_owned(),
@@ -483,7 +483,7 @@ mod tests {
     #[test]
     fn built_in_presets_round_trip() {
         for (name, _) in BUILT_IN {
-            let preset = Preset::find(name).unwrap();
+            let preset = Preset { draws: Default::default(), ..Preset::find(name).unwrap() };
             let text = preset.to_toml();
             assert_eq!(Preset::parse(name, &text).unwrap_or_else(|error| panic!("{error}\n{text}")), preset);
         }

@@ -31,6 +31,8 @@ impl Report<'_> {
             headings: facts.story.iter().filter_map(heading).collect(),
             preset_file: Some(portable_text(preset).lines().map(str::to_owned).collect()),
             skipped_expectations: preset.skipped_expectations.clone(),
+            nothing_checked: self.has_checked_nothing(),
+            drawn: preset.draws.drawn().to_vec(),
             ..RunReport::measured(plan, outcome, facts)
         }
     }
@@ -63,7 +65,7 @@ impl RunReport {
             faults: Some(facts.faults.iter().map(fault).collect()),
             spread: Some(facts.median_spread().into_iter().collect()),
             tree: Some(facts.block_history.tree(&facts.tips())),
-            failure: facts.verdicts.failures().next().map(|failure| failure.text.clone()),
+            failure: facts.verdicts.failures().chain(&facts.failures).next().map(|failure| failure.text.clone()),
             failure_details: facts.verdicts.failures().flat_map(|failure| failure.details.lines()).map(str::to_owned).collect(),
             sequence: facts.sequence.as_ref().map(last_moments).filter(|rows| !rows.is_empty()),
             ..Self::default()

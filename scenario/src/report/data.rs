@@ -67,7 +67,7 @@ pub struct RunReport {
     /// The name of each node of a class.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub names: Option<Vec<String>>,
-    /// The violated agreement, or the error of a protocol, that has ended the run.
+    /// Why the run has failed: the violation or the error that has ended it, or else the first missed expectation or the disagreement.
     pub failure: Option<String>,
     /// Further lines about an error, such as its traceback.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -78,6 +78,11 @@ pub struct RunReport {
     /// The expectations of a built-in preset that `set` has left without any nodes or time to check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub skipped_expectations: Vec<String>,
+    /// See [`Report::has_checked_nothing`](super::Report::has_checked_nothing).
+    pub nothing_checked: bool,
+    /// The values that the seed drew.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub drawn: Vec<String>,
 }
 
 /// Reports write verdicts in lowercase, unlike recordings.

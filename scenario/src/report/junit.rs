@@ -1,54 +1,96 @@
 //! The expectations of a run as JUnit XML, for continuous integration.
 
-use super::Report;
+use super::{NOTHING_CHECKED, Report};
 use crate::state::model::{ExpectationLine, Verdict};
 use std::time::Duration;
+
+const DECLARATION: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
 
 impl Report<'_> {
     /// A test suite with a case for each expectation, and one for the nodes' agreement if that decides.
     pub fn junit(&self) -> String {
+        format!("{DECLARATION}{}", self.junit_suite(&self.preset.name))
+    }
+
+    /// The same under another name, as a part of [`junit_of_suites`].
+    pub fn junit_suite(&self, name: &str) -> String {
         let outcome = self.outcome;
-        let agreement = ExpectationLine {
-            text: "the nodes agree at the end".to_owned(),
-            verdict: self.outcome.verdict(),
-            measured: outcome.tips.to_string(),
-        };
-        let is_missed = outcome.count(Verdict::Missed) == 0 && outcome.has_failed();
-        let agreement = Some(agreement).filter(|_| is_missed || outcome.lines.is_empty());
-        let left_out: Vec<_> = self.preset.skipped_expectations.iter().map(|text| skipped_line(text)).collect();
-        let lines: Vec<_> = outcome.lines.iter().chain(&agreement).chain(&left_out).collect();
+        let name = escape_xml(name);
+        let lines = self.junit_lines();
         let count = |verdict| lines.iter().filter(|line| line.verdict == verdict).count();
         let (tests, failures, skipped) = (lines.len(), count(Verdict::Missed), count(Verdict::Pending));
-        let name = escape_xml(&self.preset.name);
         let time = outcome.elapsed.as_secs_f64();
+
+        let mut properties = property("seed", &self.preset.seed.to_string()) + &property("engine", self.preset.engine.into_str());
+        if let Some(hash) = outcome.trace_hash {
+            properties += &property("trace", &hash.to_string());
+        }
+        if let drawn @ [_, ..] = self.preset.draws.drawn() {
+            properties += &property("drawn", &drawn.join(", "));
+        }
+
         // An expectation takes as long as its verdict.
         let times = outcome.decided.iter().map(|at| at.unwrap_or(outcome.elapsed)).chain(std::iter::repeat(outcome.elapsed));
-        let trace = outcome.trace_hash.map(|hash| ("trace", hash.to_string()));
-        let properties = [("seed", self.preset.seed.to_string()), ("engine", self.preset.engine.into_str().to_owned())];
-        let property =
-            |(key, value): (&str, String)| format!("    <property name=\"{key}\" value=\"{}\"/>\n", escape_xml(&value));
-        let properties: String = properties.into_iter().chain(trace).map(property).collect();
-        let case = |(line, time): (&ExpectationLine, Duration)| {
-            let time = time.as_secs_f64();
-            let (text, measured) = (escape_xml(&line.text), escape_xml(&line.measured));
-            let error = self.facts.verdicts.error().filter(|error| error.text == line.measured);
-            let result = match line.verdict {
-                Verdict::Missed if let Some(error) = error => {
-                    format!("<failure message=\"{measured}\">{}</failure>", escape_xml(&error.details))
-                }
-                Verdict::Met => format!("<system-out>{measured}</system-out>"),
-                Verdict::Missed => format!("<failure message=\"{measured}\"/>"),
-                Verdict::Pending | Verdict::Ungraded => format!("<skipped message=\"not decided: {measured}\"/>"),
-            };
-            format!("  <testcase classname=\"rumormill.{name}\" name=\"{text}\" time=\"{time:.3}\">{result}</testcase>\n")
-        };
-        let cases: String = lines.iter().copied().zip(times).map(case).collect();
+        let cases: String = lines.iter().zip(times).map(|(line, time)| self.junit_case(&name, line, time)).collect();
         format!(
-            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-             <testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"0\" skipped=\"{skipped}\" time=\"{time:.3}\">\n  \
+            "<testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"0\" skipped=\"{skipped}\" time=\"{time:.3}\">\n  \
              <properties>\n{properties}  </properties>\n{cases}</testsuite>\n"
         )
     }
+
+    fn junit_lines(&self) -> Vec<ExpectationLine> {
+        let outcome = self.outcome;
+        let mut lines = outcome.lines.clone();
+        if lines.is_empty() || outcome.count(Verdict::Missed) == 0 && outcome.has_failed() {
+            let text = "the nodes agree at the end".to_owned();
+            lines.push(ExpectationLine { text, verdict: outcome.verdict(), measured: outcome.tips.to_string() });
+        }
+        if self.has_checked_nothing() {
+            for line in lines.iter_mut().filter(|line| line.verdict == Verdict::Met) {
+                line.verdict = Verdict::Pending;
+                NOTHING_CHECKED.clone_into(&mut line.measured);
+            }
+        }
+        lines.extend(self.preset.skipped_expectations.iter().map(|text| skipped_line(text)));
+        lines
+    }
+
+    /// `suite` is escaped already.
+    fn junit_case(&self, suite: &str, line: &ExpectationLine, time: Duration) -> String {
+        let text = escape_xml(&line.text);
+        let measured = escape_xml(&line.measured);
+        let error = self.facts.verdicts.error().filter(|error| error.text == line.measured);
+        let result = match line.verdict {
+            Verdict::Missed if let Some(error) = error => {
+                format!("<failure message=\"{measured}\">{}</failure>", escape_xml(&error.details))
+            }
+            Verdict::Met => format!("<system-out>{measured}</system-out>"),
+            Verdict::Missed => format!("<failure message=\"{measured}\"/>"),
+            Verdict::Pending | Verdict::Ungraded => format!("<skipped message=\"not decided: {measured}\"/>"),
+        };
+        let time = time.as_secs_f64();
+        format!("  <testcase classname=\"rumormill.{suite}\" name=\"{text}\" time=\"{time:.3}\">{result}</testcase>\n")
+    }
+}
+
+/// A file with several test suites.
+pub fn junit_of_suites(suites: &[String]) -> String {
+    format!("{DECLARATION}<testsuites>\n{}</testsuites>\n", suites.concat())
+}
+
+/// The suite of a run that has no result for this `reason`. In JUnit's terms that is an error, not a failure.
+pub fn junit_suite_without_result(name: &str, reason: &str) -> String {
+    let name = escape_xml(name);
+    let reason = escape_xml(reason);
+    format!(
+        "<testsuite name=\"{name}\" tests=\"1\" failures=\"0\" errors=\"1\" skipped=\"0\" time=\"0.000\">\n  \
+         <testcase classname=\"rumormill.{name}\" name=\"the run has a result\" time=\"0.000\"><error message=\"{reason}\"/></testcase>\n\
+         </testsuite>\n"
+    )
+}
+
+fn property(key: &str, value: &str) -> String {
+    format!("    <property name=\"{key}\" value=\"{}\"/>\n", escape_xml(value))
 }
 
 fn skipped_line(text: &str) -> ExpectationLine {

@@ -32,14 +32,16 @@ pub use dot::to_dot;
 pub(crate) use html::html_page;
 pub use html::to_html;
 pub use json::{ReadError, from_json, from_json_with, to_json};
+pub use junit::{junit_of_suites, junit_suite_without_result};
 pub use load::load_limits;
 pub use runs_csv::{ABSENT_EVENTS, csv_cells, csv_line, text_cell, to_csv};
 pub use sequence::DiagramRow;
-pub use text::{format_build, format_expectation};
+pub use text::{NOTHING_CHECKED, format_build, format_expectation};
 pub use version::COMMIT;
 
 use crate::measure::{Outcome, RunFacts};
 use crate::preset::{Plan, Preset};
+use crate::state::model::Verdict;
 
 /// A run that has ended.
 pub struct Report<'a> {
@@ -53,5 +55,14 @@ impl Report<'_> {
     /// Whether the run has neither miners nor blocks, so that there is nothing to say about its chain.
     pub fn is_chainless(&self) -> bool {
         !self.plan.mines && self.facts.heights().all(|height| height == 0)
+    }
+
+    /// Whether the run has passed only because nothing could have failed it: no expectation was met, no claim or final block was
+    /// compared, and the tips of the nodes had no say.
+    pub fn has_checked_nothing(&self) -> bool {
+        let Outcome { lines, .. } = self.outcome;
+        let has_met_any = lines.iter().take(self.plan.expectations.len()).any(|line| line.verdict == Verdict::Met);
+        let has_compared_tips = !self.is_chainless() && (lines.is_empty() || self.outcome.count(Verdict::Pending) > 0);
+        self.outcome.verdict() == Verdict::Met && !has_met_any && !has_compared_tips && !self.facts.verdicts.has_compared()
     }
 }

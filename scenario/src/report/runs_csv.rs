@@ -35,7 +35,7 @@ pub fn csv_cells(report: &impl Serialize) -> Vec<(String, String)> {
                 let prefix = if name.is_empty() || name == "figures" { String::new() } else { format!("{name}_") };
                 (prefix + &field.replace('-', "_"), value)
             })),
-            Value::Array(changes) if name == "set" => {
+            Value::Array(changes) if name == "set" || name == "drawn" => {
                 cells.push((name, text_cell(&changes.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("; "))));
             }
             Value::Array(_) => {}

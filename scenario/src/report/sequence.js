@@ -1,4 +1,4 @@
-/** @typedef {{ time: string, kind: string, nodes: string[], text: string, details: string[] }} DiagramRow */
+/** @typedef {{ time: string, kind: string, nodes: string[], text: string, details: string[], deliveries?: string[] }} DiagramRow */
 
 /**
  * A sequence diagram: a column for each node, and a row for each message or mark. A row opens with its details.
@@ -9,8 +9,9 @@
  */
 export function sequence(rows, element, color) {
   const mostColumns = 12;
-  // Of many nodes, those that took part last are the ones around the failure.
-  const latest = new Set(rows.toReversed().flatMap((row) => row.nodes));
+  // Of many nodes, those of the failure come first, and then those that took part last.
+  const claims = rows.filter((row) => row.kind === "evidence");
+  const latest = new Set([...claims, ...rows.toReversed()].flatMap((row) => row.nodes));
   const names = [...latest].slice(0, mostColumns).sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
   /** @param {string} name @returns {number} The place of its line, in percent of the width. */
   const x = (name) => names.length === 1 ? 50 : 12 + (76 * names.indexOf(name)) / (names.length - 1);
@@ -23,7 +24,7 @@ export function sequence(rows, element, color) {
   const around = (name) => `left:${x(name)}%;translate:clamp(-${x(name)}cqw, -50%, ${100 - x(name)}cqw - 100%)`;
 
   /** @param {DiagramRow} row @returns {Element[]} */
-  function parts({ kind, nodes: [first, ...others], text }) {
+  function parts({ kind, nodes: [first, ...others], text, deliveries }) {
     if (first === undefined) return [span(`across ${kind}-row`, "", kind === "failure" ? `✗ ${text}` : text)];
     const isMessage = ["message", "lost", "under-way", "late"].includes(kind);
     if (!isMessage) return [span(`chip ${kind}`, `${around(first)};${kind === "values" ? tint(first) : ""}`, text)];
@@ -35,8 +36,10 @@ export function sequence(rows, element, color) {
     const [from, to] = [Math.min, Math.max].map((end) => end(...[first, ...ends].map(x)));
     const heads = ends.map((name) => {
       const [side, symbol] = x(name) > x(first) ? ["-100%", "▶▷"] : ["0", "◀◁"];
-      const head = kind === "lost" ? "✗" : symbol[Number(kind === "under-way")];
-      return span(`head ${kind}`, `left:${x(name)}%;translate:${side};${kind === "lost" ? "" : tint(first)}`, head);
+      // Reports of earlier versions have one fate for all receivers.
+      const fate = deliveries?.[others.indexOf(name)] ?? kind;
+      const head = fate === "lost" ? "✗" : symbol[Number(fate === "under-way")];
+      return span(`head ${fate}`, `left:${x(name)}%;translate:${side};${fate === "lost" ? "" : tint(first)}`, head);
     });
     const place = x(first) === to ? `right:${100 - to}%;max-width:${to}%` : `left:${x(first)}%;max-width:${100 - x(first)}%`;
     return [span(`arrow ${kind}`, `left:${from}%;width:${to - from}%;${tint(first)}`), span("label", place, text), ...heads];

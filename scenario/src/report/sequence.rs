@@ -1,11 +1,13 @@
 //! The last moments of a failed run, as the rows of a sequence diagram that the page draws.
 
-use crate::state::model::{Mark, Sequence, SequenceEntry, SequenceRow};
+use crate::state::model::{Delivery, Mark, Sequence, SequenceEntry, SequenceRow};
 use crate::values::format;
 use serde::{Deserialize, Serialize};
 
 /// Some screens of a browser, and several seconds of a small cluster.
 const ROWS: usize = 200;
+/// The rows that lead up to an earlier claim.
+const BEFORE_CLAIM: usize = 30;
 
 /// A row of a sequence diagram.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,16 +16,21 @@ const ROWS: usize = 200;
 pub struct DiagramRow {
     /// In seconds: `4.318`.
     pub time: String,
-    /// `message`, `lost`, `under-way`, `late`, `values`, `restart`, `report`, `down`, `evidence`, `link`, `fault` or `failure`.
+    /// `message`, `lost`, `under-way`, `late`, `values`, `restart`, `report`, `down`, `evidence`, `link`, `fault`, `gap` or `failure`.
     pub kind: String,
     /// The node of a mark, or the sender of a message and then its receivers.
     pub nodes: Vec<String>,
     pub text: String,
     /// The data and the times of a message, or a traceback, and then the values of its nodes.
     pub details: Vec<String>,
+    /// For each receiver of a message: `arrived`, `under-way` or `lost`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub deliveries: Vec<String>,
 }
 
 /// The rows up to the first failure of a protocol, or else up to the first failure, without repeated messages. Empty without a failure.
+///
+/// Of the earlier part of the run, it has the faults, and the conflicting claims with what has led to them.
 pub(super) fn last_moments(sequence: &Sequence) -> Vec<DiagramRow> {
     let failures = sequence.rows.iter().enumerate().filter_map(|(position, row)| match &row.entry {
         SequenceEntry::Failure(failure) => Some((!failure.is_of_protocol(), position)),
@@ -32,7 +39,38 @@ pub(super) fn last_moments(sequence: &Sequence) -> Vec<DiagramRow> {
     let Some((_, last)) = failures.min() else { return Vec::new() };
     let repeats = sequence.repeats();
     let shown: Vec<_> = (0..=last).filter(|position| !repeats[*position]).collect();
-    shown[shown.len().saturating_sub(ROWS)..].iter().map(|position| row(sequence, *position)).collect()
+
+    let mut is_detailed = vec![false; shown.len()];
+    is_detailed[shown.len().saturating_sub(ROWS)..].fill(true);
+    for (index, position) in shown.iter().enumerate() {
+        if matches!(sequence.rows[*position].entry, SequenceEntry::Mark { mark: Mark::Evidence(_), .. }) {
+            is_detailed[index.saturating_sub(BEFORE_CLAIM)..=index].fill(true);
+        }
+    }
+
+    let mut rows = Vec::new();
+    let mut was_detailed = true;
+    for (position, is_detailed) in shown.into_iter().zip(is_detailed) {
+        if is_detailed != was_detailed {
+            let text = if is_detailed { "everything is shown from here on" } else { "only faults are shown from here on" };
+            let time = format::seconds(sequence.rows[position].at);
+            rows.push(DiagramRow { time, kind: "gap".to_owned(), text: text.to_owned(), ..DiagramRow::default() });
+            was_detailed = is_detailed;
+        }
+        if is_detailed || matches!(sequence.rows[position].entry, SequenceEntry::Fault(_)) {
+            rows.push(row(sequence, position));
+        }
+    }
+    rows
+}
+
+fn delivery_name(delivery: Delivery) -> String {
+    match delivery {
+        Delivery::Arrived => "arrived",
+        Delivery::UnderWay => "under-way",
+        Delivery::Lost => "lost",
+    }
+    .to_owned()
 }
 
 fn row(sequence: &Sequence, position: usize) -> DiagramRow {
@@ -41,6 +79,7 @@ fn row(sequence: &Sequence, position: usize) -> DiagramRow {
         SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
             let kind = match entry {
                 SequenceEntry::Arrival(_) => "late",
+                _ if !message.copies.is_empty() => "message",
                 _ if message.loss.is_some() => "lost",
                 _ if message.is_under_way() => "under-way",
                 _ => "message",
@@ -54,7 +93,8 @@ fn row(sequence: &Sequence, position: usize) -> DiagramRow {
         SequenceEntry::Mark { mark: Mark::Down(_), .. } => ("down", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Evidence(_), .. } => ("evidence", Vec::new()),
         SequenceEntry::Mark { mark: Mark::Link { .. }, .. } => ("link", Vec::new()),
-        SequenceEntry::Fault(_) | SequenceEntry::Gap(_) => ("fault", Vec::new()),
+        SequenceEntry::Fault(_) => ("fault", Vec::new()),
+        SequenceEntry::Gap(_) => ("gap", Vec::new()),
         SequenceEntry::Failure(failure) => ("failure", failure.details.lines().map(str::to_owned).collect()),
     };
     let nodes: Vec<_> = entry.nodes().cloned().collect();
@@ -72,5 +112,33 @@ fn row(sequence: &Sequence, position: usize) -> DiagramRow {
         nodes,
         text: format!("{label} {data}").trim_end().to_owned(),
         details,
+        deliveries: entry.message().into_iter().flat_map(|it| it.deliveries()).map(|(_, it)| delivery_name(it)).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::RunEvent;
+    use crate::state::model::LogLevel;
+    use crate::testing::run::Run;
+
+    #[test]
+    fn early_claims_and_faults_are_included() {
+        let mut run = Run::new(2);
+        let fault = RunEvent::Log { level: LogLevel::Warn, node: None, target: "faults".to_owned(), text: "kill n1".to_owned() };
+        for term in 1..=1_000_u64 {
+            run.value(term, 0, "term", term);
+            if term == 300 {
+                run.apply(term, fault.clone());
+            }
+        }
+        run.violation(1_000, [(100, 0), (1_000, 1)]);
+
+        let rows = last_moments(run.snapshot(1_000).sequence.as_ref().unwrap());
+        let mut kinds: Vec<_> = rows.iter().map(|row| &*row.kind).collect();
+        kinds.dedup();
+        assert_eq!(kinds, ["gap", "values", "evidence", "gap", "fault", "gap", "values", "evidence", "failure"]);
+        assert!(rows.len() < ROWS + BEFORE_CLAIM + 10);
     }
 }

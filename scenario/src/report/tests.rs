@@ -204,8 +204,9 @@ fn all_fields_are_documented() {
             [""; 0],
             "not in the section {name:?} of docs/reference/reports.md"
         );
-        // A short run leaves out no blocks.
-        let unknown = documented.difference(&actual).filter(|field| !["first", "last", "lost"].contains(&field.as_str()));
+        // A short run leaves out no blocks, and this preset draws nothing.
+        let unknown =
+            documented.difference(&actual).filter(|field| !["first", "last", "lost", "drawn"].contains(&field.as_str()));
         assert_eq!(unknown.collect::<Vec<_>>(), [""; 0], "reports have no such fields in {name:?}");
     }
     // Small objects are described in the rows of their names.

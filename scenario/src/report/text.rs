@@ -15,6 +15,10 @@ const MAX_TEXT_LINKS: usize = 12;
 /// A link is listed if its round trip differs from the configured one by more than a tenth and this time, which hosts add.
 const LINK_TOLERANCE: Duration = Duration::from_millis(5);
 
+/// What to tell the user of a run that [has checked nothing](Report::has_checked_nothing).
+pub const NOTHING_CHECKED: &str =
+    "nothing was checked. Add an expectation to the preset, or have the nodes call `agree` with the same key";
+
 /// One expectation as a line of text.
 pub fn format_expectation(line: &ExpectationLine) -> String {
     let verdict = match line.verdict {
@@ -41,6 +45,15 @@ impl Report<'_> {
         }
         for expectation in &self.preset.skipped_expectations {
             let _ = writeln!(text, "skipped: {expectation}");
+        }
+        if self.has_checked_nothing() {
+            let _ = writeln!(text, "WARNING: {NOTHING_CHECKED}");
+        }
+        // There is no line for them then.
+        if let Some(compared) = self.facts.verdicts.compared_blocks()
+            && self.outcome.lines.is_empty()
+        {
+            let _ = writeln!(text, "{compared}");
         }
         let Traffic { messages, bytes, duplicates, deliveries } = self.facts.traffic;
         let nodes = match self.plan.count {
@@ -116,6 +129,9 @@ impl Report<'_> {
         if let more @ 1.. = links.len().saturating_sub(MAX_TEXT_LINKS) {
             let _ = writeln!(text, "and {more} more links that differ, which a report lists");
         }
+        if let drawn @ [_, ..] = self.preset.draws.drawn() {
+            let _ = writeln!(text, "drawn: {}", drawn.join(", "));
+        }
         let _ = writeln!(text, "{}", format_build(env!("CARGO_PKG_VERSION"), COMMIT));
         let _ = write!(text, "seed {}, {}", self.preset.seed, self.preset.engine.into_str());
         if let Some(hash) = self.outcome.trace_hash {
@@ -129,6 +145,10 @@ impl Report<'_> {
         if let Some(failure) = self.facts.verdicts.failures().next() {
             return format!("seed {}: {}; {}", self.preset.seed, Verdict::Missed.into_str(), failure.text);
         }
+        if self.has_checked_nothing() {
+            return format!("seed {}: {}, but nothing was checked", self.preset.seed, Verdict::Met.into_str());
+        }
+
         let (met, all) = (self.outcome.count(Verdict::Met), self.outcome.lines.len());
         let pending = match self.outcome.count(Verdict::Pending) {
             0 => String::new(),
@@ -144,7 +164,9 @@ impl Report<'_> {
             Some(failure) => format!("; {}", failure.text),
             None => String::new(),
         };
-        format!("seed {}: {verdict}, {met} of {all} expectations met{pending}{skipped}{standing}", self.preset.seed)
+        let compared = [self.facts.verdicts.compared_keys(), self.facts.verdicts.compared_blocks()];
+        let compared: String = compared.iter().flatten().map(|text| format!("; {text}")).collect();
+        format!("seed {}: {verdict}, {met} of {all} expectations met{pending}{skipped}{standing}{compared}", self.preset.seed)
     }
 }
 

@@ -155,6 +155,8 @@ pub(super) const EXCESSIVE_FEE_FACTOR: u64 = 10;
 /// Rows of the sequence diagram, and bytes of their data: most of a minute of a small cluster. Each kept snapshot can have other ones.
 pub(super) const SEQUENCE_ROWS: usize = 2_048;
 pub(super) const SEQUENCE_BYTES: usize = 256 << 10;
+/// Beginnings and ends of faults that are kept from before those rows, to be shown with a failure.
+pub(super) const SEQUENCE_FAULTS: usize = 1_000;
 /// Reports of protocols that are kept beside those rows.
 pub(super) const SEQUENCE_REPORTS: usize = 200;
 /// Names of protocols, and of their values. Recordings can contain anything.

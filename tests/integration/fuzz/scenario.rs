@@ -99,6 +99,8 @@ impl Scenario {
         let honest = Selection::of_nodes(self.honest_nodes());
         let end = self.duration + GRACE;
         let mut preset = Preset {
+            draws: Default::default(),
+            needs_protocol: None,
             skipped_expectations: Vec::new(),
             params: Default::default(),
             headline: None,

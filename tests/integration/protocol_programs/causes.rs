@@ -34,6 +34,11 @@ fn violation_is_shrunk_to_its_cause_and_the_printed_command_repeats_it() {
     let lines = ["  2.000 restart n1", r#"the run has failed: starts of n1 is "one" on n1 at 0s, but "more" on n1 at 2s"#];
     assert!(code == Some(1) && lines.iter().all(|line| played.contains(line)), "{played}");
 
+    let search = "Repeat the whole search:\n  rumormill cluster test.toml --protocol 'sh test.sh' --headless --seeds 1..20\n";
+    assert!(output.contains(search), "{output}");
+    let (code, _, errors) = folder.run("cluster test-shrunk.toml --headless");
+    assert!(code == Some(2) && errors.contains("needs the protocol \"test\""), "{errors}");
+
     let (_, again, _) = folder.run(&format!("{command} --shrink"));
     assert!(
         again.contains("test-shrunk-2.toml") && folder.read("test-shrunk-2.toml").contains("Test (shrunk to 1 fault)\""),
@@ -66,6 +71,53 @@ fn missed_expectation_is_shrunk_without_a_protocol() {
     assert_eq!((code, &*output), (Some(0), "2 runs without a failure, so there is nothing to shrink\n"));
     let (code, _, errors) = folder.run("cluster test.toml --engine sockets --shrink");
     assert!(code == Some(2) && errors.contains("Use --engine simulation"), "{errors}");
+}
+
+#[test]
+fn shrinking_keeps_the_script_of_an_expectation_and_what_was_drawn() {
+    let preset = "timeline = [{ at = '2s', fault = { kill = 'n1', for = '7s' } }, \
+                              { every = '1s', fault = { latency = '5ms', for = '1s' } }]\n\
+                  expect = [{ what = 'connected', nodes = 'n0', at_most = 0, by = '8s' }]\ndraw.links.latency = ['7ms']";
+    let folder = Folder::new(preset, "");
+    let (code, output, errors) = folder.run("cluster test.toml --shrink");
+    assert!(code == Some(1) && output.contains("It keeps 1 scripted fault"), "{output}{errors}");
+    assert_eq!(faults(&output), ["2s: kill n1 for 7s"]);
+
+    let saved = folder.read("test-shrunk.toml");
+    assert!(saved.contains("latency = \"7ms\"") && !saved.contains("draw"), "{saved}");
+}
+
+#[test]
+fn value_that_was_never_set_is_another_failure() {
+    // Only a node that has restarted sets the value, and it is too low.
+    let program = r#"*'"start"'*'"seen"'*) echo '{"do":"set","name":"round","value":1}' ;;
+*'"start"'*) echo '{"do":"store","key":"seen","value":1}' ;;"#;
+    let preset = "timeline = [{ every = '1s', until = '8s', fault = { restart = 'n0' } }]\n\
+                  expect = [{ what = 'value', name = 'round', nodes = 'n0', at_least = 2 }]";
+    let (_, output, errors) = Folder::new(preset, program).cluster("--shrink");
+    assert!(faults(&output).len() == 1 && !output.contains("no protocol has set it"), "{output}{errors}");
+}
+
+#[test]
+fn shrinking_makes_no_passing_run_fail() {
+    // A shortened run leaves this undecided.
+    let later = "timeline = [{ at = '5s', fault = { restart = 'n0' } }]\n\
+                 expect = [{ what = 'events', kind = 'started', nodes = 'n0', at_least = 2 }]";
+    let (code, output, _) = Folder::new(later, "").run("cluster test.toml --duration 2s --shrink");
+    assert_eq!(code, Some(0), "{output}");
+
+    // Most seeds have that many restarts, but none without its random faults.
+    let counted = "timeline = [{ every = '2s', fault = { restart = 'n0' } }]\n\
+                   expect = [{ what = 'events', kind = 'started', nodes = 'n0', at_least = 6 }]";
+    let (_, output, _) = Folder::new(counted, "").run("cluster test.toml --seeds 1..20 --shrink");
+    assert!(output.contains("It keeps all faults") && !faults(&output).is_empty(), "{output}");
+}
+
+#[test]
+fn program_that_is_not_deterministic_is_exposed() {
+    let counts_runs = r#"*'"start"'*) echo >>runs; echo '{"do":"agree","key":"k","value":'$(wc -l <runs)'}' ;;"#;
+    let (code, output, errors) = Folder::new("", counts_runs).cluster("--shrink");
+    assert!(code == Some(1) && output.contains("isn't deterministic") && !output.contains("It is minimal"), "{output}{errors}");
 }
 
 #[test]

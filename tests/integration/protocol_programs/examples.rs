@@ -69,16 +69,46 @@ run(Counter)";
 
 #[test]
 #[ignore = "needs Python"]
-fn raft_fails_only_with_a_planted_bug() {
+fn chaos_fails_raft_only_with_a_bug() {
     let folder = example("raft");
-    for (bug, seed, violation) in [(1, 7, "the leader of term"), (2, 35, "entry"), (3, 8, "entry")] {
-        let run =
-            |bug| folder.run(&format!("cluster mine.toml --protocol 'python3 mine.py' --seeds {seed} --set params.bug={bug}"));
-        let (code, output, errors) = run(bug);
+    let counts_old_votes =
+        folder.read("mine.py").replace("if term == self.term and", "if kind == \"vote\" or term == self.term and");
+    fs::write(folder.0.path().join("stale.py"), counts_old_votes).unwrap();
+
+    for (program, bug, seed, violation) in [
+        ("mine", 1, 44, "the leader of term"),
+        ("mine", 2, 2, "entry"),
+        ("mine", 3, 19, "entry"),
+        ("stale", 0, 9, "the leader of term"),
+    ] {
+        let run = |program, bug| {
+            folder.run(&format!("cluster chaos --protocol 'python3 {program}.py' --seeds {seed} --set params.bug={bug}"))
+        };
+        let (code, output, errors) = run(program, bug);
         assert!(code == Some(1) && output.starts_with(&format!("seed {seed}: missed; {violation} ")), "{bug}: {output}{errors}");
-        let (code, output, errors) = run(0);
+        let (code, output, errors) = run("mine", 0);
         assert_eq!((code, &*errors), (Some(0), ""), "{output}");
     }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn raft_compacts_its_log() {
+    // The whole log would exceed the limit of a stored value.
+    let settings = "--set timeline=[] --set links.loss=0 --set params.commands_per_second=250 --set params.batch=50";
+    let (code, output, errors) = example("raft")
+        .run(&format!("cluster mine.toml --protocol 'python3 mine.py' --seeds 1 {settings} --set expect.0.at_least=10000"));
+    assert_eq!(code, Some(0), "{output}{errors}");
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn validators_fail_without_their_height_rule() {
+    let folder = example("validators");
+    fs::write(folder.0.path().join("mine.py"), folder.read("mine.py").replace(" and block.height >= last[\"height\"]", ""))
+        .unwrap();
+    let (code, output, errors) = folder.run("cluster mine.toml --protocol 'python3 mine.py' --headless");
+    assert!(code == Some(1) && output.contains("MISSED: setbacks"), "{output}{errors}");
 }
 
 #[test]

@@ -23,7 +23,10 @@ fn agreement_is_a_verdict() {
     let agrees = r#"*'"start"'*) n=$((n + 1)); [ $n = 2 ] && v='{"b":1.0,"a":2}' || v='{"a":2, "b":1}'
 echo '{"do":"agree","key":"k","value":'"$v}" ;;"#;
     let (code, output, errors) = Folder::new("", agrees).cluster("");
-    assert!(code == Some(0) && output.contains("met: the nodes agree on the value of each key (1 key)"), "{output}{errors}");
+    assert!(
+        code == Some(0) && output.contains("met: the nodes agree on the value of each key (1 key, 1 compared"),
+        "{output}{errors}"
+    );
 
     let changes = r#"*'"timer"'*) echo '{"do":"agree","key":"k","value":18446744073709551617}' ;;
 *'"n1"'*) echo '{"do":"agree","key":"k","value":18446744073709551616}'; echo '{"do":"timer","after":2,"name":"a"}' ;;"#;
@@ -68,7 +71,7 @@ fn error_of_a_program_ends_only_its_run() {
     let (code, _, errors) = folder.run("sweep test.toml --protocol 'sh test.sh' --seeds 7..9 --jobs 1 --out runs.csv");
     assert!(code == Some(1) && errors.contains("--seed 8 --protocol 'sh test.sh'"), "{errors}");
     let results = folder.read("runs.csv");
-    assert_eq!(results.lines().map(|row| row.rsplit(',').next().unwrap()).collect::<Vec<_>>(), ["failure", "", failure, ""]);
+    assert_eq!(results.lines().map(|row| row.rsplit(',').nth(1).unwrap()).collect::<Vec<_>>(), ["failure", "", failure, ""]);
 
     assert_eq!(folder.cluster("--seed 8 --record run.jsonl --junit junit.xml").0, Some(1));
     assert!(folder.read("junit.xml").contains("| two leaders") && folder.read("run.jsonl").contains("| two leaders"));

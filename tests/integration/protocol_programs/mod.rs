@@ -5,7 +5,9 @@
 mod causes;
 mod examples;
 mod failures;
+mod interruptions;
 mod python;
+mod verdicts;
 
 use crate::common::{TestNodes, rumormill, run};
 use serde_json::Value;

@@ -135,6 +135,7 @@ pub(crate) fn main_actions(mode: InputMode, snapshot: &Snapshot, shows_diagram: 
             Up,
             Down,
             Enter,
+            NextCause,
             NextKind,
             Columns,
             Filter,
@@ -294,6 +295,9 @@ static TABLE: &[KeyBinding] = &[
         .views(&[ViewId::Messages])
         .help("Shows only messages of the next kind; after the last kind, all messages. In a diagram, chooses the kinds to hide"),
     bind(Action::Columns, "nodes", &[ch('|')]).views(&[ViewId::Messages]).help("Chooses the nodes of the diagram"),
+    bind(Action::NextCause, "next cause", &[ch('n')])
+        .views(&[ViewId::Messages])
+        .help("In the diagram of a protocol, jumps to each of the conflicting claims, and then back through the faults"),
     hint(Action::Diagram, "switch", &[ch('d')])
         .views(&[ViewId::Messages])
         .help("Switches between the sequence diagram of a custom protocol and the relayed blocks and payments"),

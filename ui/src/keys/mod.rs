@@ -136,6 +136,8 @@ pub(crate) enum Action {
     /// Removes a watched node that is down from the dashboard.
     Dismiss,
     NextNetwork,
+    /// Selects the next claim or fault in the sequence diagram.
+    NextCause,
 }
 
 impl Action {

@@ -37,6 +37,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::NextNetwork => !ui.networks.list.is_empty(),
         Action::Describe => !snapshot.about.is_empty() || !snapshot.story.is_empty(),
         Action::Diagram => snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram()),
+        Action::NextCause => ui.shows_diagram() && ui.listening.is_none(),
         Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
         _ => true,
     }

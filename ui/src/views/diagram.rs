@@ -51,6 +51,10 @@ impl View for DiagramPage {
         match action {
             Action::Left | Action::Right => self.diagram.choice.shift(if action == Action::Left { -1 } else { 1 }),
             Action::AllNodes => self.diagram.choice.show_all_nodes(),
+            Action::NextCause => {
+                self.details = Scroll::default();
+                self.diagram.select_next_cause(ui.sequence());
+            }
             Action::NextKind | Action::Columns => {
                 return Outcome::Prompt(self.diagram.ask(ui.sequence(), action == Action::Columns));
             }

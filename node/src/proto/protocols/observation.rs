@@ -1,7 +1,7 @@
 //! What a protocol tells those who observe its node: reports, values, and what decides about the verdict of a run.
 
 use super::ProtocolContext;
-use crate::proto::limits::{MAX_AGREED_TEXT, PROTOCOL_VALUES};
+use crate::proto::limits::{MAX_AGREED_KEY, MAX_AGREED_VALUE, PROTOCOL_VALUES};
 use crate::proto::{Event, ProtocolValue, ValueError};
 use sha2::{Digest, Sha256};
 
@@ -38,7 +38,9 @@ impl ProtocolContext<'_> {
     ///
     /// The claim leaves the node like a message: when what the protocol has [stored](Self::store) is durable.
     pub fn agree(&mut self, key: &str, value: &str) {
-        self.cx.event(Event::Agreed { protocol: self.protocol.to_owned(), key: shortened(key), value: shortened(value) });
+        let key = shortened(key, MAX_AGREED_KEY);
+        let value = shortened(value, MAX_AGREED_VALUE);
+        self.cx.event(Event::Agreed { protocol: self.protocol.to_owned(), key, value });
     }
 
     /// Reports that the protocol cannot go on, in one line and with any number of lines of details. The run of a cluster fails and ends.
@@ -49,12 +51,12 @@ impl ProtocolContext<'_> {
 }
 
 /// A text of limited length. The end of a longer one is replaced by a hash, so that different texts stay different.
-fn shortened(text: &str) -> String {
-    if text.len() <= MAX_AGREED_TEXT {
+fn shortened(text: &str, limit: usize) -> String {
+    if text.len() <= limit {
         return text.to_owned();
     }
     let end = format!("… ({} bytes, hash {})", text.len(), hex::encode(&Sha256::digest(text)[..8]));
-    [&text[..text.floor_char_boundary(MAX_AGREED_TEXT - end.len())], &end].concat()
+    [&text[..text.floor_char_boundary(limit - end.len())], &end].concat()
 }
 
 #[cfg(test)]
@@ -63,7 +65,7 @@ mod tests {
 
     #[test]
     fn long_texts_stay_different() {
-        let [first, second] = ["a", "b"].map(|last| shortened(&("ä".repeat(500) + last)));
-        assert!(first != second && first.len() <= MAX_AGREED_TEXT && first.starts_with("ää"), "{first}");
+        let [first, second] = ["a", "b"].map(|last| shortened(&("ä".repeat(500) + last), MAX_AGREED_KEY));
+        assert!(first != second && first.len() <= MAX_AGREED_KEY && first.starts_with("ää"), "{first}");
     }
 }

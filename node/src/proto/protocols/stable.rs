@@ -70,6 +70,7 @@ impl ProtocolContext<'_> {
         }
         entries.insert(key.to_owned(), value.clone());
         self.stable.changes.insert((self.protocol.to_owned(), key.to_owned()), Some(value));
+        self.trace_stored();
         Ok(())
     }
 
@@ -79,6 +80,7 @@ impl ProtocolContext<'_> {
             entries.bytes -= entries.size_of(key);
             entries.values.remove(key);
             self.stable.changes.insert((self.protocol.to_owned(), key.to_owned()), None);
+            self.trace_stored();
         }
     }
 

@@ -45,6 +45,8 @@ pub enum MessageStep {
         /// The number that the message got when it was sent.
         number: u64,
     },
+    /// The protocol has changed its stored data, in answer to the message or the timer that it is handling.
+    Stored,
 }
 
 /// What a message says.
@@ -140,6 +142,12 @@ impl ProtocolContext<'_> {
         if let Some(Tracer { cause, .. }) = &self.tracer {
             let content = MessageContent::new(self.protocol, kind, data);
             self.cx.event(MessageStep::Sent { number, to, content, cause: cause.clone() }.into());
+        }
+    }
+
+    pub(super) fn trace_stored(&mut self) {
+        if self.tracer.as_ref().is_some_and(|tracer| tracer.cause.is_some()) {
+            self.cx.event(MessageStep::Stored.into());
         }
     }
 

@@ -18,6 +18,8 @@ struct TrackedExpectation {
     verdict: Verdict,
     /// The measured value when the verdict was reached.
     measured: Option<String>,
+    /// Whether there was nothing to measure then.
+    is_unmeasured: bool,
     /// When it was reached.
     decided: Option<Duration>,
     /// Start of the current period during which the expectation holds.
@@ -252,15 +254,12 @@ impl ExpectationChecker {
 
     /// The failures of protocols, and then the missed expectations.
     pub(crate) fn failures(&self) -> impl Iterator<Item = RunFailure> {
-        let missed = self.missed().map(|TrackedExpectation { measurement, measured, decided, .. }| {
-            let expectation = measurement.expectation.to_string();
-            let text = format!("missed: {expectation} ({})", measured.as_deref().unwrap_or_default());
-            RunFailure::new(
-                decided.unwrap_or(self.now),
-                FailureKind::Expectation(expectation),
-                "an expectation is missed".to_owned(),
-                text,
-            )
+        let missed = self.missed().map(|tracked| {
+            let expectation = tracked.measurement.expectation.to_string();
+            let text = format!("missed: {expectation} ({})", tracked.measured.as_deref().unwrap_or_default());
+            let at = tracked.decided.unwrap_or(self.now);
+            let failure = RunFailure::new(at, FailureKind::Expectation(expectation), "an expectation is missed".to_owned(), text);
+            RunFailure { is_unmeasured: tracked.is_unmeasured, ..failure }
         });
         self.facts.verdicts.failures().cloned().chain(missed)
     }
@@ -275,7 +274,7 @@ impl ExpectationChecker {
 
     /// The lines that custom protocols add to those of the expectations, each with the time at which it was missed.
     pub(crate) fn protocol_lines(&self) -> impl Iterator<Item = (ExpectationLine, Option<Duration>)> {
-        self.facts.verdicts.lines(self.finished)
+        self.facts.verdicts.lines(self.finished, !self.expectations.is_empty())
     }
 
     /// Counts frequent events on the threads of the nodes: [`on_event`](Self::on_event) does not need those that it counted. `None` if an
@@ -301,6 +300,7 @@ impl TrackedExpectation {
             measurement: Measurement::new(expectation, plan),
             verdict: Verdict::Pending,
             measured: None,
+            is_unmeasured: false,
             decided: None,
             held_since: None,
             held_until: None,
@@ -356,6 +356,7 @@ impl TrackedExpectation {
 
     fn decide(&mut self, verdict: Verdict, at: Duration, facts: &RunFacts) {
         (self.verdict, self.decided) = (verdict, Some(at));
+        self.is_unmeasured = self.measurement.is_empty(facts);
         let measured = self.measurement.describe(facts);
         let Expectation { by, from, .. } = self.measurement.expectation;
         self.measured = Some(match (verdict, self.held_since, self.held_until) {

@@ -34,11 +34,15 @@ fn built_in_presets_are_valid_and_have_expectations() {
         let preset = Preset::find(name).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(&preset.name, name);
         assert!(preset.about.len() > 40 && preset.about.ends_with('.'), "{name} needs a longer description");
+        assert_eq!(crate::topology::components(&preset.edges(), preset.nodes.count), [0]);
+        // What it checks comes from the user's protocol.
+        if *name == "chaos" {
+            continue;
+        }
         assert!(preset.duration.is_some() && preset.expectations.len() >= 3, "{name} needs more expectations");
         assert!(preset.expectations.iter().any(|expected| expected.what == What::SameTip), "{name} does not expect a common tip");
         let mines_on_cue = preset.timeline.iter().any(|entry| matches!(entry.fault.kind, Fault::Mine { .. }));
         assert!(preset.nodes.mining.is_some() || mines_on_cue, "{name} has no blocks");
-        assert_eq!(crate::topology::components(&preset.edges(), preset.nodes.count), [0]);
     }
 }
 

@@ -52,6 +52,8 @@ fn attack(kind: &AttackKind, colluders: &ColluderIds, ids: &[NodeId]) -> Box<dyn
         AttackKind::SelfishMining { strategy, .. } => Box::new(selfish_mining::SelfishMining::new(colluders, strategy.clone())),
         // It has a wrapper of its own.
         AttackKind::DoubleSpend { .. } => Box::new(Honest),
+        // Its protocol does the lying.
+        AttackKind::Liar => Box::new(Honest),
         AttackKind::Equivocation => Box::new(equivocation::Equivocation::default()),
         AttackKind::StaleAnnouncer => Box::new(spam::StaleAnnouncer),
         AttackKind::BanBaiting => Box::new(invalid_data::BanBaiting::default()),

@@ -325,7 +325,12 @@ impl FaultScheduler {
         &self.history
     }
 
-    /// The same as a timeline, with the times, nodes and groups that random faults and those of a story have had.
+    /// When the faults of the timeline and of the story begin. All others are random or manual.
+    pub fn scripted_times(&self) -> BTreeSet<Duration> {
+        self.timeline.iter().chain(&self.triggered).map(|entry| entry.at).collect()
+    }
+
+    /// The history as a timeline, with the times, nodes and groups that random faults and those of a story have had.
     pub fn into_timeline(self) -> Vec<TimelineEntry> {
         self.begun
     }

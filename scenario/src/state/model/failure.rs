@@ -18,6 +18,9 @@ pub struct RunFailure {
     pub details: String,
     /// What the nodes did that makes it a failure.
     pub marks: Vec<FailureMark>,
+    /// An expectation was missed because there was nothing to measure, and not because of a wrong value.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_unmeasured: bool,
 }
 
 /// Equal for failures that differ only in their times and nodes.
@@ -25,7 +28,7 @@ pub struct RunFailure {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum FailureKind {
-    /// Nodes have given a key different values. It has the words of the key, without its numbers and ids.
+    /// Nodes have given a key different values, or have conflicting final blocks. It has the words of the key, without its numbers and ids.
     Violation(String),
     /// A protocol cannot go on. It has the type of the exception.
     Error(String),

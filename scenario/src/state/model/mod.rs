@@ -51,7 +51,7 @@ pub use rumormill_node::capture::Frame;
 pub use rumormill_node::chain::{AccountId, ChainId, PaymentStatus, Rival, Transfer, TxId};
 pub use rumormill_node::link::LinkConditions;
 pub use rumormill_node::proto::{DialState, Direction, KindTraffic, Obstacle, ProtocolValue, Reachability, SyncPhase, Time};
-pub use sequence::{Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
+pub use sequence::{Delivery, Mark, NodeValues, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
 pub use sync_status::SyncStatus;
 
 /// The state of a run at one moment.

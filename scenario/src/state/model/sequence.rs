@@ -3,7 +3,7 @@
 use super::ids::with_short_ids;
 use super::{ConversationLine, ProtocolValue, RunFailure, Severity};
 use crate::values::format;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ pub struct SequenceRow {
 pub enum SequenceEntry {
     /// A message, at the time at which it was sent if that is known.
     Message(SequenceMessage),
-    /// The arrival of a message of an earlier row, out of its order or a second time.
+    /// The arrival of a message of an earlier row: out of its order, after its receiver has changed, or a second time.
     Arrival(SequenceMessage),
     /// Something that happened on one node.
     Mark {
@@ -75,7 +75,7 @@ pub enum Mark {
         peer: String,
         is_up: bool,
     },
-    /// What captured messages have led to.
+    /// What captured messages have led to, or what has happened to the node's chain.
     Note {
         text: String,
         severity: Option<Severity>,
@@ -103,11 +103,29 @@ pub struct SequenceMessage {
     pub is_followed: bool,
     /// The captured frames that it stands for. Its `data` is then their summary.
     pub frames: Vec<Arc<ConversationLine>>,
+    /// The equal messages to other nodes that left at the same moment. Together they are a broadcast.
+    pub copies: Vec<Self>,
+    /// The receivers at which it arrives in a later row.
+    pub late_receivers: Vec<String>,
+    /// Whether a receiver has set a value, stored, claimed or reported something while it handled the message.
+    pub has_effect: bool,
+}
+
+/// How far a message has got in the row in which it is drawn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Delivery {
+    Arrived,
+    UnderWay,
+    Lost,
 }
 
 impl Sequence {
-    /// The values of a node after the row at a position; `None` if it was down.
+    /// The values of a node after the row at a position; `None` if it was down. Those before a gap are unknown, so there are none.
     pub fn values_at(&self, node: &str, position: usize) -> Option<NodeValues> {
+        if self.rows.iter().skip(position).any(|row| matches!(row.entry, SequenceEntry::Gap(_))) {
+            return Some(NodeValues::new());
+        }
+
         let mut values = Some(self.earlier.get(node).cloned().unwrap_or_default());
         for row in self.rows.iter().take(position.saturating_add(1)) {
             if let SequenceEntry::Mark { node: own, mark } = &row.entry
@@ -119,25 +137,61 @@ impl Sequence {
         values
     }
 
-    /// For each row, whether it repeats a message, as a heartbeat does: the same has been sent with the same fate, and since then there
-    /// was no fault, and no mark on either node.
+    /// For each row, whether it only repeats a message, as a heartbeat does: the same has been sent with the same fate, since then there
+    /// was no fault and no mark on either node, and it has neither changed its receiver nor drawn a new answer.
     pub fn repeats(&self) -> Vec<bool> {
-        let (mut seen, mut marked, mut last_fault) = (BTreeMap::new(), BTreeMap::new(), None);
-        let is_repeat = |position: usize| {
-            match &self.rows[position].entry {
-                // A conversation has folded its own repeats.
-                _ if self.ends.is_some() => {}
+        // A conversation has folded its own repeats.
+        if self.ends.is_some() {
+            return vec![false; self.rows.len()];
+        }
+
+        let mut repeats = self.seen_before();
+        // Backwards, because the message that explains a new answer is then new itself, and needs its own cause.
+        let mut answers = BTreeSet::new();
+        for (row, is_repeat) in self.rows.iter().zip(&mut repeats).rev() {
+            let Some(message) = row.entry.message() else { continue };
+            let is_answered = |part: &SequenceMessage| part.arrivals.iter().any(|(node, at)| answers.contains(&(node, *at)));
+            if message.parts().any(|part| part.has_effect || is_answered(part)) {
+                *is_repeat = false;
+            }
+            if let (SequenceEntry::Message(SequenceMessage { from, sent: Some(sent), .. }), false) = (&row.entry, *is_repeat) {
+                answers.insert((from, *sent));
+            }
+        }
+        repeats
+    }
+
+    /// For each row, whether its message has been seen since the last fault and the last marks on its nodes.
+    fn seen_before(&self) -> Vec<bool> {
+        let mut seen = BTreeMap::new();
+        let mut marked = BTreeMap::new();
+        let mut last_fault = None;
+        let mut new_messages = BTreeSet::new();
+
+        let mut result = vec![false; self.rows.len()];
+        for (position, row) in self.rows.iter().enumerate() {
+            match &row.entry {
                 SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
-                    let SequenceMessage { from, to, kind, data, loss, .. } = message;
-                    let marks = [Some(from), to.as_ref()].map(|node| marked.get(node?).copied());
-                    return seen.insert((from, to, kind, data, loss), position) > last_fault.max(marks[0]).max(marks[1]);
+                    let mut is_known = true;
+                    for SequenceMessage { from, to, kind, data, loss, .. } in message.parts() {
+                        let last_mark = marked.get(from).max(to.as_ref().and_then(|to| marked.get(to))).copied();
+                        is_known &= seen.insert((from, to, kind, data, loss), position) > last_fault.max(last_mark);
+                    }
+
+                    // A message that is shown must be seen to arrive.
+                    let identity = (&message.from, &message.kind, &message.data, message.sent);
+                    if matches!(row.entry, SequenceEntry::Arrival(_)) {
+                        is_known &= message.arrivals.len() > 1 || !new_messages.contains(&identity);
+                    } else if !is_known {
+                        new_messages.insert(identity);
+                    }
+                    result[position] = is_known;
                 }
                 SequenceEntry::Mark { node, .. } => _ = marked.insert(node, position),
                 SequenceEntry::Fault(_) | SequenceEntry::Failure(_) | SequenceEntry::Gap(_) => last_fault = Some(position),
             }
-            false
-        };
-        (0..self.rows.len()).map(is_repeat).collect()
+        }
+        result
     }
 }
 
@@ -199,9 +253,39 @@ impl Mark {
 }
 
 impl SequenceMessage {
-    /// Its receiver, or those that a published one has reached.
+    /// Its receiver, those of a broadcast, or those that a published one has reached.
     pub fn receivers(&self) -> impl Iterator<Item = &String> {
-        self.to.iter().chain(self.arrivals.iter().filter(|_| self.to.is_none()).map(|(node, _)| node))
+        self.parts().flat_map(Self::own_receivers)
+    }
+
+    /// The same, each with what its row shows of the message.
+    pub fn deliveries(&self) -> impl Iterator<Item = (&String, Delivery)> {
+        self.parts().flat_map(|part| part.own_receivers().map(move |node| (node, part.delivery_to(node))))
+    }
+
+    /// Itself and its copies.
+    pub(crate) fn parts(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(&self.copies)
+    }
+
+    fn own_receivers(&self) -> impl Iterator<Item = &String> {
+        let reached = if self.to.is_none() { &self.arrivals[..] } else { &[] };
+        self.to.iter().chain(reached.iter().map(|(node, _)| node))
+    }
+
+    fn delivery_to(&self, node: &String) -> Delivery {
+        if self.loss.is_some() {
+            Delivery::Lost
+        } else if self.is_under_way() || self.late_receivers.contains(node) {
+            Delivery::UnderWay
+        } else {
+            Delivery::Arrived
+        }
+    }
+
+    /// Whether it is published or a broadcast.
+    pub fn is_for_many(&self) -> bool {
+        self.to.is_none() || !self.copies.is_empty()
     }
 
     /// Whether it may still arrive for the first time.
@@ -233,6 +317,14 @@ impl SequenceMessage {
 
     /// `took 21 ms`
     pub fn fate(&self) -> String {
+        if !self.copies.is_empty() {
+            let all = self.parts().count();
+            if !self.is_followed {
+                return format!("sent to {all} nodes");
+            }
+            return format!("reached {} of {all} nodes", self.parts().filter(|part| !part.arrivals.is_empty()).count());
+        }
+
         let took = |at: &Duration| self.sent.map(|sent| format::millis(at.saturating_sub(sent)));
         match (&self.arrivals[..], &self.loss) {
             (_, Some(_)) => "lost".to_owned(),
@@ -249,16 +341,24 @@ impl SequenceMessage {
     pub fn history(&self, time: &dyn Fn(Duration) -> String) -> Vec<String> {
         let cause = self.cause.as_ref().map(|cause| format!(", while {} handled {cause}", self.from)).unwrap_or_default();
         let verb = if self.to.is_some() { "sent" } else { "published" };
+        let ends = self.parts().map(|part| match &part.to {
+            Some(to) if self.is_for_many() => format!("{to}: {}", part.ending(time)),
+            _ => part.ending(time),
+        });
+        self.sent.map(|sent| format!("{verb} at {}{cause}", time(sent))).into_iter().chain(ends).collect()
+    }
+
+    /// What became of it, without its copies.
+    fn ending(&self, time: &dyn Fn(Duration) -> String) -> String {
         let arrivals =
             self.arrivals.iter().map(|(node, at)| if self.to.is_some() { time(*at) } else { format!("{node} at {}", time(*at)) });
-        let end = match (&self.loss, arrivals.collect::<Vec<_>>()) {
+        match (&self.loss, arrivals.collect::<Vec<_>>()) {
             (Some(reason), _) => format!("lost, because {reason}"),
             (None, arrivals) if arrivals.is_empty() && self.is_followed => "it has not arrived so far".to_owned(),
             (None, arrivals) if arrivals.is_empty() => "only its receiver knows whether it has arrived".to_owned(),
             (None, arrivals) if self.to.is_some() => format!("arrived at {}", arrivals.join(", and again at ")),
             (None, arrivals) => format!("reached {}", arrivals.join(", ")),
-        };
-        self.sent.map(|sent| format!("{verb} at {}{cause}", time(sent))).into_iter().chain([end]).collect()
+        }
     }
 }
 

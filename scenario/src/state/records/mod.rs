@@ -86,9 +86,13 @@ fn real_time() -> u32 {
 impl RunInfo {
     /// The run of a preset with this many nodes.
     pub fn new(preset: &Preset, nodes: u32, start: Time, speed: Speed) -> Self {
+        let about = match preset.draws.drawn() {
+            [] => preset.about.clone(),
+            drawn => format!("{}\nThis seed drew {}.", preset.about, drawn.join(", ")),
+        };
         Self {
             title: preset.title.clone(),
-            about: preset.about.clone(),
+            about,
             preset: Some(preset.name.clone()),
             seed: Some(preset.seed),
             engine: preset.engine.into_str().to_owned(),

@@ -57,6 +57,16 @@ pub(super) fn check_switch(action: Action) {
     }
 }
 
+pub(super) fn check_next_cause(action: Action) {
+    let mut run = elections(3);
+    run.violation(650, [(140, 0), (640, 2)]);
+    let mut app = diagram(&mut run);
+    for title in ["Part in the failure of n2", "Part in the failure of n0", "─ Fault ─", "Part in the failure of n2"] {
+        act(&mut app, action);
+        assert!(page(&mut app).contains(title), "{title}: {}", page(&mut app));
+    }
+}
+
 fn page(app: &mut App) -> String {
     text(&drawn(app, 120, 36))
 }

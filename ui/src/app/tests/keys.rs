@@ -267,6 +267,7 @@ fn check_key(action: Action) {
             assert!(!page(&mut app).contains("through n0"));
         }
         Action::Diagram => diagram::check_switch(action),
+        Action::NextCause => diagram::check_next_cause(action),
         Action::NextKind => {
             act(&mut app, Action::Show(ViewId::Messages));
             act(&mut app, action);

@@ -24,14 +24,19 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'
         SequenceEntry::Message(message) | SequenceEntry::Arrival(message) => {
             paragraphs = vec![(message.spaced_data(), theme.text)];
             paragraphs.extend(message.history(&|at| ctx.ui.exact_time(at)).into_iter().map(|line| (line, theme.label)));
-            let to = message.to.as_deref().map_or("all", |to| ctx.name(to).0);
+            let to = match message.to.as_deref() {
+                None => "all",
+                Some(_) if message.is_for_many() => "several",
+                Some(to) => ctx.name(to).0,
+            };
             (format!("{}, from {} to {to}", message.kind, ctx.name(&message.from).0), message.fate())
         }
         SequenceEntry::Mark { node, mark } => {
             let what = match mark {
                 Mark::Values { before_restart: None, .. } => "New values",
                 Mark::Values { .. } => "Restart",
-                Mark::Report(_) | Mark::Note { .. } => "Report",
+                Mark::Report(_) => "Report",
+                Mark::Note { .. } => "Chain",
                 Mark::Down(_) => "End",
                 Mark::Evidence(_) => "Part in the failure",
                 Mark::Link { .. } => "Connection",

@@ -18,7 +18,7 @@ use crate::widgets::frame::filter_note;
 use choice::Choice;
 use ratatui::layout::Rect;
 use rows::Lanes;
-use rumormill_scenario::state::model::{Sequence, SequenceEntry, SequenceRow, Snapshot};
+use rumormill_scenario::state::model::{Mark, Sequence, SequenceEntry, SequenceRow, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -151,6 +151,20 @@ impl Diagram {
             |row: &&SequenceRow| matches!(&row.entry, SequenceEntry::Failure(it) if Some(it) == ui.snapshot.failures.last());
         let failure = ui.snapshot.sequence.iter().flat_map(|sequence| &sequence.rows).map(|row| &**row).find(is_last);
         (self.selected, self.top) = (failure.map(key), None);
+    }
+
+    /// Selects the next of the rows that may explain a failure: its claims, and then the faults, both from the latest to the earliest.
+    pub(crate) fn select_next_cause(&mut self, sequence: Option<&Sequence>) {
+        let rows = sequence.into_iter().flat_map(|sequence| sequence.rows.iter().rev());
+        let claims = rows.clone().filter(|row| matches!(row.entry, SequenceEntry::Mark { mark: Mark::Evidence(_), .. }));
+        let faults = rows.filter(|row| matches!(row.entry, SequenceEntry::Fault(_)));
+        let causes: Vec<_> = claims.chain(faults).map(|row| key(row)).collect();
+
+        let next = causes.iter().position(|cause| Some(*cause) == self.selected).map_or(0, |current| current + 1);
+        if let Some(cause) = causes.get(next).or(causes.first()) {
+            self.selected = Some(*cause);
+            self.top = None;
+        }
     }
 
     /// Selects the row that another diagram has selected.

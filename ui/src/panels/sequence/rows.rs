@@ -4,7 +4,7 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Mark, SequenceEntry, SequenceMessage, Severity};
+use rumormill_scenario::state::model::{Delivery, Mark, SequenceEntry, SequenceMessage, Severity};
 use rumormill_scenario::values::format;
 
 /// Least columns from one node to the next: an arrow with a short word.
@@ -143,24 +143,32 @@ impl<'a> Lanes<'a> {
     ) {
         let (theme, set, color) = (ctx.theme, ctx.glyphs.set, ctx.name_style(&message.from));
         let sender = self.x(&message.from);
-        let heads: Vec<u16> = message.receivers().filter_map(|node| self.x(node)).filter(|x| Some(*x) != sender).collect();
-        let Some(own) = sender.or(heads.first().copied()) else { return };
+        let heads = message.deliveries().filter_map(|(node, delivery)| Some((self.x(node)?, delivery)));
+        let heads: Vec<(u16, Delivery)> = heads.filter(|(x, _)| Some(*x) != sender).collect();
+        let Some(own) = sender.or(heads.first().map(|(x, _)| *x)) else { return };
+        let is_lost = message.loss.is_some() && message.deliveries().all(|(_, delivery)| delivery == Delivery::Lost);
         // An end that has no column is beside the one that has, and the label names it.
         let beside =
             if self.right - own > own - self.left { own + STUB } else { own.saturating_sub(STUB) }.clamp(self.left, self.right);
         let (start, heads, kind) = match sender {
-            None => (beside, vec![own], format!("{kind} from {}", ctx.name(&message.from).0)),
+            None => (beside, heads[..1].to_vec(), format!("{kind} from {}", ctx.name(&message.from).0)),
             Some(_) if heads.is_empty() => {
-                let to = message.to.as_deref().map_or("all", |to| if to == message.from { "itself" } else { ctx.name(to).0 });
-                (own, vec![beside], format!("{kind} to {to}"))
+                let to = match message.to.as_deref() {
+                    None => "all",
+                    Some(_) if message.is_for_many() => "others",
+                    Some(to) if to == message.from => "itself",
+                    Some(to) => ctx.name(to).0,
+                };
+                let delivery = message.deliveries().next().map_or(Delivery::UnderWay, |(_, delivery)| delivery);
+                (own, vec![(beside, delivery)], format!("{kind} to {to}"))
             }
             Some(_) => (own, heads, kind.to_owned()),
         };
-        let (from, to) = heads.iter().fold((start, start), |(from, to), x| (from.min(*x), to.max(*x)));
+        let (from, to) = heads.iter().fold((start, start), |(from, to), (x, _)| (from.min(*x), to.max(*x)));
         fill(ctx, span(row, from + 1, to), if is_late { set.choose("╌", "~") } else { set.choose("─", "-") }, color);
 
         // The label is between the sender and the next head.
-        let next = heads.iter().copied().min_by_key(|x| (*x < start, x.abs_diff(start))).unwrap_or(start);
+        let next = heads.iter().map(|(x, _)| *x).min_by_key(|x| (*x < start, x.abs_diff(start))).unwrap_or(start);
         let whole = format!("{kind} {data}");
         let (whole, inside) = (whole.trim_end(), start.abs_diff(next).saturating_sub(AROUND_LABEL + 1));
         let sides = [span(row, self.left, from), span(row, to + 1, self.right)];
@@ -191,26 +199,20 @@ impl<'a> Lanes<'a> {
             span(row, start.min(next) + 3, start.max(next).saturating_sub(2)),
             on_arrow,
             next < start,
-            if message.loss.is_some() { theme.label } else { theme.text },
+            if is_lost { theme.label } else { theme.text },
         );
-        write(
-            outside,
-            next_to_it,
-            outside.x < from,
-            if on_arrow.is_empty() && message.loss.is_none() { theme.text } else { theme.label },
-        );
+        write(outside, next_to_it, outside.x < from, if on_arrow.is_empty() && !is_lost { theme.text } else { theme.label });
 
-        if message.to.is_none() && sender.is_some() {
+        if message.is_for_many() && sender.is_some() {
             fill(ctx, span(row, start, start + 1), ctx.glyphs.ok, color);
         }
-        for x in heads {
-            let symbols = if message.is_under_way() {
-                set.choose(["◁", "▷"], ["(", ")"])
-            } else {
-                set.choose(["◀", "▶"], ["<", ">"])
+        for (x, delivery) in heads {
+            let side = usize::from(x > start);
+            let (symbol, style) = match delivery {
+                Delivery::Arrived => (set.choose(["◀", "▶"], ["<", ">"])[side], color),
+                Delivery::UnderWay => (set.choose(["◁", "▷"], ["(", ")"])[side], color),
+                Delivery::Lost => (ctx.glyphs.down, theme.bad),
             };
-            let (symbol, style) =
-                if message.loss.is_some() { (ctx.glyphs.down, theme.bad) } else { (symbols[usize::from(x > start)], color) };
             let x = if x > start { x - 1 } else { x + 1 };
             fill(ctx, span(row, x, self.right.min(x + 1)), symbol, style);
         }

@@ -5,10 +5,13 @@
 //!
 //! The diagram is not part of a history, so it keeps its rows in their public form.
 
-use crate::state::limits::{LATE_MESSAGE, SEQUENCE_BYTES, SEQUENCE_NAMES, SEQUENCE_REPORTS, SEQUENCE_ROWS};
-use crate::state::model::{Mark, NodeValues, ProtocolValue, RunFailure, Sequence, SequenceEntry, SequenceMessage, SequenceRow};
+use crate::state::limits::{LATE_MESSAGE, SEQUENCE_BYTES, SEQUENCE_FAULTS, SEQUENCE_NAMES, SEQUENCE_REPORTS, SEQUENCE_ROWS};
+use crate::state::model::{
+    Mark, NodeValues, ProtocolValue, RunFailure, Sequence, SequenceEntry, SequenceMessage, SequenceRow, Severity,
+};
 use crate::state::topics::context::Context;
 use crate::state::topics::names::Names;
+use crate::values::format::plural;
 use rumormill_node::proto::{DisconnectReason, Event, MessageCause, MessageContent, MessageStep};
 use rumormill_node::util::sanitize;
 use std::collections::{BTreeMap, VecDeque};
@@ -18,10 +21,31 @@ use std::time::Duration;
 /// A sender and a receiver; `None` for published messages.
 type Route = (String, Option<String>);
 
+/// The number of the row that stands for the forgotten ones. Rows of failures count down from the top.
+const GAP_NUMBER: u64 = u64::MAX / 2;
+
+/// Where a message is kept.
+#[derive(Clone, Copy)]
+struct Place {
+    row: u64,
+    /// Its position in a broadcast.
+    part: usize,
+}
+
+/// What a node has done lately.
+#[derive(Clone, Default)]
+struct Activity {
+    /// When it last got a message, and the rows that show that one.
+    received_at: Duration,
+    received: Vec<Place>,
+    /// The number of the first row after its last change. A message of an earlier row that arrives now has missed that.
+    changed_before: u64,
+}
+
 /// A message that may still arrive.
 #[derive(Clone)]
 struct Expected {
-    row: u64,
+    place: Place,
     /// What its sender calls it.
     number: u64,
     copies: usize,
@@ -46,6 +70,8 @@ pub(crate) struct SequenceFold {
     bytes: usize,
     reports: VecDeque<Arc<SequenceRow>>,
     earlier: Arc<BTreeMap<String, NodeValues>>,
+    earlier_faults: VecDeque<Arc<SequenceRow>>,
+    activities: BTreeMap<String, Activity>,
     routes: BTreeMap<Route, Traffic>,
     /// The last values of the nodes that are down.
     stopped: BTreeMap<String, NodeValues>,
@@ -62,9 +88,18 @@ impl SequenceFold {
             Event::ProtocolMessage(step) => self.follow(at, node(), step, names),
             Event::Custom { protocol, text } => {
                 learn(&mut self.protocols, protocol);
+                self.note_change(at, &node());
                 self.mark(at, node(), Mark::Report(sanitize(&names.replace_known_ids(text))));
                 self.reports.extend(self.rows.back().cloned());
                 self.reports.drain(..self.reports.len().saturating_sub(SEQUENCE_REPORTS));
+            }
+            Event::Agreed { .. } => self.note_change(at, &node()),
+            Event::BlockBuilt { id, height } => {
+                self.mark_chain(at, node(), format!("built block {height} ({})", id.short()), None);
+            }
+            Event::Reorg { depth, fork_height, .. } if !self.is_unused() => {
+                let text = format!("reorg: dropped {} after block {fork_height}", plural(*depth, "block", "blocks"));
+                self.mark_chain(at, node(), text, Some(Severity::Warning));
             }
             Event::Started { .. } if let Some((node, values)) = self.stopped.remove_entry(&*names.node(index)) => {
                 // A restart ends the node at the same moment.
@@ -91,12 +126,32 @@ impl SequenceFold {
     /// A protocol has set a value. Those of one event share a row.
     pub(crate) fn set_value(&mut self, at: Duration, node: &str, name: &str, value: ProtocolValue) {
         learn(&mut self.value_names, name);
+        self.note_change(at, node);
         match self.last_mark(at, node) {
             Some(Mark::Values { values, .. }) => match values.iter_mut().find(|(known, _)| known == name) {
                 Some((_, old)) => *old = value,
                 None => values.push((name.to_owned(), value)),
             },
             _ => self.mark(at, node.to_owned(), Mark::Values { values: vec![(name.to_owned(), value)], before_restart: None }),
+        }
+    }
+
+    fn mark_chain(&mut self, at: Duration, node: String, text: String, severity: Option<Severity>) {
+        self.note_change(at, &node);
+        self.mark(at, node, Mark::Note { text, severity });
+    }
+
+    /// A node has changed, which is the effect of the message that it has just received, if there is one.
+    fn note_change(&mut self, at: Duration, node: &str) {
+        let activity = self.activities.entry(node.to_owned()).or_default();
+        activity.changed_before = self.next_number;
+        if activity.received_at != at {
+            return;
+        }
+        for place in activity.received.drain(..) {
+            if let Some(message) = message_mut(&mut self.rows, place) {
+                message.has_effect = true;
+            }
         }
     }
 
@@ -135,9 +190,10 @@ impl SequenceFold {
                 });
                 let is_followed = to.map_or(names.count() > 1, |to| names.index_of(&to).is_some());
                 let message = message(node.clone(), to.map(|to| names.peer(&to)), content);
-                let expected = Expected { row: self.next_number, number: *number, copies: 1 };
-                self.routes.entry((node, message.to.clone())).or_default().expected.push_back(expected);
-                self.push(at, SequenceEntry::Message(SequenceMessage { cause, sent: Some(at), is_followed, ..message }));
+                let route = (node, message.to.clone());
+                let place = self.add_sent(at, SequenceMessage { cause, sent: Some(at), is_followed, ..message });
+                self.routes.entry(route).or_default().expected.push_back(Expected { place, number: *number, copies: 1 });
+                self.forget_excess();
             }
             MessageStep::Received { from, publication, content } => {
                 let message = message(names.peer(from), publication.is_none().then(|| node.clone()), content);
@@ -145,8 +201,26 @@ impl SequenceFold {
             }
             MessageStep::Lost { number, reason } => self.set_copies(&node, *number, 0, Some(reason.to_string())),
             MessageStep::Duplicated { number } => self.set_copies(&node, *number, 2, None),
+            MessageStep::Stored => self.note_change(at, &node),
             _ => {}
         }
+    }
+
+    /// Adds a message to the last row if the two are a broadcast, or else gives it a row.
+    fn add_sent(&mut self, at: Duration, message: SequenceMessage) -> Place {
+        if let Some(row) = self.rows.back_mut().filter(|row| is_broadcast(row, &message))
+            && let SequenceRow { number, entry: SequenceEntry::Message(first), .. } = Arc::make_mut(row)
+        {
+            self.bytes += message_size(&message);
+            first.copies.push(message);
+            return Place { row: *number, part: first.copies.len() };
+        }
+        self.push(at, SequenceEntry::Message(message));
+        self.last_place()
+    }
+
+    fn last_place(&self) -> Place {
+        Place { row: self.next_number - 1, part: 0 }
     }
 
     /// The driver of a node has decided about the message that it has just sent.
@@ -156,7 +230,9 @@ impl SequenceFold {
             return;
         };
         expected.copies = copies;
-        message_mut(&mut self.rows, expected.row).into_iter().for_each(|message| message.loss.clone_from(&loss));
+        if let Some(message) = message_mut(&mut self.rows, expected.place) {
+            message.loss = loss;
+        }
     }
 
     fn receive(&mut self, at: Duration, node: String, publication: Option<u64>, mut message: SequenceMessage) {
@@ -167,7 +243,8 @@ impl SequenceFold {
         let traffic = self.routes.get_mut(&(message.from.clone(), message.to.clone()));
         let found = traffic.and_then(|traffic| {
             let rank = |(position, expected): (usize, &Expected)| {
-                let sent = rows.get(position_of(rows, expected.row)?)?.entry.message()?;
+                let row = rows.get(position_of(rows, expected.place.row)?)?;
+                let sent = row.entry.message()?.parts().nth(expected.place.part)?;
                 let is_same = publication.map_or_else(
                     || sent.arrivals.len() < expected.copies && (&sent.kind, &sent.data) == (&message.kind, &message.data),
                     |number| number == expected.number,
@@ -178,29 +255,49 @@ impl SequenceFold {
             Some((traffic.expected.iter().enumerate().filter_map(rank).min()?.1, traffic))
         });
         let Some((position, traffic)) = found else {
-            message.arrivals.push((node, at));
-            return self.push(at, SequenceEntry::Message(message));
+            message.arrivals.push((node.clone(), at));
+            self.push(at, SequenceEntry::Message(message));
+            return self.note_received(at, node, vec![self.last_place()]);
         };
-        let Expected { row, copies, .. } = traffic.expected[position];
-        let Some(sent) = message_mut(rows, row) else { return };
-        sent.arrivals.push((node, at));
+
+        let Expected { place, copies, .. } = traffic.expected[position];
+        let Some(sent) = message_mut(rows, place) else { return };
+        sent.arrivals.push((node.clone(), at));
         sent.loss = None;
-        if publication.is_some() {
-            return;
+
+        // An arrow is drawn where its message is sent. If that would mislead, the arrival gets a row of its own.
+        let mut is_late = self.activities.get(&node).is_some_and(|activity| place.row < activity.changed_before);
+        let is_again = publication.is_none() && sent.arrivals.len() > 1;
+        if publication.is_none() {
+            is_late |= place.row < traffic.last_arrived || sent.sent.is_some_and(|sent| at.saturating_sub(sent) >= LATE_MESSAGE);
+            traffic.last_arrived = traffic.last_arrived.max(place.row);
+            if sent.arrivals.len() == copies {
+                traffic.expected.remove(position);
+            }
         }
-        if sent.arrivals.len() == copies {
-            traffic.expected.remove(position);
+        if is_late && !is_again {
+            sent.late_receivers.push(node.clone());
         }
-        let is_slow = sent.sent.is_some_and(|sent| at.saturating_sub(sent) >= LATE_MESSAGE);
-        let late = (is_slow || sent.arrivals.len() > 1 || row < traffic.last_arrived).then(|| sent.clone());
-        traffic.last_arrived = traffic.last_arrived.max(row);
-        late.into_iter().for_each(|message| self.push(at, SequenceEntry::Arrival(message)));
+
+        let mut places = vec![place];
+        if is_late || is_again {
+            let arrival = arrival_at(sent, &node);
+            self.push(at, SequenceEntry::Arrival(arrival));
+            places.push(self.last_place());
+        }
+        self.note_received(at, node, places);
+    }
+
+    fn note_received(&mut self, at: Duration, node: String, places: Vec<Place>) {
+        let activity = self.activities.entry(node).or_default();
+        activity.received_at = at;
+        activity.received = places;
     }
 
     /// The messages that are under way on a route are lost.
     fn lose(&mut self, route: &Route, reason: &str) {
         for expected in self.routes.get(route).into_iter().flat_map(|traffic| &traffic.expected) {
-            if let Some(message) = message_mut(&mut self.rows, expected.row).filter(|message| message.is_under_way()) {
+            if let Some(message) = message_mut(&mut self.rows, expected.place).filter(|message| message.is_under_way()) {
                 message.loss = Some(reason.to_owned());
             }
         }
@@ -222,6 +319,10 @@ impl SequenceFold {
         let row = SequenceRow { number: self.next_number, at, entry };
         (self.next_number, self.bytes) = (self.next_number + 1, self.bytes + size(&row));
         self.rows.push_back(Arc::new(row));
+        self.forget_excess();
+    }
+
+    fn forget_excess(&mut self) {
         while self.rows.len() > SEQUENCE_ROWS || self.bytes > SEQUENCE_BYTES && self.rows.len() > 1 {
             self.forget_oldest();
         }
@@ -238,24 +339,46 @@ impl SequenceFold {
                 mark.apply(&mut values);
                 earlier.extend(values.map(|values| (node.clone(), values)));
             }
-            SequenceEntry::Message(SequenceMessage { from, to, .. }) => {
-                let route = (from.clone(), to.clone());
-                let Some(traffic) = self.routes.get_mut(&route) else { return };
-                traffic.expected.pop_front_if(|expected| expected.row == row.number);
-                if traffic.expected.is_empty() {
-                    self.routes.remove(&route);
+            SequenceEntry::Message(message) => {
+                for SequenceMessage { from, to, .. } in message.parts() {
+                    let route = (from.clone(), to.clone());
+                    let Some(traffic) = self.routes.get_mut(&route) else { continue };
+                    traffic.expected.pop_front_if(|expected| expected.place.row == row.number);
+                    if traffic.expected.is_empty() {
+                        self.routes.remove(&route);
+                    }
+                }
+            }
+            SequenceEntry::Fault(_) => {
+                self.earlier_faults.push_back(Arc::clone(&row));
+                if self.earlier_faults.len() > SEQUENCE_FAULTS {
+                    self.earlier_faults.pop_front();
                 }
             }
             _ => {}
         }
     }
 
+    /// Whether no protocol has done anything.
+    fn is_unused(&self) -> bool {
+        self.protocols.is_empty() && self.value_names.is_empty()
+    }
+
+    /// The faults from before the first row, and a row that says so.
+    fn forgotten_part(&self) -> Vec<Arc<SequenceRow>> {
+        let Some(first) = self.rows.front().filter(|first| first.number > 0) else { return Vec::new() };
+        let entry = SequenceEntry::Gap("only faults and claims are kept from before this line".to_owned());
+        let gap = Arc::new(SequenceRow { number: GAP_NUMBER, at: first.at, entry });
+        self.earlier_faults.iter().cloned().chain([gap]).collect()
+    }
+
     /// The diagram, with the failures of the run at their times; `None` if no protocol has done anything.
     pub(crate) fn snapshot(&self, failures: &[Arc<RunFailure>], names: &Names) -> Option<Sequence> {
-        if self.protocols.is_empty() && self.value_names.is_empty() && !failures.iter().any(|failure| failure.is_of_protocol()) {
+        if self.is_unused() && !failures.iter().any(|failure| failure.is_of_protocol()) {
             return None;
         }
-        let mut rows = Vec::from(self.rows.clone());
+        let mut rows = if failures.is_empty() { Vec::new() } else { self.forgotten_part() };
+        rows.extend(self.rows.iter().cloned());
         let entries = failures.iter().flat_map(|failure| {
             let marks = failure.marks.iter().map(|mark| {
                 (
@@ -289,11 +412,38 @@ fn learn(names: &mut Vec<String>, name: &str) {
     }
 }
 
-/// The bytes of the parts of a row that can be long, and that never change.
+/// The bytes of the parts of a row that can be long. They only change when a broadcast grows.
 fn size(row: &SequenceRow) -> usize {
     match &row.entry {
         SequenceEntry::Mark { mark: Mark::Report(text), .. } => text.len(),
-        entry => entry.message().map_or(0, |message| message.kind.len() + message.data.len()),
+        entry => entry.message().map_or(0, |message| message.parts().map(message_size).sum()),
+    }
+}
+
+fn message_size(message: &SequenceMessage) -> usize {
+    message.kind.len() + message.data.len()
+}
+
+/// Whether a message says the same as those of a row, at the same moment, to another node.
+fn is_broadcast(row: &SequenceRow, message: &SequenceMessage) -> bool {
+    let SequenceEntry::Message(first) = &row.entry else { return false };
+    let is_same =
+        (&first.from, first.sent, &first.kind, &first.data) == (&message.from, message.sent, &message.kind, &message.data);
+    is_same && first.to.is_some() && message.to.is_some() && first.parts().all(|part| part.to != message.to)
+}
+
+/// The message of the row that shows its arrival at one node.
+fn arrival_at(message: &SequenceMessage, node: &str) -> SequenceMessage {
+    SequenceMessage {
+        from: message.from.clone(),
+        to: message.to.clone(),
+        kind: message.kind.clone(),
+        data: message.data.clone(),
+        cause: message.cause.clone(),
+        sent: message.sent,
+        arrivals: message.arrivals.iter().filter(|(receiver, _)| receiver == node).cloned().collect(),
+        is_followed: message.is_followed,
+        ..SequenceMessage::default()
     }
 }
 
@@ -301,9 +451,16 @@ fn position_of(rows: &VecDeque<Arc<SequenceRow>>, number: u64) -> Option<usize> 
     usize::try_from(number.checked_sub(rows.front()?.number)?).ok()
 }
 
-fn message_mut(rows: &mut VecDeque<Arc<SequenceRow>>, number: u64) -> Option<&mut SequenceMessage> {
-    let position = position_of(rows, number)?;
-    if let SequenceEntry::Message(message) = &mut Arc::make_mut(rows.get_mut(position)?).entry { Some(message) } else { None }
+fn message_mut(rows: &mut VecDeque<Arc<SequenceRow>>, Place { row, part }: Place) -> Option<&mut SequenceMessage> {
+    let position = position_of(rows, row)?;
+    let (SequenceEntry::Message(first) | SequenceEntry::Arrival(first)) = &mut Arc::make_mut(rows.get_mut(position)?).entry
+    else {
+        return None;
+    };
+    match part.checked_sub(1) {
+        Some(copy) => first.copies.get_mut(copy),
+        None => Some(first),
+    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
 use super::*;
 use crate::state::RunEvent;
+use crate::state::model::Delivery;
 use crate::testing::run::{Run, id};
+use rumormill_node::chain::BlockId;
 use rumormill_node::proto::MessageLoss;
 
 fn sequence(run: &mut Run) -> Sequence {
@@ -156,4 +158,90 @@ fn link_that_has_carried_a_message_gets_one_row_when_it_ends_and_returns() {
             "80 connected to n0"
         ]
     );
+}
+
+fn deliveries(run: &mut Run, position: usize) -> Vec<Delivery> {
+    sequence(run).rows[position].entry.message().unwrap().deliveries().map(|(_, delivery)| delivery).collect()
+}
+
+#[test]
+fn equal_message_that_has_an_effect_is_no_repeat() {
+    let claim = Event::Agreed { protocol: "raft".to_owned(), key: "k".to_owned(), value: "1".to_owned() };
+    let effects: [&dyn Fn(&mut Run); 5] = [
+        &|_| {},
+        &|run| run.value(210, 1, "role", "leader"),
+        &|run| run.event(210, 1, claim.clone()),
+        &|run| run.event(210, 1, MessageStep::Stored.into()),
+        &|run| run.sent(210, (1, 0), 1, "enough", "1"),
+    ];
+    let is_hidden = effects.map(|effect| {
+        let mut run = Run::new(2);
+        for at in [100, 200] {
+            run.sent(at, (0, 1), at, "vote", "1");
+            run.arrived(at + 10, (0, 1), "vote", "1");
+        }
+        effect(&mut run);
+        sequence(&mut run).repeats()[1]
+    });
+    assert_eq!(is_hidden, [true, false, false, false, false]);
+}
+
+#[test]
+fn message_that_missed_a_decision_arrives_after_it() {
+    let mut run = Run::new(2);
+    run.sent(100, (0, 1), 1, "yes", "1");
+    run.value(110, 1, "outcome", "abort");
+    run.arrived(120, (0, 1), "yes", "1");
+    assert_eq!(rows(&mut run), ["100 yes: arrived at 120", "110 outcome abort", "120 late: yes: arrived at 120"]);
+    assert_eq!([deliveries(&mut run, 0), deliveries(&mut run, 2)], [[Delivery::UnderWay], [Delivery::Arrived]]);
+    assert!(!sequence(&mut run).repeats().contains(&true));
+}
+
+#[test]
+fn broadcast_is_one_row_with_the_fate_of_each_copy() {
+    let mut run = Run::new(4);
+    for to in [1, 2] {
+        run.sent(100, (0, to), to.into(), "prepare", "1");
+    }
+    run.event(100, 0, MessageStep::Lost { number: 2, reason: MessageLoss::Cut }.into());
+    run.sent(100, (0, 3), 3, "prepare", "1");
+    run.sent(100, (0, 1), 4, "prepare", "2");
+    run.arrived(120, (0, 3), "prepare", "1");
+
+    assert_eq!(deliveries(&mut run, 0), [Delivery::UnderWay, Delivery::Lost, Delivery::Arrived]);
+    let sequence = sequence(&mut run);
+    let broadcast = sequence.rows[0].entry.message().unwrap();
+    assert_eq!((sequence.rows.len(), &*broadcast.fate()), (2, "reached 1 of 3 nodes"));
+    assert_eq!(
+        broadcast.history(&|at| at.as_millis().to_string())[2..],
+        ["n2: lost, because the link was cut", "n3: arrived at 120"]
+    );
+}
+
+#[test]
+fn built_blocks_and_reorgs_are_marked() {
+    let mut run = Run::new(2);
+    let block = BlockId([0xab; 32]);
+    run.value(1, 0, "epoch", 1);
+    run.event(10, 0, Event::BlockBuilt { id: block, height: 4 });
+    run.event(20, 1, Event::Reorg { depth: 2, fork_height: 1, old_tip: BlockId([1; 32]), new_tip: block });
+    assert_eq!(rows(&mut run)[1..], ["10 built block 4 (abababab)", "20 reorg: dropped 2 blocks after block 1"]);
+}
+
+#[test]
+fn failure_brings_back_the_faults_of_forgotten_rows() {
+    let mut run = Run::new(2);
+    for number in 0..=SEQUENCE_FAULTS {
+        run.run_state.fold.sequence.add_fault(Duration::from_millis(5), &format!("fault {number}"));
+    }
+    for term in 100..100 + SEQUENCE_ROWS as u64 {
+        run.value(term, 0, "term", term);
+    }
+    assert_eq!(sequence(&mut run).rows.len(), SEQUENCE_ROWS);
+
+    run.violation(3_000, [(10, 0), (3_000, 1)]);
+    let rows = rows(&mut run);
+    assert_eq!([&rows[0], &rows[SEQUENCE_FAULTS]], ["5 fault 1", "10 leader = n0"]);
+    assert!(rows[SEQUENCE_FAULTS + 1].contains("only faults and claims are kept"));
+    assert_eq!(sequence(&mut run).values_at("n0", SEQUENCE_FAULTS), Some(NodeValues::new()));
 }

@@ -1,0 +1,32 @@
+//! Keeps the JUnit file of an earlier run from passing for that of this one.
+
+use super::file;
+use rumormill_scenario::recording::destination::is_stream;
+use rumormill_scenario::report::{junit_of_suites, junit_suite_without_result};
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::Path;
+
+/// How much of a file is read to recognize it.
+const BEGINNING: u64 = 64 << 10;
+
+/// Replaces an earlier result with an error, which stays unless this run gets as far as its own. Other files are left alone.
+pub(crate) fn void(path: &Path) {
+    if !is_earlier_result(path) {
+        return;
+    }
+    let suite = junit_suite_without_result("cluster", "the run couldn't start, or hasn't finished: see its output");
+    if file::write(path, junit_of_suites(&[suite])).is_err() {
+        // That works on a full disk too. If it doesn't, the run says that it can't write the file.
+        let _ = fs::remove_file(path);
+    }
+}
+
+fn is_earlier_result(path: &Path) -> bool {
+    if is_stream(path) || !path.is_file() {
+        return false;
+    }
+    let mut bytes = Vec::new();
+    let _ = File::open(path).and_then(|file| file.take(BEGINNING).read_to_end(&mut bytes));
+    bytes.starts_with(b"<?xml") && String::from_utf8_lossy(&bytes).contains("<testcase classname=\"rumormill.")
+}

@@ -1,0 +1,142 @@
+//! A failing run with fixed faults, and the smaller ones that can be made from it.
+
+use super::super::runs::FinishedRun;
+use rumormill_scenario::preset::{Draws, Expectation, TimelineEntry};
+use rumormill_scenario::state::model::{FailureKind, RunFailure};
+use rumormill_scenario::values::format::plural;
+use rumormill_scenario::values::format_duration;
+use rumormill_scenario::{Plan, Preset};
+use std::collections::BTreeSet;
+use std::iter::successors;
+use std::time::Duration;
+
+/// When the first fault begins after the earlier ones were dropped. The nodes need that long to connect and begin their work.
+const LEAD: Duration = Duration::from_secs(2);
+/// How much later than before a smaller preset may fail.
+const SLACK: Duration = Duration::from_secs(2);
+/// Faults are not made shorter than this.
+const SHORTEST_FAULT: Duration = Duration::from_millis(250);
+
+/// A preset that fails, whose faults all have a fixed time.
+#[derive(Clone)]
+pub(super) struct Case {
+    pub preset: Preset,
+    pub failure: RunFailure,
+    /// The times of the faults that must stay. An expectation is written for the script of its preset, and without those steps a
+    /// correct program could miss it too. A violation or an exception is wrong whatever has led to it.
+    pub premise: BTreeSet<Duration>,
+}
+
+impl Case {
+    /// The run of a preset up to its failure, with the faults that it has had, and without its story and its other expectations.
+    /// `duration` is that of `--duration`.
+    pub(super) fn new(preset: &Preset, duration: Option<Duration>, run: FinishedRun, failure: RunFailure) -> Self {
+        let is_missed = |expectation: &&Expectation| failure.kind == FailureKind::Expectation(expectation.to_string());
+        let expectations: Vec<_> = preset.expectations.iter().find(is_missed).cloned().into_iter().collect();
+        // What is expected of the end of a run would mean something else in a shorter one.
+        let has_moment = failure.is_of_protocol() || expectations.iter().any(|expectation| expectation.time().is_some());
+        let whole = duration.unwrap_or_else(|| Plan::new(preset).default_duration());
+        let duration = if has_moment { whole.min(Duration::from_secs(failure.at.as_secs() + 1)) } else { whole };
+
+        let preset = Preset {
+            timeline: run.faults.into_iter().filter(|entry| entry.at <= failure.at).collect(),
+            expectations,
+            random_faults: Vec::new(),
+            story: Vec::new(),
+            triggers: Vec::new(),
+            measure_from: preset.measure_from.filter(|from| *from < duration),
+            headline: None,
+            stage: Vec::new(),
+            draws: Draws::default(),
+            ..preset.clone()
+        };
+        let premise = if failure.is_of_protocol() { BTreeSet::new() } else { run.scripted_times };
+        Self { preset, failure, premise }.ending_at(duration)
+    }
+
+    /// A fault that would end after the run ends with it. If it lasted for good, no program could recover from it.
+    fn ending_at(mut self, end: Duration) -> Self {
+        self.preset.duration = Some(end);
+        self.preset.timeline.retain(|entry| entry.at < end || entry.at == end && entry.fault.duration.is_none());
+        for entry in &mut self.preset.timeline {
+            entry.fault.duration = entry.fault.duration.map(|duration| duration.min(end - entry.at));
+        }
+        self
+    }
+
+    /// Whether another failure means the same as this one.
+    pub(super) fn is_repeated_by(&self, other: &RunFailure) -> bool {
+        other.kind == self.failure.kind && other.is_unmeasured == self.failure.is_unmeasured
+    }
+
+    pub(super) fn faults(&self) -> String {
+        plural(self.preset.timeline.len() as u64, "fault", "faults")
+    }
+
+    /// `5 faults in 9s`
+    pub(super) fn size(&self) -> String {
+        format!("{} in {}", self.faults(), format_duration(self.preset.duration.unwrap_or_default()))
+    }
+
+    /// The positions of the faults that may be removed or changed.
+    pub(super) fn optional(&self) -> Vec<usize> {
+        let timeline = &self.preset.timeline;
+        (0..timeline.len()).filter(|position| !self.premise.contains(&timeline[*position].at)).collect()
+    }
+
+    /// The cases with fewer, earlier or shorter faults, the largest steps first. None runs for more than `longest`.
+    pub(super) fn smaller(&self, longest: Duration) -> Vec<Self> {
+        let duration = self.preset.duration.unwrap_or(longest);
+        let with = |timeline: Vec<TimelineEntry>, earlier: Duration| {
+            let case = Self { preset: Preset { timeline, ..self.preset.clone() }, ..self.clone() };
+            case.ending_at(longest.min(duration.saturating_sub(earlier) + SLACK))
+        };
+
+        let mut cases = Vec::new();
+        // The cause is usually among the last faults. An expectation has its own times, against which they cannot move.
+        if self.failure.is_of_protocol() {
+            cases.extend(self.last_faults().map(|(timeline, earlier)| with(timeline, earlier)));
+        }
+        cases.extend(self.fewer_faults().into_iter().chain(self.shorter_faults()).map(|timeline| with(timeline, Duration::ZERO)));
+        cases
+    }
+
+    /// More and more of the last faults, moved to the start of the run, each time with how much earlier they are.
+    fn last_faults(&self) -> impl Iterator<Item = (Vec<TimelineEntry>, Duration)> {
+        let timeline = &self.preset.timeline;
+        let counts = successors(Some(1), |count| Some(count + 1 + count / 3)).take_while(|count| *count < timeline.len());
+        counts.chain([timeline.len()]).filter_map(|count| {
+            let last = &timeline[timeline.len() - count..];
+            let earlier = last.first()?.at.checked_sub(LEAD).filter(|time| !time.is_zero())?;
+            Some((last.iter().map(|entry| TimelineEntry { at: entry.at - earlier, ..entry.clone() }).collect(), earlier))
+        })
+    }
+
+    /// The timeline without all optional faults, without each half of them, and so on.
+    fn fewer_faults(&self) -> Vec<Vec<TimelineEntry>> {
+        let optional = self.optional();
+        let mut timelines = Vec::new();
+        for length in successors(Some(optional.len()), |length| Some(length / 2)).take_while(|length| *length > 0) {
+            for removed in optional.chunks(length) {
+                let kept =
+                    self.preset.timeline.iter().enumerate().filter(|(position, _)| removed.binary_search(position).is_err());
+                timelines.push(kept.map(|(_, entry)| entry.clone()).collect());
+            }
+        }
+        timelines
+    }
+
+    fn shorter_faults(&self) -> Vec<Vec<TimelineEntry>> {
+        let mut timelines = Vec::new();
+        for position in self.optional() {
+            let Some(duration) = self.preset.timeline[position].fault.duration else { continue };
+            let half = Duration::from_millis(duration.as_millis() as u64 / 2);
+            if half >= SHORTEST_FAULT {
+                let mut shorter = self.preset.timeline.clone();
+                shorter[position].fault.duration = Some(half);
+                timelines.push(shorter);
+            }
+        }
+        timelines
+    }
+}

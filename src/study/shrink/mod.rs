@@ -1,0 +1,199 @@
+//! `cluster --shrink`: finds a seed that fails, and saves a preset with few faults that fails in the same way.
+//!
+//! `case` says what may be removed without changing what the failure means, and `search` makes the runs.
+
+mod case;
+mod search;
+
+use crate::error::CliError;
+use crate::output::progress::replace_line;
+use crate::output::{write_stderr, write_stdout};
+use crate::program::Protocols;
+use crate::session::cluster::INTERRUPTED;
+use case::Case;
+use rumormill_scenario::preset::TimelineEntry;
+use rumormill_scenario::report::NOTHING_CHECKED;
+use rumormill_scenario::run::{save_as_new, shrink};
+use rumormill_scenario::values::format::plural;
+use rumormill_scenario::values::format_duration;
+use rumormill_scenario::{Plan, Preset};
+use search::{Replay, Search};
+use std::num::NonZeroUsize;
+use std::ops::{ControlFlow, Range};
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::atomic::AtomicBool;
+use std::time::{Duration, Instant};
+
+/// Runs that the search for a smaller preset may take. It is no time, so that the result does not depend on the machine.
+const BUDGET: u64 = 3_000;
+/// The seeds that are tried for a smaller preset, as distances from its own.
+const SEEDS: [Range<u64>; 3] = [0..2, 2..8, 8..24];
+/// What the title of a saved preset gets before its number of faults.
+const SHRUNK: &str = " (shrunk to ";
+
+/// The arguments of `rumormill cluster` with the same names describe most fields.
+pub(crate) struct Shrink<'a> {
+    pub preset: &'a Preset,
+    pub seeds: &'a [u64],
+    pub duration: Option<Duration>,
+    pub jobs: Option<NonZeroUsize>,
+    pub protocols: &'a Protocols,
+    /// The command that tries the same seeds without shrinking.
+    pub search_command: String,
+}
+
+/// Why the search for a smaller preset has ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum End {
+    Minimal,
+    NeedsRandomFaults,
+    BudgetUsedUp,
+    Interrupted,
+}
+
+impl Shrink<'_> {
+    /// Shrinks the run with the first of the seeds that fails.
+    pub(crate) fn run(&self, cancelled: &AtomicBool) -> Result<ExitCode, CliError> {
+        let mut search = Search { protocols: self.protocols, cancelled, jobs: self.jobs, runs: 0, unchecked: 0 };
+        let progress = |runs| replace_line(&format!("looking for a failure: {runs} of {} seeds", self.seeds.len()));
+        let found = search.first_failing(self.preset, self.duration, self.seeds.iter().copied(), |_| true, progress);
+        replace_line("");
+        self.protocols.print_warnings();
+        let Some(first) = found? else { return Ok(report_no_failure(&search)) };
+
+        let failed = self.preset.with_seed(first.preset.seed)?;
+        write_stdout(&format!("seed {} fails after {}: {}\n", failed.seed, first.faults(), first.failure.text));
+        if let drawn @ [_, ..] = failed.draws.drawn() {
+            write_stdout(&format!("  drawn: {}\n", drawn.join(", ")));
+        }
+
+        let began = Instant::now();
+        search.runs = 0;
+        let (smallest, end) = if search.needs_random_faults(self.preset, self.duration, &first)? {
+            (first.clone(), End::NeedsRandomFaults)
+        } else {
+            minimize(&mut search, &first, self.duration.unwrap_or_else(|| Plan::new(&failed).default_duration()))?
+        };
+        let text = self.text_of(&smallest);
+        let path = save_as_new(Path::new(""), &format!("{}-shrunk", self.preset.name.trim_end_matches("-shrunk")), &text);
+        let path = path.inspect_err(|_| write_stderr(format_args!("{text}"))).map_err(CliError::Runtime)?;
+        let replay = search.replay(&smallest, &text)?;
+
+        let took = format_duration(Duration::from_secs(began.elapsed().as_secs().max(1)));
+        let runs = plural(search.runs, "run", "runs");
+        let conclusion = conclusion(&smallest, end, &replay);
+        write_stdout(&format!("shrunk from {} to {}, in {runs} and {took}. {conclusion}\n", first.size(), smallest.size()));
+        for entry in &smallest.preset.timeline {
+            write_stdout(&format!("  {}\n", describe(entry)));
+        }
+        write_stdout(&format!("  {}\n", smallest.failure.text));
+        self.print_next_steps(&path);
+        Ok(ExitCode::FAILURE)
+    }
+
+    /// The file of a case.
+    fn text_of(&self, case: &Case) -> String {
+        let title = case.preset.title.rsplit_once(SHRUNK).map_or(case.preset.title.as_str(), |(title, _)| title);
+        let saved = Preset {
+            title: format!("{title}{SHRUNK}{})", case.faults()),
+            about: format!("This run fails: {}", case.failure.text),
+            needs_protocol: self.protocols.name().map(str::to_owned).or_else(|| case.preset.needs_protocol.clone()),
+            ..case.preset.clone()
+        };
+        saved.to_toml()
+    }
+
+    fn print_next_steps(&self, saved: &Path) {
+        write_stdout(&format!(
+            "Almost any change shifts the timing, so a pass of the shrunk preset doesn't prove a fix. Repeat the whole search:\n  {}\n",
+            self.search_command
+        ));
+        let path = saved.to_string_lossy();
+        write_stdout(&format!("To play it:\n  rumormill cluster {}{}\n", shell_words::quote(&path), self.protocols.arguments()));
+    }
+}
+
+fn report_no_failure(search: &Search<'_>) -> ExitCode {
+    if search.is_cancelled() {
+        return ExitCode::from(INTERRUPTED);
+    }
+    write_stdout(&format!("{} without a failure, so there is nothing to shrink\n", plural(search.runs, "run", "runs")));
+    if search.unchecked > 0 {
+        write_stderr(format_args!("warning: in {} of them, {NOTHING_CHECKED}", search.unchecked));
+    }
+    ExitCode::SUCCESS
+}
+
+/// The smallest case that repeats the failure of the first one. None runs for more than `longest`.
+fn minimize(search: &mut Search<'_>, first: &Case, longest: Duration) -> Result<(Case, End), CliError> {
+    let mut size = first.size();
+    let mut error = None;
+    let failing = |case: &Case, distances: Range<u64>| {
+        if search.runs >= BUDGET || search.is_cancelled() {
+            return ControlFlow::Break(());
+        }
+        // Without a fault, another one may have become a mistake.
+        let Ok(preset) = Preset::parse(&case.preset.name, &case.preset.to_toml()) else { return ControlFlow::Continue(None) };
+        let seeds = distances.map(|distance| preset.seed.wrapping_add(distance));
+        let progress = |runs| replace_line(&format!("shrinking: {size}; {runs} of at most {BUDGET} runs"));
+        match search.first_failing(&preset, None, seeds, |failure| case.is_repeated_by(failure), progress) {
+            Ok(None) => ControlFlow::Continue(None),
+            Ok(Some(found)) => {
+                size = found.size();
+                // In this run, all faults were scripted.
+                ControlFlow::Continue(Some(Case { premise: case.premise.clone(), ..found }))
+            }
+            Err(failed) => {
+                error = Some(failed);
+                ControlFlow::Break(())
+            }
+        }
+    };
+    let (smallest, is_minimal) = shrink(first.clone(), &SEEDS, |case| case.smaller(longest), failing);
+    replace_line("");
+
+    match error {
+        Some(error) => Err(error),
+        None if search.is_cancelled() => Ok((smallest, End::Interrupted)),
+        None if is_minimal => Ok((smallest, End::Minimal)),
+        None => Ok((smallest, End::BudgetUsedUp)),
+    }
+}
+
+/// Says how far the result can be trusted.
+fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
+    let scripted = (case.preset.timeline.len() - case.optional().len()) as u64;
+    let text = match (replay, end) {
+        (Replay::Varies, _) => {
+            "Warning: two replays of it differ, so the program isn't deterministic, and it may not fail again. Look for a clock, \
+             unseeded random numbers, or state outside the program"
+        }
+        (Replay::Passes, _) => {
+            "Warning: a replay of it doesn't fail. The program isn't deterministic, or the failure needs something that was left out"
+        }
+        (Replay::Interrupted, _) | (_, End::Interrupted) => "It was interrupted, so a smaller preset may exist",
+        (_, End::NeedsRandomFaults) => {
+            "It keeps all faults, because without the random ones, runs that meet the expectation would miss it too"
+        }
+        (_, End::BudgetUsedUp) if case.failure.is_of_protocol() => {
+            "The budget of runs is used up, so a smaller preset may exist: shrink the saved one again"
+        }
+        (_, End::BudgetUsedUp) => "The budget of runs is used up, so a smaller preset may exist",
+        (_, End::Minimal) if case.preset.timeline.is_empty() => "It is minimal: it fails without any fault",
+        (_, End::Minimal) if scripted > 0 => {
+            let kept = plural(scripted, "scripted fault", "scripted faults");
+            return format!("It keeps {kept}, on which the expectation may depend, and no random one that isn't needed");
+        }
+        (_, End::Minimal) => {
+            return format!("It is minimal: with one fault less, none of {} seeds fails in this way", SEEDS[SEEDS.len() - 1].end);
+        }
+    };
+    text.to_owned()
+}
+
+/// `at 2s 150ms: kill n1 for 1s`
+fn describe(TimelineEntry { at, fault }: &TimelineEntry) -> String {
+    let duration = fault.duration.map(|duration| format!(" for {}", format_duration(duration))).unwrap_or_default();
+    format!("at {}: {}{duration}", format_duration(*at), fault.kind)
+}

@@ -1,0 +1,126 @@
+//! The runs of `--shrink`.
+
+use super::super::runs::{self, FinishedRun};
+use super::case::Case;
+use crate::error::CliError;
+use crate::program::Protocols;
+use rumormill_scenario::state::model::RunFailure;
+use rumormill_scenario::{Plan, Preset};
+use std::num::NonZeroUsize;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+/// The seeds with which an expectation is tried without the random faults.
+const CONTROL_SEEDS: u64 = 8;
+
+pub(super) struct Search<'a> {
+    pub protocols: &'a Protocols,
+    pub cancelled: &'a AtomicBool,
+    pub jobs: Option<NonZeroUsize>,
+    /// Those that were complete, and those among them in which nothing was checked.
+    pub runs: u64,
+    pub unchecked: u64,
+}
+
+/// What happens when a saved preset is played.
+#[derive(PartialEq, Eq)]
+pub(super) enum Replay {
+    Fails,
+    Passes,
+    /// Two runs with the same seed differ.
+    Varies,
+    Interrupted,
+}
+
+impl Search<'_> {
+    pub(super) fn is_cancelled(&self) -> bool {
+        self.cancelled.load(Ordering::Acquire)
+    }
+
+    /// # Errors
+    /// A program couldn't start or was killed, which must not pass for a failure or for the lack of one.
+    fn simulate(&self, preset: &Preset, duration: Option<Duration>) -> Result<FinishedRun, CliError> {
+        let run = runs::simulate_for(preset, duration, self.protocols, self.cancelled);
+        self.protocols.check()?;
+        match &run.kill {
+            Some(kill) if !self.is_cancelled() => Err(CliError::Runtime(format!("{kill}. Repeat the command"))),
+            _ => Ok(run),
+        }
+    }
+
+    /// Runs a preset with these seeds, until one has a failure that `is_wanted`. Neither
+    /// the result nor the count of runs depends on how many take place at a time.
+    pub(super) fn first_failing(
+        &mut self,
+        preset: &Preset,
+        duration: Option<Duration>,
+        seeds: impl Iterator<Item = u64>,
+        is_wanted: impl Fn(&RunFailure) -> bool,
+        progress: impl Fn(u64),
+    ) -> Result<Option<Case>, CliError> {
+        let threads = runs::parallel_runs(preset, self.jobs);
+        let mut presets = seeds.map(|seed| preset.with_seed(seed)).peekable();
+        while presets.peek().is_some() && !self.is_cancelled() {
+            progress(self.runs);
+            let batch = presets.by_ref().take(threads).collect::<Result<Vec<_>, _>>()?;
+            let mut results = Vec::new();
+            let work = |(position, preset)| (position, self.simulate(preset, duration));
+            runs::for_each(batch.len(), batch.iter().enumerate(), self.cancelled, work, |result| results.extend(result))?;
+            results.sort_by_key(|(position, _)| *position);
+
+            for (position, run) in results {
+                let run = run?;
+                if !run.is_complete {
+                    continue;
+                }
+                self.runs += 1;
+                self.unchecked += u64::from(run.report.nothing_checked);
+                // That of a protocol is the one that `--seeds` names.
+                let wanted = run.failures.iter().filter(|failure| is_wanted(failure));
+                if let Some(failure) = wanted.min_by_key(|failure| !failure.is_of_protocol()).cloned() {
+                    return Ok(Some(Case::new(&batch[position], duration, run, failure)));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Whether a run that meets the expectation of this case misses it once its random faults are gone. The expectation then counts
+    /// on them, as one does that asks for restarts.
+    pub(super) fn needs_random_faults(&self, preset: &Preset, duration: Option<Duration>, case: &Case) -> Result<bool, CliError> {
+        if case.failure.is_of_protocol() || case.optional().is_empty() {
+            return Ok(false);
+        }
+
+        let fails = |preset: &Preset| -> Result<bool, CliError> {
+            Ok(self.simulate(preset, duration)?.failures.iter().any(|failure| case.is_repeated_by(failure)))
+        };
+        for distance in 1..=CONTROL_SEEDS {
+            let whole = preset.with_seed(case.preset.seed.wrapping_add(distance))?;
+            // The default duration depends on the faults.
+            let duration = Some(Plan::new(&whole).default_duration());
+            let calm = Preset { random_faults: Vec::new(), duration, ..whole.clone() };
+            if fails(&calm)? && !fails(&whole)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Plays the text of a case twice, as the user will.
+    pub(super) fn replay(&self, case: &Case, text: &str) -> Result<Replay, CliError> {
+        let preset = Preset::parse(&case.preset.name, text)?;
+        let first = self.simulate(&preset, None)?;
+        let second = self.simulate(&preset, None)?;
+
+        Ok(if !first.is_complete || !second.is_complete {
+            Replay::Interrupted
+        } else if first.report.trace_hash != second.report.trace_hash || first.line != second.line {
+            Replay::Varies
+        } else if first.failures.iter().any(|failure| case.is_repeated_by(failure)) {
+            Replay::Fails
+        } else {
+            Replay::Passes
+        })
+    }
+}
