@@ -10,6 +10,7 @@ use crate::session::cluster::{Cluster, exit_code};
 use crate::shutdown::{Reason, Shutdown};
 use rumormill_scenario::report::{NOTHING_CHECKED, RunReport, junit_suite_without_result};
 use rumormill_scenario::state::Format;
+use rumormill_scenario::values::format::plural;
 use rumormill_scenario::{Outcome, Plan, Preset, Readers, RunListener};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -94,7 +95,7 @@ struct Results<'a> {
     arrivals: Option<File>,
     /// Runs without a result, because their program was killed.
     killed: u64,
-    has_failed: bool,
+    failed_seeds: Vec<u64>,
     error: Option<CliError>,
 }
 
@@ -108,7 +109,7 @@ impl<'a> Results<'a> {
             junit_suites: Vec::new(),
             arrivals: None,
             killed: 0,
-            has_failed: false,
+            failed_seeds: Vec::new(),
             error: None,
         }
     }
@@ -140,7 +141,9 @@ impl<'a> Results<'a> {
         if let Err(error) = self.cluster.reports.write_arrivals(&mut self.arrivals, |out| out.write_all(&run.arrivals)) {
             self.fail(error);
         }
-        self.has_failed |= run.has_failed;
+        if run.has_failed {
+            self.failed_seeds.push(seed);
+        }
         self.junit_suites.push(run.junit_suite);
         self.reports.push(run.report);
     }
@@ -164,10 +167,15 @@ impl<'a> Results<'a> {
         let junit = self.cluster.reports.write_junit_suites(&self.junit_suites);
 
         if completed > 0 {
-            let name = if is_missing { format!("{completed} of {count} runs") } else { format!("{count} runs") };
+            let name = if is_missing { format!("{completed} of {count} runs") } else { plural(count, "run", "runs") };
             let runs = Runs { name, reports: std::mem::take(&mut self.reports) };
             if !self.is_json() {
                 write_stdout(&format!("\n{}", compare::side_by_side(std::slice::from_ref(&runs))));
+            }
+            // In a long search, their lines have scrolled away.
+            if !self.failed_seeds.is_empty() && !self.is_json() {
+                let seeds: Vec<_> = self.failed_seeds.iter().map(u64::to_string).collect();
+                write_stderr(format_args!("failed seeds: {}", seeds.join(",")));
             }
             if let unchecked @ 1.. = runs.reports.iter().filter(|run| run.nothing_checked).count() {
                 write_stderr(format_args!("warning: in {unchecked} of {completed} runs, {NOTHING_CHECKED}"));
@@ -181,7 +189,7 @@ impl<'a> Results<'a> {
             None if self.killed > 0 => {
                 Err(CliError::Runtime(format!("{} of {count} runs have no result. Repeat them", self.killed)))
             }
-            None => Ok(exit_code(self.has_failed, is_missing, self.shutdown.reason().unwrap_or(Reason::TimeUp))),
+            None => Ok(exit_code(!self.failed_seeds.is_empty(), is_missing, self.shutdown.reason().unwrap_or(Reason::TimeUp))),
         }
     }
 }

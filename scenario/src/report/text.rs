@@ -17,7 +17,7 @@ const LINK_TOLERANCE: Duration = Duration::from_millis(5);
 
 /// What to tell the user of a run that [has checked nothing](Report::has_checked_nothing).
 pub const NOTHING_CHECKED: &str =
-    "nothing was checked. Add an expectation to the preset, or have the nodes call `agree` with the same key";
+    "nothing was checked. Add an expectation to the preset, or run a protocol whose nodes call `agree` with the same key";
 
 /// One expectation as a line of text.
 pub fn format_expectation(line: &ExpectationLine) -> String {

@@ -83,11 +83,19 @@ impl Shrink<'_> {
         let took = format_duration(Duration::from_secs(began.elapsed().as_secs().max(1)));
         let runs = plural(search.runs, "run", "runs");
         let conclusion = conclusion(&smallest, end, &replay);
-        write_stdout(&format!("shrunk from {} to {}, in {runs} and {took}. {conclusion}\n", first.size(), smallest.size()));
+        write_stdout(&format!(
+            "shrunk from {} to {}, which took {runs} and {took}. {conclusion}\n",
+            first.size(),
+            smallest.size()
+        ));
         for entry in &smallest.preset.timeline {
             write_stdout(&format!("  {}\n", describe(entry)));
         }
         write_stdout(&format!("  {}\n", smallest.failure.text));
+        write_stdout(&format!(
+            "It uses seed {}. Any loss, jitter or reordering on its links is unchanged.\n",
+            smallest.preset.seed
+        ));
         self.print_next_steps(&path);
         Ok(ExitCode::FAILURE)
     }

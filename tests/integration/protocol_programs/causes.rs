@@ -85,6 +85,8 @@ fn shrinking_keeps_the_script_of_an_expectation_and_what_was_drawn() {
 
     let saved = folder.read("test-shrunk.toml");
     assert!(saved.contains("latency = \"7ms\"") && !saved.contains("draw"), "{saved}");
+    let seed = saved.lines().find_map(|line| line.strip_prefix("seed = ")).unwrap();
+    assert!(output.contains(&format!("It uses seed {seed}.")), "{output}");
 }
 
 #[test]

@@ -74,6 +74,11 @@ fn each_seed_is_a_junit_suite_with_what_it_drew() {
         assert_eq!((suite.contains("<failure"), &report["drawn"][0]), (report["nodes"] == 2, &drawn.into()));
     }
     assert!(junit.matches("<testsuite ").count() == 6 && junit.contains(r#"failures="0""#), "{junit}");
+
+    let reports = folder.report();
+    let failed = reports.as_array().unwrap().iter().filter(|report| report["nodes"] == 2);
+    let seeds: Vec<_> = failed.map(|report| report["seed"].to_string()).collect();
+    assert!(errors.contains(&format!("failed seeds: {}\n", seeds.join(","))), "{errors}");
 }
 
 #[test]
