@@ -262,7 +262,7 @@ impl Registry {
             "params": parameters,
             "result": { "name": "result", "schema": result },
         });
-        if access > Access::Read {
+        if access != Access::Read {
             method["x-token"] = true.into();
         }
         self.methods.push(method);
@@ -349,7 +349,7 @@ impl Methods {
     /// Calls a method with the JSON of its parameters.
     pub async fn call(&self, access: Access, name: &str, params: Option<&str>) -> Result<Box<RawValue>, RpcError> {
         let entry = self.entry(name)?;
-        if access < entry.access {
+        if !access.allows(entry.access) {
             return Err(RpcError::NoToken);
         }
         if entry.access == Access::Write && self.server.is_readonly {

@@ -28,10 +28,16 @@ const METHODS: &str = "POST, OPTIONS";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Access {
     Read,
-    /// Reads what is not for everybody. It takes the token, but also works in a read-only run.
-    Private,
     /// The request has the token.
     Write,
+    /// Reads what is not for everybody. It takes the token, but also works in a read-only run.
+    Private,
+}
+
+impl Access {
+    pub(crate) fn allows(self, needed: Self) -> bool {
+        needed == Self::Read || needed == self || self == Self::Write
+    }
 }
 
 pub(crate) type Response = http::Response<Full<Bytes>>;
