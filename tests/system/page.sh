@@ -85,7 +85,7 @@ picture("fault")
 
 # What looks like a button on the dashboard is one, and the buttons of the page are those of the view.
 browser.point_at("? help")
-wait(lambda: "search" in text("text"), "a click on the hint of a key has no effect")
+wait(lambda: "all keys and words" in text("text"), "a click on the hint of a key has no effect")
 press("Escape")
 point("more")
 wait(lambda: is_shown("kill") and not is_shown("overview"), "the Cluster view does not have its buttons")
