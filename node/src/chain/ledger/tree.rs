@@ -369,7 +369,9 @@ mod tests {
         #[test]
         fn headers_are_found_whichever_were_pruned(rounds in prop::collection::vec(prop::collection::vec(any::<bool>(), 0..9), 1..6)) {
             let genesis = easy_spec().genesis().0.header;
-            let (mut tree, mut kept, mut pruned) = (Tree::new(genesis, true), BTreeMap::new(), Vec::new());
+            let mut tree = Tree::new(genesis, true);
+            let mut kept = BTreeMap::new();
+            let mut pruned = Vec::new();
             for round in rounds {
                 for is_kept in round {
                     let header = Header { height: 1, time: tree.next as u64, ..genesis };
