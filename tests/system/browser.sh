@@ -71,7 +71,7 @@ labels=$("${browser[@]}" --dump-dom "file://$work/compare.html" 2>/dev/null | gr
 [[ $labels =~ ^[1-9][0-9]+\ labels,\ wrong:\ \;$ ]] || fail "labels overlap or are cut off: $labels"
 
 start cluster.log "$rumormill" cluster hello --headless --rpc --duration 10m
-until_ok "$rumormill" status
+until_ok "$rumormill" status --wait
 directory=$(dirname "$(find "$XDG_DATA_HOME" -name rpc-address)")
 cat >"$work/page.html" <<HTML
 <pre id="result">nothing</pre>

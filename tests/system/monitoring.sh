@@ -4,7 +4,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 need promtool prometheus
 rumormill=$(program)
 start cluster.log "$rumormill" cluster spam --engine sockets --headless --rpc --duration 10m
-until_ok "$rumormill" status
+until_ok "$rumormill" status --wait
 address=$(cat "$(find "$XDG_DATA_HOME" -name rpc-address)")
 curl -sf "http://$address/metrics" | promtool check metrics || fail "promtool rejects the metrics"
 

@@ -55,15 +55,15 @@ echo "clusters of processes work, also after one was killed"
 
 data=$(winepath -w "$folder/Daten")
 start node.log wine "$folder/rumormill.exe" node 0 --headless --tries 200000 --data-dir "$data"
-until_ok rumormill status
+until_ok rumormill status --wait
 rumormill node 0 --headless --data-dir "$data" >"$work/second" 2>&1 && fail "two nodes use one directory"
 until_ok grep "another process" "$work/second"
 wineserver --kill
 rumormill status >"$work/status" 2>&1 && fail "status finds a node that was killed"
 grep -qi several "$work/status" && fail "status lists a node that was killed: $(cat "$work/status")"
 start again.log wine "$folder/rumormill.exe" node 0 --headless --data-dir "$data"
-until_ok rumormill status
-rumormill status | grep -q "^tip .*block [1-9]" || fail "the chain is lost after the node was killed: $(rumormill status)"
+until_ok rumormill status --wait
+rumormill status --wait | grep -q "^tip .*block [1-9]" || fail "the chain is lost after the node was killed: $(rumormill status)"
 find "$WINEPREFIX" -ipath '*roaming/rumormill*' | grep -q . && fail "files are in the roaming profile"
 echo "nodes work, and continue after they were killed"
 
