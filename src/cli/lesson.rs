@@ -2,9 +2,11 @@
 
 use crate::error::CliError;
 use crate::output::write_stdout;
+use crate::session::{self, signals, start_runtime};
+use crate::shutdown::{Reason, Shutdown};
 use crate::study::compare::{Runs, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
-use rumormill_scenario::{Preset, preset_change};
+use rumormill_scenario::preset_change;
 use rumormill_ui::ThemeName;
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -25,6 +27,9 @@ pub(super) struct LessonArguments {
     /// Try another setting in the second run, such as links.latency=200ms; can be repeated
     #[arg(long, value_name = "KEY=VALUE", requires = "lesson", value_parser = checked_change)]
     set: Vec<String>,
+    /// Only show the dashboard. The lesson runs it in a child process, so that a signal ends the lesson itself as usual
+    #[arg(long, hide = true, requires = "lesson")]
+    dashboard: bool,
 }
 
 fn checked_change(text: &str) -> Result<String, String> {
@@ -37,12 +42,12 @@ const COLUMNS: usize = 100;
 const EXAMPLES: &str = "\
 Examples:
   rumormill lesson                                lists the lessons
-  rumormill lesson 6                              asks for a prediction, shows the run, and gives the answer
+  rumormill lesson 6                              asks for a prediction, shows both runs, and gives the answer
   rumormill lesson 2 --set links.latency=200ms    the same experiment with a setting of your own
 
 A lesson takes a few minutes. Lesson 0 explains what a block is.";
 
-pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
+pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let Some(number) = arguments.lesson else {
         let lessons = lessons::numbered().filter_map(|(number, page)| Some((number, Lesson::parse(page)?)));
         let lines = lessons.map(|(number, lesson)| format!("{number:>2}  {}\n{}\n", lesson.title, text(lesson.question, "    ")));
@@ -52,14 +57,19 @@ pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
     let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()));
     let lesson = lessons::numbered().nth(number).and_then(|(_, page)| Lesson::parse(page)).ok_or_else(unknown)?;
     let tried: Vec<&str> = arguments.set.iter().flat_map(|change| ["--set", change]).collect();
-    let mut watched: Vec<String> = lesson.watched().into_iter().chain(tried.iter().map(|word| (*word).to_owned())).collect();
     // A mistake in a setting is reported before anybody makes a prediction.
-    watched_preset(&watched)?;
-    let (title, introduction, mut question) = (lesson.title, text(lesson.introduction, ""), text(lesson.question, ""));
-    if !tried.is_empty() {
-        question = format!("What changes with {}?", differences(&lesson, &arguments.set).join(" and "));
-        watched.extend(["--set".to_owned(), format!("about={question}")]);
+    let runs = lesson.runs(&arguments.set)?;
+    if arguments.dashboard {
+        // The runtime's threads handle signals, and this one plays.
+        let runtime = start_runtime(1)?;
+        let _context = runtime.enter();
+        signals::listen(shutdown.clone())?;
+        return session::lesson::show(runs, arguments.theme, &shutdown).map(Reason::exit_code);
     }
+
+    let title = lesson.title;
+    let introduction = text(lesson.introduction, "");
+    let question = if tried.is_empty() { text(lesson.question, "") } else { format!("What changes with {}?", runs.change) };
     write_stdout(&format!("Lesson {number}: {title}\n\n{introduction}\n\n{question}\n\n"));
 
     let failed = |error: io::Error| CliError::Runtime(format!("cannot play the lesson: {error}"));
@@ -68,7 +78,8 @@ pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
         write_stdout(&prompt(lesson.hint, columns()));
         io::stdin().read_line(&mut prediction).map_err(failed)?;
         let theme = arguments.theme.iter().flat_map(|theme| ["--theme".to_owned(), theme.to_string()]);
-        this_program().and_then(|mut program| program.args(&watched).args(theme).status()).map_err(failed)?;
+        let mut program = this_program().map_err(failed)?;
+        program.args(["lesson", &number.to_string(), "--dashboard"]).args(&tried).args(theme).status().map_err(failed)?;
     }
     let directory = tempfile::tempdir().map_err(failed)?;
     let changed = lesson.commands.iter().rposition(|command| command.starts_with("cluster "));
@@ -95,23 +106,6 @@ pub(super) fn run(arguments: &LessonArguments) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The settings in which the second run of a lesson differs from the first, if it also has those that are `tried`.
-fn differences<'a>(lesson: &Lesson, tried: &'a [String]) -> Vec<&'a str> {
-    let mut runs = lesson.commands.iter().filter(|command| command.starts_with("cluster "));
-    let [first, second] = [runs.next(), runs.next_back()].map(|command| {
-        let options = command.into_iter().flat_map(|command| command.split("--set ").skip(1));
-        options.filter_map(|rest| rest.split(' ').next()).collect::<Vec<_>>()
-    });
-    let is_replaced = |own: &str| tried.iter().any(|other| other.split('=').next() == own.split('=').next());
-    second.into_iter().filter(|own| !first.contains(own) && !is_replaced(own)).chain(tried.iter().map(String::as_str)).collect()
-}
-
-/// The preset that these arguments of `rumormill` run.
-fn watched_preset(arguments: &[String]) -> Result<Preset, CliError> {
-    let changes = arguments.windows(2).filter(|pair| pair[0] == "--set").map(|pair| preset_change(&pair[1]));
-    Ok(Preset::find_with(&arguments[1], &changes.collect::<Result<Vec<_>, _>>().map_err(CliError::Usage)?)?)
-}
-
 fn this_program() -> io::Result<Command> {
     std::env::current_exe().map(Command::new)
 }
@@ -130,7 +124,7 @@ fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
 }
 
 fn prompt(hint: &str, columns: usize) -> String {
-    let request = "Type your prediction. Enter then shows a run with the change on the dashboard, until you press q.";
+    let request = "Type your prediction and press Enter. The dashboard then shows the run before and after the change, and the answer. Press q to leave it.";
     format!("{}\n{}\n> ", wrapped(request, "", columns), wrapped(hint, "", columns))
 }
 
@@ -166,14 +160,7 @@ fn wrapped(markdown: &str, indent: &str, columns: usize) -> String {
 mod tests {
     use super::*;
     use crate::cli::preset::check_story;
-
-    #[test]
-    fn question_about_a_setting_names_all_that_differs() {
-        let lesson = Lesson::parse(&lessons::ALL[10]).unwrap();
-        let [power, confirmations] = ["nodes.group.0.hash_power=10%", "adversary.confirmations=1"].map(|it| [it.to_owned()]);
-        assert_eq!(differences(&lesson, &power), ["adversary.confirmations=6", &power[0]]);
-        assert_eq!(differences(&lesson, &confirmations), [&confirmations[0]]);
-    }
+    use rumormill_scenario::Preset;
 
     #[test]
     fn every_page_has_all_parts() {
@@ -186,15 +173,13 @@ mod tests {
             assert!(
                 table[1..].iter().all(|row| row.len() == 1 || row[1..3].iter().all(|cell| cell.starts_with(char::is_numeric)))
             );
-            let watched = lesson.watched();
-            let preset = watched_preset(&watched).unwrap_or_else(|error| panic!("{error}"));
-            check_story(&preset).unwrap();
-            assert!(!preset.stage.is_empty(), "{lesson:?}");
-            let setting = lesson.setting_to_try().expect("there is something to try").to_owned();
-            let tried = watched_preset(&[watched.clone(), vec!["--set".to_owned(), setting]].concat()).unwrap();
-            assert!(tried.warnings.is_empty() && tried.to_toml() != preset.to_toml(), "{lesson:?}");
-            let original = Preset::find_with(&watched[1], &[]).unwrap();
-            assert!(original.story.is_empty() || preset.story != original.story, "these notes are about the preset: {lesson:?}");
+            let runs = lesson.runs(&[]).unwrap_or_else(|error| panic!("{error}"));
+            let original = Preset::find(&runs.after.name).unwrap();
+            for preset in [&runs.before, &runs.after] {
+                check_story(preset).unwrap();
+                assert!(!preset.stage.is_empty(), "{lesson:?}");
+                assert!(preset.story != original.story, "these notes are about the preset: {lesson:?}");
+            }
             for part in [lesson.introduction, lesson.question, lesson.hint, lesson.answer] {
                 let text = text(part, "");
                 assert!(!text.is_empty() && !text.contains("**") && !text.contains("]("), "{text}");

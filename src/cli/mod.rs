@@ -206,7 +206,7 @@ pub fn main_with(protocols: ProtocolFactories) -> ExitCode {
         Subcommand::Replay(arguments) => replay::run(&arguments, shutdown),
         Subcommand::Plot(arguments) => plot::run(&arguments),
         Subcommand::Store(command) => store::run(&command),
-        Subcommand::Lesson(arguments) => lesson::run(&arguments),
+        Subcommand::Lesson(arguments) => lesson::run(&arguments, shutdown),
         #[cfg(feature = "rpc")]
         Subcommand::Web(arguments) => web::run(&arguments, shutdown),
         Subcommand::Compare(arguments) => compare::run(&arguments),

@@ -11,7 +11,8 @@ use rumormill_scenario::{Plan, Preset, SHARED_TABLES};
 use toml::{Table, Value};
 
 /// Keys that say how a run is shown and measured, and not what its nodes do.
-const PRESENTATION: &[&str] = &["title", "about", "headline", "speed", "stage", "seed", "engine", "duration", "measure_from"];
+const PRESENTATION: &[&str] =
+    &["title", "about", "headline", "speed", "stage", "main_panel", "seed", "engine", "duration", "measure_from"];
 
 /// What all exports keep. The conditions of links can also come from the topology, so they are compared link by link.
 const COMMON: &[&str] = &["topology", "links", "nodes.count", "nodes.name", "nodes.mining.nodes", "nodes.hash_power"];

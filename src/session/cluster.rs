@@ -82,6 +82,7 @@ impl Cluster<'_> {
         }
         let clock = RunClock::starting_at(start);
         let mut session = Session::new(info, clock, self.display, self.record, self.rpc.is_some(), |_| {})?;
+        session.is_unattended = self.duration.is_some();
         let format = session.format;
         let readers = Readers {
             observers: session.reads_traffic() || self.display.line_level() > LogLevel::Info,

@@ -79,10 +79,8 @@ impl DisplayArguments {
 
     /// The options of the dashboard: arguments override the user's configuration. Fails if that is invalid.
     pub(crate) fn dashboard_options(&self) -> Result<Options, CliError> {
-        let mut options = preferences::load(Options::from_environment())?;
-        options.theme = self.theme.unwrap_or(options.theme);
+        let mut options = configured_options(self.theme)?;
         options.mouse &= !self.no_mouse;
-        options.time_zone = crate::output::time_zone::LOCAL;
         if self.ascii {
             options.glyphs = GlyphSet::Ascii;
         }
@@ -124,6 +122,14 @@ impl DisplayArguments {
     pub(crate) fn open_log(&self, data_dir: Option<&Path>) -> Result<Option<LogGuard>, LogError> {
         data_dir.map(|data_dir| log::init(&data_dir.join("logs"), self.log_level.as_deref())).transpose()
     }
+}
+
+/// The options of the dashboard in the user's configuration, with another theme if there is one.
+pub(super) fn configured_options(theme: Option<ThemeName>) -> Result<Options, CliError> {
+    let mut options = preferences::load(Options::from_environment())?;
+    options.theme = theme.unwrap_or(options.theme);
+    options.time_zone = crate::output::time_zone::LOCAL;
+    Ok(options)
 }
 
 /// Whether this process may read keys. A terminal stops background jobs (`rumormill node 8080 &`) that try.

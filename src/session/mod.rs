@@ -8,6 +8,7 @@ pub(crate) mod cluster_directory;
 pub(crate) mod display;
 mod invitation;
 mod journal;
+pub(crate) mod lesson;
 pub mod log;
 pub(crate) mod node;
 pub(crate) mod open_files;
@@ -110,6 +111,8 @@ pub(crate) struct Session {
     pub format: Option<Format>,
     /// The run goes on if its lines cannot be written, as on a full disk.
     pub survives_lost_lines: bool,
+    /// The run has to end without anybody pressing a key, so its dashboard goes on from pauses by itself.
+    pub is_unattended: bool,
     /// Disconnected when the last thread ends that uses the terminal.
     ended: Option<Receiver<()>>,
 }
@@ -142,6 +145,7 @@ impl Session {
             outputs: Arc::new(Outputs { clock, state, lines, line_level, recorder }),
             format,
             survives_lost_lines: false,
+            is_unattended: false,
             ended: None,
         })
     }
@@ -171,7 +175,8 @@ impl Session {
             };
             thread::Builder::new().name("lines".into()).spawn(print).map_err(CliError::thread)?;
         } else if let Some(state) = &self.outputs.state {
-            let options = display.dashboard_options()?;
+            let mut options = display.dashboard_options()?;
+            options.autoplay = self.is_unattended;
             let slot = state.draw(&self.info, controls, display.log_level());
             start_dashboard(options, slot, shutdown, guard, on_command).map_err(CliError::thread)?;
         }

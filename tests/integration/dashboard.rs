@@ -38,6 +38,14 @@ fn cluster_shows_nodes_and_blocks() {
 }
 
 #[test]
+fn demo_with_a_duration_ends_without_a_presenter() {
+    let mut terminal = Terminal::run(&["cluster", "partition-heal", "--duration", "1100ms", "--set", "expect=[]"]);
+    terminal.wait(TIMEOUT, "the first step", |screen| screen.contains("paused") && screen.contains("autoplay"));
+    terminal.wait(TIMEOUT, "the run to go on", |screen| !screen.contains("paused"));
+    terminal.assert_ends_with_terminal_restored();
+}
+
+#[test]
 fn node_shows_its_name_and_blocks() {
     let mut terminal = Terminal::run(&["node", "0", "--ephemeral", "--name", "alice", "--tries", "20000"]);
     terminal.wait(TIMEOUT, "the node's name and a block", |screen| screen.contains("alice") && shows_a_block(screen));

@@ -45,7 +45,7 @@ fn setting_to_try_changes_the_second_run_and_has_no_fixed_answer() {
     let mut command = rumormill();
     command.args(["lesson", "8", "--headless", "--set", "nodes.mining.block_time=30s"]);
     let (code, text, errors) = run(command);
-    assert!(code == Some(0) && !text.contains("One run finds"), "{text}{errors}");
+    assert!(code == Some(0) && !text.contains("purely by chance"), "{text}{errors}");
     let blocks: Vec<_> = text.lines().find(|line| line.starts_with("blocks ")).unwrap().split_whitespace().collect();
     assert!(blocks[1] == "24" && blocks[2].parse::<u32>().unwrap() < 10, "{text}");
 }

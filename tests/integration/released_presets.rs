@@ -76,9 +76,9 @@ fn scenario(mut preset: Value) -> Vec<(String, Value)> {
     values.retain(|(path, _)| {
         !matches!(
             path.split('.').collect::<Vec<_>>()[..],
-            ["title" | "about" | "headline" | "speed" | "stage" | "seed", ..]
+            ["title" | "about" | "headline" | "speed" | "stage" | "main_panel" | "seed", ..]
                 | ["timeline"]
-                | ["timeline", _, "note" | "pause" | "view" | "select" | "stage" | "speed" | "name", ..]
+                | ["timeline", _, "note" | "pause" | "view" | "select" | "stage" | "main_panel" | "speed" | "name" | "if", ..]
         )
     });
     values

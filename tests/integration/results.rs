@@ -48,6 +48,21 @@ fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+#[test]
+fn report_has_the_names_that_a_preset_gives_its_nodes() {
+    let directory = tempfile::tempdir().unwrap();
+    let names = |preset: &str| {
+        let mut command = rumormill();
+        command.current_dir(directory.path());
+        command.args(["cluster", preset, "--engine", "simulation", "--headless", "--duration", "5s", "--report", "run.json"]);
+        run(command);
+        let report: Value = serde_json::from_str(&read(&directory.path().join("run.json"))).unwrap();
+        report["names"].clone()
+    };
+    assert_eq!(names("handshake"), serde_json::json!(["alice", "carol", "bob"]));
+    assert_eq!(names("ring-8"), Value::Null);
+}
+
 fn wait_until(what: &str, mut done: impl FnMut() -> bool) {
     let deadline = Instant::now() + TIMEOUT;
     while !done() {

@@ -42,14 +42,38 @@ def open_file(path):
     call("POST", f"{session}/element/{list(element.values())[0]}/value", {"text": path})
 
 
+def is_waiting():
+    return run("return document.getElementById('story').dataset.waiting") == "true"
+
+
+def next_step():
+    before = text("note")
+    point("continue")
+    wait(lambda: is_waiting() and text("note") != before, f"nothing follows {before!r}")
+
+
+def buttons():
+    return run("return [...document.querySelectorAll('#slides button')].map((it) => it.getBoundingClientRect().toJSON())")
+
+
 point, is_shown = browser.point, browser.is_shown
 
 open_page("")
 wait(lambda: is_shown("welcome"), "there is no first screen")
 check(not is_shown("play") and not is_shown("link"), "the first screen has buttons of a run")
 point("demo")
-wait(lambda: "Twelve nodes" in text("note") and text("play") == "Pause", "the demo does not begin")
-check(not is_shown("welcome") and not is_shown("step"), "a running demo shows what does not apply")
+wait(lambda: "has 12 nodes" in text("note") and is_waiting(), "the demo does not wait at its first step")
+check(not is_shown("welcome"), "a running demo shows what does not apply")
+first, places = text("note"), buttons()
+next_step()
+second = text("note")
+check(buttons() == places, "the buttons have moved")
+point("previous")
+wait(lambda: text("note") == first and text("moment") == "0:01", "Back does not lead to the previous step")
+press("PageDown")
+wait(lambda: text("note") == second, "PageDown does not lead to the next step")
+point("autoplay")
+wait(lambda: "has split in two" in text("note"), "autoplay does not go on")
 
 # The run goes on to this moment, past the pauses of its story.
 open_page("#partition-heal&at=4:00")
@@ -57,20 +81,21 @@ wait(lambda: trace in text("result"), f"the page has another history than the pr
 picture("result")
 
 open_page("#double-spend&speed=10x")
-wait(lambda: is_shown("continue"), "the demo does not pause")
-note = text("note")
-wait(lambda: "mallory → shop" in text("text"), "the stage does not show the payment")
-check("hands over" in note and "hands over" not in text("text"), "the page does not show the note once")
+wait(is_waiting, "the demo does not pause")
+check("hands over" in text("note") and "hands over" not in text("text"), "the page does not show the note once")
+next_step()
+wait(lambda: "→ mallory" in text("text"), "the stage does not show the payment")
 wait(lambda: run("return document.querySelectorAll('#steps span').length") == 4, "the slider does not mark all steps")
 picture("stage")
 
 # A link that is copied in a pause opens at that pause, which is not at a whole second.
 open_page("#spam&speed=10x")
-wait(lambda: is_shown("continue"), "the demo does not pause")
+wait(is_waiting, "the demo does not pause")
+next_step()
 note, link = text("note"), browser.copy_link()
 check(link.endswith("at=0:03.25"), f"the link has no exact moment: {link}")
 browser.open(link)
-wait(lambda: is_shown("continue") and text("note") == note, "a copied link does not open at its pause")
+wait(lambda: is_waiting() and text("note") == note, "a copied link does not open at its pause")
 
 open_page("#partition-heal&seed=7&at=0:45")
 wait(lambda: "paused" in text("text").lower() and "0:45" in text("text"), "the link does not lead to its moment")
@@ -159,24 +184,36 @@ if run("return document.querySelector('img') !== null || document.title === 'att
     sys.exit("failed: a text became a part of the page")
 picture("text")
 
+open_page("#lesson-0")
+wait(is_waiting, "the lesson does not start")
+while "rewrite history" not in text("note"):
+    next_step()
+run("window.prompt = () => '900'")
+point("edit")
+wait(lambda: "900.00" in text("text") and "above the target" in text("text"), "an edited block is still valid")
+point("remine")
+wait(lambda: "signature" in text("text") and "above the target" not in text("text"), "the block is not mined again")
+picture("tamper")
+
 open_page("#lesson-6")
 wait(lambda: "split" in text("lesson-question"), "the lesson has no question")
-wait(lambda: "Partition" in text("text"), "the lesson does not run")
-wait(lambda: text("play") == "Play" and text("moment") == "0:01", "the lesson does not wait for the prediction")
+wait(lambda: "Partition (before)" in text("text") and is_waiting(), "the lesson does not wait for the prediction")
 check(not is_shown("reveal"), "the answer is offered before the prediction")
 # With the mouse only.
 point("begin")
-wait(lambda: is_shown("continue"), "the lesson does not start")
-point("continue")
-wait(lambda: "At 0:30" not in text("note"), "Continue does not resume the story")
-check(not is_shown("lesson-answer"), "the answer is shown before it is asked for")
-point("reveal")
+wait(lambda: "has split in two" in text("note") and is_waiting(), "the lesson does not start")
+while "(the answer)" not in text("text"):
+    check(not is_shown("lesson-answer"), "the answer is shown before it is asked for")
+    next_step()
 wait(lambda: is_shown("lesson-answer"), "the answer is not shown")
-check("deepest, in blocks" in text("lesson-numbers"), "the answer has no numbers")
+check("deepest, in blocks" in text("lesson-numbers") and "timeline.fault.for=10s" in text("text"), "the answer has no numbers")
 picture("lesson")
 point("try-it")
 wait(lambda: run("return location.hash") == "#lesson-6&set=timeline.fault.for=100s", "the setting to try is not in the link")
-wait(lambda: is_shown("continue"), "the lesson does not start again")
+wait(lambda: "(before)" in text("text") and is_waiting(), "the lesson does not start again")
+
+# A link with a moment is about the second run.
+open_page("#lesson-6&set=timeline.fault.for=100s&at=0:01")
 wait(lambda: 140 < int(run("return document.getElementById('time').max")) < 180, "the slider does not end with the story")
 point("time")
 wait(lambda: text("play") == "Play" and "1:09" < text("moment") < "1:31", "the slider does not lead to its moment")
@@ -187,7 +224,7 @@ point("change")
 edited = lambda: run("return document.getElementById('preset').value")
 wait(lambda: 'for = "1m 40s"' in edited() or 'for = "100s"' in edited(), "the editor does not have the lesson's changes")
 check("kill" not in edited() and "manual" not in edited(), "the editor has more than the lesson's preset")
-run("const editor = document.getElementById('preset'); editor.value = editor.value.replace('At 0:30', 'Edited:');"
+run("const editor = document.getElementById('preset'); editor.value = editor.value.replace('Now the same', 'Edited:');"
     "document.getElementById('at').value = '0:28'")
 point("apply")
 wait(lambda: "Edited:" in text("note"), "an edit of a lesson's preset has no effect")

@@ -12,7 +12,7 @@ export class LessonPanel {
   lesson;
 
   /**
-   * @param {() => void} begin Starts the run, which has waited for the prediction.
+   * @param {() => void} begin Goes on from the first step, which has waited for the prediction.
    * @param {(changes: string[]) => void} tryChanges
    */
   constructor(begin, tryChanges) {
@@ -59,9 +59,14 @@ export class LessonPanel {
     element("side").scrollTop = 0;
   }
 
-  /** Whether the run has to wait, because it would show the answer. */
-  get awaitsPrediction() {
-    return this.lesson !== undefined && !element("predict").hidden;
+  /**
+   * The text beside the dashboard keeps up with its steps.
+   * @param {{isFirst: boolean, isAnswer: boolean}} slide
+   */
+  follow({ isFirst, isAnswer }) {
+    if (!this.lesson) return;
+    if (isAnswer) this.enter("solution");
+    else if (!isFirst && !element("predict").hidden) this.enter("reveal");
   }
 
   /** @param {"predict" | "reveal" | "solution"} phase The id of what is shown in it. */

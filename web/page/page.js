@@ -10,7 +10,7 @@ import { Screen } from "./screen.js";
 
 const fields = { seed: element("seed"), speed: element("speed"), at: element("at") };
 const screen = new Screen(element("screen"));
-const lessonPanel = new LessonPanel(() => rerun(run), (changes) => rerun({ ...run, changes, at: "" }));
+const lessonPanel = new LessonPanel(() => send({ action: "next-step" }), (changes) => rerun({ ...run, changes, at: "" }));
 const player = new Player((message) => send(message));
 const accountPanel = new AccountPanel((pay) => send({ pay }));
 const FIRST = "partition-heal";
@@ -76,7 +76,7 @@ function replaceWorker(next, message, asked) {
   resize();
   // The whole dashboard has no room for the network there.
   if (simulates && phone.matches) send({ action: "topology" });
-  findSteps(simulates ? { ...settings(asked), speed: "", at: "" } : undefined);
+  findSteps(simulates && !message.lesson ? { ...settings(asked), speed: "", at: "" } : undefined);
 }
 
 // A step waits for an event, so only a run tells when it comes.
@@ -138,7 +138,9 @@ function simulate(next) {
   element("presets").value = run.name;
   lessonPanel.show(lesson, lesson === lessons.at(-1), run.changes);
   fillEditor();
-  start({ run: "simulate", ...settings({ ...run, at: run.at || (lessonPanel.awaitsPrediction ? "0:01" : "") }) });
+  // A moment, a seed or a text belongs to a single run, which is the one with the change.
+  const isWhole = lesson && !run.at && !run.seed && !run.speed && run.text === undefined;
+  start({ run: "simulate", ...settings(run), ...(isWhole && { lesson: { number: lesson.number, tried: run.changes } }) });
 }
 
 function rerun(next) {
@@ -174,7 +176,7 @@ const handlers = {
   news: (news) => news && show("news", news),
   status: (status) => {
     player.show(status);
-    element("play").disabled = lessonPanel.awaitsPrediction;
+    if (!preparing) lessonPanel.follow(status.slide);
     showActions(status.actions);
     if (status.account) accountPanel.show(status.account);
   },
@@ -224,7 +226,8 @@ function open() {
 // The part after # that leads others to what the dashboard shows.
 async function link() {
   if (running.port) return `#join=${running.port}`;
-  const { seconds, text } = await describe();
+  const { seconds, text, isLesson } = await describe();
+  if (isLesson) return formatLink(running);
   if (running.origin) return formatLink({ ...running.origin, at: formatExactMoment(seconds) });
   // The moment must not be before the latest manual fault, whose time a preset rounds to a tenth of a second.
   return formatLink(runUntil(text ? Math.ceil(seconds * 10) / 10 : seconds, text));
@@ -383,6 +386,13 @@ const actionButtons = document.querySelectorAll("[data-action]");
 
 for (const button of actionButtons) button.onclick = () => send({ action: button.dataset.action });
 for (const button of document.querySelectorAll("[data-key]")) button.onclick = () => send({ key: button.dataset.key });
+
+// Phones show a keyboard only for a text field.
+element("edit").onclick = () => {
+  const amount = prompt("New amount, such as 900");
+  if (!amount) return;
+  for (const message of [{ action: "edit-payment" }, { paste: amount.replace(",", ".") }, { key: "Enter" }]) send(message);
+};
 
 // The style sheet hides the disabled buttons.
 function showActions(actions) {

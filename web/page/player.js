@@ -1,4 +1,4 @@
-// The story's note, play and pause, the speed and the time
+// The story's note and its steps, play and pause, the speed and the time
 import { element, inputField, setText } from "./elements.js";
 
 /**
@@ -9,9 +9,22 @@ import { element, inputField, setText } from "./elements.js";
  * @property {boolean} isPaused
  * @property {boolean} isSkipping
  * @property {number | null} speed
- * @property {string} note
- * @property {boolean} waitsForReader
+ * @property {boolean} hasStage
+ * @property {boolean} isLesson
+ * @property {Slide} slide
  * @property {number[]} steps
+ */
+
+/**
+ * The note that is on the screen.
+ * @typedef {object} Slide
+ * @property {string} note
+ * @property {number | null} seconds
+ * @property {boolean} isWaiting
+ * @property {boolean} isFirst
+ * @property {boolean} isAnswer
+ * @property {boolean} isOffScript
+ * @property {boolean} isAutoplaying
  */
 
 /**
@@ -50,9 +63,12 @@ export class Player {
   /** The user holds the slider. */
   isHeld = false;
 
-  /** @param {(message: {seek: number} | {togglePause: true}) => void} send */
+  /** @param {(message: {seek: number} | {togglePause: true} | {action: string}) => void} send */
   constructor(send) {
-    element("play").onclick = element("continue").onclick = () => send({ togglePause: true });
+    element("play").onclick = () => send({ togglePause: true });
+    element("previous").onclick = () => send({ action: "previous-step" });
+    element("continue").onclick = () => send({ action: "next-step" });
+    element("autoplay").onclick = () => send({ action: "autoplay" });
     const slider = inputField("time");
     slider.oninput = () => {
       this.isHeld = true;
@@ -76,19 +92,19 @@ export class Player {
   reset(isSameStory) {
     this.isHeld = false;
     if (!isSameStory) element("story").hidden = true;
-    element("continue").hidden = true;
+    element("story").dataset.waiting = "false";
     setText("note", "");
   }
 
   /** @param {Status} status */
-  show({ seconds, length, isPaused, isSkipping, speed, note, waitsForReader, steps }) {
+  show({ seconds, length, isPaused, isSkipping, speed, hasStage, isLesson, slide, steps }) {
     element("play").dataset.state = isPaused ? "paused" : "playing";
     setText("play", isPaused ? "Play" : "Pause");
-    element("step").hidden = !isPaused;
+    element("step").dataset.unused = String(!isPaused);
     setText("pace", speed === null ? "max" : `${speed}x`);
-    if (note) element("story").hidden = false;
-    setText("note", note);
-    element("continue").hidden = !waitsForReader || isSkipping;
+    document.body.dataset.lesson = String(isLesson);
+    if (hasStage || slide.note) element("story").hidden = false;
+    this.showSlide({ ...slide, isWaiting: slide.isWaiting && !isSkipping });
     if (this.isHeld) return;
     const slider = inputField("time");
     // A story is often much shorter than its preset, and its steps would be crowded.
@@ -98,6 +114,19 @@ export class Player {
     slider.value = String(Math.floor(seconds));
     slider.setAttribute("aria-valuetext", formatMoment(seconds));
     setText("moment", formatMoment(seconds));
+  }
+
+  /** @param {Slide} slide */
+  showSlide({ note, seconds, isWaiting, isFirst, isAnswer, isOffScript, isAutoplaying }) {
+    setText("note", note);
+    Object.assign(element("story").dataset, { waiting: isWaiting, offScript: isOffScript });
+    // The picture has moved on since the note.
+    if (isWaiting || seconds === null) delete element("note").dataset.asOf;
+    else element("note").dataset.asOf = formatMoment(seconds);
+
+    element("previous").toggleAttribute("disabled", isFirst);
+    element("continue").toggleAttribute("disabled", isAnswer);
+    element("autoplay").setAttribute("aria-pressed", String(isAutoplaying));
   }
 
   /**

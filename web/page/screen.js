@@ -104,6 +104,7 @@ export class Screen {
     if (code >= 0x2581 && code <= 0x2588) fill(0, 1 - (code - 0x2580) / 8, 1, 1);
     else if (code >= 0x2589 && code <= 0x258f) fill(0, 0, 1 - (code - 0x2588) / 8, 1);
     else if (code === 0x2580) fill(0, 0, 1, 0.5);
+    else if (QUADRANTS[text]) for (const [left, top] of QUADRANTS[text]) fill(left / 2, top / 2, (left + 1) / 2, (top + 1) / 2);
     else if (CORNERS[text]) this.drawCorner(CORNERS[text], x, y);
     else return this.drawLines(LINES[text], x, y);
     return true;
@@ -155,6 +156,12 @@ export class Screen {
 
 const LINES = {
   "─": "lr", "│": "tb", "┌": "rb", "┐": "lb", "└": "tr", "┘": "tl", "├": "trb", "┤": "ltb", "┬": "lrb", "┴": "ltr", "┼": "ltrb",
+};
+// The quarters of a cell that make up large digits, by column and row.
+const [NW, NE, SW, SE] = [[0, 0], [1, 0], [0, 1], [1, 1]];
+const QUADRANTS = {
+  "▘": [NW], "▝": [NE], "▖": [SW], "▗": [SE], "▐": [NE, SE], "▚": [NW, SE], "▞": [NE, SW],
+  "▛": [NW, NE, SW], "▜": [NW, NE, SE], "▙": [NW, SW, SE], "▟": [NE, SW, SE],
 };
 const CORNERS = { "╭": [1, 1], "╮": [0, 1], "╰": [1, 0], "╯": [0, 0] };
 

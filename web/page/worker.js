@@ -129,8 +129,8 @@ function pay({ account, amount }) {
 
 const handlers = {
   join: ({ name, key, address, theme }) => Playground.join(name, key, address, theme),
-  simulate: ({ name, text, changes, seed, speed, at, theme }) =>
-    Playground.simulate(name, text, changes, seed, speed, at, theme),
+  simulate: ({ name, text, changes, seed, speed, at, theme, lesson }) =>
+    lesson ? Playground.lesson(lesson.number, lesson.tried, theme) : Playground.simulate(name, text, changes, seed, speed, at, theme),
   replay: ({ recording, theme }) => Playground.replay(new Uint8Array(recording), theme),
 };
 

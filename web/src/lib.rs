@@ -20,7 +20,7 @@ use ratatui::layout::Rect;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::recording::{Player, Reader};
 use rumormill_scenario::state::model::{Load, LogLevel, Snapshot, UserCommand};
-use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName, TimeZone, plain_text};
+use rumormill_ui::{App, ColorDepth, Input, Key, KeyCode, Options, ThemeName, TimeZone};
 use run::{Run, Settings};
 use std::io::Read;
 use std::sync::Arc;
@@ -71,7 +71,15 @@ impl Playground {
         theme: &str,
     ) -> Result<Self, String> {
         let settings = Settings::parse(name, text, &changes, seed, speed, at)?;
-        Ok(Self::new(Source::Run(Box::new(Run::start(settings)?)), theme))
+        Ok(Self::new(Source::Run(Box::new(Run::start(settings))), theme))
+    }
+
+    /// Starts the first run of a lesson. `tried` are changes of its second run, as `KEY=VALUE`.
+    ///
+    /// # Errors
+    /// What is wrong with the number or the changes.
+    pub fn lesson(number: usize, tried: Vec<String>, theme: &str) -> Result<Self, String> {
+        Ok(Self::new(Source::Run(Box::new(Run::start_lesson(number, &tried)?)), theme))
     }
 
     /// Opens a recording at its start.
@@ -158,8 +166,10 @@ impl Playground {
         let mut has_arrived = false;
         let wait = match &mut self.source {
             Source::Run(run) => {
-                let (was_skipping, wait) = (run.is_skipping(), run.turn());
-                has_arrived = was_skipping && !run.is_skipping();
+                let simulation = &mut run.simulation;
+                let was_skipping = simulation.is_skipping();
+                let wait = simulation.turn();
+                has_arrived = was_skipping && !simulation.is_skipping() || simulation.has_new_slide();
                 wait
             }
             Source::Replay(player) => {
@@ -174,13 +184,16 @@ impl Playground {
             self.show();
         }
         self.needs_drawing |= self.app.animate(passed);
+        if let Some(command) = self.app.take_due_command() {
+            self.execute(command);
+        }
         Ok(wait.as_secs_f64() * 1_000.0)
     }
 
     fn show(&mut self) {
         let interval = std::mem::replace(&mut self.shown, Instant::now()).elapsed();
         self.snapshot = match &mut self.source {
-            Source::Run(run) => run.snapshot(interval),
+            Source::Run(run) => run.simulation.snapshot(interval),
             Source::Replay(player) => {
                 player.measure(interval, Load::default());
                 player.snapshot()
@@ -211,7 +224,7 @@ impl Playground {
 
     /// The whole screen as text, for screen readers.
     pub fn text(&self) -> String {
-        plain_text(&self.picture.shown, self.picture.shown.area)
+        self.app.text(&self.picture.shown)
     }
 
     /// What screen readers announce; empty if there is nothing new.
@@ -263,7 +276,7 @@ impl Playground {
         let leaves = command == UserCommand::Quit;
         match &mut self.source {
             _ if leaves => {}
-            Source::Run(run) => run.command(command),
+            Source::Run(run) => run.simulation.command(command),
             // An error ends the replay with the next turn.
             Source::Replay(player) => drop(player.handle(&command)),
             Source::Member(member) => member.command(&command),
@@ -289,7 +302,7 @@ impl Playground {
         // The clock of a run has whole microseconds.
         let moment = Duration::from_micros((seconds * 1e6).round() as u64);
         match &mut self.source {
-            Source::Run(run) if moment >= self.snapshot.clock.elapsed => run.skip_to(moment),
+            Source::Run(run) if moment >= self.snapshot.clock.elapsed => run.simulation.skip_to(moment),
             Source::Replay(_) => _ = self.execute(UserCommand::Seek(moment)),
             Source::Run(_) | Source::Member(_) => return false,
         }
@@ -318,19 +331,19 @@ impl Playground {
 
     /// A preset with the faults of the user, once after each request to save it.
     pub fn saved_preset(&mut self) -> Option<String> {
-        if let Source::Run(run) = &mut self.source { run.saved_preset() } else { None }
+        if let Source::Run(run) = &self.source { run.saved_preset() } else { None }
     }
 
     /// Begins to record from the present state of the run. Returns whether it can be recorded.
     pub fn record(&mut self) -> bool {
         let Source::Run(run) = &mut self.source else { return false };
-        run.record();
+        run.simulation.record();
         true
     }
 
     /// Ends the recording and returns it.
     pub fn recording(&mut self) -> Vec<u8> {
-        if let Source::Run(run) = &mut self.source { run.recording() } else { Vec::new() }
+        if let Source::Run(run) = &mut self.source { run.simulation.take_recording() } else { Vec::new() }
     }
 
     /// The result of a run whose expectations have been evaluated, as JSON; empty before.

@@ -15,7 +15,7 @@ const PAYMENTS: usize = 8;
 
 pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_member: bool) -> String {
     let Clock { mode, speed_percent, .. } = snapshot.clock;
-    let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.duration));
+    let length = snapshot.recording.as_ref().map(|recording| recording.length).or(run.map(|run| run.simulation.duration()));
     let so_far = || snapshot.story.iter().filter(|moment| moment.scene.note.is_some()).map(|moment| moment.at).collect();
     let mut steps: Vec<Duration> = snapshot.recording.as_ref().map_or_else(so_far, |recording| recording.notes.clone());
     let end = snapshot.stage.as_ref().and_then(|stage| stage.end);
@@ -25,15 +25,16 @@ pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_memb
         // Of a recording, or of a preset; a simulation goes on after it.
         "length": length.map(|length| length.as_secs_f64()),
         "isPaused": mode != ClockMode::Live,
-        "isSkipping": run.is_some_and(Run::is_skipping),
+        "isSkipping": run.is_some_and(|run| run.simulation.is_skipping()),
         // A multiple of real time; null is as fast as possible.
         "speed": (speed_percent != Clock::FULL_SPEED).then(|| f64::from(speed_percent) / 100.0),
-        "note": snapshot.note().map_or("", |(_, note)| note),
-        "waitsForReader": snapshot.waits_for_reader(),
+        "slide": slide(app),
+        // It has two runs, and so no single time.
+        "isLesson": run.is_some_and(|run| run.simulation.is_lesson()),
         // The times of the notes: so far, or of a recording all.
         "steps": steps.iter().map(Duration::as_secs_f64).collect::<Value>(),
         "hasStage": snapshot.stage.is_some(),
-        "isOver": end.is_some(),
+        "isOver": snapshot.stage.as_ref().is_some_and(|stage| stage.is_over()),
         "storySetsSpeed": snapshot.story.iter().any(|moment| moment.scene.speed.is_some()),
         // The page shows only their buttons.
         "actions": app.actions().collect::<Value>(),
@@ -41,6 +42,20 @@ pub(crate) fn to_json(snapshot: &Snapshot, app: &App, run: Option<&Run>, is_memb
         "account": is_member.then(|| account(snapshot)),
     })
     .to_string()
+}
+
+/// The note that is on the screen, which may be an earlier one.
+fn slide(app: &App) -> Value {
+    let shown = app.shown();
+    json!({
+        "note": shown.note().map_or("", |(_, note)| note),
+        "seconds": shown.note().map(|(at, _)| at.as_secs_f64()),
+        "isWaiting": app.waits_on_slide(),
+        "isFirst": shown.slide <= u32::from(app.waits_on_slide()),
+        "isAnswer": app.is_at_answer(),
+        "isOffScript": shown.stage.as_ref().is_some_and(|stage| stage.is_off_script),
+        "isAutoplaying": app.is_autoplaying(),
+    })
 }
 
 /// The balance of a member, its latest payments in both directions, and the other members.

@@ -88,7 +88,38 @@ impl Miners {
         Some(first.0)
     }
 
-    pub(super) fn parent(&self, height: u64, id: BlockId) -> Option<BlockId> {
+    /// Who mined the first block after the height `fork` in the chain that ends with `tip`.
+    pub(crate) fn first_miner_above(&self, fork: u64, tip: BlockId) -> Option<u32> {
+        let mut above = self.blocks.range((fork.checked_add(1)?, BlockId::default())..);
+        let (&(top, _), mut block) = above.find(|((_, id), _)| *id == tip)?;
+        for height in (fork + 1..top).rev() {
+            block = self.blocks.get(&(height, block.parent))?;
+        }
+        Some(block.miner)
+    }
+
+    /// The part that these nodes mined of the chain that ends with `tip`. That differs from the main chain while a longer one is secret.
+    pub(crate) fn share_up_to(&self, mut tip: (u64, BlockId), includes: impl Fn(u32) -> bool) -> Option<f64> {
+        let mut all = self.chain_length();
+        let mut theirs: u64 = self.counts.iter().filter(|(node, _)| includes(**node)).map(|(_, count)| count.on_main_chain).sum();
+
+        while self.main_chain.get(&tip.0) != Some(&tip.1)
+            && let Some(block) = self.blocks.get(&tip)
+        {
+            all += u64::from(block.counts);
+            theirs += u64::from(block.counts && includes(block.miner));
+            tip = (tip.0 - 1, block.parent);
+        }
+
+        let above_fork = self.main_chain.range(tip.0.saturating_add(1)..);
+        for block in above_fork.filter_map(|(height, id)| self.blocks.get(&(*height, *id))).filter(|block| block.counts) {
+            all -= 1;
+            theirs -= u64::from(includes(block.miner));
+        }
+        (all > 0).then(|| theirs as f64 / all as f64)
+    }
+
+    pub(crate) fn parent(&self, height: u64, id: BlockId) -> Option<BlockId> {
         self.blocks.get(&(height, id)).map(|block| block.parent)
     }
 
@@ -137,6 +168,18 @@ mod tests {
         assert_eq!(miners.counts[&1], MinedBlocks { all: 3, on_main_chain: 3, revenue: 90 });
         assert_eq!(miners.stale_rate(), Some(0.2));
         assert_eq!(miners.share(|node| node == 1), Some(0.75));
+    }
+
+    #[test]
+    fn secret_blocks_count_only_once_they_are_public() {
+        let mut miners = Miners::default();
+        // n0 mines 1 and 2; n1 mines 3 to 5 on top of 1.
+        for (block, parent, height, node) in [(1, 0, 1, 0), (3, 1, 2, 1), (4, 3, 3, 1), (5, 4, 4, 1), (2, 1, 2, 0)] {
+            miners.on_mined(id(block), id(parent), height, node, 0);
+        }
+        let share = |height, tip| miners.share_up_to((height, id(tip)), |node| node == 1);
+        assert_eq!([share(0, 0), share(1, 1), share(2, 2), share(4, 5)], [None, Some(0.0), Some(0.0), Some(0.75)]);
+        assert_eq!([1, 0].map(|fork| miners.first_miner_above(fork, id(5))), [Some(1), Some(0)]);
     }
 
     #[test]

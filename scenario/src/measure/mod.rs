@@ -11,6 +11,7 @@ mod histogram;
 mod measurement;
 mod miners;
 mod outcome;
+mod own_payments;
 mod payments;
 mod propagation;
 mod protocol_values;

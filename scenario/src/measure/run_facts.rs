@@ -4,6 +4,7 @@ use super::TipStatus;
 use super::block_history::BlockHistory;
 use super::final_blocks::FinalBlock;
 use super::miners::Miners;
+use super::own_payments::OwnPayments;
 use super::payments::{DoubleSpends, FeeWaits};
 use super::propagation::Propagation;
 use super::protocol_values::ProtocolValues;
@@ -48,6 +49,9 @@ pub(super) struct NodeFacts {
     pub(super) tip: BlockId,
     pub(super) height: u64,
     pub(super) phase: SyncPhase,
+    /// The height of its best header, as of its last report.
+    headers: u64,
+    received_blocks: u64,
     /// Hashes per second.
     tries: u64,
     payments: NodePayments,
@@ -55,6 +59,14 @@ pub(super) struct NodeFacts {
     duplicates: u64,
     /// The latest counts, in the order of the node's reports.
     messages: Vec<(Cow<'static, str>, KindTotals)>,
+}
+
+pub(crate) struct NodeSummary {
+    pub height: u64,
+    pub headers: u64,
+    pub received_blocks: u64,
+    pub peers: u64,
+    pub honest_peers: u64,
 }
 
 /// Traffic sent by one or more nodes, and what they received: a message without new content is a duplicate, otherwise a delivery.
@@ -87,7 +99,7 @@ pub struct KindTotals {
 
 #[derive(Default)]
 pub struct RunFacts {
-    start: Time,
+    pub(crate) start: Time,
     pub(super) nodes: Vec<NodeFacts>,
     /// The group of each node: nodes of different groups cannot reach each other.
     pub(super) groups: Vec<u32>,
@@ -145,6 +157,9 @@ pub struct RunFacts {
     pub failures: Vec<RunFailure>,
     /// Known at the end of a run whose plan keeps it.
     pub sequence: Option<Sequence>,
+    pub(crate) own_payments: OwnPayments,
+    /// That of the last block in the first stream.
+    pub(crate) difficulty: Option<u64>,
 }
 
 impl RunFacts {
@@ -304,6 +319,36 @@ impl RunFacts {
         (0..).zip(&self.nodes).filter(|(_, node)| !node.is_running).map(|(index, node)| (index, node.is_expected))
     }
 
+    /// The honest node with the highest tip, and the height and id of that tip.
+    pub(crate) fn public_tip(&self) -> Option<(u32, u64, BlockId)> {
+        let tips = self.running_tips().filter(|(node, ..)| self.is_honest(*node));
+        tips.map(|(node, height, tip, _)| (node, height, tip)).max_by_key(|(_, height, _)| *height)
+    }
+
+    /// What a story can say about a node; `None` unless it runs.
+    pub(crate) fn node_summary(&self, index: u32) -> Option<NodeSummary> {
+        let node = self.nodes.get(index as usize).filter(|node| node.is_running)?;
+        let peers: BTreeSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
+        let honest = peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer)));
+        Some(NodeSummary {
+            height: node.height,
+            headers: node.headers.max(node.height),
+            received_blocks: node.received_blocks,
+            peers: peers.len() as u64,
+            honest_peers: honest.count() as u64,
+        })
+    }
+
+    /// The nodes that have run, and no longer do.
+    pub(crate) fn down_count(&self) -> usize {
+        self.nodes.iter().filter(|node| node.has_started && !node.is_running).count()
+    }
+
+    /// The number of groups of running nodes that cannot reach each other.
+    pub(crate) fn side_count(&self) -> usize {
+        self.running_tips().map(|(node, ..)| self.groups.get(node as usize)).collect::<BTreeSet<_>>().len()
+    }
+
     /// Whether two nodes can reach each other.
     pub(crate) fn are_connected(&self, first: u32, second: u32) -> bool {
         self.groups.get(first as usize) == self.groups.get(second as usize)
@@ -373,6 +418,7 @@ impl RunFacts {
             Event::Payment { .. } | Event::DoubleSpend { .. } => {
                 self.double_spends.on_event(&event.event);
                 self.fee_waits.on_event(event.at, index, &event.event);
+                self.own_payments.on_event(event.at, index, &event.event);
             }
             Event::Connected { connection, peer, direction, .. } => {
                 let is_outbound = *direction == Direction::Outbound;
@@ -394,13 +440,19 @@ impl RunFacts {
                 self.reorgs.apply(&event.event);
                 self.reorg_depth = self.reorgs.deepest;
             }
-            Event::Sync { phase, .. } => node.phase = *phase,
+            Event::Sync { phase, headers, .. } => {
+                node.phase = *phase;
+                node.headers = *headers;
+            }
             Event::TrafficStats { peers, duplicates, messages, .. } => {
                 peers.iter().for_each(|peer| traffic.add(node.sent_since_last(peer)));
                 traffic.duplicates = duplicates.saturating_sub(std::mem::replace(&mut node.duplicates, *duplicates));
                 node.count_messages(messages, &mut self.messages);
             }
-            Event::BlockMined { id, parent, height, reward, .. } => {
+            Event::BlockMined { id, parent, height, reward, difficulty, stream, .. } => {
+                if *stream == 0 {
+                    self.difficulty = Some(*difficulty);
+                }
                 self.count_submitted_before(*height, event.at);
                 self.miners.on_mined(*id, *parent, *height, index, *reward);
                 self.block_history.on_mined(*id, *parent, *height, index, event.at.since(self.start));
@@ -409,6 +461,7 @@ impl RunFacts {
             }
             Event::BlockReceived { id, peer, height, .. } => {
                 traffic.deliveries = 1;
+                node.received_blocks += 1;
                 let from = self.index(peer);
                 self.series.on_block(&id.0, event.at, index, from);
                 self.block_history.on_received(*id, *height, index, from, event.at.since(self.start));

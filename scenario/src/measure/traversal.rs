@@ -1,5 +1,6 @@
 //! Which nodes can be dialed, and what hole punching achieves.
 
+use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Direction, Event, Reachability};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,6 +13,15 @@ pub struct Traversal {
     pub successes: u64,
     /// The open connections that hole punching made, with their nodes.
     links: BTreeSet<(u32, ConnectionId)>,
+    pub(crate) first_punch: Option<Punch>,
+}
+
+/// Who took part in a hole punch.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Punch {
+    pub initiator: u32,
+    pub peer: NodeId,
+    pub via: NodeId,
 }
 
 impl Traversal {
@@ -20,7 +30,8 @@ impl Traversal {
             Event::Started { .. } => drop(self.reachability.entry(node).or_default()),
             Event::Reachability { reachability } => drop(self.reachability.insert(node, reachability)),
             Event::PunchFailed { direction: Direction::Outbound, .. } => self.attempts += 1,
-            Event::Punched { connection, direction: Direction::Outbound, .. } => {
+            Event::Punched { connection, peer, via, direction: Direction::Outbound } => {
+                self.first_punch.get_or_insert(Punch { initiator: node, peer, via });
                 self.attempts += 1;
                 self.successes += 1;
                 self.links.insert((node, connection));

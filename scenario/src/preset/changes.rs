@@ -1,7 +1,8 @@
 //! Applies the changes of `--set` to a preset, before it is checked.
 
+use super::claim::NEVER;
 use super::schema::{Variant, is_free_table};
-use super::trigger::without_event_values;
+use super::variable::without_event_values;
 use crate::values::toml_errors::{Diagnostic, Report, nearest};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -89,6 +90,35 @@ fn apply_to_list<'i>(
     }
 }
 
+/// Keeps the claims of a built-in preset in step with its notes. `original` is the document before the changes.
+///
+/// A note of the user's needs none of them. A built-in note reports the event that its entry waits for, so if a change has replaced
+/// that event, the note gets a claim that never holds.
+pub(super) fn update_claims(original: &DeTable<'_>, changed: &mut DeTable<'_>) {
+    let Some(before) = original.get("timeline").and_then(|list| list.get_ref().as_array()) else { return };
+    let Some(DeValue::Array(after)) = changed.get_mut("timeline").map(Spanned::get_mut) else { return };
+
+    for (old, new) in before.iter().zip(after.iter_mut()) {
+        let old = old.get_ref();
+        let Some(note) = old.get("note") else { continue };
+        let DeValue::Table(entry) = new.get_mut() else { continue };
+        let is_kept = |key: &str| entry.get(key).map(Spanned::span) == old.get(key).map(Spanned::span);
+        if !is_kept("if") {
+            continue;
+        }
+
+        let event = old.get("when").and_then(|event| event.get_ref().as_str());
+        let has_lost_event = event.is_some() && event != entry.get("when").and_then(|event| event.get_ref().as_str());
+        if !is_kept("note") {
+            entry.remove("if");
+        } else if has_lost_event {
+            let mut claims = DeArray::new();
+            claims.push(Spanned::new(note.span(), DeValue::String(NEVER.into())));
+            entry.insert(Spanned::new(note.span(), "if".into()), Spanned::new(note.span(), DeValue::Array(claims)));
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -144,6 +174,9 @@ mod tests {
         let preset = built_in("partition-heal", &["timeline.5.at = '55s'"]).unwrap();
         let moment = preset.story.iter().find(|moment| moment.at.as_secs() == 55).unwrap();
         assert!(moment.scene.note.as_ref().unwrap().starts_with("-- has dropped -- for"), "{moment:?}");
+        assert_eq!(moment.scene.claims, [NEVER], "nobody knows whether there was a reorg");
+        let own = built_in("partition-heal", &["timeline.4 = { at = '55s', note = 'Mine.' }"]).unwrap();
+        assert!(own.story.iter().any(|moment| moment.at.as_secs() == 55 && moment.scene.claims.is_empty()));
         // The next entry still follows this one.
         let named = preset.triggers.iter().find(|trigger| trigger.name.as_deref() == Some("reorg")).unwrap();
         assert_eq!((named.when, named.delay.as_secs(), &named.after), (When::Time, 55, &None));

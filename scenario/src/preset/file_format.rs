@@ -131,6 +131,8 @@ pub struct Preset {
     /// What its seed has drawn. The other fields have these values, so change the seed with [`Self::with_seed`].
     #[serde(skip)]
     pub draws: super::Draws,
+    /// The panel of the stage that a small screen keeps. Default: the last one.
+    pub main_panel: Option<super::PanelKind>,
 }
 
 /// The nodes `n0` and following. Those of groups come last.

@@ -1,7 +1,7 @@
 //! The lessons in `presets/lessons`. Their pages are the only source of the texts and commands, for `rumormill lesson` and for the
 //! browser page.
 
-use super::Figure;
+use super::{Figure, Preset, PresetError, preset_change};
 
 /// A page of the documentation.
 #[derive(Clone, Copy)]
@@ -73,6 +73,22 @@ pub struct Lesson {
     pub changes: Option<&'static str>,
     /// The table that `commands` print.
     pub numbers: &'static str,
+    /// What the first of the two runs on the dashboard changes beyond that.
+    pub first_changes: Option<&'static str>,
+    /// The note of the last slide, with figures of the two runs such as `{before.stale}` and `{after.stale}`.
+    pub conclusion: Option<&'static str>,
+}
+
+/// The two runs of a lesson on the dashboard.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct LessonRuns {
+    pub before: Preset,
+    pub after: Preset,
+    /// The settings in which they differ.
+    pub change: String,
+    /// `None` if the user tries other settings, which the lesson doesn't explain.
+    pub conclusion: Option<String>,
 }
 
 impl Lesson {
@@ -89,10 +105,29 @@ impl Lesson {
         // The table before it shows what `rumormill lesson` computes.
         let (table, answer) = details.rsplit_once("```")?;
         let (_, numbers) = table.rsplit_once("```text")?;
-        let (next, comment) = next.split_once("<!-- ").map_or((next, None), |(next, comment)| (next, Some(comment)));
-        let changes = comment.and_then(|comment| Some(comment.split_once('\n')?.1.split_once("-->")?.0));
+        let mut comments = next.split("<!-- ");
+        let next = comments.next()?;
+        // The first line of each says what it is for.
+        let mut comments = comments.filter_map(|comment| Some(comment.split_once('\n')?.1.split_once("-->")?.0));
+        let changes = comments.next();
+        let first_changes = comments.next();
+        let conclusion = comments.next();
         let title = heading.split_once(": ")?.1;
-        Some(Self { title, speed, introduction, question, hint, commands, figures, answer, next, changes, numbers })
+        Some(Self {
+            title,
+            speed,
+            introduction,
+            question,
+            hint,
+            commands,
+            figures,
+            answer,
+            next,
+            changes,
+            numbers,
+            first_changes,
+            conclusion,
+        })
     }
 
     /// The cells of [`Self::numbers`], which at least two spaces separate. The first cell of a row keeps its indentation. The others are
@@ -117,10 +152,56 @@ impl Lesson {
         self.next.split('`').skip(1).step_by(2).find(|code| code.contains('=') && !code.contains(' '))
     }
 
-    /// The first run with the changed setting, for the dashboard, which shows the question at the start.
+    /// The settings in which the second run differs from the first, if it also has those that are `tried`.
+    pub fn differences<'a>(&self, tried: &'a [String]) -> Vec<&'a str> {
+        let settings = |command: Option<&'static str>| {
+            let options = command.into_iter().flat_map(|command| command.split("--set ").skip(1));
+            options.filter_map(|rest| rest.split(' ').next()).collect::<Vec<_>>()
+        };
+        let first = settings(self.run_commands().next());
+        let second = settings(self.run_commands().next_back());
+
+        let is_replaced = |own: &str| tried.iter().any(|other| other.split('=').next() == own.split('=').next());
+        let own = second.into_iter().filter(|own| !first.contains(own) && !is_replaced(own));
+        own.chain(tried.iter().map(String::as_str)).collect()
+    }
+
+    /// Both runs for the dashboard. The second one also gets the settings that are `tried`, each as `KEY=VALUE`.
+    ///
+    /// # Errors
+    /// What is wrong with these settings.
+    pub fn runs(&self, tried: &[String]) -> Result<LessonRuns, PresetError> {
+        let change = self.differences(tried).join(" and ");
+        let mut second = Vec::new();
+        if !tried.is_empty() {
+            // The lesson's own note introduces its own setting.
+            let note = toml::Value::from(format!("Now the same run with {change}. What changes?"));
+            second.push(format!("timeline.0.note = {note}"));
+            second.extend_from_slice(tried);
+        }
+
+        let first: Vec<_> = self.first_changes.map(|changes| changes.replace('\r', "")).into_iter().collect();
+        let conclusion = self.conclusion.filter(|_| tried.is_empty());
+        Ok(LessonRuns {
+            before: preset(&self.arguments(self.run_commands().next()), &first)?,
+            after: preset(&self.watched(), &second)?,
+            change,
+            conclusion: conclusion.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" ")),
+        })
+    }
+
+    fn run_commands(&self) -> impl DoubleEndedIterator<Item = &'static str> {
+        self.commands.iter().copied().filter(|command| command.starts_with("cluster "))
+    }
+
+    /// The arguments of `rumormill` that show the run with the changed setting on the dashboard.
     pub fn watched(&self) -> Vec<String> {
-        let changed = self.commands.iter().rfind(|command| command.starts_with("cluster "));
-        let mut words = changed.into_iter().flat_map(|command| command.split(' '));
+        self.arguments(self.run_commands().next_back())
+    }
+
+    /// Turns a command that measures several seeds into one that shows the first of them.
+    fn arguments(&self, command: Option<&'static str>) -> Vec<String> {
+        let mut words = command.into_iter().flat_map(|command| command.split(' '));
         let mut arguments: Vec<_> = words.by_ref().take(2).collect();
         // The setting of the lesson comes later, and also changes what the page has.
         arguments.extend(self.changes.into_iter().flat_map(|changes| ["--set", changes]));
@@ -143,6 +224,15 @@ impl Lesson {
     }
 }
 
+/// The preset that these arguments of `rumormill` run, with `more` changes.
+fn preset(arguments: &[String], more: &[String]) -> Result<Preset, PresetError> {
+    let values = |option: &'static str| arguments.windows(2).filter(move |pair| pair[0] == option).map(|pair| &pair[1]);
+    let seed = values("--seed").map(|seed| Ok(format!("seed = {seed}")));
+    let changes = seed.chain(values("--set").chain(more).map(|change| preset_change(change)));
+    let changes = changes.collect::<Result<Vec<_>, _>>().map_err(PresetError::NotFound)?;
+    Preset::find_with(arguments.get(1).map_or("", String::as_str), &changes)
+}
+
 /// A part of a page without its links and emphasis, and with line feeds only.
 pub fn plain(text: &str) -> String {
     let mut parts = text.split("](");
@@ -156,13 +246,38 @@ mod tests {
     use super::*;
 
     #[test]
+    fn question_about_a_setting_names_all_that_differs() {
+        let lesson = Lesson::parse(&ALL[10]).unwrap();
+        let [power, confirmations] = ["nodes.group.0.hash_power=10%", "adversary.confirmations=1"].map(|it| [it.to_owned()]);
+        assert_eq!(lesson.differences(&power), ["adversary.confirmations=6", &power[0]]);
+        assert_eq!(lesson.differences(&confirmations), [&confirmations[0]]);
+    }
+
+    #[test]
+    fn setting_to_try_changes_only_the_second_run_and_has_no_conclusion() {
+        for (_, page) in numbered() {
+            let lesson = Lesson::parse(page).unwrap();
+            let own = lesson.runs(&[]).unwrap();
+            let setting = lesson.setting_to_try().expect("there is something to try");
+            let tried = lesson.runs(&[setting.to_owned()]).unwrap();
+
+            assert!(own.conclusion.is_some() && tried.conclusion.is_none(), "{}", lesson.title);
+            assert_eq!([&own.before, &own.after, &tried.after].map(|run| run.warnings.concat()), [""; 3], "{}", lesson.title);
+            assert_eq!(own.before, tried.before);
+            assert!(tried.after.story[0].scene.note.as_ref().unwrap().contains(setting), "{}", lesson.title);
+            assert_ne!(Preset { story: own.after.story.clone(), ..tried.after }.to_toml(), own.after.to_toml());
+        }
+    }
+
+    #[test]
     fn lessons_are_the_same_with_any_line_endings() {
         for (_, &page) in numbered() {
             let [unix, windows] = ["\n", "\r\n"].map(|ending| {
                 let text = page.text.lines().flat_map(|line| [line, ending]).collect::<String>().leak();
                 let lesson = Lesson::parse(&Page { text, ..page }).expect("the page has all parts");
                 let parts = [lesson.title, lesson.introduction, lesson.question, lesson.hint, lesson.answer, lesson.next];
-                (parts.map(plain), lesson.watched(), lesson.commands)
+                let runs = lesson.runs(&[]).unwrap_or_else(|error| panic!("{error}"));
+                (parts.map(plain), lesson.watched(), lesson.commands, runs.before.to_toml(), runs.conclusion)
             });
             assert_eq!(unix, windows);
         }

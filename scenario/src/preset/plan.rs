@@ -63,6 +63,10 @@ pub struct Plan {
     pub stage: Option<super::Stage>,
     /// Honest nodes that the preset cuts off from the chain on purpose. They need not agree with the others at the end.
     pub starved: BTreeSet<u32>,
+    /// The payments that fit into a block of the first stream.
+    pub block_size: u32,
+    /// The number of streams of blocks.
+    pub streams: usize,
 }
 
 /// Shortest default duration of a run.
@@ -147,6 +151,8 @@ impl Plan {
             keeps_arrivals: false,
             keeps_sequence: false,
             stage: super::Stage::new(preset),
+            block_size: preset.chain.max_transactions,
+            streams: 1 + preset.chain.streams.len(),
             has_routers: preset.nodes.have_routers(),
         }
     }

@@ -11,7 +11,7 @@ use super::schema::{Variant, fault_schema, schema};
 use super::timeline::TimelineItem;
 use super::tuning::Tuning;
 use super::{
-    Adversaries, BUILT_IN, EngineKind, Fault, Moment, PresetError, RandomFault, Scene, TimedFault, TimelineEntry, Trigger,
+    Adversaries, BUILT_IN, EngineKind, Fault, Moment, PresetError, RandomFault, Scene, TimedFault, TimelineEntry, Trigger, When,
 };
 use super::{changes, params};
 use crate::limits::MAX_NODE_NAME;
@@ -74,6 +74,7 @@ pub(super) fn read_with(name: &str, origin: &str, text: &str, changes: &[String]
     let is_built_in = BUILT_IN.iter().any(|(_, built_in)| *built_in == text);
     let mut adjustments = Adjustments::default();
     if is_built_in && !changes.is_empty() {
+        changes::update_claims(&unchanged, &mut document);
         adjustments = fit(&mut document, text.len(), |document| {
             let trial = Report::default();
             Reader::new(&trial, document).preset(name, origin);
@@ -284,6 +285,7 @@ impl<'d, 'i> Reader<'d, 'i> {
             skipped_expectations: Vec::new(),
             needs_protocol: self.read("needs_protocol"),
             draws: Draws::default(),
+            main_panel: self.read("main_panel"),
         };
         self.check_hash_rates(&preset);
         Some(preset)
@@ -309,6 +311,8 @@ impl<'d, 'i> Reader<'d, 'i> {
             | TimelineItem::Random { scene, .. }
             | TimelineItem::Once { scene, .. }) = &item;
             table.get_ref().get("stage").into_iter().for_each(|written| self.check_stage(&scene.stage, written));
+            let when = if let TimelineItem::When(trigger) = &item { trigger.when } else { When::Time };
+            self.check_claims(&scene.claims, when, table);
             let (at, fault, name, scene) = match item {
                 TimelineItem::Random { enabled: false, .. } => continue,
                 TimelineItem::Random { fault, name, scene, .. } => {

@@ -1,12 +1,15 @@
 //! The stage of a preset: the few large panels that the dashboard opens with, and the figures that they can show.
 
-use super::Preset;
+use super::{Comparison, CopiedBlock, Fault, HolePunch, Preset};
 use crate::values::format;
 use crate::values::units::node;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+/// A note within this time of the start introduces its run.
+const INTRODUCTION: Duration = Duration::from_secs(3);
 
 /// A stage at one moment of its run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,20 +32,68 @@ pub struct Stage {
     pub block_capacity: u64,
     /// The block time of each stream, if there are several.
     pub streams: Vec<Duration>,
+    /// The panel that a small screen keeps; `None` for the last one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub main_panel: Option<PanelKind>,
+    /// A claim of the story hasn't held, or what it waited for hasn't happened. No more notes follow.
+    pub is_off_script: bool,
+    /// The story opens with a note, so the description of the run needn't fill in for one.
+    pub has_introduction: bool,
+    /// The nodes on each side of the story's partition. They are drawn apart from the start, so that they never move.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sides: Vec<Vec<u32>>,
+    /// For the panel `punch`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub punch: Option<HolePunch>,
+    /// For the panel `tamper`, the lowest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub copied_blocks: Vec<CopiedBlock>,
+    /// The answer of a lesson, which takes the place of the panels.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub comparison: Option<Comparison>,
 }
 
 impl Stage {
     pub(crate) fn new(preset: &Preset) -> Option<Self> {
-        let has_stage = !preset.stage.is_empty() || preset.scenes().any(|scene| !scene.stage.is_empty());
-        let (chain, mining) = (&preset.chain, preset.nodes.mining.as_ref());
-        let first = mining.filter(|_| !chain.streams.is_empty()).map(|mining| mining.block_time);
-        has_stage.then(|| Self {
+        if preset.stage.is_empty() && preset.scenes().all(|scene| scene.stage.is_empty()) {
+            return None;
+        }
+
+        let timed_notes = || preset.story.iter().filter(|moment| moment.scene.note.is_some());
+        let awaited_notes = preset.triggers.iter().filter(|trigger| trigger.scene.note.is_some() && !trigger.repeat);
+        Some(Self {
             panels: preset.stage.clone(),
-            block_capacity: chain.max_transactions.into(),
-            streams: first.into_iter().chain(chain.streams.iter().map(|stream| stream.block_time)).collect(),
+            main_panel: preset.main_panel,
+            steps: (0, (timed_notes().count() + awaited_notes.count()) as u32),
+            has_introduction: timed_notes().any(|moment| moment.at <= INTRODUCTION),
+            block_capacity: preset.chain.max_transactions.into(),
+            streams: stream_times(preset),
+            sides: planned_sides(preset),
             ..Self::default()
         })
     }
+
+    /// Whether the story has nothing more to tell, except for notes that repeat.
+    pub fn is_over(&self) -> bool {
+        self.end.is_some() || self.is_off_script
+    }
+}
+
+fn stream_times(preset: &Preset) -> Vec<Duration> {
+    let Some(mining) = &preset.nodes.mining else { return Vec::new() };
+    if preset.chain.streams.is_empty() {
+        return Vec::new();
+    }
+    std::iter::once(mining.block_time).chain(preset.chain.streams.iter().map(|stream| stream.block_time)).collect()
+}
+
+/// The groups of the first partition at a fixed time.
+fn planned_sides(preset: &Preset) -> Vec<Vec<u32>> {
+    let groups = preset.timeline.iter().find_map(|entry| match &entry.fault.kind {
+        Fault::Partition { groups } => Some(groups),
+        _ => None,
+    });
+    groups.into_iter().flatten().map(|group| group.iter(preset.nodes.count).collect()).collect()
 }
 
 /// A large panel of a stage.
@@ -50,7 +101,7 @@ impl Stage {
 #[serde(tag = "panel", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum StagePanel {
-    /// The nodes and their links. Of a large network, the paths that the last block took.
+    /// The nodes and their links. A large network shows the paths that the last block took.
     Network,
     /// The last blocks as cards, with the payments of named nodes. A fork and a dropped branch stay in sight.
     Chain,
@@ -71,11 +122,11 @@ pub enum StagePanel {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         beside: Option<StageFigure>,
     },
-    /// The waiting payments by their fees, and where the next block ends.
+    /// The pending payments by fee, and where the next block ends.
     Mempool,
     /// The peers of the selected node, with their reputation and traffic, and its bans.
     Peers,
-    /// How far the selected node is with its download.
+    /// The progress of the selected node's download.
     Download,
     /// The header of the last block, with its hash and its target.
     Block {
@@ -92,6 +143,46 @@ pub enum StagePanel {
         #[schemars(schema_with = "node")]
         peer: u32,
     },
+    /// The first hole punch of the run, message by message.
+    Punch {
+        /// The last part that is shown. Default: all of them.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        until: Option<PunchPhase>,
+    },
+    /// The recent blocks of a chain with several streams, in a row for each stream.
+    Streams,
+    /// A copy of three blocks, in which you can change a payment and mine again.
+    Tamper,
+}
+
+/// A panel without its settings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::VariantArray)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum PanelKind {
+    Network,
+    Chain,
+    Figures,
+    Curve,
+    Mempool,
+    Peers,
+    Download,
+    Block,
+    Conversation,
+    Punch,
+    Streams,
+    Tamper,
+}
+
+/// The parts of a hole punch, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum PunchPhase {
+    Request,
+    Introduction,
+    Dial,
+    Handshake,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -131,25 +222,59 @@ pub enum StageFigure {
     SuccessRate,
     Reachable,
     Punched,
-    // These are no single numbers.
     Attempts,
     Waits,
     Hops,
     Streams,
     Sources,
     Payment,
+    Difficulty,
+    ByteRate,
+    PaymentWaits,
 }
 
 /// What the values of a figure count.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum FigureUnit {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FigureUnit {
     Count,
     PartsPerMillion,
     Microseconds,
     Bytes,
+    BytesPerSecond,
+}
+
+impl FigureUnit {
+    pub(super) fn format(self, value: u64) -> String {
+        match self {
+            Self::Count => format::exact(value),
+            // Small shares would all be 0% or 1%.
+            Self::PartsPerMillion if (1..99_500).contains(&value) => format!("{:.1}%", value as f64 / 1e4),
+            Self::PartsPerMillion => format!("{:.0}%", value as f64 / 1e4),
+            Self::Microseconds => format::millis(Duration::from_micros(value)),
+            Self::Bytes => format::bytes(value),
+            Self::BytesPerSecond => format::rate(value),
+        }
+    }
 }
 
 impl StagePanel {
+    pub const fn kind(&self) -> PanelKind {
+        match self {
+            Self::Network => PanelKind::Network,
+            Self::Chain => PanelKind::Chain,
+            Self::Figures { .. } => PanelKind::Figures,
+            Self::Curve { .. } => PanelKind::Curve,
+            Self::Mempool => PanelKind::Mempool,
+            Self::Peers => PanelKind::Peers,
+            Self::Download => PanelKind::Download,
+            Self::Block { .. } => PanelKind::Block,
+            Self::Conversation { .. } => PanelKind::Conversation,
+            Self::Punch { .. } => PanelKind::Punch,
+            Self::Streams => PanelKind::Streams,
+            Self::Tamper => PanelKind::Tamper,
+        }
+    }
+
     /// The figures that it shows.
     pub(crate) fn figures(&self) -> Vec<StageFigure> {
         match self {
@@ -178,18 +303,21 @@ impl StageFigure {
             Self::PaymentP95 => "a payment reaches 95% in",
             Self::Messages => "messages sent in total",
             Self::Bytes => "bytes sent in total",
-            Self::Waiting => "payments that wait",
+            Self::Waiting => "pending payments",
             Self::AdversaryPower => "share of the hash power",
             Self::AdversaryShare => "share of the main chain",
-            Self::AdversaryLinks => "peers of honest nodes",
-            Self::SuccessRate => "attempts that succeeded",
-            Self::Reachable => "nodes that can be dialed",
+            Self::AdversaryLinks => "honest nodes' peers",
+            Self::SuccessRate => "success rate",
+            Self::Reachable => "reachable nodes",
             Self::Punched => "links from hole punching",
             Self::Attempts => "finished attempts",
-            Self::Waits => "time waited, by fee",
+            Self::Waits => "median wait, by fee",
             Self::Hops => "nodes reached, by hops",
             Self::Streams => "recent blocks, by stream",
-            Self::Sources => return format!("blocks that {node} got, by peer"),
+            Self::Difficulty => "difficulty: tries per block",
+            Self::ByteRate => "traffic of all nodes",
+            Self::PaymentWaits => "wait for a block",
+            Self::Sources => return format!("blocks {node} received, by peer"),
             Self::Payment => return format!("last payment to {node}"),
         };
         text.to_owned()
@@ -197,14 +325,7 @@ impl StageFigure {
 
     /// One of its values as text: `38%`, `661 ms`.
     pub fn format(self, value: u64) -> String {
-        match self.unit() {
-            FigureUnit::Count => format::exact(value),
-            // Small shares would all be 0% or 1%.
-            FigureUnit::PartsPerMillion if (1..99_500).contains(&value) => format!("{:.1}%", value as f64 / 1e4),
-            FigureUnit::PartsPerMillion => format!("{:.0}%", value as f64 / 1e4),
-            FigureUnit::Microseconds => format::millis(Duration::from_micros(value)),
-            FigureUnit::Bytes => format::bytes(value),
-        }
+        self.unit().format(value)
     }
 
     /// Whether its values are parts per million.
@@ -212,15 +333,18 @@ impl StageFigure {
         self.unit() == FigureUnit::PartsPerMillion
     }
 
-    pub(super) fn is_number(self) -> bool {
-        self < Self::Attempts
+    /// Whether it has a single value.
+    pub fn is_number(self) -> bool {
+        use StageFigure::*;
+        !matches!(self, Attempts | Waits | Hops | Streams | Sources | Payment | PaymentWaits)
     }
 
     pub(super) fn unit(self) -> FigureUnit {
         use StageFigure::*;
         match self {
             StaleRate | AdversaryPower | AdversaryShare | AdversaryLinks | SuccessRate | Reachable => FigureUnit::PartsPerMillion,
-            Propagation | BlockP95 | PaymentP95 | Waits => FigureUnit::Microseconds,
+            Propagation | BlockP95 | PaymentP95 | Waits | PaymentWaits => FigureUnit::Microseconds,
+            ByteRate => FigureUnit::BytesPerSecond,
             Bytes => FigureUnit::Bytes,
             _ => FigureUnit::Count,
         }

@@ -1,6 +1,6 @@
 //! The timeline of a preset: faults at fixed and at random times, and the scenes of its story.
 
-use super::{Fault, StagePanel, Trigger};
+use super::{Fault, PanelKind, StagePanel, Trigger};
 use crate::limits::{MIN_FAULT_DURATION, MIN_FAULT_INTERVAL, MIN_SESSION};
 use crate::values::Speed;
 use crate::values::format::{format_duration, truncate};
@@ -123,6 +123,12 @@ pub struct Scene {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<f64>", range(min = 0.01, max = 10_000.0))]
     pub speed: Option<Speed>,
+    /// The panel that a small screen keeps from now on. Default with a new `stage`: its last panel.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub main_panel: Option<PanelKind>,
+    /// What the note claims, as in `["stale > 0"]`. Unless all of it holds, the story leaves its script instead.
+    #[serde(rename = "if", skip_serializing_if = "Vec::is_empty")]
+    pub claims: Vec<String>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]

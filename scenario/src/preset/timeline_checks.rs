@@ -1,9 +1,10 @@
 //! Checks of a timeline that a schema cannot express.
 
+use super::claim::Claim;
 use super::document::{SpannedValue, keys};
 use super::read::{Reader, items, key_span, value_span};
 use super::schema::{Variant, fault_schema};
-use super::trigger::{Variable, fill};
+use super::variable::{Variable, fill};
 use super::{FaultRate, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFault, TimelineEntry, Trigger, When};
 use crate::limits::MAX_MESHED;
 use crate::values::exact;
@@ -86,6 +87,23 @@ impl Reader<'_, '_> {
                 self.mistake(value_span(table, "figure"), "this figure is not one number", "show it in a panel \"figures\"");
             } else if beside.is_some_and(|beside| !beside.is_number() || beside.unit() != figure.unit()) {
                 self.mistake(value_span(table, "beside"), "these figures have different units", "a curve has one axis");
+            }
+        }
+    }
+
+    /// Checks the `if` of an entry that waits for `when`.
+    pub(super) fn check_claims(&self, claims: &[String], when: When, entry: &SpannedValue<'_>) {
+        for (text, written) in claims.iter().zip(items(Some(entry), "if")) {
+            let claim = match text.parse::<Claim>() {
+                Ok(claim) => claim,
+                Err(reason) => {
+                    self.mistake(written.span(), "this is not a claim", reason);
+                    continue;
+                }
+            };
+            for variable in claim.variables().filter(|variable| !variable.is_general() && !when.variables().contains(variable)) {
+                let name: &str = variable.into();
+                self.mistake(written.span(), format!("there is no value `{name}` here"), "it belongs to another `when`");
             }
         }
     }

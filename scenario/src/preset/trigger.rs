@@ -1,12 +1,13 @@
-//! Entries of a timeline that wait for something to happen, and the values that notes can name.
+//! Entries of a timeline that wait for something to happen.
 
+use super::variable::Variable;
 use super::{Scene, TimedFault};
 use crate::values::Selection;
 use crate::values::units::duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
-use strum::{EnumString, IntoStaticStr, VariantNames};
+use strum::IntoStaticStr;
 
 /// A fault, a scene, or both, when something has happened.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -72,7 +73,7 @@ pub enum When {
     Reorg,
     /// The nodes have the same tip, and can reach each other.
     Agreement,
-    /// No fault is active.
+    /// None of the preset's faults is active.
     Healed,
     /// One of the nodes loses reputation, and is then this many points below zero.
     Penalty,
@@ -101,100 +102,18 @@ impl When {
     pub(crate) fn variables(self) -> &'static [Variable] {
         use Variable::*;
         match self {
-            Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed | Self::Punched | Self::Waiting => &[],
+            Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed | Self::Waiting => &[],
+            Self::Punched => &[Node, Peer, Via],
             Self::Outweighed => &[Node, Fork, Depth, Branches],
             Self::Refused => &[Node, Peer],
             Self::Fork => &[Fork, Branches],
             Self::Lead => &[Node, Lead],
-            Self::Reorg => &[Node, Fork, Depth],
+            Self::Reorg => &[Node, Fork, Depth, Winner],
             Self::Penalty => &[Node, Peer, Reason, Reputation],
             Self::Ban => &[Node, Peer, Reason],
-            Self::Confirmed => &[Node, Peer, Amount, Fee, Confirmations],
+            Self::Confirmed => &[Node, Peer, Amount, Fee, Confirmations, Wait],
             Self::Reversed => &[Node, Peer, Amount, Fee],
             Self::DoubleSpend | Self::GaveUp => &[Node, Peer, Amount, Branches],
         }
-    }
-}
-
-/// What a note can name in braces, as in `{depth}`. `docs/reference/presets.md` describes them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantNames)]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum Variable {
-    Height,
-    Blocks,
-    Stale,
-    Propagation,
-    AdversaryPower,
-    AdversaryShare,
-    AdversaryLinks,
-    Eclipsed,
-    Attempts,
-    Successes,
-    HighFeeWait,
-    LowFeeWait,
-    Reachable,
-    Punched,
-    Mined,
-    StaleRate,
-    ReorgDepth,
-    LowestHeight,
-    BlockP95,
-    PaymentP95,
-    Hops,
-    Messages,
-    Bytes,
-    Waiting,
-    SuccessRate,
-    // These depend on what the entry has waited for.
-    Node,
-    Peer,
-    Fork,
-    Branches,
-    Lead,
-    Depth,
-    Reason,
-    Reputation,
-    Amount,
-    Fee,
-    Confirmations,
-}
-
-impl Variable {
-    /// Whether it is a value of the whole run, which every note can name.
-    pub(crate) fn is_general(self) -> bool {
-        self < Self::Node
-    }
-}
-
-/// In place of a value that is not known.
-pub(crate) const UNKNOWN: &str = "--";
-
-/// The note of an entry that no longer waits for an event, and so lacks the values of that event.
-pub(super) fn without_event_values(note: &str) -> String {
-    fill(note, |name| name.parse().is_ok_and(|variable: Variable| !variable.is_general()).then(|| UNKNOWN.to_owned()))
-}
-
-/// Replaces each name in braces for which `value` returns a text. Other braces stay.
-pub(crate) fn fill(text: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
-    let mut parts = text.split('{');
-    let mut filled = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        match part.split_once('}').and_then(|(name, rest)| Some((value(name)?, rest))) {
-            Some((value, rest)) => filled.extend([&value, rest]),
-            None => filled.extend(["{", part]),
-        }
-    }
-    filled
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_known_names_are_replaced_and_only_once() {
-        let value = |name: &str| (name == "a").then(|| "{a}".to_owned());
-        assert_eq!(fill("{a}{b} {{a}} { }{", value), "{a}{b} {{a}} { }{");
-        assert_eq!(fill("x {a} y {a}", |_| Some("1".to_owned())), "x 1 y 1");
     }
 }

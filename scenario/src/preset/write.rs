@@ -413,7 +413,7 @@ mod tests {
                         reward: blocks,
                     }).collect(),
                 };
-            let mut preset = Preset { skipped_expectations: Vec::new(), needs_protocol: push.then(|| "raft".to_owned()), draws: Default::default(), stage: stage(), headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
+            let mut preset = Preset { skipped_expectations: Vec::new(), needs_protocol: push.then(|| "raft".to_owned()), draws: Default::default(), main_panel: Some(crate::preset::PanelKind::Curve), stage: stage(), headline: None, speed: Some(0.25), triggers: Vec::new(), params: params(),
                 changes: Vec::new(),
                 warnings: Vec::new(),
                 name: "mine".to_owned(),
@@ -444,7 +444,7 @@ mod tests {
                 traffic,
                 timeline,
                 random_faults,
-                story: delay.map(|delay| Moment { at: 2 * delay, scene: Scene { stage: stage(), speed: Some(Speed::new(25)), note: Some("\"Now\"\nthen".to_owned()), pause: push, view: None, select: Some(1) } }).into_iter().collect(),
+                story: delay.map(|delay| Moment { at: 2 * delay, scene: Scene { stage: stage(), speed: Some(Speed::new(25)), note: Some("\"Now\"\nthen".to_owned()), pause: push, view: None, select: Some(1), main_panel: None, claims: vec!["stale > 0".to_owned()] } }).into_iter().collect(),
                 adversaries: adversary.into_iter().map(|(nodes, attack)| Adversaries { nodes, attack }).collect(),
                 expectations,
             };
@@ -483,7 +483,11 @@ mod tests {
     #[test]
     fn built_in_presets_round_trip() {
         for (name, _) in BUILT_IN {
-            let preset = Preset { draws: Default::default(), ..Preset::find(name).unwrap() };
+            let preset = Preset {
+                draws: Default::default(),
+                main_panel: Some(crate::preset::PanelKind::Curve),
+                ..Preset::find(name).unwrap()
+            };
             let text = preset.to_toml();
             assert_eq!(Preset::parse(name, &text).unwrap_or_else(|error| panic!("{error}\n{text}")), preset);
         }
@@ -536,6 +540,7 @@ about = "Two halves of the network mine separately for a minute and then reconne
 seed = 48
 engine = "simulation"
 duration = "3m"
+main_panel = "chain"
 
 [nodes]
 count = 12
@@ -557,7 +562,7 @@ latency = "80ms"
 transactions_per_second = 5.0
 
 [[timeline]]
-at = "0s"
+at = "1s"
 note = ""#;
         let text = Preset::find("partition-heal").unwrap().to_toml();
         assert!(text.starts_with(wanted), "{text}");

@@ -22,6 +22,8 @@ pub(super) struct Index {
     pub marks: Vec<(Duration, String)>,
     /// The times of the marks that are notes.
     pub notes: Vec<Duration>,
+    /// The number of all notes.
+    pub slides: u32,
     /// The file ends in the middle of a line.
     pub truncated: bool,
     pub unknown_events: u64,
@@ -36,6 +38,7 @@ impl Index {
         let (mut end, mut length) = (reader.position, Duration::ZERO);
         let mut has_invalid_line = false;
         let mut unknown_events = 0;
+        let mut slides = 0;
         while let Some(raw) = reader.next_raw()? {
             let peeked = peek(raw);
             if let Some((at, name)) = peeked
@@ -47,6 +50,8 @@ impl Index {
                 // Events of nodes on different threads can be slightly out of order.
                 length = length.max(line.at().since(start));
                 marks.add_line(length, &line);
+                slides +=
+                    u32::from(matches!(line, Record::Control { control: RunEvent::Scene(Scene { note: Some(_), .. }), .. }));
             } else if is_from_newer_version(raw) {
                 unknown_events += 1;
             } else {
@@ -60,6 +65,7 @@ impl Index {
             length,
             end,
             notes,
+            slides,
             marks: marks.into_list(),
             truncated: has_invalid_line || reader.is_truncated,
             unknown_events,

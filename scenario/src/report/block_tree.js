@@ -51,7 +51,7 @@ function blockTree(list) {
     }
     row.y = (count + 0.5) * rowHeight;
     line.children[lane(row) + 1].append(
-      element("span", { class: `block ${row.place}`, title: row.id }, element("b", {}, `n${row.miner}`), ` ${moment(row.at_ms)}`));
+      element("span", { class: `block ${row.place}`, title: row.id }, element("b", {}, nodeName(row.miner)), ` ${moment(row.at_ms)}`));
     if (!row.before && count === 1) continue;
     const from = row.before ? { x: x(row.before), y: row.before.y } : { x: x(row), y: row.y - rowHeight };
     const path = `M${from.x} ${from.y}C${from.x} ${from.y + rowHeight / 2} ${x(row)} ${row.y - rowHeight / 2} ${x(row)} ${row.y}`;

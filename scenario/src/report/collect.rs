@@ -68,9 +68,15 @@ impl RunReport {
             failure: facts.verdicts.failures().chain(&facts.failures).next().map(|failure| failure.text.clone()),
             failure_details: facts.verdicts.failures().flat_map(|failure| failure.details.lines()).map(str::to_owned).collect(),
             sequence: facts.sequence.as_ref().map(last_moments).filter(|rows| !rows.is_empty()),
+            names: has_names(plan).then(|| plan.names.clone()),
             ..Self::default()
         }
     }
+}
+
+/// Whether any node is called something other than `n` and its index.
+fn has_names(plan: &Plan) -> bool {
+    plan.names.iter().enumerate().any(|(index, name)| *name != format!("n{index}"))
 }
 
 fn figures(facts: &RunFacts) -> Figures {

@@ -64,7 +64,7 @@ pub struct RunReport {
     /// The members of a class, the best one first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ranking: Option<Vec<RankedMember>>,
-    /// The name of each node of a class.
+    /// The name of each node, in a class or if the preset names any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub names: Option<Vec<String>>,
     /// Why the run has failed: the violation or the error that has ended it, or else the first missed expectation or the disagreement.

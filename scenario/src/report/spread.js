@@ -43,7 +43,7 @@ function spread([block]) {
   const took = millis(block.took_us / 1000);
   const svg = element("svg", {
     viewBox: `${left - 30} ${top - 30} ${width} ${bottom - top + 60}`, style: `flex:0 1 ${width}px`, class: "spread", role: "img",
-    "aria-label": `The path of ${name} from n${miner.node} to ${entries.length - 1} other nodes. The table has each hop.`,
+    "aria-label": `The path of ${name} from ${nodeName(miner.node)} to ${entries.length - 1} other nodes. The table has each hop.`,
   });
   for (const entry of entries) {
     if (!entry.sender) continue;
@@ -54,9 +54,12 @@ function spread([block]) {
   }
   for (const entry of entries) {
     entry.dot = element("circle", { cx: entry.x, cy: entry.y, r: entry === miner ? radius + 3 : radius },
-      element("title", {}, `n${entry.node}: ${entry === miner ? "mined it" : `${millis(entry.after / 1000)}, from ${sender(entry)}`}`));
+      element("title", {}, `${nodeName(entry.node)}: ${entry === miner ? "mined it" : `${millis(entry.after / 1000)}, from ${sender(entry)}`}`));
     svg.append(entry.dot);
-    if (hasNames) svg.append(element("text", { x: entry.x, y: entry.y + 4 }, `n${entry.node}`));
+    // A name that is too long for its circle goes below it.
+    const isLong = nodeName(entry.node).length > 3;
+    const place = isLong ? { class: "outside", y: entry.y + radius + 16 } : { y: entry.y + 4 };
+    if (hasNames) svg.append(element("text", { x: entry.x, ...place }, nodeName(entry.node)));
     if (entries.length <= 12 && ring > 60) {
       const y = entry.y + (entry.sender?.y < entry.y - 1 ? 26 : -18);
       svg.append(element("text", { x: entry.x, y, class: "time" }, entry === miner ? "mined" : millis(entry.after / 1000)));
@@ -119,12 +122,12 @@ function spread([block]) {
   show(block.took_us);
 
   const omitted = block.nodes > entries.length ? ` The picture has the first ${round(entries.length)} of them.` : "";
-  const about = `Block ${block.height} (${block.id}), mined by n${miner.node} at ${moment(block.at_ms)}, reached all ${round(block.nodes)} running nodes in ` +
+  const about = `Block ${block.height} (${block.id}), mined by ${nodeName(miner.node)} at ${moment(block.at_ms)}, reached all ${round(block.nodes)} running nodes in ` +
     `${took}. It is a typical block: the median is ${millis(block.median_us / 1000)}.${omitted}`;
   const hopTable = element("details", hasNames ? { open: "" } : {}, element("summary", {}, "Who got it from whom"),
     grid(["Node", "From", "After", "Hops"], entries.map((entry) => entry === miner
-      ? [`n${entry.node}`, "mined it", "–", "0"] : [`n${entry.node}`, sender(entry), millis(entry.after / 1000), String(entry.hops)])));
+      ? [nodeName(entry.node), "mined it", "–", "0"] : [nodeName(entry.node), sender(entry), millis(entry.after / 1000), String(entry.hops)])));
   return [element("p", {}, about), element("div", { class: "controls" }, button, slider, output), element("div", { class: "beside-table" }, svg, hopTable)];
 }
 
-const sender = ({ from }) => from === null ? "an unknown node" : `n${from}`;
+const sender = ({ from }) => from === null ? "an unknown node" : nodeName(from);

@@ -127,12 +127,16 @@ impl ScenarioRunner<'_> {
                 self.choose_conversation(link.as_ref());
                 return None;
             }
-            UserCommand::TogglePause | UserCommand::Step | UserCommand::Speed(_) if !supported.pause => {
+            UserCommand::TogglePause | UserCommand::Step | UserCommand::Speed(_) | UserCommand::Slide(_) if !supported.pause => {
                 Err("only virtual time can be paused, stepped and sped up: use --engine simulation".to_owned())
             }
             UserCommand::TogglePause => {
-                self.set_pace(self.pace.speed, !self.pace.is_paused);
+                self.toggle_pause();
                 Ok(if self.pace.is_paused { "paused" } else { "resumed" }.to_owned())
+            }
+            UserCommand::Slide(slide) => {
+                self.go_to_slide(*slide);
+                return None;
             }
             UserCommand::Speed(percent) => {
                 self.set_pace(Speed::new(*percent), self.pace.is_paused);

@@ -3,6 +3,7 @@
 use super::backend::NodeAction;
 use super::runner::ScenarioRunner;
 use crate::limits::CAPTURED_NODES;
+use crate::preset::PanelKind;
 use crate::state::ConversationReader;
 use rumormill_node::capture::Scope;
 use std::collections::BTreeSet;
@@ -12,6 +13,8 @@ use web_time::Instant;
 pub(super) struct Conversations {
     /// The links that the preset's stage shows: a node and its peer.
     links: BTreeSet<(u32, u32)>,
+    /// Nobody knows in advance which nodes will take part in the punch that the stage shows.
+    shows_punch: bool,
     on_stage: Vec<ConversationReader>,
     /// The one that the user looks at, and when it was last read.
     chosen: Option<(ConversationReader, Instant)>,
@@ -24,7 +27,9 @@ impl ScenarioRunner<'_> {
             return;
         }
 
-        self.conversations.links = self.story.conversations().clone();
+        let Some(staging) = &self.story.staging else { return };
+        self.conversations.shows_punch = staging.ever_shows(PanelKind::Punch);
+        self.conversations.links = staging.conversations().collect();
         for &(node, peer) in &self.conversations.links {
             let reader = self.backend.id(peer).map(|id| ConversationReader::on_stage(node, id.to_string()));
             self.conversations.on_stage.extend(reader);
@@ -35,7 +40,7 @@ impl ScenarioRunner<'_> {
     pub(super) fn prepare_capture(&mut self, node: u32) {
         let links = self.conversations.links.iter().filter(|(own, _)| *own == node);
         let peers: Vec<_> = links.filter_map(|(_, peer)| self.backend.id(*peer)).collect();
-        let scope = match self.settings.is_inspectable {
+        let scope = match self.settings.is_inspectable || self.conversations.shows_punch {
             true if self.count <= CAPTURED_NODES => Scope::All,
             false if peers.is_empty() => return,
             _ => Scope::Peers(peers),

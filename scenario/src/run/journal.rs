@@ -92,6 +92,7 @@ impl ScenarioRunner<'_> {
     /// Notes a command that the user has sent to a node.
     pub(super) fn note_command(&mut self, node: u32, command: &Command) {
         const PEERS: &str = "the commands to single peers";
+        self.story.on_command();
         let fault = match *command {
             Command::Transfer { to, amount, fee } => {
                 let pay = |to| Fault::Pay { amount, from: node, to, fee };

@@ -8,12 +8,16 @@ mod adversary;
 mod backend;
 mod commands;
 mod conversations;
+mod exhibits;
 mod failures;
 mod faults;
 mod journal;
+mod lesson;
 mod listener;
+mod live_simulation;
 mod node_factory;
 mod pace;
+mod presenting;
 #[cfg(feature = "tcp")]
 mod reorg;
 mod runner;
@@ -30,6 +34,7 @@ pub use backend::{CHILD_COMMAND, NodeClients, RunDirectory, SocketBackend, read_
 pub use commands::{CommandRequest, NodeCommand, node_command, supported_controls};
 pub use faults::FaultScheduler;
 pub use listener::RunListener;
+pub use live_simulation::{LiveSimulation, SaveRun};
 pub use node_factory::{NodeFactory, NodePlan, genesis_spec, node_keys, node_seed};
 #[cfg(feature = "tcp")]
 pub use reorg::reorg;

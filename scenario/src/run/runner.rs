@@ -3,7 +3,7 @@
 //! The real clock only decides how long to wait. In a simulation, the same plan and seed therefore give the same history at any
 //! speed, paused or not, observed or not, unless faults are injected manually.
 
-use super::backend::{Action, Backend, NodeAction};
+use super::backend::{Action, Backend, BackendHandle, NodeAction};
 use super::commands::CommandRequest;
 use super::conversations::Conversations;
 use super::failures::Failures;
@@ -11,11 +11,12 @@ use super::faults::FaultScheduler;
 use super::journal::Journal;
 use super::listener::RunListener;
 use super::pace::Pace;
+use super::presenting::Presentation;
 use super::saved_network::Keeper;
 use super::settings::{Readers, RunSettings};
 use super::story::{RunView, Story};
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
-use crate::preset::{EngineKind, Plan, Scene, StagePanel, TimelineEntry};
+use crate::preset::{EngineKind, Plan, TimelineEntry};
 use crate::state::{RunEvent, tee};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
@@ -74,12 +75,13 @@ impl Repeated {
 pub type SavePreset = Box<dyn Fn(&[TimelineEntry]) -> String>;
 
 pub struct ScenarioRunner<'a> {
-    pub(super) backend: &'a mut dyn Backend,
+    pub(super) backend: BackendHandle<'a>,
     pub(super) faults: FaultScheduler,
     pub(super) story: Story,
+    pub(super) presentation: Presentation,
     pub(super) checker: ExpectationChecker,
     pub(super) min_height: u64,
-    first_miner: Option<u32>,
+    pub(super) first_miner: Option<u32>,
     pub(super) settings: RunSettings,
     pub(super) pace: Pace,
     /// See [`Self::skip_to`].
@@ -121,6 +123,17 @@ impl<'a> ScenarioRunner<'a> {
         backend: &'a mut dyn Backend,
         plan: &Plan,
         settings: RunSettings,
+        sinks: Vec<EventSink>,
+        listener: Arc<dyn RunListener>,
+        save: SavePreset,
+    ) -> Self {
+        Self::with_backend(BackendHandle::Borrowed(backend), plan, settings, sinks, listener, save)
+    }
+
+    pub(super) fn with_backend(
+        mut backend: BackendHandle<'a>,
+        plan: &Plan,
+        settings: RunSettings,
         mut sinks: Vec<EventSink>,
         listener: Arc<dyn RunListener>,
         save: SavePreset,
@@ -153,6 +166,7 @@ impl<'a> ScenarioRunner<'a> {
         Self {
             faults: FaultScheduler::new(plan),
             story: Story::new(plan),
+            presentation: Presentation::default(),
             checker,
             min_height: u64::from(plan.mines),
             first_miner: plan.first_miner,
@@ -249,6 +263,7 @@ impl<'a> ScenarioRunner<'a> {
     /// Lets a simulation run as fast as it can up to a moment, and pauses it exactly there, and nowhere before.
     pub fn skip_to(&mut self, moment: Duration) {
         self.goal = Some(moment);
+        self.release_scenes();
     }
 
     /// Whether the moment of [`Self::skip_to`] is still ahead.
@@ -291,7 +306,7 @@ impl<'a> ScenarioRunner<'a> {
         let due = self.next_due();
         let next = due.map_or(self.next_report, |due| due.min(self.next_report)).max(start);
         let mut until = next;
-        if is_simulation {
+        if is_simulation && (self.goal.is_some() || !self.presentation.is_hurrying) {
             until = self.goal.or_else(|| self.pace.target(now, start)).map_or(next, |target| target.clamp(start, next));
         }
         let known_failures = self.stops_at_failures().then(|| self.checker.failure_count());
@@ -330,6 +345,9 @@ impl<'a> ScenarioRunner<'a> {
         if self.traffic.as_mut().is_some_and(|traffic| traffic.is_due(now)) {
             self.read(Counters::Traffic);
             self.checker.sample(now);
+            if let Some(staging) = &mut self.story.staging {
+                staging.on_reading(view(&self.checker, &self.faults, now));
+            }
         }
         if self.statistics.as_mut().is_some_and(|statistics| statistics.is_due(now)) {
             self.read(Counters::Statistics);
@@ -341,7 +359,7 @@ impl<'a> ScenarioRunner<'a> {
         self.store_network();
         self.tell_story(now);
         if self.listener.follows_expectations()
-            && let Some(text) = self.story.new_headline(view(&self.checker, &self.faults))
+            && let Some(text) = self.story.new_headline(view(&self.checker, &self.faults, now))
         {
             self.listener.control(self.now(), RunEvent::Headline { text });
         }
@@ -389,7 +407,7 @@ impl<'a> ScenarioRunner<'a> {
     /// Acts at a time of [`Self::next_due`], after everything before it has happened.
     fn on_due(&mut self, elapsed: Duration) {
         // A note and the figure beside it would otherwise be from different readings.
-        let is_on_stage = self.story.has_stage() && self.traffic.as_ref().is_some_and(|traffic| traffic.next <= elapsed);
+        let is_on_stage = self.story.staging.is_some() && self.traffic.as_ref().is_some_and(|traffic| traffic.next <= elapsed);
         if self.counts_traffic || is_on_stage || self.checker.measure_from().is_some_and(|from| from <= elapsed) {
             self.read(Counters::Traffic);
         }
@@ -403,7 +421,7 @@ impl<'a> ScenarioRunner<'a> {
     }
 
     /// Performs and reports what the fault scheduler has begun or ended by itself.
-    fn apply_scheduled(&mut self) {
+    pub(super) fn apply_scheduled(&mut self) {
         // A fault comes before its effects, and is listed also if it has none.
         let messages = std::mem::take(&mut self.faults.messages);
         for message in &messages {
@@ -416,45 +434,12 @@ impl<'a> ScenarioRunner<'a> {
         }
     }
 
-    /// Plays the entries of the story that occur now.
-    fn tell_story(&mut self, elapsed: Duration) {
-        while let Some((fault, scene)) = self.story.next(elapsed, view(&self.checker, &self.faults)) {
-            if let Some(fault) = fault {
-                self.faults.trigger(elapsed, fault);
-                self.apply_scheduled();
-            }
-            let is_simulation = self.backend.kind() == EngineKind::Simulation;
-            let pauses = scene.pause && self.settings.pauses && self.goal.is_none();
-            let speed = scene.speed.filter(|_| self.settings.story_sets_speed);
-            if scene != Scene::default() {
-                // A replay pauses at the scene, and needs the figures of its note then.
-                self.publish_stage(elapsed);
-                self.listener.control(self.now(), RunEvent::Scene(scene));
-            }
-            if is_simulation && (pauses || speed.is_some()) {
-                self.set_pace(speed.unwrap_or(self.pace.speed), pauses || self.pace.is_paused);
-            }
-        }
-    }
-
-    fn publish_stage(&mut self, elapsed: Duration) {
-        if !self.listener.follows_expectations() {
+    /// Processes the next event of a paused simulation, or what the fault scheduler does before it.
+    pub(super) fn step(&mut self) {
+        if self.release_scenes() {
             return;
         }
 
-        self.publish_stage_conversations();
-        if self.story.shows(&StagePanel::Mempool)
-            && let Some(miner) = self.first_miner.into_iter().chain(0..self.count).find(|node| self.faults.is_responsive(*node))
-        {
-            self.backend.read(miner, Counters::NextBlock);
-        }
-        if let Some(stage) = self.story.new_stage(elapsed, view(&self.checker, &self.faults)) {
-            self.listener.control(self.now(), RunEvent::Stage { stage });
-        }
-    }
-
-    /// Processes the next event of a paused simulation, or what the fault scheduler does before it.
-    pub(super) fn step(&mut self) {
         // Nothing happens before the next event.
         let proceed = &mut || true;
         let next = [self.next_due(), self.backend.next()].into_iter().flatten().min();
@@ -581,8 +566,15 @@ impl<'a> ScenarioRunner<'a> {
     }
 }
 
-fn view<'a>(checker: &'a ExpectationChecker, faults: &'a FaultScheduler) -> RunView<'a> {
-    RunView { facts: checker.facts(), names: &faults.names, has_faults: faults.has_active_faults() }
+pub(super) fn view<'a>(checker: &'a ExpectationChecker, faults: &'a FaultScheduler, elapsed: Duration) -> RunView<'a> {
+    RunView {
+        facts: checker.facts(),
+        names: &faults.names,
+        now: checker.facts().start + elapsed,
+        elapsed,
+        has_scripted_faults: faults.has_scripted_faults(),
+        faults_so_far: faults.history().len(),
+    }
 }
 
 /// Returns whether nodes have connected that were not linked before.
@@ -596,7 +588,7 @@ fn process_events(
     let mut has_new_links = false;
     while let Ok(event) = events.try_recv() {
         checker.on_event(&event);
-        story.on_event(&event, view(checker, faults));
+        story.on_event(&event, view(checker, faults, event.at.since(checker.facts().start)));
         journal.on_event(&event, |account| checker.facts().index(&NodeId(account.0)) == Some(event.node));
         if let Event::NewPeer { peer, .. } = &event.event
             && let Some(peer) = checker.facts().index(peer)

@@ -99,6 +99,7 @@ impl Scenario {
         let honest = Selection::of_nodes(self.honest_nodes());
         let end = self.duration + GRACE;
         let mut preset = Preset {
+            main_panel: None,
             draws: Default::default(),
             needs_protocol: None,
             skipped_expectations: Vec::new(),

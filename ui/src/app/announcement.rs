@@ -1,9 +1,12 @@
 //! What a screen reader announces.
 
 use super::App;
+use crate::canvas::line_writer::LineWriter;
 use crate::view_id::ViewId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::widgets::{Clear, Widget as _};
 use rumormill_scenario::state::model::{ProblemKind, Severity};
 
 /// What was drawn and announced last.
@@ -15,6 +18,8 @@ pub(super) struct Announced {
     pub page: Rect,
     /// Where messages and explanations are.
     pub messages: Rect,
+    /// The texts that the page draws as pictures.
+    pub transcript: Vec<(Rect, String)>,
     view: Option<ViewId>,
     /// What the status and the worst problem were about.
     topic: Option<(String, Option<ProblemKind>)>,
@@ -25,6 +30,7 @@ impl App {
     /// What a screen reader announces after the dashboard was drawn into `buf`: a new status or problem and, after a key,
     /// what it has opened or selected. Empty if there is nothing new.
     pub fn announcement(&mut self, buf: &Buffer, after_key: bool) -> String {
+        let buf = &self.transcribe(buf);
         let last = &mut self.announced;
         let mut parts = Vec::new();
         if after_key {
@@ -57,6 +63,20 @@ impl App {
         }
         parts.retain(|part| !part.is_empty());
         parts.join(". ")
+    }
+
+    /// The screen that the dashboard was last drawn into, as text. Unlike [`plain_text`], it includes the large digits of a stage.
+    pub fn text(&self, buf: &Buffer) -> String {
+        plain_text(&self.transcribe(buf), buf.area)
+    }
+
+    fn transcribe(&self, buf: &Buffer) -> Buffer {
+        let mut copy = buf.clone();
+        for (area, text) in &self.announced.transcript {
+            Clear.render(area.intersection(buf.area), &mut copy);
+            LineWriter::new(&mut copy, *area, &self.glyphs).put(text, Style::new());
+        }
+        copy
     }
 }
 

@@ -15,14 +15,17 @@ impl App {
     /// Cancels a pop-up or a text input, and performs one of the [`actions`](Self::actions). Does nothing for another name.
     pub fn trigger(&mut self, name: &str) -> Option<UserCommand> {
         let action = self.applicable().find(|action| action.name() == name)?;
-        (self.popup, self.input, self.problems) = (None, None, None);
+        self.close_input();
+        self.popup = None;
+        self.problems = None;
         let command = self.act(action);
         self.finish(command)
     }
 
     /// Cancels a pop-up or a text input, and runs a text as the command line does.
     pub fn run_command(&mut self, text: &str) -> Option<UserCommand> {
-        (self.popup, self.input, self.problems, self.message) = (None, None, None, None);
+        self.close_input();
+        (self.popup, self.problems, self.message) = (None, None, None);
         let outcome = command_line::run(text, &mut self.ui);
         let command = self.apply(outcome.unwrap_or_else(Outcome::Rejected));
         self.finish(command)
@@ -31,8 +34,15 @@ impl App {
     fn applicable(&self) -> impl Iterator<Item = Action> {
         let (snapshot, is_view) = (&*self.ui.snapshot, self.help.is_none());
         let is_on_stage = self.ui.stage().is_some();
-        let mode = if is_view { InputMode::View(self.current) } else { InputMode::Help };
-        self.keys.enabled(mode, snapshot).filter(move |action| match *action {
+        let mode = match self.current {
+            _ if !is_view => InputMode::Help,
+            _ if is_on_stage => InputMode::Stage,
+            view => InputMode::View(view),
+        };
+        // The buttons of a story are beside its note, whatever the dashboard shows.
+        let has_story = mode != InputMode::Stage && (snapshot.stage.is_some() || snapshot.slide > 0);
+        let story = has_story.then_some([Action::PreviousStep, Action::NextStep, Action::Autoplay]);
+        self.keys.enabled(mode, snapshot).chain(story.into_iter().flatten()).filter(move |action| match *action {
             Action::Show(view) => view.applies_to(snapshot) && (is_on_stage || !(is_view && view == self.current)),
             Action::Stage | Action::Topology | Action::NextView => !is_on_stage,
             Action::Undo => !snapshot.faults.is_empty(),

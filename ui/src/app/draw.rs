@@ -3,6 +3,7 @@
 use super::{ABOUT_SNAPSHOTS, App};
 use crate::canvas::layout::{self, Size};
 use crate::keys::InputMode;
+use crate::panels::stage::head::Pacing;
 use crate::panels::{footer, header, popup, position, stage, story};
 use crate::state::{DrawnFrame, RenderContext};
 use crate::style::glossary;
@@ -13,12 +14,19 @@ use std::sync::Arc;
 impl App {
     pub fn draw(&mut self, area: Rect, buf: &mut Buffer) {
         self.hits.clear();
+        self.announced.transcript.clear();
         if area.is_empty() {
             return;
         }
         self.keep_focus_visible();
         let snapshot = Arc::clone(&self.ui.snapshot);
         let (mode, shows_description) = (self.input_mode(), self.shows_description());
+        let pacing = Pacing {
+            is_waiting: self.waits_on_slide(),
+            is_autoplaying: self.is_autoplaying(),
+            is_frozen: self.frozen,
+            age: self.moments.age(),
+        };
         let mut ctx = RenderContext {
             ui: &self.ui,
             snapshot: &snapshot,
@@ -26,6 +34,7 @@ impl App {
             keys: &self.keys,
             glyphs: &self.glyphs,
             hits: &mut self.hits,
+            transcript: &mut self.announced.transcript,
             active: true,
             page_rows: self.page_rows,
             selection: None,
@@ -44,7 +53,7 @@ impl App {
         let (status, mut rest) = layout::top(area, 1);
         let (on_stage, is_past) = (self.ui.stage().filter(|_| size != Size::Tiny), self.moments.age().is_some());
         match on_stage {
-            Some(shown) => stage::head::title(ctx, status, shown, self.frozen, self.moments.age()),
+            Some(shown) => stage::head::title(ctx, status, shown, pacing),
             None => header::draw(ctx, status, self.frozen, self.moments.age()),
         }
         if size != Size::Tiny && on_stage.is_none() {
@@ -67,7 +76,7 @@ impl App {
         let has_note = self.draws_notes && size != Size::Tiny;
         let page = match on_stage {
             _ if !has_note => page,
-            Some(_) => stage::head::note(ctx, page, is_past),
+            Some(shown) => stage::head::note(ctx, page, shown, pacing),
             None => story::note(ctx, page, self.current, is_past),
         };
         match &mut self.help {
@@ -95,6 +104,7 @@ impl App {
         footer::messages(ctx, messages, self.message.as_deref().or(notice), explanation.as_deref(), view);
         match self.input {
             Some(InputMode::Command) => footer::input(ctx, keys, ":", self.command_line.line(), mode),
+            Some(InputMode::Amount) => footer::input(ctx, keys, "new amount: ", &self.amount.line, mode),
             Some(_) => footer::input(ctx, keys, "/", &self.filter, mode),
             None if has_footer => footer::keys(ctx, keys, mode, self.popup.as_ref()),
             None => {}

@@ -8,7 +8,9 @@ mod mouse;
 pub(crate) mod options;
 pub(crate) mod playback;
 mod problems;
+mod slides;
 mod story;
+mod tampering;
 mod typing;
 
 use crate::input::arguments::find_address;
@@ -19,7 +21,9 @@ use crate::input::payment;
 use crate::input::popup::PopUp;
 use crate::keys::{Action, Input, InputMode, Key, KeyCode, KeyMap};
 use crate::panels::problems::Problems;
+use crate::state::chain_copy::ChainCopy;
 use crate::state::peer_rows::PeerRow;
+use crate::state::spread::Spread;
 use crate::state::{Hit, UiState};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::Theme;
@@ -33,8 +37,10 @@ use options::Options;
 use playback::{History, PlaybackControl};
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use slides::{Autoplay, Slides};
 use std::sync::Arc;
 use std::time::Duration;
+use tampering::AmountInput;
 
 /// Views remembered for going back.
 const MAX_HISTORY: usize = 16;
@@ -55,6 +61,10 @@ pub struct App {
     /// The panel of each view that had the focus when it was left.
     focus: [Panel; ViewId::ALL.len()],
     moments: History,
+    slides: Slides,
+    autoplay: Option<Autoplay>,
+    /// What autoplay wants the run to do, until it is taken.
+    due_command: Option<UserCommand>,
     draws_notes: bool,
     /// The number of scenes of the story that were followed.
     scenes: usize,
@@ -73,11 +83,12 @@ pub struct App {
     help: Option<Help>,
     /// The list of problems while it is open.
     problems: Option<Problems>,
-    /// [`InputMode::Filter`] or [`InputMode::Command`] while the user types a text.
+    /// [`InputMode::Filter`], [`InputMode::Command`] or [`InputMode::Amount`] while the user types a text.
     input: Option<InputMode>,
     command_line: CommandLine,
     /// The filter while the user types it.
     filter: InputLine,
+    amount: AmountInput,
     popup: Option<PopUp>,
     playback: PlaybackControl,
     /// What the last key did, or why it had no effect.
@@ -114,6 +125,7 @@ impl App {
             glyphs: Glyphs::new(options.glyphs),
             keys: options.keys,
             draws_notes: options.notes,
+            autoplay: options.autoplay.then(Autoplay::default),
             ui,
             views,
             ..Self::default()
@@ -128,7 +140,11 @@ impl App {
 
     /// Shows a newer snapshot, or keeps it until the screen is unfrozen. Returns whether the screen changes.
     pub fn set_snapshot(&mut self, snapshot: Arc<Snapshot>) -> bool {
+        self.slides.add(&snapshot);
         let snapshot = self.moments.add(snapshot);
+        if self.slides.is_in_past() {
+            return false;
+        }
         if self.frozen {
             self.pending = Some(snapshot);
             return false;
@@ -139,12 +155,15 @@ impl App {
 
     /// Lets time pass on the screen, for what moves there. Returns whether the screen changes.
     pub fn animate(&mut self, by: Duration) -> bool {
-        self.shows_movement() && self.ui.spread.advance(&self.ui.snapshot, by)
+        let has_advanced = self.advance_autoplay(by);
+        let has_mined = self.ui.shown_copy_mut().is_some_and(|copy| copy.advance(by));
+        let has_spread = self.shows_movement() && self.ui.spread.advance(&self.ui.snapshot, by);
+        has_advanced || has_mined || has_spread
     }
 
     /// Whether something moves on the screen.
     pub fn is_animated(&self) -> bool {
-        self.shows_movement() && self.ui.spread.is_running()
+        self.shows_movement() && self.ui.spread.is_running() || self.ui.shown_copy().is_some_and(ChainCopy::is_mining)
     }
 
     /// Only the topology moves, which is in the first view.
@@ -166,6 +185,11 @@ impl App {
         let is_first = self.ui.snapshot.nodes.is_empty();
         // Whoever runs a protocol on a demo's cluster wants to see that, which only the views show.
         self.ui.has_left_stage |= snapshot.sequence.is_some() && self.ui.snapshot.sequence.is_none();
+        // A replay has gone back, or a lesson has begun another run.
+        let is_other_slide = snapshot.slide != self.ui.snapshot.slide || snapshot.title != self.ui.snapshot.title;
+        if is_other_slide && snapshot.clock.elapsed < self.ui.snapshot.clock.elapsed {
+            self.ui.spread = Spread::default();
+        }
         self.ui.show(snapshot);
         let can_compare_nodes = self.ui.snapshot.nodes.len() != 1 || self.ui.snapshot.controls.joining;
         if is_first && !can_compare_nodes && self.ui.stage().is_none() && self.current == ViewId::Cluster {
@@ -213,7 +237,7 @@ impl App {
             *address = known;
         }
         if let Some(command) = &command {
-            self.awaits_notice = !matches!(command, UserCommand::TogglePause | UserCommand::Speed(_));
+            self.awaits_notice = !matches!(command, UserCommand::TogglePause | UserCommand::Speed(_) | UserCommand::Slide(_));
             self.show_present();
         }
         if self.message.is_some() {
@@ -241,7 +265,8 @@ impl App {
     fn show_present(&mut self) {
         self.frozen = false;
         let pending = self.pending.take();
-        if let Some(snapshot) = self.moments.end().or(pending) {
+        let rewound = self.moments.end();
+        if let Some(snapshot) = self.slides.end().or(rewound).or(pending) {
             self.show(snapshot);
         }
     }
@@ -258,6 +283,7 @@ impl App {
             Some(input) => input,
             None if self.help.is_some() => InputMode::Help,
             None if self.problems.is_some() => InputMode::View(self.first_view()),
+            None if self.ui.stage().is_some() => InputMode::Stage,
             None => InputMode::View(self.current),
         }
     }
@@ -311,9 +337,16 @@ impl App {
         if self.problems.is_some() {
             return self.perform_on_problem(action);
         }
+        if self.tamper(action) {
+            return None;
+        }
+        if matches!(action, Action::NextStep | Action::PreviousStep | Action::Pause) {
+            // The presenter has taken over.
+            self.autoplay = None;
+        }
         match action {
             Action::Show(_) | Action::NextView | Action::PreviousView | Action::Enter => self.has_own_view = true,
-            Action::Pause => self.has_own_view = false,
+            Action::Pause | Action::NextStep => self.has_own_view = false,
             _ => {}
         }
         self.leave_stage_for(action);
@@ -399,10 +432,16 @@ impl App {
                 self.message = Some("the diagram shows the messages of custom protocols, and this run has none".to_owned());
             }
             Action::Diagram => (self.ui.lists_relays, self.ui.traced, self.ui.focus) = (self.ui.shows_diagram(), None, 0),
+            Action::NextStep => return self.next_slide(),
+            Action::PreviousStep => return self.previous_slide(),
+            Action::Autoplay => return self.toggle_autoplay(),
+            Action::Pause if self.slides.is_in_past() => return self.next_slide(),
             // Stops what is on the screen, not the run, which goes on unseen.
             Action::Pause if self.moments.age().is_some() => return self.perform(Action::Freeze),
             Action::Pause => return Some(UserCommand::TogglePause),
             Action::Step => return Some(UserCommand::Step),
+            Action::SeekBack if self.slides.is_in_past() => return self.previous_slide(),
+            Action::SeekForward if self.slides.is_in_past() => return self.next_slide(),
             Action::SeekBack | Action::SeekForward if self.ui.snapshot.recording.is_none() => {
                 match self.moments.step(action == Action::SeekBack) {
                     Some(snapshot) => self.show(snapshot),
@@ -508,7 +547,7 @@ impl App {
 
     fn open(&mut self, view: ViewId, remember: bool) {
         self.help = None;
-        self.input = None;
+        self.close_input();
         let was_on_stage = self.ui.stage().is_some();
         self.ui.has_left_stage |= was_on_stage;
         if !view.applies_to(&self.ui.snapshot) && view != self.current {

@@ -26,6 +26,12 @@ impl App {
                     self.message = table.explanation();
                 }
             }
+            Hit::Row(position) if self.ui.shown_copy().is_some() => {
+                self.close_input();
+                if let Some(copy) = self.ui.shown_copy_mut() {
+                    copy.select(position);
+                }
+            }
             Hit::Row(row) => self.views[self.ui.page(self.current)].select(&mut self.ui, row),
             Hit::Problem(position) => self.problems.iter_mut().for_each(|problems| problems.select(position, &self.ui)),
             Hit::Action(_) | Hit::Field(_) | Hit::Panel(_) => {}

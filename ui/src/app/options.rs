@@ -33,6 +33,8 @@ pub struct Options {
     pub colors: ColorDepth,
     /// For the times of day of real nodes.
     pub time_zone: TimeZone,
+    /// Go on from the pauses of a story without a key, as a run must that ends by itself.
+    pub autoplay: bool,
 }
 
 /// The names of the tables whose columns can be chosen, with the titles of these columns.
@@ -58,6 +60,7 @@ impl Default for Options {
             frame_rate: 15,
             colors: ColorDepth::Sixteen,
             time_zone: TimeZone::default(),
+            autoplay: false,
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Run control: the next speed, the position in a replay, and the last moments of a live run.
 
-use rumormill_scenario::state::model::{Clock, Recording, Snapshot, UserCommand};
+use rumormill_scenario::state::model::{Clock, ClockMode, Recording, Snapshot, UserCommand};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
@@ -116,8 +116,13 @@ impl History {
             // A recording can be played from any moment.
             return snapshot;
         }
+        let is_paused = snapshot.clock.mode == ClockMode::Paused;
+        let previous = self.latest.replace(Arc::clone(&snapshot));
+        if is_paused && previous.is_some_and(|previous| previous.clock.elapsed == snapshot.clock.elapsed) {
+            // A long pause would push out everything that has happened.
+            return self.shown().cloned().unwrap_or(snapshot);
+        }
         self.count += 1;
-        self.latest = Some(Arc::clone(&snapshot));
 
         let rows: usize = snapshot.networks().flat_map(|network| &network.nodes).map(|node| 1 + node.peers.len()).sum();
         let most = (ROWS / rows.max(1)).clamp(MIN_SNAPSHOTS, SPAN);
@@ -256,6 +261,20 @@ mod tests {
 
         let oldest = std::iter::from_fn(|| history.step(true)).last().unwrap();
         assert!((760..770).contains(&oldest.generation), "{}", oldest.generation);
+    }
+
+    #[test]
+    fn pause_forgets_nothing() {
+        let mut history = History::default();
+        for now in 0..=100 {
+            history.add(snapshot_at(now));
+        }
+        let mut paused = Snapshot::clone(&snapshot_at(100));
+        paused.clock.mode = ClockMode::Paused;
+        for _ in 0..=SPAN {
+            history.add(Arc::new(paused.clone()));
+        }
+        assert_eq!(history.step(true).unwrap().generation, 80);
     }
 
     #[test]

@@ -19,10 +19,11 @@ impl App {
         }
     }
 
-    /// Changes the command or the filter, if the user types one.
+    /// Changes the command, the filter or the amount, if the user types one.
     pub(super) fn edit(&mut self, change: impl FnOnce(&mut InputLine)) {
         match self.input {
             Some(InputMode::Command) => self.command_line.edit(change),
+            Some(InputMode::Amount) => self.edit_amount(change),
             Some(_) => {
                 change(&mut self.filter);
                 let text = self.filter.text().to_owned();

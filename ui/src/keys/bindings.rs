@@ -56,6 +56,10 @@ const fn payment(action: Action, name: &'static str, keys: &'static [Key]) -> Ke
     hint(action, name, keys).views(&[ViewId::Payments]).requires(Peers)
 }
 
+const fn stage(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
+    hint(action, name, keys).scope(Scope::Stage).requires(Requires::Stage)
+}
+
 /// A key that edits a text.
 const fn text(action: Action, name: &'static str, keys: &'static [Key]) -> KeyBinding {
     bind(action, name, keys).scope(Scope::Text)
@@ -320,6 +324,15 @@ static TABLE: &[KeyBinding] = &[
     bind(Action::Stage, "stage", &[ch('V')])
         .requires(Requires::Stage)
         .help("Returns to the stage of a demo or a lesson: its note and its large panels"),
+    stage(Action::PreviousStep, "previous, next", &[key(KeyCode::Left), key(KeyCode::PageUp)])
+        .help("Returns to the previous step and its picture"),
+    stage(Action::NextStep, "previous, next", &[key(KeyCode::Right), ch(' '), key(KeyCode::PageDown)])
+        .help("Plays up to the next step and waits there. Press it again to skip ahead"),
+    stage(Action::Autoplay, "autoplay", &[ch('a')]).help("Starts or stops autoplay, which leaves each note up long enough to read"),
+    stage(Action::EditPayment, "edit", &[ch('e')])
+        .requires(Requires::CopiedBlocks)
+        .help("Changes the amount of the payment in the selected block. Esc restores all blocks"),
+    stage(Action::Remine, "mine", &[ch('m')]).requires(Requires::CopiedBlocks).help("Mines the selected block again, on top of the one before it"),
     hint(Action::Help, "help", &[ch('?')]).help("Lists the keys that work here; again, all keys and the words on the dashboard"),
     bind(Action::Redraw, "redraw", &[ctrl('l')]).help("Draws the screen again, as after another program has written to the terminal"),
     bind(Action::Suspend, "suspend", &[ctrl('z')]).help("Suspends the program; `fg` in the shell resumes it, and `bg` lets it run without the dashboard"),

@@ -138,6 +138,14 @@ pub(crate) enum Action {
     NextNetwork,
     /// Selects the next claim or fault in the sequence diagram.
     NextCause,
+    NextStep,
+    PreviousStep,
+    /// Starts or stops going from step to step without a key.
+    Autoplay,
+    /// In a copy of blocks, changes the payment of the selected one.
+    EditPayment,
+    /// Mines that block again.
+    Remine,
 }
 
 impl Action {
@@ -153,7 +161,9 @@ pub(crate) enum Scope {
     /// In every view and on the help page.
     Everywhere,
     Views(&'static [ViewId]),
-    /// While the user types a filter or a command.
+    /// On a stage, where it overrides the default keys of the first view.
+    Stage,
+    /// While the user types a filter, a command or an amount.
     Input,
     /// While the user types a command.
     CommandLine,
@@ -186,6 +196,8 @@ pub(crate) enum Requires {
     /// The same while they can be changed.
     Members,
     Stage,
+    /// A stage that shows a copy of blocks.
+    CopiedBlocks,
     /// Nodes in other processes, also in a replay.
     Watch,
     /// The same while they are followed.
@@ -193,7 +205,7 @@ pub(crate) enum Requires {
 }
 
 impl Requires {
-    pub(crate) const fn is_met(self, snapshot: &Snapshot) -> bool {
+    pub(crate) fn is_met(self, snapshot: &Snapshot) -> bool {
         let (controls, is_replay) = (snapshot.controls, snapshot.recording.is_some());
         match self {
             Self::Nothing => true,
@@ -210,6 +222,9 @@ impl Requires {
             Self::Class => snapshot.ranking.is_some(),
             Self::Members => snapshot.ranking.is_some() && !is_replay,
             Self::Stage => snapshot.stage.is_some(),
+            Self::CopiedBlocks => {
+                snapshot.stage.as_ref().is_some_and(|stage| !stage.copied_blocks.is_empty() && stage.comparison.is_none())
+            }
             Self::Watch => matches!(snapshot.kind, RunKind::Watch),
             Self::Operator => matches!(snapshot.kind, RunKind::Watch) && !is_replay,
         }
@@ -234,6 +249,7 @@ impl Requires {
             Self::Watch | Self::Operator => "only in `rumormill watch`",
             Self::Live => "not in a replay",
             Self::Stage => "only for a preset with a stage, such as a demo",
+            Self::CopiedBlocks => "only in a copy of blocks, as in lesson 0",
             Self::Nothing => "",
         }
     }
@@ -259,9 +275,13 @@ pub(crate) struct KeyBinding {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum InputMode {
     View(ViewId),
+    /// The keys of the first view work there too.
+    Stage,
     Help,
     Filter,
     Command,
+    /// The amount of a payment in a copy of blocks.
+    Amount,
     PopUp,
     /// A pop-up in which a text is selected.
     Form,
@@ -274,15 +294,22 @@ impl KeyBinding {
 
     fn works_in(&self, mode: InputMode) -> bool {
         match (self.scope, mode) {
-            (Scope::Everywhere, InputMode::View(_) | InputMode::Help)
-            | (Scope::Input, InputMode::Filter | InputMode::Command)
+            (Scope::Everywhere, InputMode::View(_) | InputMode::Stage | InputMode::Help)
+            | (Scope::Stage, InputMode::Stage)
+            | (Scope::Input, InputMode::Filter | InputMode::Command | InputMode::Amount)
             | (Scope::CommandLine, InputMode::Command)
-            | (Scope::Text, InputMode::Filter | InputMode::Command | InputMode::Form)
+            | (Scope::Text, InputMode::Filter | InputMode::Command | InputMode::Amount | InputMode::Form)
             | (Scope::PopUp, InputMode::PopUp | InputMode::Form)
             | (Scope::Number, InputMode::PopUp) => true,
             (Scope::Views(views), InputMode::View(view)) => views.contains(&view),
+            (Scope::Views(views), InputMode::Stage) => views.contains(&ViewId::Cluster),
             _ => false,
         }
+    }
+
+    /// Whether it takes a key from another binding by design, so that the two don't conflict.
+    fn overrides(&self, other: &Self) -> bool {
+        self.scope == Scope::Stage && other.scope != Scope::Stage && !other.is_custom
     }
 
     /// All keys as one text: `↑ k`.
@@ -299,6 +326,8 @@ impl KeyBinding {
             Scope::Everywhere if self.requires == Requires::Stage => "run with a stage".to_owned(),
             Scope::Everywhere if self.requires == Requires::Watch => "watch".to_owned(),
             Scope::Everywhere => "everywhere".to_owned(),
+            Scope::Stage if self.requires == Requires::CopiedBlocks => "copy of blocks".to_owned(),
+            Scope::Stage => "stage".to_owned(),
             Scope::Input => "filter, command line".to_owned(),
             Scope::Text => "text input".to_owned(),
             Scope::CommandLine => "command line".to_owned(),
@@ -385,8 +414,12 @@ impl KeyMap {
 
     /// The action that a key triggers.
     pub(crate) fn lookup(&self, key: Key, mode: InputMode, snapshot: &Snapshot) -> Option<Action> {
-        let is_bound = |binding: &&KeyBinding| binding.keys.contains(&key);
-        self.0.iter().filter(is_bound).find(|binding| binding.is_enabled(mode, snapshot)).map(|binding| binding.action)
+        let bound = self.0.iter().filter(|binding| binding.keys.contains(&key) && binding.is_enabled(mode, snapshot));
+        let winner = bound.reduce(|first, later| {
+            let is_users = first.scope == Scope::Stage && !first.is_custom && later.is_custom;
+            if later.overrides(first) || is_users { later } else { first }
+        });
+        winner.map(|binding| binding.action)
     }
 
     /// The first key of an action that the run supports.
@@ -402,6 +435,8 @@ impl KeyMap {
 
     /// Why a key does nothing here, although it has an action.
     pub(crate) fn unavailable(&self, key: Key, mode: InputMode, snapshot: &Snapshot) -> Option<String> {
+        // On a stage, the first view's reasons apply, and elsewhere the stage's keys aren't missed.
+        let mode = if mode == InputMode::Stage { InputMode::View(ViewId::Cluster) } else { mode };
         let mut bindings = self.0.iter().filter(|binding| binding.keys.contains(&key));
         let is_elsewhere = |binding: &&KeyBinding| matches!((binding.scope, mode), (Scope::Views(_), InputMode::View(_)));
         let here = bindings.clone().find(|binding| binding.works_in(mode));
@@ -418,7 +453,7 @@ impl KeyMap {
 
     /// The bindings whose keys can be changed. While the user types, the keys are fixed.
     fn changeable(&mut self) -> impl Iterator<Item = &mut KeyBinding> {
-        self.0.iter_mut().filter(|binding| matches!(binding.scope, Scope::Everywhere | Scope::Views(_)))
+        self.0.iter_mut().filter(|binding| matches!(binding.scope, Scope::Everywhere | Scope::Views(_) | Scope::Stage))
     }
 
     /// The names of the actions whose keys can be changed.
@@ -484,6 +519,7 @@ impl KeyMap {
         let replay = Snapshot { recording: Some(Recording::default()), ..class.clone() };
         let watch = Snapshot { kind: RunKind::Watch, ..single.clone() };
         let modes = ViewId::ALL.iter().copied().map(InputMode::View).chain([
+            InputMode::Stage,
             InputMode::Help,
             InputMode::Filter,
             InputMode::Command,
@@ -493,13 +529,20 @@ impl KeyMap {
         for (mode, snapshot) in
             modes.flat_map(|mode| [(mode, &run), (mode, &single), (mode, &class), (mode, &replay), (mode, &watch)])
         {
+            // Whether a stage shows a copy of blocks changes from step to step.
+            let is_enabled = |binding: &KeyBinding| match binding.scope {
+                Scope::Stage => mode == InputMode::Stage && snapshot.stage.is_some(),
+                _ => binding.is_enabled(mode, snapshot),
+            };
             let mut seen: Vec<(Key, usize)> = Vec::new();
-            for (index, binding) in self.0.iter().enumerate().filter(|(_, binding)| binding.is_enabled(mode, snapshot)) {
+            for (index, binding) in self.0.iter().enumerate().filter(|(_, binding)| is_enabled(binding)) {
+                let clashes =
+                    |other: &KeyBinding| other.action != binding.action && !other.overrides(binding) && !binding.overrides(other);
                 for key in binding.keys {
-                    match seen.iter().find(|(known, _)| known == key) {
-                        Some((_, other)) if self.0[*other].action != binding.action => return Some((*key, [*other, index])),
-                        _ => seen.push((*key, index)),
+                    if let Some((_, other)) = seen.iter().find(|(known, other)| known == key && clashes(&self.0[*other])) {
+                        return Some((*key, [*other, index]));
                     }
+                    seen.push((*key, index));
                 }
             }
         }

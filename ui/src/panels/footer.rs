@@ -14,8 +14,14 @@ use rumormill_scenario::values::format;
 
 /// What a stage offers. The other keys of the first view work there too.
 const STAGE_ACTIONS: &[Action] = {
-    use Action::{Faster, Help, Pause, Quit, SeekBack, SeekForward, Show, Slower};
-    &[Pause, Show(ViewId::Cluster), Slower, Faster, SeekBack, SeekForward, Help, Quit]
+    use Action::*;
+    &[PreviousStep, NextStep, Autoplay, Show(ViewId::Cluster), Slower, Faster, Pause, SeekBack, SeekForward, Help, Quit]
+};
+
+/// What it offers beside a copy of blocks.
+const COPY_ACTIONS: &[Action] = {
+    use Action::*;
+    &[PreviousStep, NextStep, Up, Down, EditPayment, Remine, Back, Help, Quit]
 };
 
 /// What the footer offers beside the messages on a link.
@@ -37,6 +43,7 @@ pub(crate) fn has_use(ui: &UiState, action: Action) -> bool {
         Action::NextNetwork => !ui.networks.list.is_empty(),
         Action::Describe => !snapshot.about.is_empty() || !snapshot.story.is_empty(),
         Action::Diagram => snapshot.sequence.is_some() && !(snapshot.is_chainless && ui.shows_diagram()),
+        Action::Autoplay => snapshot.controls.pause,
         Action::NextCause => ui.shows_diagram() && ui.listening.is_none(),
         Action::Pay | Action::Mine | Action::DoubleSpend | Action::HashPower => !snapshot.is_chainless,
         _ => true,
@@ -54,16 +61,21 @@ pub(crate) fn keys(ctx: &mut RenderContext<'_>, area: Rect, mode: InputMode, pop
         Action::PreviousField | Action::NextField => popup.is_some_and(|popup| popup.fields.len() > 1),
         action => has_use(ctx.ui, action),
     };
-    let is_on_stage = ctx.ui.stage().is_some() && matches!(mode, InputMode::View(_));
+    let is_on_stage = mode == InputMode::Stage;
+    let has_copy = is_on_stage && ctx.ui.shown_copy().is_some();
     let is_listening = ctx.ui.listening.is_some() && matches!(mode, InputMode::View(ViewId::Messages));
     let name = |binding: &KeyBinding| match binding.action {
         Action::Pause if ctx.snapshot.clock.mode == ClockMode::Paused => "continue",
         Action::Show(_) => "dashboard",
+        Action::Up | Action::Down if has_copy => "block",
+        Action::Back if has_copy => "start over",
         Action::First if is_listening => "handshake",
         Action::Last if is_listening => "follow",
         _ => binding.name,
     };
-    let main = if is_on_stage {
+    let main = if has_copy {
+        Some(COPY_ACTIONS)
+    } else if is_on_stage {
         Some(STAGE_ACTIONS)
     } else if is_listening {
         Some(CONVERSATION_ACTIONS)

@@ -1,5 +1,6 @@
 //! State shared by all views (the snapshot and the selection), and what panels need to draw.
 
+pub(crate) mod chain_copy;
 pub(crate) mod complaints;
 pub(crate) mod listening;
 mod networks;
@@ -12,10 +13,11 @@ mod tints;
 
 use crate::canvas::layout;
 use crate::canvas::line_writer::{LineWriter, width};
-use crate::keys::{Action, KeyMap};
+use crate::keys::{Action, KeyMap, Requires};
 use crate::style::glyphs::Glyphs;
 use crate::style::theme::{Theme, Tint};
 use crate::view_id::{Panel, ViewId};
+use chain_copy::ChainCopy;
 use complaints::{Charge, Complaints};
 use listening::Listening;
 use networks::Networks;
@@ -80,6 +82,8 @@ pub(crate) struct UiState {
     pub one_node: bool,
     /// The views are shown, although the run has a stage.
     pub has_left_stage: bool,
+    /// The blocks that a stage has last offered to change. They outlast their step, so that the presenter can return to them.
+    pub copy: Option<ChainCopy>,
     pub spread: Spread,
     pub tints: Tints,
     /// The number of nodes that the run began with. The network and the colors depend on it, so that a node that is added moves nothing.
@@ -180,8 +184,11 @@ impl UiState {
             }
         }
         self.summary = Summary::new(&snapshot);
-        // Nobody plans the nodes that a watcher finds.
-        if self.planned == 0 || snapshot.kind == RunKind::Watch {
+        // Nobody plans the nodes that a watcher finds. The title changes with the run of a lesson.
+        if self.planned == 0
+            || snapshot.kind == RunKind::Watch
+            || snapshot.stage.is_some() && snapshot.title != self.snapshot.title
+        {
             self.planned = snapshot.nodes.len();
         }
         let most_peers = snapshot.nodes.iter().map(listed_peers).max().unwrap_or(0);
@@ -193,6 +200,12 @@ impl UiState {
             if let Some(relay) = snapshot.relays.iter().find(|relay| relay_key(relay) == key) {
                 Relay::clone_from(traced, relay);
             }
+        }
+        if let Some(stage) = &snapshot.stage
+            && !stage.copied_blocks.is_empty()
+            && self.copy.as_ref().is_none_or(|copy| !copy.is_of(&stage.copied_blocks))
+        {
+            self.copy = Some(ChainCopy::new(&stage.copied_blocks));
         }
         self.snapshot = snapshot;
         if self.snapshot.node(self.node).is_none() {
@@ -242,6 +255,16 @@ impl UiState {
     /// The stage, while it is shown in place of the views.
     pub(crate) fn stage(&self) -> Option<&Stage> {
         self.snapshot.stage.as_deref().filter(|_| !self.has_left_stage)
+    }
+
+    /// The copy of blocks, while it is on the stage.
+    pub(crate) fn shown_copy(&self) -> Option<&ChainCopy> {
+        self.copy.as_ref().filter(|_| !self.has_left_stage && Requires::CopiedBlocks.is_met(&self.snapshot))
+    }
+
+    pub(crate) fn shown_copy_mut(&mut self) -> Option<&mut ChainCopy> {
+        self.shown_copy()?;
+        self.copy.as_mut()
     }
 
     /// The diagram of the run's custom protocols.
@@ -412,6 +435,8 @@ pub(crate) struct RenderContext<'a> {
     pub glyphs: &'a Glyphs,
     /// Areas that react to the mouse; later ones are on top.
     pub hits: &'a mut Vec<(Rect, Hit)>,
+    /// What is drawn as a picture, as text for screen readers.
+    pub transcript: &'a mut Vec<(Rect, String)>,
     /// The panel being drawn has the focus.
     pub active: bool,
     /// Rows in the panel with the focus.

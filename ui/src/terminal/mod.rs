@@ -182,6 +182,9 @@ fn run_until_quit(
             needs_redraw |= app.animate(animated.elapsed());
             animated = Instant::now();
         }
+        if let Some(command) = app.take_due_command() {
+            on_command(command);
+        }
         if let Some(background) = answers.background.take()
             && adapts_theme
         {

@@ -26,6 +26,8 @@ pub struct Player {
     at: Duration,
     /// The target of a seek.
     seeking_to: Option<Duration>,
+    /// The slide at which playing or seeking ends.
+    awaited_slide: Option<u32>,
     paused: bool,
     pub speed: Speed,
     /// The player's own notice, shown instead of the recorded one.
@@ -64,6 +66,7 @@ impl Player {
             read_ahead: Playhead::new(open()?, index.end, log_level),
             at: Duration::ZERO,
             seeking_to: None,
+            awaited_slide: None,
             paused: false,
             speed: Speed::REAL,
             notice: None,
@@ -78,7 +81,7 @@ impl Player {
     }
 
     fn recording(&self) -> Recording {
-        let Index { length, marks, notes, truncated, end, unknown_events } = &self.index;
+        let Index { length, marks, notes, truncated, end, unknown_events, .. } = &self.index;
         Recording {
             length: *length,
             marks: marks.clone(),
@@ -112,6 +115,11 @@ impl Player {
     /// [`RecordingError::Io`].
     pub fn handle(&mut self, command: &UserCommand) -> Result<(), RecordingError> {
         self.notice = None;
+        if matches!(command, UserCommand::TogglePause | UserCommand::Step | UserCommand::Seek(_))
+            && self.awaited_slide.take().is_some()
+        {
+            self.seeking_to = None;
+        }
         match command {
             UserCommand::TogglePause if !self.paused && self.has_ended() => {
                 self.set_notice("this is the end of the recording: seek back first")
@@ -129,6 +137,7 @@ impl Player {
             }
             UserCommand::Speed(percent) => self.speed = Speed::new((*percent).clamp(SPEEDS.0, SPEEDS.1)),
             UserCommand::Seek(to) => self.begin_seek(*to)?,
+            UserCommand::Slide(slide) => self.go_to_slide(*slide)?,
             UserCommand::Quit | UserCommand::Listen(_) => {}
             _ => self.set_notice("a recording cannot be changed"),
         }
@@ -144,7 +153,8 @@ impl Player {
             (self.speed_meter, self.unmeasured) = (SpeedMeter::default(), Duration::ZERO);
             if self.play(target, SEEK_LINES)? {
                 self.seeking_to = None;
-                self.at = target.min(self.index.length);
+                let is_at_slide = self.awaited_slide.take() == Some(self.slide());
+                self.at = if is_at_slide { self.playhead.played } else { target.min(self.index.length) };
                 self.notice = None;
                 let story = self.playhead.run_state.base.story.iter().rev().filter(|_| self.story_sets_speed);
                 self.speed = story.filter_map(|moment| moment.scene.speed).next().unwrap_or(self.speed);
@@ -154,6 +164,9 @@ impl Player {
         } else if !self.paused && self.at < self.index.length {
             let to = self.at.saturating_add(self.speed.run_time(real)).min(self.index.length);
             self.play(to, u64::MAX)?;
+            if self.paused {
+                self.awaited_slide = None;
+            }
             let to = if self.paused { self.playhead.played } else { to.min(self.index.length) };
             self.unmeasured = self.unmeasured.saturating_add(to.saturating_sub(self.at));
             self.at = to;
@@ -170,6 +183,8 @@ impl Player {
         while self.seeking_to.is_some() {
             self.advance(Duration::ZERO)?;
         }
+        // A replay that starts on a slide waits there, as the run did.
+        self.paused |= self.playhead.run_state.base.story.last().is_some_and(|moment| moment.scene.pause && moment.at == self.at);
         Ok(())
     }
 
@@ -209,6 +224,33 @@ impl Player {
         self.notice = Some((self.at, text.to_owned()));
     }
 
+    const fn slide(&self) -> u32 {
+        self.playhead.run_state.base.slide
+    }
+
+    /// Plays up to the next slide. Seeks to any other, and to that one if it is asked for again.
+    fn go_to_slide(&mut self, slide: u32) -> Result<(), RecordingError> {
+        let is_ahead = slide > self.slide();
+        if is_ahead && slide > self.index.slides {
+            self.paused = false;
+            return Ok(());
+        }
+
+        let was_awaited = self.awaited_slide.replace(slide) == Some(slide);
+        if slide == self.slide() + 1 && !was_awaited {
+            self.paused = false;
+            return Ok(());
+        }
+
+        if !is_ahead
+            && let Some(checkpoint) = self.checkpoints.values().rfind(|checkpoint| checkpoint.run_state.base.slide < slide)
+        {
+            self.playhead.restore(checkpoint)?;
+        }
+        self.seeking_to = Some(self.index.length);
+        Ok(())
+    }
+
     fn begin_seek(&mut self, to: Duration) -> Result<(), RecordingError> {
         let to = to.min(self.index.length);
         let line = self.playhead.position().line;
@@ -241,7 +283,8 @@ impl Player {
                 _ => false,
             };
             self.playhead.play(&mut self.checkpoints, self.interval);
-            if pauses && self.seeking_to.is_none() {
+            let is_awaited = self.awaited_slide == Some(self.slide());
+            if is_awaited || pauses && self.seeking_to.is_none() {
                 self.paused = true;
                 return Ok(true);
             }

@@ -487,3 +487,25 @@ fn replay_pauses_where_the_story_does() {
     let snapshot = player.snapshot();
     assert_eq!((snapshot.clock.mode, snapshot.clock.elapsed, snapshot.story.len()), (ClockMode::Live, 8 * SECOND, 1));
 }
+
+#[test]
+fn replay_goes_to_any_slide_and_waits_there() {
+    let note = |second: u64, text: &str| {
+        let scene = crate::preset::Scene { note: Some(text.to_owned()), ..Default::default() };
+        Record::Control { at: Time(second * 1_000_000), control: RunEvent::Scene(scene) }
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("run.jsonl");
+    write(&path, &[note(1, "one"), note(5, "two"), note(5, "three"), note(9, "four")]);
+
+    let mut player = open(&path);
+    for (slide, second, text) in [(1, 1, "one"), (2, 5, "two"), (3, 5, "three"), (2, 5, "two"), (1, 1, "one"), (4, 9, "four")] {
+        player.handle(&UserCommand::Slide(slide)).unwrap();
+        for _ in 0..3 {
+            player.advance(10 * SECOND).unwrap();
+        }
+        let snapshot = player.snapshot();
+        assert_eq!((snapshot.slide, snapshot.note()), (slide, Some((second * SECOND, text))));
+        assert_eq!((snapshot.clock.mode, snapshot.clock.elapsed), (ClockMode::Paused, second * SECOND));
+    }
+}

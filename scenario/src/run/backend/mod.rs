@@ -24,6 +24,7 @@ use rumormill_node::link::LinkConditions;
 use rumormill_node::proto::{Command, Counters, EventFilter, EventSink, Time};
 use rumormill_node::store::SharedStore;
 use std::net::SocketAddr;
+use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 use web_time::SystemTime;
 
@@ -224,5 +225,31 @@ pub trait Backend {
             }
         };
         command.map_or(Ok(()), |command| self.control(node, NodeAction::Command(command)))
+    }
+}
+
+/// The backend of a runner. The caller keeps it if its nodes outlive the run.
+pub(super) enum BackendHandle<'a> {
+    Borrowed(&'a mut dyn Backend),
+    Owned(Box<dyn Backend>),
+}
+
+impl<'a> Deref for BackendHandle<'a> {
+    type Target = dyn Backend + 'a;
+
+    fn deref(&self) -> &Self::Target {
+        match self {
+            Self::Borrowed(backend) => &**backend,
+            Self::Owned(backend) => &**backend,
+        }
+    }
+}
+
+impl DerefMut for BackendHandle<'_> {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        match self {
+            Self::Borrowed(backend) => &mut **backend,
+            Self::Owned(backend) => &mut **backend,
+        }
     }
 }

@@ -252,8 +252,9 @@ impl FaultScheduler {
         self.messages.push(message);
     }
 
-    pub(super) fn has_active_faults(&self) -> bool {
-        !self.active.is_empty()
+    /// Whether any fault is active that isn't the user's.
+    pub(super) fn has_scripted_faults(&self) -> bool {
+        self.active.iter().any(|active| active.manual_index.is_none())
     }
 
     /// Ends the pause of a node. Returns a description of what was done.

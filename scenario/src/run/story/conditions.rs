@@ -1,9 +1,9 @@
 //! What each `when` of a timeline means.
 
 use super::RunView;
-use super::values::{Values, blocks};
+use super::values::Values;
 use crate::measure::has_caught_up;
-use crate::preset::trigger::Variable;
+use crate::preset::variable::Variable;
 use crate::preset::{StageFigure, Trigger, When};
 use crate::values::{Selection, format};
 use rumormill_node::chain::{AccountId, BlockId, NodeId, PaymentStatus, TxId};
@@ -81,9 +81,10 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
     let pair = |subject: u32, peer: u32| Values::default().with(Node, names.of(subject)).with(Peer, names.of(peer));
     let seen = |values| Occurrence { values, number: 0, payment: None, reorg: None };
     Some(match (trigger.when, event) {
-        (When::Reorg, Event::Reorg { depth, fork_height, .. }) if *depth >= at_least && includes(trigger, node, run) => {
-            let values = Values::default().with(Node, names.of(node)).with(Fork, fork_height).with(Depth, blocks(*depth));
-            Occurrence { number: *depth, ..seen(values) }
+        (When::Reorg, &Event::Reorg { depth, fork_height, new_tip, .. }) if depth >= at_least && includes(trigger, node, run) => {
+            let winner = facts.miners.first_miner_above(fork_height, new_tip).map(|miner| names.of(miner));
+            let values = Values::default().with(Node, names.of(node)).with(Fork, fork_height).with(Depth, blocks(depth));
+            Occurrence { number: depth, ..seen(values.with_optional(Winner, winner)) }
         }
         (When::Outweighed, &Event::Reorg { depth, fork_height, .. }) if includes(trigger, node, run) => {
             let values = Values::default().with(Node, names.of(node)).with(Fork, fork_height).with(Depth, blocks(depth));
@@ -103,7 +104,8 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
             let values = pair(node, payer).with(Amount, format::coins(transfer.amount)).with(Fee, format::coins(transfer.fee));
             match (trigger.when, status) {
                 (When::Confirmed, PaymentStatus::Confirmed { height, .. }) => {
-                    Occurrence { number: *height, payment: Some((*id, node)), ..seen(values) }
+                    let wait = facts.own_payments.find(id).map(|payment| format::millis(payment.wait(run.now)));
+                    Occurrence { number: *height, payment: Some((*id, node)), ..seen(values.with_optional(Wait, wait)) }
                 }
                 (When::Reversed, PaymentStatus::Reversed { .. }) => seen(values),
                 _ => return None,
@@ -117,6 +119,10 @@ fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEve
         }
         _ => return None,
     })
+}
+
+fn blocks(count: u64) -> String {
+    format::plural(count, "block", "blocks")
 }
 
 /// `2 and 5 blocks`
@@ -134,8 +140,8 @@ pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
         When::Height | When::Synced | When::Agreement if facts.absent_nodes().any(is_missing) => false,
         When::Waiting => super::figures::number(StageFigure::Waiting, facts)? >= at_least,
         When::Time => true,
-        When::Healed => !run.has_faults,
-        When::Punched => facts.traversal.as_ref()?.links() >= at_least,
+        When::Healed => !run.has_scripted_faults,
+        When::Punched => return punched(at_least, run),
         When::Height => tips().map(|(_, height, ..)| height).min()? >= at_least,
         When::Synced => {
             let best = facts.running_tips().filter(|(node, ..)| facts.is_honest(*node)).map(|(_, height, ..)| height).max()?;
@@ -156,6 +162,19 @@ pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
         When::Outweighed | When::Refused => false,
     };
     holds.then(Values::default)
+}
+
+/// The nodes of the first hole punch, if there are enough punched links.
+fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<Values> {
+    let traversal = facts.traversal.as_ref()?;
+    if traversal.links() < at_least {
+        return None;
+    }
+
+    let Some(punch) = traversal.first_punch else { return Some(Values::default()) };
+    let name = |id| facts.index(id).map(|node| names.of(node));
+    let values = Values::default().with(Variable::Node, names.of(punch.initiator));
+    Some(values.with_optional(Variable::Peer, name(&punch.peer)).with_optional(Variable::Via, name(&punch.via)))
 }
 
 /// The fork between these tips whose shorter branch is the longest, if that has enough blocks.

@@ -1,11 +1,12 @@
 //! The figures of a stage that only the runner can measure, because they cover the whole run.
 
+use super::RunView;
 use crate::measure::RunFacts;
 use crate::preset::StageFigure::{self, *};
 use crate::values::format;
 use std::time::Duration;
 
-fn micros(time: Duration) -> u64 {
+pub(super) fn micros(time: Duration) -> u64 {
     u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }
 
@@ -18,7 +19,8 @@ pub(super) fn number(figure: StageFigure, facts: &RunFacts) -> Option<u64> {
         Stale => facts.blocks.created.saturating_sub(facts.chain_growth()),
         StaleRate => parts(facts.miners.stale_rate()?),
         ReorgDepth => facts.reorg_depth,
-        Height => facts.running_tips().filter(|(node, ..)| facts.is_honest(*node)).map(|(_, height, ..)| height).max()?,
+        Height => facts.public_tip()?.1,
+        Difficulty => facts.difficulty?,
         LowestHeight => facts.lowest_height()?,
         Propagation => micros(facts.blocks.time_to_all()?),
         BlockP95 => micros(facts.blocks.median(95)?),
@@ -28,7 +30,12 @@ pub(super) fn number(figure: StageFigure, facts: &RunFacts) -> Option<u64> {
         // Not from the mempools, which are read only while somebody watches: a story must be the same without an audience.
         Waiting => facts.transfers().0.saturating_sub(facts.transfers().1),
         AdversaryPower => parts(facts.adversary_power()?),
-        AdversaryShare => parts(facts.adversary_share()?),
+        AdversaryShare => {
+            // A report counts a secret branch as soon as it is the longest. An audience must see the share rise when it is published.
+            facts.adversary_share()?;
+            let (_, height, tip) = facts.public_tip()?;
+            parts(facts.miners.share_up_to((height, tip), |node| !facts.is_honest(node))?)
+        }
         AdversaryLinks => {
             let peers: Vec<bool> = facts.adversary_peers().flatten().collect();
             let theirs = peers.iter().filter(|is_adversary| **is_adversary).count();
@@ -42,7 +49,7 @@ pub(super) fn number(figure: StageFigure, facts: &RunFacts) -> Option<u64> {
 }
 
 /// The labels and values of a figure that has several.
-pub(super) fn bars(figure: StageFigure, facts: &RunFacts) -> Option<Vec<(String, u64)>> {
+pub(super) fn bars(figure: StageFigure, RunView { facts, names, now, .. }: RunView<'_>) -> Option<Vec<(String, u64)>> {
     let (spends, waits) = (&facts.double_spends, &facts.fee_waits);
     Some(match figure {
         Attempts => {
@@ -56,6 +63,29 @@ pub(super) fn bars(figure: StageFigure, facts: &RunFacts) -> Option<Vec<(String,
             let bands = waits.bands.iter().enumerate().rev();
             bands.filter_map(|(position, band)| Some((label(band.fees), micros(waits.median(position)?)))).collect()
         }
+        PaymentWaits => {
+            let bars = facts.own_payments.iter().map(|payment| {
+                let state = if payment.is_confirmed() { "" } else { ", pending" };
+                (format!("{}, fee {}{state}", names.of(payment.payer), format::coins(payment.fee)), micros(payment.wait(now)))
+            });
+            bars.collect()
+        }
         _ => return None,
     })
+}
+
+/// The bytes per second between the last two readings of a counter.
+#[derive(Default)]
+pub(super) struct RateMeter {
+    last: (Duration, u64),
+    pub rate: Option<u64>,
+}
+
+impl RateMeter {
+    pub(super) fn read(&mut self, now: Duration, bytes: u64) {
+        let (then, before) = std::mem::replace(&mut self.last, (now, bytes));
+        if now > then {
+            self.rate = Some((bytes.saturating_sub(before) as f64 / (now - then).as_secs_f64()) as u64);
+        }
+    }
 }

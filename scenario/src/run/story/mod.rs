@@ -1,27 +1,40 @@
 //! Plays the story of a preset: its scenes at fixed times, and the entries that wait for something to happen.
 //!
 //! Events are noted as they arrive, but entries occur only when the runner asks, which it does at fixed times of the run. So a
-//! story and its faults are the same at any speed and on any number of threads.
+//! story and its faults are the same at any speed and on any number of threads. The scene of an entry then queues up until the runner
+//! shows it, so a presenter can hold back scenes but never a fault.
+//!
+//! A note whose claims don't hold ends the story, because later notes build on it. The faults go on.
 
 mod conditions;
 mod figures;
+mod staging;
 mod values;
 
 use crate::measure::RunFacts;
-use crate::preset::{Moment, Plan, Scene, Stage, StageFigure, StagePanel, TimedFault, Trigger, When};
+use crate::preset::{Moment, Plan, Scene, Stage, TimedFault, Trigger, When};
 use crate::values::NameTable;
 use conditions::Occurrence;
-use rumormill_node::proto::NodeEvent;
-use std::collections::{BTreeSet, VecDeque};
+use rumormill_node::proto::{NodeEvent, Time};
+use staging::Staging;
+use std::collections::VecDeque;
 use std::time::Duration;
-use values::Values;
+use values::{Setting, Values};
+
+const CLAIM_FAILED: &str = "This run has left the script: what the next note says isn't true here. The panels stay live.";
+const OVERDUE: &str = "This run has left the script: what the story was waiting for hasn't happened. The panels stay live.";
 
 /// What the story knows of a run.
 #[derive(Clone, Copy)]
 pub(super) struct RunView<'a> {
     pub facts: &'a RunFacts,
     pub names: &'a NameTable,
-    pub has_faults: bool,
+    pub now: Time,
+    pub elapsed: Duration,
+    /// Whether any of the preset's own faults is active.
+    pub has_scripted_faults: bool,
+    /// Those of the preset and of the user, active or not.
+    pub faults_so_far: usize,
 }
 
 struct Entry {
@@ -37,6 +50,32 @@ struct Entry {
     still_holds: bool,
 }
 
+/// An entry that occurs now.
+pub(super) struct Cue {
+    pub fault: Option<TimedFault>,
+    scene: Scene,
+    values: Values,
+    role: Role,
+    /// It hasn't occurred before.
+    is_first: bool,
+}
+
+/// What a scene means for the progress of its story.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Role {
+    Step,
+    /// It has no note, or it repeats.
+    Aside,
+    /// It says that the run has left the script.
+    Departure,
+}
+
+impl Role {
+    const fn of(scene: &Scene, repeats: bool) -> Self {
+        if scene.note.is_some() && !repeats { Self::Step } else { Self::Aside }
+    }
+}
+
 pub(super) struct Story {
     timed: VecDeque<Moment>,
     entries: Vec<Entry>,
@@ -45,13 +84,11 @@ pub(super) struct Story {
     shown: String,
     /// The scenes so far, each only the first time.
     pub scenes: Vec<Moment>,
-    /// The stage as the scenes have left it, and as it was published last.
-    stage: Option<Stage>,
-    published: Option<Stage>,
-    /// Those of all scenes.
-    figures: BTreeSet<StageFigure>,
-    conversations: BTreeSet<(u32, u32)>,
-    block_time: Duration,
+    /// The scenes that have occurred, but were not shown yet.
+    queue: VecDeque<(Scene, Role)>,
+    has_left_script: bool,
+    setting: Setting,
+    pub staging: Option<Staging>,
 }
 
 impl Story {
@@ -61,23 +98,16 @@ impl Story {
             let (trigger, occurrences) = (trigger.clone(), VecDeque::new());
             Entry { trigger, due, has_occurred: false, has_expired: false, occurrences, still_holds: false }
         };
-        let scenes = plan.story.iter().map(|moment| &moment.scene).chain(plan.triggers.iter().map(|trigger| &trigger.scene));
-        let panels = scenes.flat_map(|scene| &scene.stage).chain(plan.stage.iter().flat_map(|stage| &stage.panels));
-        let conversations = panels.clone().filter_map(|panel| match *panel {
-            StagePanel::Conversation { node, peer } => Some((node, peer)),
-            _ => None,
-        });
         Self {
-            conversations: conversations.collect(),
             timed: plan.story.iter().cloned().collect(),
             entries: plan.triggers.iter().map(entry).collect(),
             headline: plan.headline.clone(),
             shown: String::new(),
             scenes: Vec::new(),
-            stage: plan.stage.clone(),
-            published: None,
-            figures: panels.flat_map(|panel| panel.figures()).collect(),
-            block_time: plan.block_time,
+            queue: VecDeque::new(),
+            has_left_script: false,
+            setting: Setting::new(plan),
+            staging: Staging::new(plan),
         }
     }
 
@@ -94,77 +124,101 @@ impl Story {
         }
     }
 
-    /// The next entry that occurs now: its fault, and its scene with the values of this moment. The caller begins the fault before
-    /// it asks again, because the entries after it depend on that.
-    pub(super) fn next(&mut self, now: Duration, run: RunView<'_>) -> Option<(Option<TimedFault>, Scene)> {
-        if let Some(Moment { at, scene }) = self.timed.pop_front_if(|moment| moment.at <= now) {
-            let scene = Values::default().fill_scene(scene, run);
-            self.scenes.push(Moment { at, scene: scene.clone() });
-            self.change_stage(&scene, true);
-            return Some((None, scene));
+    /// The user has sent a command to a node.
+    pub(super) const fn on_command(&mut self) {
+        self.setting.commands += 1;
+    }
+
+    /// The next entry that occurs now. The caller begins its fault and then [plays](Self::play) it before asking again, because its note
+    /// and the entries after it depend on that fault.
+    pub(super) fn next(&mut self, run: RunView<'_>) -> Option<Cue> {
+        let now = run.elapsed;
+        if let Some(Moment { scene, .. }) = self.timed.pop_front_if(|moment| moment.at <= now) {
+            return Some(Cue { fault: None, role: Role::of(&scene, false), scene, values: Values::default(), is_first: true });
         }
-        let (position, values) =
-            self.entries.iter_mut().enumerate().find_map(|(position, entry)| Some((position, entry.occurs(now, run)?)))?;
-        let Trigger { name, fault, scene, repeat, .. } = self.entries[position].trigger.clone();
-        let scene = values.fill_scene(scene, run);
-        self.change_stage(&scene, !repeat);
-        if !std::mem::replace(&mut self.entries[position].has_occurred, true) {
-            self.scenes.extend((scene != Scene::default()).then(|| Moment { at: now, scene: scene.clone() }));
-            if let Some(name) = &name {
-                self.entries.iter_mut().for_each(|entry| entry.on_other_entry(name, now));
+
+        let (entry, values) = self.entries.iter_mut().find_map(|entry| entry.occurs(now, run).map(|values| (entry, values)))?;
+        let is_first = !std::mem::replace(&mut entry.has_occurred, true);
+        let Trigger { name, fault, scene, repeat, .. } = entry.trigger.clone();
+        if is_first && let Some(name) = name {
+            for entry in &mut self.entries {
+                entry.on_other_entry(&name, now);
             }
         }
-        Some((fault, scene))
+        Some(Cue { fault, role: Role::of(&scene, repeat), scene, values, is_first })
     }
 
-    pub(super) fn has_stage(&self) -> bool {
-        self.stage.is_some()
-    }
-
-    /// The links whose messages any scene shows: a node and its peer.
-    pub(super) const fn conversations(&self) -> &BTreeSet<(u32, u32)> {
-        &self.conversations
-    }
-
-    pub(super) fn shows(&self, panel: &StagePanel) -> bool {
-        self.stage.as_ref().is_some_and(|stage| stage.panels.contains(panel))
-    }
-
-    fn change_stage(&mut self, scene: &Scene, is_step: bool) {
-        let Some(stage) = &mut self.stage else { return };
-        stage.subject = scene.select.or(stage.subject);
-        stage.steps.0 += u32::from(is_step && scene.note.is_some());
-        if !scene.stage.is_empty() {
-            stage.panels.clone_from(&scene.stage);
+    /// Checks the claims of an entry, and queues its scene with the values of this moment.
+    pub(super) fn play(&mut self, Cue { mut scene, values, role, is_first, .. }: Cue, run: RunView<'_>) {
+        if self.has_left_script {
+            return;
         }
+
+        self.setting.selected = scene.select.unwrap_or(self.setting.selected);
+        let claims = std::mem::take(&mut scene.claims);
+        if !claims.iter().all(|claim| values.bear_out(claim, &self.setting, run)) {
+            return self.leave_script(CLAIM_FAILED, scene.select, run.elapsed);
+        }
+        if scene == Scene::default() {
+            return;
+        }
+
+        scene.note = scene.note.map(|note| values.fill(&note, &self.setting, run));
+        if is_first {
+            self.scenes.push(Moment { at: run.elapsed, scene: scene.clone() });
+        }
+        self.queue.push_back((scene, role));
+    }
+
+    /// The run goes on beyond its duration, by which the story of a stage should have ended.
+    pub(super) fn on_overtime(&mut self, now: Duration) {
+        if self.staging.is_some() && self.has_steps_left() {
+            self.leave_script(OVERDUE, None, now);
+        }
+    }
+
+    fn leave_script(&mut self, note: &str, select: Option<u32>, now: Duration) {
+        self.has_left_script = true;
+        let scene = Scene { note: Some(note.to_owned()), pause: true, select, ..Scene::default() };
+        self.scenes.push(Moment { at: now, scene: scene.clone() });
+        self.queue.push_back((scene, Role::Departure));
+    }
+
+    /// Takes the next scene from the queue, and changes the stage for it.
+    pub(super) fn show_next(&mut self) -> Option<Scene> {
+        let (scene, role) = self.queue.pop_front()?;
+        if let Some(staging) = &mut self.staging {
+            staging.apply(&scene);
+            staging.stage.steps.0 += u32::from(role == Role::Step);
+            staging.stage.is_off_script |= role == Role::Departure;
+        }
+        Some(scene)
+    }
+
+    /// Whether any note that doesn't repeat is still to come.
+    pub(super) fn has_steps_left(&self) -> bool {
+        !self.has_left_script && self.awaited_steps() > 0
+    }
+
+    /// The steps that haven't occurred, and still can.
+    fn awaited_steps(&self) -> usize {
+        let entries = self.entries.iter().filter(|entry| !entry.has_occurred && !entry.has_expired && !entry.trigger.repeat);
+        let scenes = entries.map(|entry| &entry.trigger.scene).chain(self.timed.iter().map(|moment| &moment.scene));
+        scenes.filter(|scene| scene.note.is_some()).count()
     }
 
     /// The stage with the figures of this moment, if anything on it has changed.
-    pub(super) fn new_stage(&mut self, now: Duration, run: RunView<'_>) -> Option<Stage> {
-        let stage = self.stage.as_mut()?;
-        let open = self.entries.iter().filter(|entry| !entry.has_occurred && !entry.has_expired && !entry.trigger.repeat);
-        let open = open.map(|entry| &entry.trigger.scene).chain(self.timed.iter().map(|moment| &moment.scene));
-        stage.steps.1 = stage.steps.0.saturating_add(open.filter(|scene| scene.note.is_some()).count() as u32);
-        stage.end = stage.end.or((stage.steps.0 > 0 && stage.steps.0 == stage.steps.1).then_some(now));
-        let number = |figure: StageFigure| match figure {
-            StageFigure::ExpectedBlocks => u64::try_from(now.as_micros().checked_div(self.block_time.as_micros())?).ok(),
-            StageFigure::NodeHeight => run.facts.heights().nth(stage.subject.unwrap_or(0) as usize),
-            StageFigure::Waiting => Some(run.facts.waiting_payments()),
-            _ => figures::number(figure, run.facts),
-        };
-        let numbers = self.figures.iter().filter_map(|figure| Some((*figure, number(*figure)?))).collect();
-        stage.numbers = numbers;
-        stage.bars = self.figures.iter().filter_map(|figure| Some((*figure, figures::bars(*figure, run.facts)?))).collect();
-        if self.published == self.stage {
-            return None;
-        }
-        self.published.clone_from(&self.stage);
-        self.stage.clone()
+    pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
+        let steps_left = self.awaited_steps() + self.queue.iter().filter(|(_, role)| *role != Role::Aside).count();
+        self.staging.as_mut()?.update(steps_left as u32, &self.setting, run)
     }
 
     /// The headline, if its values have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
-        let text = Some(Values::default().fill(self.headline.as_ref()?, run)).filter(|text| *text != self.shown)?;
+        let text = Values::default().fill(self.headline.as_ref()?, &self.setting, run);
+        if text == self.shown {
+            return None;
+        }
         self.shown.clone_from(&text);
         Some(text)
     }

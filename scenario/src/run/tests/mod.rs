@@ -201,7 +201,7 @@ fn turn_that_ends_at_the_time_of_a_fault_has_applied_it() {
         while runner.now().since(start) < moment {
             runner.turn();
         }
-        assert!(runner.faults.has_active_faults(), "seed {seed}");
+        assert!(runner.faults.has_scripted_faults(), "seed {seed}");
     }
 }
 

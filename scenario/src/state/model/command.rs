@@ -115,6 +115,9 @@ pub enum UserCommand {
     Dismiss(u32),
     /// Show the messages between a node and the peer with this id or address, in place of any others; `None` when the user has left.
     Listen(Option<(u32, String)>),
+    /// Go to the [slide](super::Snapshot::slide) with this number, and pause there. A live run can only go to its next one. Asking for
+    /// that again while it is on its way skips the wait.
+    Slide(u32),
 }
 
 impl UserCommand {
@@ -124,8 +127,8 @@ impl UserCommand {
 
     /// Whether it changes what the nodes do, and not only how the run is shown or saved.
     pub(crate) fn changes_network(&self) -> bool {
-        use UserCommand::{Listen, Quit, SaveChains, SavePreset, Seek, Speed, Step, TogglePause};
-        !matches!(self, Quit | TogglePause | Step | Speed(_) | Seek(_) | SavePreset | SaveChains | Listen(_))
+        use UserCommand::{Listen, Quit, SaveChains, SavePreset, Seek, Slide, Speed, Step, TogglePause};
+        !matches!(self, Quit | TogglePause | Step | Speed(_) | Seek(_) | SavePreset | SaveChains | Listen(_) | Slide(_))
     }
 
     /// How long a fault or a ban lasts; `None` for other commands.

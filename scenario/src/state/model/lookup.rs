@@ -80,8 +80,10 @@ impl Snapshot {
     pub fn waits_for_reader(&self) -> bool {
         /// A run that pauses for its story stops at most this much later.
         const PAUSE_DELAY: Duration = Duration::from_millis(500);
-        let last = self.story.last().filter(|moment| moment.scene.pause && self.clock.mode == super::ClockMode::Paused);
-        last.is_some_and(|moment| self.clock.elapsed.saturating_sub(moment.at) < PAUSE_DELAY)
+        let Some(moment) = self.story.last() else { return false };
+        // A note without `pause` waits too if a presenter has asked for it.
+        let can_pause = moment.scene.pause || moment.scene.note.is_some();
+        can_pause && self.clock.mode == super::ClockMode::Paused && self.clock.elapsed.saturating_sub(moment.at) < PAUSE_DELAY
     }
 
     /// The name of the node that an account belongs to, or else the short id of the account.

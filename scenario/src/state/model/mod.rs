@@ -137,6 +137,8 @@ pub struct Snapshot {
     pub other_networks: Vec<Arc<Snapshot>>,
     /// The single node sends small payments to its peers.
     pub sends_sample_payments: bool,
+    /// The number of notes so far. Each note is a slide, which a presenter can return to.
+    pub slide: u32,
 }
 
 /// What a run observes.

@@ -31,6 +31,7 @@ impl RunState {
             RunEvent::Headline { text } => self.base.headline.clone_from(text),
             RunEvent::Notice { text } => self.base.notice = Some((at.output(), text.clone())),
             RunEvent::Scene(scene) => {
+                self.base.slide = self.base.slide.saturating_add(scene.note.is_some().into());
                 self.base.unlisted_scenes += usize::from(self.base.story.len() >= MOMENTS);
                 push_bounded(&mut self.base.story, Moment { at: at.output(), scene: scene.clone() }, MOMENTS);
             }

@@ -37,6 +37,9 @@ fn check_key(action: Action) {
             assert_eq!(app.current, if action == Action::NextView { ViewId::Node } else { ViewId::Payments });
         }
         Action::Stage => super::stage::check_return(action),
+        Action::NextStep | Action::PreviousStep | Action::Autoplay => super::stage::check_slide_key(action),
+        // They need real blocks, which `tests/integration/stories/controls.rs` has.
+        Action::EditPayment | Action::Remine => {}
         Action::Show(view) => {
             act(&mut app, action);
             assert_eq!(app.current, view);

@@ -2,7 +2,7 @@
 
 use super::*;
 use rumormill_scenario::preset::{BlockPart, Stage, StageFigure, StagePanel};
-use rumormill_scenario::state::model::{PaymentStatus, TxId};
+use rumormill_scenario::state::model::{ClockMode, PaymentStatus, TxId};
 use rumormill_scenario::{Moment, Scene};
 
 fn with_stage(mut snapshot: Snapshot, panels: Vec<StagePanel>) -> Snapshot {
@@ -33,6 +33,22 @@ pub(super) fn check_return(action: Action) {
     assert!(!is_on_stage(&mut app));
     act(&mut app, action);
     assert!(is_on_stage(&mut app));
+}
+
+/// Checks a key of the stage. `tests/integration/stories` has them with a real run.
+pub(super) fn check_slide_key(action: Action) {
+    let mut first = Snapshot { slide: 1, ..usual() };
+    first.clock.mode = ClockMode::Paused;
+    first.story[0].scene.pause = true;
+    let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, first.clone());
+    app.set_snapshot(Arc::new(Snapshot { slide: 2, ..first }));
+
+    let command = act(&mut app, action);
+    match action {
+        Action::NextStep => assert_eq!(command, Some(UserCommand::Slide(3))),
+        Action::PreviousStep => assert_eq!((command, app.shown().slide), (None, 1)),
+        _ => assert!(app.is_autoplaying() && page(&mut app).lines().next().unwrap().contains("autoplay")),
+    }
 }
 
 #[test]
@@ -115,7 +131,7 @@ fn panels_count_the_waiting_payments_that_are_not_listed() {
 
     let mut app = app_with(ThemeName::Default, GlyphSet::Unicode, with_stage(snapshot, vec![StagePanel::Mempool]));
     let shown = page(&mut app);
-    assert!(shown.contains("317 of the waiting payments") && shown.contains("651 waiting"), "{shown}");
+    assert!(shown.contains("317 of the pending payments") && shown.contains("651 pending"), "{shown}");
 
     press(&mut app, "9");
     let shown = page(&mut app);
@@ -149,7 +165,7 @@ fn high_fee_that_has_to_wait_is_explained() {
     for (selected, is_explained) in [(1, true), (2, false)] {
         snapshot.next_block = Some((1..=selected).map(|number| TxId([number; 32])).collect());
         let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone()));
-        assert_eq!(shown.contains("▒ after its sender's earlier one"), is_explained, "{shown}");
+        assert_eq!(shown.contains("▒ behind an earlier one from its payer"), is_explained, "{shown}");
     }
 }
 

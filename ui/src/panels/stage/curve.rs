@@ -4,8 +4,12 @@ use super::{frame, subject};
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
-use crate::widgets::dots::Dots;
-use ratatui::layout::Rect;
+use crate::style::glyphs::GlyphSet;
+use ratatui::layout::{Alignment, Rect};
+use ratatui::style::Style;
+use ratatui::symbols::Marker;
+use ratatui::text::Line;
+use ratatui::widgets::{Axis, Chart, Dataset, GraphType, Widget as _};
 use rumormill_scenario::preset::{Stage, StageFigure};
 use rumormill_scenario::values::format;
 use std::time::Duration;
@@ -14,71 +18,179 @@ type Points<'a> = &'a [(Duration, u64)];
 
 /// The axis of a share ends at multiples of this many parts per million.
 const SHARE_STEP: u64 = 50_000;
+/// A share jumps while it is that of few blocks, so the first of this many parts of the time doesn't count for its axis.
+const SETTLING: u32 = 8;
+/// Columns of an entry of the legend, beside its label and its value.
+const LEGEND_SPACING: usize = 8;
+/// The dots of a curve that has no color of its own.
+const DOTS: u32 = 24;
+
+struct Series<'a> {
+    figure: StageFigure,
+    points: Points<'a>,
+    style: Style,
+    is_dotted: bool,
+}
+
+/// The values and the time that a chart covers.
+#[derive(Debug, PartialEq, Eq)]
+struct Bounds {
+    lowest: u64,
+    highest: u64,
+    end: Duration,
+}
+
+impl Bounds {
+    /// `None` without any point.
+    fn new<'a>(curves: impl Iterator<Item = Points<'a>>, is_share: bool, now: Duration) -> Option<Self> {
+        let from = if is_share { now / SETTLING } else { Duration::ZERO };
+        let later = |points: Points<'a>| &points[points.partition_point(|(at, _)| *at <= from).saturating_sub(1)..];
+        let values: Vec<u64> = curves.flat_map(later).map(|(_, value)| *value).collect();
+        let lowest = *values.iter().min()?;
+        let highest = *values.iter().max()?;
+
+        let end = now.max(Duration::from_secs(1));
+        let first_step = (lowest / SHARE_STEP).saturating_sub(1);
+        let last_step = (highest / SHARE_STEP + 2).min(1_000_000 / SHARE_STEP);
+        if is_share && first_step < last_step {
+            return Some(Self { lowest: first_step * SHARE_STEP, highest: last_step * SHARE_STEP, end });
+        }
+        Some(Self { lowest: 0, highest: highest.max(1), end })
+    }
+
+    fn point(&self, at: Duration, value: u64) -> (f64, f64) {
+        (at.min(self.end).as_secs_f64(), value.clamp(self.lowest, self.highest) as f64)
+    }
+
+    /// The corners of a staircase, because each value holds until the next one.
+    fn staircase(&self, points: Points<'_>) -> Vec<(f64, f64)> {
+        let ends = points.iter().skip(1).map(|(at, _)| *at).chain([self.end]);
+        points.iter().zip(ends).flat_map(|(&(at, value), until)| [self.point(at, value), self.point(until, value)]).collect()
+    }
+
+    /// The values at even distances.
+    fn samples(&self, points: Points<'_>) -> Vec<(f64, f64)> {
+        let sample = |at: Duration| points.iter().rfind(|(since, _)| *since <= at).map(|(_, value)| self.point(at, *value));
+        (0..=DOTS).filter_map(|dot| sample(self.end / DOTS * dot)).collect()
+    }
+}
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, figure: StageFigure, beside: Option<StageFigure>) {
-    let (theme, snapshot, now) = (ctx.theme, ctx.snapshot, ctx.snapshot.clock.elapsed);
     let inside = frame(ctx, area, "Over time", "");
+    let all = series(ctx, figure, beside);
+    let Some(bounds) = Bounds::new(all.iter().map(|series| series.points), figure.is_share(), ctx.snapshot.clock.elapsed) else {
+        return ctx.placeholder(inside, "nothing measured yet");
+    };
+
+    let plot = draw_legend(ctx, inside, stage, &all).intersection(ctx.buf.area);
+    draw_chart(ctx, plot, &all, &bounds, figure);
+}
+
+/// The figure first.
+fn series<'a>(ctx: &RenderContext<'a>, figure: StageFigure, beside: Option<StageFigure>) -> Vec<Series<'a>> {
+    let theme = ctx.theme;
     let own = if figure == StageFigure::AdversaryShare { theme.bad } else { theme.warn };
     // Beside it, blue is the color of the honest nodes.
     let other = if beside == Some(StageFigure::AdversaryPower) { theme.text } else { theme.accent };
-    // The figure is drawn last, on top of the other one.
-    let styles = [other.not_bold(), own.not_bold()];
-    let curves = [beside, Some(figure)].map(|figure| snapshot.curves.get(&figure?).map(|curve| curve.points()));
-    let Some((lowest, highest)) = range(curves.into_iter().flatten(), figure.is_share(), now) else {
-        return ctx.placeholder(inside, "nothing is measured yet");
-    };
-    let name = subject(ctx, stage).map_or("", |node| &node.name);
-    let entries = [(Some(figure), 1), (beside, 0)].map(|(figure, rank): (Option<StageFigure>, usize)| {
-        Some((figure?.label(name), figure?.format(curves[rank]?.last()?.1), rank))
-    });
-    let is_one_line =
-        entries.iter().flatten().map(|(label, value, _)| width(label) + width(value) + 8).sum::<usize>() <= inside.width.into();
-    let (legend, rest) = layout::top(inside, if is_one_line { 1 } else { 2 });
-    let mut column = 0;
-    for (row, (label, value, rank)) in entries.iter().flatten().enumerate() {
-        let line = ctx.glyphs.set.choose(["╌╌", "──"], ["- ", "--"])[(*rank).max(theme.has_palette.into())];
-        let mut writer = ctx.line(layout::row(legend, if is_one_line { 0 } else { row }));
-        writer.column(column).put(line, styles[*rank]).skip(1).put(label, theme.text).skip(1).put(value, styles[*rank].bold());
-        column += if is_one_line { width(label) + width(value) + 8 } else { 0 };
-    }
 
-    let labels = [highest, lowest].map(|value| figure.format(value));
-    let (rest, times) = layout::bottom(rest, 1);
-    let (axis, plot) = layout::left(rest, labels.iter().map(|label| width(label)).max().unwrap_or(0) as u16 + 2);
-    for row in 0..usize::from(axis.height) {
-        let label = [0, usize::from(axis.height) - 1].iter().position(|own| *own == row).map_or("", |end| &labels[end]);
-        let line = ctx.glyphs.border.vertical_left;
-        ctx.line(layout::row(axis, row))
-            .right(usize::from(axis.width).saturating_sub(2), label, theme.label)
-            .skip(1)
-            .put(line, theme.border);
-    }
-    let end = format::minutes(now);
-    ctx.line(times).skip(axis.width.into()).put("0:00", theme.label).end_at(width(&end)).put(&end, theme.label);
-
-    let mut dots = Dots::new(plot);
-    let (columns, rows) = dots.size();
-    let x = |at: Duration| (at.div_duration_f64(now.max(Duration::from_secs(1))).min(1.0) * f64::from(columns - 1)) as i32;
-    let share = |value: u64| (value.clamp(lowest, highest) - lowest) as f64 / (highest - lowest) as f64;
-    let y = |value| ((1.0 - share(value)) * f64::from(rows - 1)).round() as i32;
-    for (rank, points) in (0..).zip(curves).filter_map(|(rank, points)| Some((rank, points?))) {
-        let ends = points.iter().skip(1).copied().chain(points.last().map(|(_, value)| (now, *value)));
-        for ((at, value), (until, next)) in points.iter().copied().zip(ends) {
-            // Without colors, the other curve is dashed.
-            let keep = |x: i32, _| rank == 1 || theme.has_palette || x % 4 < 2;
-            dots.line((x(at), y(value)), (x(until), y(value)), rank, keep);
-            dots.line((x(until), y(value)), (x(until), y(next)), rank, keep);
+    let mut all = Vec::new();
+    for (figure, style, is_dotted) in [(Some(figure), own, false), (beside, other, !theme.has_palette)] {
+        if let Some((figure, curve)) = figure.and_then(|figure| ctx.snapshot.curves.get_key_value(&figure)) {
+            all.push(Series { figure: *figure, points: curve.points(), style: style.not_bold(), is_dotted });
         }
     }
-    dots.paint(ctx.buf, ctx.glyphs.set, |rank| styles[usize::from(rank)]);
+    all
 }
 
-/// The ends of the axis. A share jumps while it is that of few blocks, so its start does not count.
-fn range<'a>(curves: impl Iterator<Item = Points<'a>>, is_share: bool, now: Duration) -> Option<(u64, u64)> {
-    let from = if is_share { now / 8 } else { Duration::ZERO };
-    let later = |points: Points<'a>| &points[points.partition_point(|(at, _)| *at <= from).saturating_sub(1)..];
-    let values: Vec<u64> = curves.flat_map(later).map(|(_, value)| *value).collect();
-    let (lowest, highest) = (*values.iter().min()?, *values.iter().max()?);
-    let steps = ((lowest / SHARE_STEP).saturating_sub(1), (highest / SHARE_STEP + 2).min(1_000_000 / SHARE_STEP));
-    Some(if is_share && steps.0 < steps.1 { (steps.0 * SHARE_STEP, steps.1 * SHARE_STEP) } else { (0, highest.max(1)) })
+/// Names each curve with its present value, on one row if they fit. Returns the area below.
+fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, all: &[Series<'_>]) -> Rect {
+    let theme = ctx.theme;
+    let name = subject(ctx, stage).map_or("", |node| &node.name);
+    let texts = |series: &Series<'_>| {
+        let value = series.points.last().map(|(_, value)| series.figure.format(*value));
+        (series.figure.label(name), value.unwrap_or_default())
+    };
+    let columns = |(label, value): &(String, String)| width(label) + width(value) + LEGEND_SPACING;
+    let is_one_row = all.iter().map(|series| columns(&texts(series))).sum::<usize>() <= area.width.into();
+    let (legend, below) = layout::top(area, if is_one_row { 1 } else { all.len() as u16 });
+
+    let mut column = 0;
+    for (position, series) in all.iter().enumerate() {
+        let entry = texts(series);
+        let line = if series.is_dotted { ctx.glyphs.set.choose("··", "..") } else { ctx.glyphs.set.choose("──", "**") };
+        let mut writer = ctx.line(layout::row(legend, if is_one_row { 0 } else { position }));
+        writer
+            .column(column)
+            .put(line, series.style)
+            .skip(1)
+            .put(&entry.0, theme.text)
+            .skip(1)
+            .put(&entry.1, series.style.bold());
+        if is_one_row {
+            column += columns(&entry);
+        }
+    }
+    below
+}
+
+fn draw_chart(ctx: &mut RenderContext<'_>, area: Rect, all: &[Series<'_>], bounds: &Bounds, figure: StageFigure) {
+    let theme = ctx.theme;
+    let set = ctx.glyphs.set;
+    let data: Vec<_> = all
+        .iter()
+        .map(|series| if series.is_dotted { bounds.samples(series.points) } else { bounds.staircase(series.points) })
+        .collect();
+    // The figure is drawn last, on top of the other one.
+    let datasets = all.iter().zip(&data).rev().map(|(series, data)| {
+        let (kind, ascii) = if series.is_dotted { (GraphType::Scatter, '.') } else { (GraphType::Line, '*') };
+        Dataset::default()
+            .data(data)
+            .graph_type(kind)
+            .marker(set.choose(Marker::Braille, Marker::Custom(ascii)))
+            .style(series.style)
+    });
+
+    let axis = |bounds, labels: [String; 2]| {
+        Axis::default().bounds(bounds).labels(labels.map(|label| Line::styled(label, theme.label))).style(theme.border)
+    };
+    let time = axis([0.0, bounds.end.as_secs_f64()], [Duration::ZERO, bounds.end].map(format::minutes));
+    let ends = [bounds.lowest, bounds.highest];
+    let values = axis(ends.map(|end| end as f64), ends.map(|end| figure.format(end))).labels_alignment(Alignment::Right);
+    Chart::new(datasets.collect()).x_axis(time).y_axis(values).render(area, ctx.buf);
+
+    if set == GlyphSet::Ascii {
+        // A chart has no setting for the lines of its axes.
+        for position in area.positions() {
+            let cell = &mut ctx.buf[position];
+            if let Some((_, ascii)) = [("│", "|"), ("─", "-"), ("└", "+")].into_iter().find(|(line, _)| *line == cell.symbol())
+            {
+                cell.set_symbol(ascii);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn points(values: &[(u64, u64)]) -> Vec<(Duration, u64)> {
+        values.iter().map(|(second, value)| (Duration::from_secs(*second), *value)).collect()
+    }
+
+    #[test]
+    fn count_starts_at_zero_and_holds_each_value_until_the_next() {
+        let points = points(&[(1, 5), (4, 7)]);
+        let bounds = Bounds::new([&points[..]].into_iter(), false, Duration::from_secs(10)).unwrap();
+        assert_eq!((bounds.lowest, bounds.highest), (0, 7));
+        assert_eq!(bounds.staircase(&points), [(1.0, 5.0), (4.0, 5.0), (4.0, 7.0), (10.0, 7.0)]);
+    }
+
+    #[test]
+    fn axis_of_a_share_ignores_its_wild_start() {
+        let points = points(&[(1, 1_000_000), (5, 330_000), (60, 390_000)]);
+        let bounds = Bounds::new([&points[..]].into_iter(), true, Duration::from_secs(80)).unwrap();
+        assert_eq!((bounds.lowest, bounds.highest), (250_000, 450_000));
+        assert_eq!(bounds.staircase(&points)[0], (1.0, 450_000.0));
+    }
 }

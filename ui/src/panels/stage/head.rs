@@ -12,25 +12,52 @@ use std::time::Duration;
 
 /// Columns between the parts of the title line.
 const GAP: usize = 3;
-/// A longer story has only the numbers of its steps.
-const MAX_DOTS: u32 = 10;
+/// A longer story, or a narrower screen, has only the numbers of its steps.
+const MAX_DOTS: u32 = 12;
+const ROOM_FOR_DOTS: u16 = 90;
 /// Columns of a long note. The panels keep still as long as notes are no longer.
-const USUAL_NOTE: usize = 190;
+const USUAL_NOTE: usize = 180;
 /// Rows of the screen from which the note has a margin.
-const ROOMY: u16 = 36;
+const ROOM_FOR_MARGIN: u16 = 36;
+/// Columns left of a note, for its bar, and right of it, for its button or its time.
+const BAR: u16 = 3;
+const CORNER: u16 = 12;
 
-/// `age` is how far back the page is.
-pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, frozen: bool, age: Option<Duration>) {
-    let (theme, snapshot, (step, steps)) = (ctx.theme, ctx.snapshot, stage.steps);
-    let clock = header::clock(ctx, frozen, age);
-    let [done, open] = ctx.glyphs.set.choose(["●", "○"], ["*", "."]);
-    let dots = |symbol: &str, count: u32| symbol.repeat(if steps <= MAX_DOTS && area.width >= 90 { count as usize } else { 0 });
-    let (done, open) = (dots(done, step.min(steps)), dots(open, steps.saturating_sub(step)));
-    let progress = match step {
-        0 => String::new(),
-        _ if stage.end.is_some() => "the end  ".to_owned(),
-        _ => format!("step {step} of {steps}  "),
+/// How time passes on the screen.
+#[derive(Clone, Copy)]
+pub(crate) struct Pacing {
+    /// The picture stands still at a note until somebody goes on.
+    pub is_waiting: bool,
+    pub is_autoplaying: bool,
+    pub is_frozen: bool,
+    /// How far the user has rewound.
+    pub age: Option<Duration>,
+}
+
+pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacing: Pacing) {
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+    let (step, steps) = stage.steps;
+
+    let mut clock = header::clock(ctx, pacing.is_frozen, pacing.age);
+    if stage.comparison.is_some() {
+        // It is about two runs, neither of which goes on.
+        clock.clear();
+    } else if pacing.is_autoplaying {
+        clock.insert(0, ("autoplay".to_owned(), theme.accent));
+    }
+
+    let (progress, style) = match step {
+        _ if stage.is_off_script => ("off script".to_owned(), theme.warn),
+        0 => (String::new(), theme.label),
+        _ if stage.end.is_some() => ("the end".to_owned(), theme.label),
+        _ => (format!("step {step} of {steps}"), theme.label),
     };
+    let has_dots = steps <= MAX_DOTS && area.width >= ROOM_FOR_DOTS && !stage.is_off_script;
+    let [done, open] = if has_dots { ctx.glyphs.set.choose(["●", "○"], ["*", "."]) } else { ["", ""] };
+    let done = format!("{}{}", if has_dots { "  " } else { "" }, done.repeat(step.min(steps) as usize));
+    let open = open.repeat(steps.saturating_sub(step) as usize);
+
     let right = width(&progress) + width(&done) + width(&open) + clock.iter().map(|(text, _)| width(text) + GAP).sum::<usize>();
     let nodes = format::plural(snapshot.nodes.len() as u64, "node", "nodes");
     let mut writer = ctx.line(layout::inset(area));
@@ -38,38 +65,73 @@ pub(crate) fn title(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, froz
     if writer.room() >= right + width(&nodes) + 2 * GAP {
         writer.skip(2).put(&nodes, theme.label);
     }
-    writer.end_at(right).put(&progress, theme.label).put(&done, theme.accent).put(&open, theme.border);
+    writer.end_at(right).put(&progress, style).put(&done, theme.accent).put(&open, theme.border);
     for (text, style) in &clock {
         writer.skip(GAP).put(text, *style);
     }
 }
 
-/// Draws the last note at the upper edge of an area, with the key that continues the run, and returns the rest.
-pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, is_past: bool) -> Rect {
-    let (theme, snapshot) = (ctx.theme, ctx.snapshot);
-    let text = snapshot.note().map_or(snapshot.about.as_str(), |(_, note)| note);
-    let button = format!(" {} continue ", ctx.key_label(Action::Pause).unwrap_or_default());
-    let columns = usize::from(area.width).saturating_sub(width(&button) + 8).max(1);
-    let reserved = USUAL_NOTE.div_ceil(columns);
-    let mut lines = sentences(text, columns, reserved).unwrap_or_else(|| wrap(text, columns));
-    lines.truncate((area.height / 3).into());
-    let margin = u16::from(ctx.buf.area.height >= ROOMY);
-    let rows = (lines.len().max(reserved) as u16).min(area.height / 3) + 2 * margin;
-    let (whole, rest) = layout::top(area, rows + 2 * margin);
-    let boxed = layout::inset(layout::top(layout::top(whole, margin).1, rows).0);
-    for row in 0..usize::from(rows) {
-        let (bar, line) = (ctx.glyphs.set.choose("▌", "|"), row.checked_sub(margin.into()).and_then(|row| lines.get(row)));
-        ctx.line(layout::row(boxed, row)).put(bar, theme.accent).skip(2).put(line.unwrap_or(&""), theme.title);
+/// Where the parts of a note go.
+#[derive(Debug)]
+struct NoteLayout<'a> {
+    /// All of it, with its background.
+    card: Rect,
+    text: Rect,
+    lines: Vec<&'a str>,
+    /// One row at its lower right.
+    corner: Rect,
+    /// What is left for the panels.
+    rest: Rect,
+}
+
+impl<'a> NoteLayout<'a> {
+    /// `margin` is the number of empty rows on each side of the card, and inside it.
+    fn new(note: &'a str, area: Rect, margin: u16) -> Self {
+        let columns = usize::from(area.width.saturating_sub(2 + BAR + CORNER)).max(1);
+        let reserved = USUAL_NOTE.div_ceil(columns);
+        let most = usize::from(area.height / 3);
+        let mut lines = sentences(note, columns, reserved).unwrap_or_else(|| wrap(note, columns));
+        lines.truncate(most);
+
+        let rows = lines.len().max(reserved).min(most) as u16;
+        let (whole, rest) = layout::top(area, rows + 4 * margin);
+        let card = layout::inset(layout::top(layout::top(whole, margin).1, rows + 2 * margin).0);
+        let inside = layout::left(layout::top(layout::top(card, margin).1, rows).0, BAR).1;
+        let (text, side) = layout::left(inside, inside.width.saturating_sub(CORNER));
+        Self { card, text, lines, corner: layout::bottom(side, 1).1, rest }
+    }
+}
+
+/// Draws the last note at the upper edge of an area, with the key that goes on, and returns the rest.
+pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacing: Pacing) -> Rect {
+    let theme = ctx.theme;
+    let snapshot = ctx.snapshot;
+    let description = if stage.has_introduction { "" } else { snapshot.about.as_str() };
+    let text = snapshot.note().map_or(description, |(_, note)| note);
+    let place = NoteLayout::new(text, area, u16::from(ctx.buf.area.height >= ROOM_FOR_MARGIN));
+
+    let bar = ctx.glyphs.set.choose("▌", "|");
+    for row in place.card.rows() {
+        ctx.line(row).put(bar, if stage.is_off_script { theme.warn } else { theme.accent });
+    }
+    for (row, line) in place.text.rows().zip(&place.lines) {
+        ctx.line(row).put(line, theme.title);
+    }
+    if let Some((at, _)) = snapshot.note().filter(|_| !pacing.is_waiting) {
+        // The picture has moved on since.
+        let time = format!("as of {}", format::minutes(at));
+        ctx.line(place.corner).right(CORNER.into(), &time, theme.label);
     }
     if theme.has_palette {
-        ctx.highlight_row(boxed);
+        ctx.highlight_row(place.card);
     }
-    if !is_past && snapshot.waits_for_reader() {
-        let mut writer = ctx.line(layout::row(boxed, rows.saturating_sub(margin + 1).into()));
-        let cells = writer.end_at(width(&button) + 1).area_of(|writer| writer.put(&button, theme.tab));
-        ctx.hit(cells, Hit::Action(Action::Pause));
+
+    if pacing.is_waiting && stage.comparison.is_none() {
+        let button = format!(" {} next ", ctx.key_label(Action::NextStep).unwrap_or_default());
+        let cells = ctx.line(place.corner).end_at(width(&button)).area_of(|writer| writer.put(&button, theme.tab));
+        ctx.hit(cells, Hit::Action(Action::NextStep));
     }
-    rest
+    place.rest
 }
 
 /// The lines of a text if they can break between its sentences, which reads best.
@@ -83,4 +145,32 @@ fn sentences(mut text: &str, columns: usize, most: usize) -> Option<Vec<&str>> {
     }
     lines.push(text);
     (lines.len() <= most).then_some(lines)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PAGE: Rect = Rect::new(0, 1, 80, 21);
+
+    #[test]
+    fn panels_and_button_stay_in_place_for_any_usual_note() {
+        let long = "word ".repeat(USUAL_NOTE / 5);
+        let [empty, full] = ["", &long].map(|note| NoteLayout::new(note, PAGE, 0));
+        assert_eq!((empty.rest, empty.corner), (full.rest, full.corner));
+        assert_eq!(full.rest, Rect::new(0, 4, 80, 18));
+        assert!(!full.text.intersects(full.corner));
+    }
+
+    #[test]
+    fn longer_note_takes_at_most_a_third() {
+        let note = "word ".repeat(200);
+        assert_eq!(NoteLayout::new(&note, PAGE, 0).rest.height, 14);
+    }
+
+    #[test]
+    fn lines_break_between_sentences_if_they_can() {
+        let note = "This is the first sentence, which is fairly long. And this is the second one.";
+        assert_eq!(NoteLayout::new(note, PAGE, 0).lines[1], "And this is the second one.");
+    }
 }

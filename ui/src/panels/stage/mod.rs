@@ -1,8 +1,12 @@
-//! The stage of a preset: its note, and up to three large panels. This file arranges them, and `head` has what is above them.
+//! The stage of a preset: its note, and up to three large panels. `arrangement` places them, and `head` has what is above them.
+//!
+//! A panel first computes its geometry from its data and its area, and then draws it.
 
+mod arrangement;
 mod bars;
 mod block;
 mod chain;
+mod comparison;
 mod curve;
 mod digits;
 mod download;
@@ -10,6 +14,9 @@ mod figures;
 pub(crate) mod head;
 mod mempool;
 mod peers;
+mod punch;
+mod streams;
+mod tamper;
 mod wave;
 
 use super::sequence::conversation;
@@ -20,72 +27,36 @@ use ratatui::layout::{Margin, Rect};
 use rumormill_scenario::preset::{Stage, StagePanel};
 use rumormill_scenario::state::model::{AccountId, Node};
 
-/// The least width for two panels side by side.
-const SIDE_BY_SIDE: u16 = 80;
-/// A panel with fewer rows shows too little, and is left out.
-const MIN_ROWS: u16 = 6;
-/// The same for a panel that has the whole width.
-const STACKED_ROWS: u16 = 8;
+/// The rows inside a frame from which the first one stays empty.
+const ROOM_FOR_MARGIN: u16 = 12;
 
 pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     ctx.active = false;
-    for (panel, area) in arrange(stage, area) {
-        match panel {
-            StagePanel::Network if Topology::can_show_links(ctx.snapshot) => Topology::default().draw(ctx, area),
-            StagePanel::Network => wave::draw(ctx, area),
-            StagePanel::Chain => chain::draw(ctx, area, stage),
-            StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),
-            StagePanel::Curve { figure, beside } => curve::draw(ctx, area, stage, *figure, *beside),
-            StagePanel::Mempool => mempool::draw(ctx, area),
-            StagePanel::Peers => subject(ctx, stage).into_iter().for_each(|node| peers::draw(ctx, area, node)),
-            StagePanel::Download => subject(ctx, stage).into_iter().for_each(|node| download::draw(ctx, area, node)),
-            StagePanel::Block { mark } => block::draw(ctx, area, *mark),
-            StagePanel::Conversation { node, peer } => conversation::draw_on_stage(ctx, area, *node, *peer),
-            _ => {}
-        }
+    if let Some(comparison) = &stage.comparison {
+        return comparison::draw(ctx, area, stage, comparison);
+    }
+
+    for (panel, area) in arrangement::arrange(stage, area, Size::of(ctx.buf.area)) {
+        draw_panel(ctx, area, stage, panel);
     }
 }
 
-/// The last panel has the whole width, below the others. A small screen leaves out the first ones.
-fn arrange(stage: &Stage, area: Rect) -> Vec<(&StagePanel, Rect)> {
-    let is_wide =
-        |panel: &StagePanel| matches!(panel, StagePanel::Chain | StagePanel::Download | StagePanel::Conversation { .. });
-    let beside = |left, right, area: Rect| {
-        let percent = match (left, right) {
-            (&StagePanel::Figures { .. }, _) => 36,
-            (_, &StagePanel::Figures { .. }) => 64,
-            _ => 50,
-        };
-        let (first, second) = layout::left(area, layout::share(area.width, percent));
-        vec![(left, first), (right, second)]
-    };
-    let lowest = |panel: &StagePanel, rows: u16| match panel {
-        // Smaller cards are better than no other panel.
-        StagePanel::Chain => chain::rows(stage).min(rows * 3 / 5).min(rows.saturating_sub(STACKED_ROWS).max(STACKED_ROWS)),
-        StagePanel::Download => download::ROWS.min(rows / 2),
-        StagePanel::Conversation { .. } => rows * 3 / 4,
-        _ => rows / 2,
-    };
-    let panels = &stage.panels[..stage.panels.len().min(3)];
-    match panels {
-        [left, right] if area.width >= SIDE_BY_SIDE && !is_wide(left) && !is_wide(right) => beside(left, right, area),
-        [left, right, last] if area.width >= SIDE_BY_SIDE && area.height >= 3 * MIN_ROWS => {
-            let (upper, lower) = layout::bottom(area, lowest(last, area.height));
-            [beside(left, right, upper), vec![(last, lower)]].concat()
-        }
-        [] => Vec::new(),
-        [others @ .., last] => {
-            let rows = lowest(last, area.height);
-            let others = &others[others.len().saturating_sub(((area.height - rows) / STACKED_ROWS).into())..];
-            let (mut upper, lower) = layout::bottom(area, if others.is_empty() { area.height } else { rows });
-            let mut areas = vec![(last, lower)];
-            for (panel, left) in others.iter().zip((1..=others.len() as u16).rev()) {
-                let own;
-                (own, upper) = layout::top(upper, upper.height / left);
-                areas.push((panel, own));
-            }
-            areas
-        }
+fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &StagePanel) {
+    match panel {
+        StagePanel::Network if Topology::can_show_links(ctx.snapshot) => Topology::default().draw(ctx, area),
+        StagePanel::Network => wave::draw(ctx, area),
+        StagePanel::Chain => chain::draw(ctx, area, stage),
+        StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),
+        StagePanel::Curve { figure, beside } => curve::draw(ctx, area, stage, *figure, *beside),
+        StagePanel::Mempool => mempool::draw(ctx, area),
+        StagePanel::Peers if let Some(node) = subject(ctx, stage) => peers::draw(ctx, area, node),
+        StagePanel::Download if let Some(node) = subject(ctx, stage) => download::draw(ctx, area, node),
+        StagePanel::Block { mark } => block::draw(ctx, area, *mark),
+        StagePanel::Conversation { node, peer } => conversation::draw_on_stage(ctx, area, *node, *peer),
+        StagePanel::Punch { until } => punch::draw(ctx, area, stage.punch.as_ref(), *until),
+        StagePanel::Streams => streams::draw(ctx, area, stage),
+        StagePanel::Tamper => tamper::draw(ctx, area),
+        _ => {}
     }
 }
 
@@ -109,5 +80,5 @@ fn named<'a>(ctx: &RenderContext<'a>, account: &AccountId) -> Option<&'a Node> {
 fn frame(ctx: &mut RenderContext<'_>, area: Rect, title: &str, note: &str) -> Rect {
     let inside = ctx.frame(area, title, note);
     let columns = if Size::of(ctx.buf.area) == Size::Full { 2 } else { 1 };
-    layout::top(inside, u16::from(inside.height > 11)).1.inner(Margin::new(columns, 0))
+    layout::top(inside, u16::from(inside.height >= ROOM_FOR_MARGIN)).1.inner(Margin::new(columns, 0))
 }

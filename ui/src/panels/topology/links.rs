@@ -105,6 +105,9 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
     let has_many = snapshot.links.len() > MANY_LINKS;
     let is_dense = has_many && !is_focused && snapshot.links.len() > SPARSE_LINKS * snapshot.nodes.len();
     let is_mesh = is_dense && snapshot.links.len() >= snapshot.nodes.len() * (snapshot.nodes.len() - 1) / 2;
+    // A stage has less room for the network, and is seen from further away.
+    let is_on_stage = ctx.ui.stage().is_some();
+    let are_bundled = snapshot.layout.is_grouped && (has_many || is_on_stage && snapshot.links.len() > LEGIBLE_LINKS);
     let subject = ctx.ui.stage().and_then(|stage| stage.subject);
     let is_of_subject = |link: &Link| subject.map(|node| link.from == node || link.to == LinkEnd::Node(node));
     let max_rate = snapshot.links.iter().map(|link| link.rate).max().unwrap_or(0);
@@ -119,11 +122,15 @@ pub(super) fn choose(ctx: &RenderContext<'_>, metric: Metric, are_sides_apart: b
         // All members of a class report to the dashboard, n0. That would hide how they are linked.
         let is_report = snapshot.ranking.is_some() && link.from == 0;
         let [first, second] = [ends.0, ends.1].map(group);
+        // Its peer notices a moment later that a node has stopped, but a slide may show that very moment.
+        if is_on_stage && [ends.0, ends.1].iter().any(|end| snapshot.nodes.get(*end).is_some_and(|node| !node.is_running())) {
+            return false;
+        }
         if is_focused && !is_report {
             return is_of_selected(link) || link.cut || troubled.contains(&(link.from, link.to));
         }
         // Of many links between two groups, one stands for all.
-        let is_bundled = has_many && snapshot.layout.is_grouped && first != second;
+        let is_bundled = are_bundled && first != second;
         let is_usual = if is_bundled { joined_groups.insert((first.min(second), first.max(second))) } else { !is_report };
         is_usual
             || is_of_subject(link) == Some(true)

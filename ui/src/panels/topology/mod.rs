@@ -122,8 +122,13 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, planned: usize, metric:
     let of_nodes = snapshot.nodes.iter().map(|node| name_columns(&node.name, has_name(node)));
     let of_peers = snapshot.external_peers.iter().map(|peer| name_columns(&peer.name, shows_names));
     let columns: Vec<u16> = of_nodes.chain(of_peers).collect();
-    let Places { places, dividers } =
-        Places::new(snapshot, planned, &ctx.ui.summary.sides, layout::top(drawing, is_grouped.into()).1, &columns);
+    let is_split = !ctx.ui.summary.sides.is_empty();
+    let sides = ctx.ui.stage().filter(|_| !is_split).map_or(&ctx.ui.summary.sides, |stage| &stage.sides);
+    let Places { places, mut dividers } =
+        Places::new(snapshot, planned, sides, layout::top(drawing, is_grouped.into()).1, &columns);
+    if !is_split {
+        dividers.clear();
+    }
 
     let links = links::choose(ctx, metric, !dividers.is_empty());
     let router = Router::new(drawing, &places);

@@ -119,6 +119,7 @@ fn key_lines(ctx: &RenderContext<'_>, view: ViewId, columns: usize, search: &str
             scope if is_here(scope) => groups[0].0.clone(),
             Scope::Everywhere => groups[1].0.clone(),
             Scope::Input | Scope::Text => "While typing".to_owned(),
+            Scope::Stage => "On the stage".to_owned(),
             Scope::CommandLine => "In the command line".to_owned(),
             Scope::PopUp | Scope::Number => "In a pop-up".to_owned(),
             Scope::Views(_) => format!("In {}", binding.scope_label()),

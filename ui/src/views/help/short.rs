@@ -18,8 +18,7 @@ const MAX_COLUMNS: u16 = 4;
 struct Entry {
     keys: Vec<String>,
     summary: &'static str,
-    /// It works only in some views.
-    is_local: bool,
+    scope: Scope,
 }
 
 enum Line<'a> {
@@ -28,8 +27,12 @@ enum Line<'a> {
 }
 
 fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry> {
+    let mode = if ctx.ui.stage().is_some() { InputMode::Stage } else { InputMode::View(view) };
+    let has_its_key = |binding: &KeyBinding| {
+        binding.keys.first().and_then(|key| ctx.keys.lookup(*key, mode, ctx.snapshot)) == Some(binding.action)
+    };
     let works = |binding: &&KeyBinding| match binding.action {
-        _ if !binding.is_enabled(InputMode::View(view), ctx.snapshot) => false,
+        _ if !binding.is_enabled(mode, ctx.snapshot) || !has_its_key(binding) => false,
         Action::Filter => can_filter,
         Action::Columns if view == ViewId::Messages => ctx.ui.shows_diagram(),
         Action::NextPanel | Action::PreviousPanel | Action::Enlarge => view.panels() > 1,
@@ -49,9 +52,11 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
         let key = key.label(ctx.glyphs.set);
         match entries.iter_mut().find(|entry| entry.summary == summary) {
             Some(entry) => entry.keys.push(key),
-            None => entries.push(Entry { keys: vec![key], summary, is_local: binding.scope != Scope::Everywhere }),
+            None => entries.push(Entry { keys: vec![key], summary, scope: binding.scope }),
         }
     }
+    // The keys of the stage are the ones that a presenter looks for.
+    entries.sort_by_key(|entry| entry.scope != Scope::Stage);
     entries
 }
 
@@ -69,9 +74,10 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, view: ViewId, can_fi
     let inside = ctx.frame(area, "Help", &note);
 
     let entries = entries(ctx, view, can_filter);
-    let (local, general): (Vec<&Entry>, Vec<&Entry>) = entries.iter().partition(|entry| entry.is_local);
+    let (local, general): (Vec<&Entry>, Vec<&Entry>) = entries.iter().partition(|entry| entry.scope != Scope::Everywhere);
     let columns = usize::from((inside.width / ENTRY).clamp(1, MAX_COLUMNS));
-    let mut lines = section(format!("In {}", view.title(ctx.snapshot)), &local, columns);
+    let here = if ctx.ui.stage().is_some() { "On the stage".to_owned() } else { format!("In {}", view.title(ctx.snapshot)) };
+    let mut lines = section(here, &local, columns);
     lines.extend(section("Everywhere".to_owned(), &general, columns));
 
     let visible = scroll.visible(inside.height.into(), lines.len());

@@ -85,20 +85,20 @@ fn keys() {
     check(&[
         (
             change("seed = 1", "seed = 1\nsead = 3"),
-            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, draw",
+            "unknown key `sead` in the preset | sead | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
         ),
         (
             change("seed = 1", "seed = 1\nmoonshine = 3"),
-            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, draw",
+            "unknown key `moonshine` in the preset | moonshine |  | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
         ),
         (change("seed = 1\n", ""), "`seed` is missing in the preset | t |  | seed: an integer, at least 0"),
         (
             change("seed", "sede"),
-            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, draw",
+            "unknown key `sede` in the preset | sede | did you mean `seed`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
         ),
         (
             change("[topology]", "[topolgy]"),
-            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, draw",
+            "unknown key `topolgy` in the preset | topolgy | did you mean `topology`? | allowed: title, about, headline, speed, seed, engine, transport, duration, measure_from, nodes, chain, topology, links, relay, sync, reputation, discovery, timing, traffic, timeline, adversary, expect, params, stage, needs_protocol, main_panel, draw",
         ),
     ]);
 }

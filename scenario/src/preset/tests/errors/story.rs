@@ -16,7 +16,7 @@ fn mistakes_in_stories() {
         (entries(r#"{ when = "fork" }"#), "nothing happens in this entry | { when = \"fork\" } | add a `fault` or a `note`"),
         (
             entries(r#"{ when = "fork", note = "{depth}" }"#),
-            "there is no value `depth` here | \"{depth}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, mined, stale_rate, reorg_depth, lowest_height, block_p95, payment_p95, hops, messages, bytes, waiting, success_rate, fork, branches",
+            "there is no value `depth` here | \"{depth}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, mined, stale_rate, reorg_depth, lowest_height, block_p95, payment_p95, hops, messages, bytes, waiting, success_rate, difficulty, time, nodes, down, alone, sides, chains, faults, adversaries, attacker, regions, streams, block_size, block_time, latency, selected, selected_height, selected_headers, selected_downloads, selected_lag, selected_peers, selected_honest_peers, fork, branches",
         ),
         (
             entries(r#"{ when = "fork", name = "split" }, { when = "reorg", after = "spilt", note = "N" }"#),
@@ -36,7 +36,15 @@ fn mistakes_in_stories() {
         ),
         (
             entries(r#"{ when = "fork", at = "5s", note = "N" }"#),
-            "`when` cannot be used with `at` | when | use a separate entry; several can have the same time | allowed: at, fault, name, note, pause, view, select, stage, speed",
+            "`when` cannot be used with `at` | when | use a separate entry; several can have the same time | allowed: at, fault, name, note, pause, view, select, stage, speed, main_panel, if",
+        ),
+        (
+            entries(r#"{ when = "fork", note = "N", if = ["stale > 5%"] }"#),
+            "this is not a claim | \"stale > 5%\" | its two sides have different units",
+        ),
+        (
+            entries(r#"{ at = "1s", note = "N", if = ["winner = attacker"] }"#),
+            "there is no value `winner` here | \"winner = attacker\" | it belongs to another `when`",
         ),
         (entries(r#"{ when = "fork", name = "a", after = "a" }"#), "this entry never occurs | \"a\" | `after` leads back to it"),
         (
@@ -49,7 +57,7 @@ fn mistakes_in_stories() {
         ),
         (
             format!("headline = \"{{node}}\"\n{GOOD}"),
-            "there is no value `node` here | \"{node}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, mined, stale_rate, reorg_depth, lowest_height, block_p95, payment_p95, hops, messages, bytes, waiting, success_rate",
+            "there is no value `node` here | \"{node}\" | did you mean `nodes`? | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, mined, stale_rate, reorg_depth, lowest_height, block_p95, payment_p95, hops, messages, bytes, waiting, success_rate, difficulty, time, nodes, down, alone, sides, chains, faults, adversaries, attacker, regions, streams, block_size, block_time, latency, selected, selected_height, selected_headers, selected_downloads, selected_lag, selected_peers, selected_honest_peers",
         ),
     ]);
 }

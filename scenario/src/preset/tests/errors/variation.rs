@@ -12,7 +12,7 @@ fn random_faults() {
         ),
         (
             random("evry = \"1m\"\nfault = { kill = \"n3\" }"),
-            "unknown key `evry` in [[timeline]] | evry | did you mean `every`? | allowed: at, fault, name, note, pause, view, select, stage, speed, every, until, enabled, session, when, nodes, payers, at_least, after, before, delay, repeat",
+            "unknown key `evry` in [[timeline]] | evry | did you mean `every`? | allowed: at, fault, name, note, pause, view, select, stage, speed, main_panel, if, every, until, enabled, session, when, nodes, payers, at_least, after, before, delay, repeat",
         ),
         (random("every = \"1m\""), "`fault` is missing in [[timeline]] | [[timeline]] |  | fault: a table"),
         (
@@ -21,11 +21,11 @@ fn random_faults() {
         ),
         (
             random("every = \"1m\"\ndelay = \"1s\"\nfault = { kill = \"n3\" }"),
-            "`delay` cannot be used with `every` | delay |  | allowed: every, at, until, fault, enabled, name, note, pause, view, select, stage, speed",
+            "`delay` cannot be used with `every` | delay |  | allowed: every, at, until, fault, enabled, name, note, pause, view, select, stage, speed, main_panel, if",
         ),
         (
             random("every = \"1m\"\nsession = \"1m\"\nfault = { kill = \"n3\" }"),
-            "`session` cannot be used with `every` | session | use a separate entry; several can have the same time | allowed: every, at, until, fault, enabled, name, note, pause, view, select, stage, speed",
+            "`session` cannot be used with `every` | session | use a separate entry; several can have the same time | allowed: every, at, until, fault, enabled, name, note, pause, view, select, stage, speed, main_panel, if",
         ),
         (
             random("every = \"10s\"\nat = \"1m\"\nuntil = \"30s\"\nfault = { kill = \"n3\" }"),

@@ -1,6 +1,7 @@
-//! The chain as large cards, with a lane for each branch. `window` chooses the blocks, and `card` draws one.
+//! The chain as large cards, with a lane for each branch. `window` chooses the blocks, `grid` places them, and `card` draws one.
 
 mod card;
+mod grid;
 mod window;
 
 use super::is_named;
@@ -8,6 +9,7 @@ use crate::canvas::layout::{self, Size};
 use crate::panels::cards::Joints;
 use crate::state::RenderContext;
 use card::Detail;
+use grid::{CAPTION, Grid, MIN_ROWS, Spacing};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::preset::Stage;
@@ -15,100 +17,117 @@ use rumormill_scenario::state::model::{BlockPlace, ChainBlock, total_blocks, tot
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
 use std::iter::successors;
+use std::ops::RangeInclusive;
 use window::Window;
 
-/// Columns of the text behind a branch.
-const CAPTION: u16 = 13;
-/// The fewest rows of a card: its outline, and one text.
-const MIN_CARD: u16 = 3;
+/// The rows of a card with two texts, with three, and with four.
+const SMALL_CARD: u16 = 4;
+const CARD: u16 = 5;
+const LARGE_CARD: u16 = 6;
+/// The columns that a frame on all sides takes, with a margin.
+const FRAME_COLUMNS: u16 = 3;
 
-/// The rows that the panel needs with its frame: for two branches, unless the story is about the content of blocks.
-pub(super) fn rows(stage: &Stage) -> u16 {
+/// The rows that the panel needs inside its frame, and those that it can use: for two branches, unless the story is about the content of
+/// blocks.
+pub(super) fn rows(stage: &Stage) -> RangeInclusive<u16> {
     match Detail::of(stage) {
-        Detail::Fees => 8,
-        Detail::Hashes => 7,
-        Detail::Payments | Detail::Work => 12,
+        Detail::Fees => LARGE_CARD..=LARGE_CARD,
+        Detail::Hashes => CARD..=CARD,
+        Detail::Payments | Detail::Work => 2 * SMALL_CARD..=2 * CARD,
     }
 }
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
-    let (blocks, detail, is_narrow) = (&ctx.snapshot.chain, Detail::of(stage), area.width < 90);
-    // The cards are wide before the first such payment, so that they do not jump.
+    let blocks = &ctx.snapshot.chain;
+    let size = Size::of(ctx.buf.area);
+    let detail = Detail::of(stage);
     let has_payments = ctx.snapshot.nodes.iter().any(is_named) && !ctx.snapshot.layout.is_grouped;
-    let columns: u16 = match detail {
-        Detail::Hashes => 21,
-        Detail::Fees => 18,
-        // Room for "17 payments", except on a phone, where a fork needs more cards.
-        Detail::Payments if !has_payments && area.width >= 75 => 15,
-        _ if is_narrow => 14,
-        Detail::Payments => 21,
-        Detail::Work => 13,
-    };
-    // Columns of the line before a card.
-    let joint = if area.width < 120 { 1 } else { 3 };
-    // What stands for blocks that are left out, and its columns.
-    let (more, gap) =
-        (|count: u64| if is_narrow { format!("+{count}") } else { format!("{count} more") }, if is_narrow { 5 } else { 9 });
-    let caption = if matches!(detail, Detail::Payments | Detail::Work) { CAPTION } else { 0 };
-    let room = area.width.saturating_sub(caption + if Size::of(ctx.buf.area) == Size::Full { 3 } else { 0 });
-    let fits = |cards: usize, gaps: usize| cards * usize::from(columns + joint) + gaps * usize::from(gap) <= room.into();
-    let window = Window::new(blocks, |block| card::is_slow(stage, block) || !card::story_payments(ctx, block).is_empty(), fits);
-    let shown = &window.shown;
-    let used = Vec::from_iter(shown.iter().map(|position| window.lanes[*position]).collect::<BTreeSet<_>>());
+    let spacing = Spacing::new(detail, has_payments, area.width);
 
-    let height = area.height.saturating_sub(Size::of(ctx.buf.area).border_rows());
-    let count = used.len().min((height / MIN_CARD).max(1).into());
+    let width = area.width.saturating_sub(if size == Size::Full { FRAME_COLUMNS } else { 0 });
+    let is_important = |block: &ChainBlock| card::is_slow(stage, block) || !card::story_payments(ctx, block).is_empty();
+    let window = Window::new(blocks, is_important, |cards, gaps| spacing.fits(cards, gaps, width));
+
+    let height = area.height.saturating_sub(size.border_rows());
+    let used = Vec::from_iter(window.shown.iter().map(|position| window.lanes[*position]).collect::<BTreeSet<_>>());
+    let lanes = &used[..used.len().min((height / MIN_ROWS).max(1).into())];
     let others =
-        [(used.len() - count, "more branch", "more branches"), (window.left_out, "more stale block", "more stale blocks")];
+        [(used.len() - lanes.len(), "more branch", "more branches"), (window.left_out, "more stale block", "more stale blocks")];
     let note = ctx.join(others.map(|(count, one, many)| (count > 0).then(|| format::plural(count as u64, one, many))));
     let inside = ctx.frame(area, "Chain", &note);
     if blocks.is_empty() {
         return ctx.placeholder(inside, "no block yet");
     }
-    let lanes = (count as u16).max(if caption > 0 && height >= 8 { 2 } else { 1 });
-    let rows = (height / lanes).min(if detail == Detail::Fees { 6 } else { 5 });
-    let inside = layout::top(inside, (height - rows * lanes).min(2) / 2).1;
-    let y =
-        |position: usize| Some(inside.y + rows * used[..count].iter().position(|lane| *lane == window.lanes[position])? as u16);
-    let x = |height: u64| {
-        let before = &window.heights[..=window.heights.iter().position(|own| *own == height)?];
-        let gaps = before.windows(2).filter(|pair| pair[1] - pair[0] > 1).count() as u16;
-        Some(inside.x + joint + (before.len() as u16 - 1) * (columns + joint) + gaps * gap)
-    };
 
-    let mut joints = Joints::default();
-    for &position in shown {
-        let (block, Some((left, top))) = (&blocks[position], x(blocks[position].height).zip(y(position))) else { continue };
-        card::draw(ctx, Rect::new(left, top, columns, rows).intersection(inside), stage, block);
-        let from = block.parent.filter(|parent| shown.contains(parent)).and_then(y).unwrap_or(top);
-        let middle = left - joint.div_ceil(2);
-        (left - joint..middle).for_each(|x| joints.connect(x, from + 1, from + 1));
-        joints.connect(middle, from + 1, top + 1);
-        (middle + 1..left).for_each(|x| joints.connect(x, top + 1, top + 1));
-        let skipped = ancestors(blocks, position).skip(1).take_while(|parent| !shown.contains(parent)).count();
-        if skipped > 0 && window.heights[0] < block.height {
-            let (cells, style) = (Rect::new(left - joint - gap, top + 1, gap, 1).intersection(inside), ctx.theme.label);
-            ctx.line(cells).right(usize::from(gap) - 1, &more(skipped as u64), style);
+    // Room for a second branch is kept from the start, so that a fork moves nothing.
+    let reserved = (lanes.len() as u16).max(if spacing.caption > 0 && height >= 2 * SMALL_CARD { 2 } else { 1 });
+    let rows = (height / reserved).min(if detail == Detail::Fees { LARGE_CARD } else { CARD });
+    let margin = u16::from(height - rows * reserved >= 2);
+    let grid = Grid { area: layout::top(inside, margin).1, spacing, rows, heights: &window.heights, lanes };
+
+    draw_cards(ctx, stage, &window, &grid);
+    if spacing.caption > 0 && used.len() > 1 {
+        for lane in lanes {
+            draw_caption(ctx, stage, &window, &grid, *lane);
         }
     }
-    joints.draw(ctx, inside);
-    for lane in used.iter().take(if caption > 0 && used.len() > 1 { count } else { 0 }) {
-        let Some(&tip) = shown.iter().rfind(|position| window.lanes[**position] == *lane) else { continue };
-        let Some((left, top)) = x(blocks[tip].height).zip(y(tip)) else { continue };
-        // On a narrow screen, the end of a branch may have no card.
-        let is_later = |other: &usize| window.lanes[*other] == *lane && ancestors(blocks, *other).any(|block| block == tip);
-        let end = (tip..blocks.len()).rfind(is_later).unwrap_or(tip);
-        let mut area = Rect::new(left + columns + 1, top + 1, gap + CAPTION, rows.saturating_sub(1)).intersection(inside);
-        if end != tip {
-            let (text, style) = (more(blocks[end].height - blocks[tip].height), ctx.theme.label);
-            ctx.line(area).skip(1).put(&text, style);
-            area = layout::left(area, gap - 1).1;
+}
+
+fn draw_cards(ctx: &mut RenderContext<'_>, stage: &Stage, window: &Window, grid: &Grid<'_>) {
+    let blocks = &ctx.snapshot.chain;
+    let Spacing { joint, gap, .. } = grid.spacing;
+    let place = |position: usize| grid.card(blocks[position].height, window.lanes[position]);
+    let mut joints = Joints::default();
+
+    for &position in &window.shown {
+        let block = &blocks[position];
+        let Some(card) = place(position) else { continue };
+        card::draw(ctx, card.intersection(grid.area), stage, block);
+
+        // The line leaves the parent's lane and reaches the card at the first row inside them.
+        let row = card.y + 1;
+        let parent_row =
+            block.parent.filter(|parent| window.shown.contains(parent)).and_then(place).map_or(row, |parent| parent.y + 1);
+        let middle = card.x - joint.div_ceil(2);
+        for x in card.x - joint..middle {
+            joints.connect(x, parent_row, parent_row);
         }
-        let area = layout::left(area, CAPTION).0;
-        let (lines, style) = describe(ctx, stage, &window, end);
-        for (row, line) in lines.iter().enumerate() {
-            ctx.line(layout::row(area, row)).skip(1).put(line, if row == 0 { style.bold() } else { style });
+        joints.connect(middle, parent_row, row);
+        for x in middle + 1..card.x {
+            joints.connect(x, row, row);
         }
+
+        let skipped = ancestors(blocks, position).skip(1).take_while(|parent| !window.shown.contains(parent)).count();
+        if skipped > 0 && window.heights[0] < block.height {
+            let cells = Rect::new(card.x - joint - gap, row, gap, 1).intersection(grid.area);
+            let style = ctx.theme.label;
+            ctx.line(cells).right(usize::from(gap) - 1, &grid.spacing.more(skipped as u64), style);
+        }
+    }
+    joints.draw(ctx, grid.area);
+}
+
+/// Describes the branch in a lane behind its last card.
+fn draw_caption(ctx: &mut RenderContext<'_>, stage: &Stage, window: &Window, grid: &Grid<'_>, lane: usize) {
+    let blocks = &ctx.snapshot.chain;
+    let Some(&last_card) = window.shown.iter().rfind(|position| window.lanes[**position] == lane) else { return };
+    let Some(card) = grid.card(blocks[last_card].height, lane) else { return };
+    let gap = grid.spacing.gap;
+    let mut area = Rect::new(card.right() + 1, card.y + 1, gap + CAPTION, card.height.saturating_sub(1)).intersection(grid.area);
+
+    // On a narrow screen, the end of a branch may have no card.
+    let is_later = |other: &usize| window.lanes[*other] == lane && ancestors(blocks, *other).any(|block| block == last_card);
+    let tip = (last_card..blocks.len()).rfind(is_later).unwrap_or(last_card);
+    if tip != last_card {
+        let style = ctx.theme.label;
+        ctx.line(area).skip(1).put(&grid.spacing.more(blocks[tip].height - blocks[last_card].height), style);
+        area = layout::left(area, gap - 1).1;
+    }
+
+    let area = layout::left(area, CAPTION).0;
+    let (lines, style) = describe(ctx, stage, window, tip);
+    for (row, line) in lines.iter().enumerate() {
+        ctx.line(layout::row(area, row)).skip(1).put(line, if row == 0 { style.bold() } else { style });
     }
 }
 

@@ -1,0 +1,75 @@
+//! What a stage keeps from its run for panels that show more than the present.
+
+use super::StageFigure;
+use rumormill_node::chain::{AccountId, Block, BlockId, Hash256, Header, Seal, Transaction};
+use serde::{Deserialize, Serialize};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+/// One hole punch, with the times at which its two nodes captured its messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HolePunch {
+    /// The node that asked for an introduction, and the one that it was introduced to.
+    pub sides: [PunchSide; 2],
+    /// Their common peer.
+    pub via: u32,
+    /// When the first node asked.
+    pub requested: Duration,
+    /// When it sent its handshake over the new connection, and when it got the answer.
+    pub handshake: [Duration; 2],
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PunchSide {
+    pub node: u32,
+    /// When its introduction arrived.
+    pub introduced: Duration,
+    /// Where and when that told it to dial.
+    pub target: SocketAddr,
+    pub dialed: Duration,
+}
+
+/// A whole block with proof of work, in a form that a recording can hold.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CopiedBlock {
+    version: u16,
+    height: u64,
+    parent: BlockId,
+    tx_root: Hash256,
+    state_root: Hash256,
+    time: u64,
+    stream: u8,
+    difficulty: u64,
+    miner: AccountId,
+    nonce: u64,
+    transactions: Vec<Transaction>,
+}
+
+impl CopiedBlock {
+    /// `None` if the block has another kind of seal.
+    pub(crate) fn new(block: &Block) -> Option<Self> {
+        let Header { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, seal } = block.header;
+        let Seal::Work { nonce } = seal else { return None };
+        let transactions = block.transactions.clone();
+        Some(Self { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, nonce, transactions })
+    }
+
+    pub fn to_block(&self) -> Block {
+        let &Self { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, nonce, .. } = self;
+        let seal = Seal::Work { nonce };
+        let header = Header { version, height, parent, tx_root, state_root, time, stream, difficulty, miner, seal };
+        Block { header, transactions: self.transactions.clone() }
+    }
+}
+
+/// The figures at the end of a lesson's two runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The settings in which the second run differs from the first.
+    pub change: String,
+    /// Each figure with its value before and after the change, where it was measured.
+    pub figures: Vec<(StageFigure, [Option<u64>; 2])>,
+}

@@ -1,0 +1,103 @@
+//! Takes from the nodes what the panels `punch` and `tamper` show: captured messages, and stored blocks.
+
+use super::backend::Backend;
+use super::runner::ScenarioRunner;
+use crate::measure::RunFacts;
+use crate::preset::{CopiedBlock, HolePunch, PanelKind, PunchSide};
+use rumormill_node::capture::{Content, Query, Remote};
+use rumormill_node::chain::NodeId;
+use rumormill_node::store::Store;
+use rumormill_node::wire::limits::FRAME_HEADER;
+use rumormill_node::wire::{Message, decode};
+use std::iter::successors;
+use std::time::Duration;
+
+/// As many as the panel has room for.
+const COPIED_BLOCKS: usize = 3;
+/// The recent blocks among which those with payments are looked for.
+const SEARCHED_BLOCKS: usize = 12;
+
+impl ScenarioRunner<'_> {
+    /// Each is taken once, as soon as the nodes have it.
+    pub(super) fn collect_exhibits(&mut self) {
+        let Some(staging) = &mut self.story.staging else { return };
+        let facts = self.checker.facts();
+
+        // Captures are bounded, so this can't wait until the panel appears.
+        if staging.ever_shows(PanelKind::Punch) && staging.stage.punch.is_none() {
+            staging.stage.punch = first_punch(&mut *self.backend, facts);
+        }
+
+        if !staging.shows(PanelKind::Tamper) {
+            staging.stage.copied_blocks.clear();
+        } else if staging.stage.copied_blocks.is_empty() {
+            staging.stage.copied_blocks = copy_blocks(&*self.backend, facts).unwrap_or_default();
+        }
+    }
+}
+
+/// A message that a node has captured.
+struct Captured {
+    at: Duration,
+    is_sent: bool,
+    message: Message,
+}
+
+/// The messages between a node and a peer that are short enough to be captured whole, oldest first.
+fn messages(backend: &mut dyn Backend, node: u32, peer: NodeId) -> Vec<Captured> {
+    let entries = backend.captured(node, Query { remote: Some(Remote::Node(peer)), after: 0 }).unwrap_or_default();
+    let decoded = entries.into_iter().filter_map(|entry| {
+        let Content::Frame(frame) = entry.content else { return None };
+        let (header, payload) = frame.start.split_at_checked(FRAME_HEADER)?;
+        let message = decode(*header.last()?, payload).ok()??;
+        Some(Captured { at: entry.at.since(backend.start_time()), is_sent: frame.is_sent, message })
+    });
+    decoded.collect()
+}
+
+/// `None` until the handshake of the first punched connection is complete.
+fn first_punch(backend: &mut dyn Backend, facts: &RunFacts) -> Option<HolePunch> {
+    let punch = facts.traversal.as_ref()?.first_punch?;
+    let responder = facts.index(&punch.peer)?;
+    let initiator_id = backend.id(punch.initiator)?;
+
+    let direct = messages(backend, punch.initiator, punch.peer);
+    let sent = direct.iter().find(|it| it.is_sent && matches!(it.message, Message::Handshake { .. }))?.at;
+    let answered = direct.iter().find(|it| !it.is_sent && matches!(it.message, Message::HandshakeAck { .. }))?.at;
+
+    let with_via = messages(backend, punch.initiator, punch.via);
+    let first = side(&with_via, punch.initiator, punch.peer, sent)?;
+    let second = side(&messages(backend, responder, punch.via), responder, initiator_id, sent)?;
+    let is_request =
+        |it: &&Captured| it.is_sent && it.at <= first.introduced && matches!(it.message, Message::GetIntroduction { .. });
+    let requested = with_via.iter().rfind(is_request)?.at;
+
+    Some(HolePunch { sides: [first, second], via: facts.index(&punch.via)?, requested, handshake: [sent, answered] })
+}
+
+/// The last introduction to `other` that a node received before a moment.
+fn side(with_via: &[Captured], node: u32, other: NodeId, before: Duration) -> Option<PunchSide> {
+    with_via.iter().rev().filter(|it| !it.is_sent && it.at <= before).find_map(|it| match it.message {
+        Message::Introduce { introduction } if introduction.node == other => {
+            let dialed = it.at + Duration::from_millis(introduction.delay.into());
+            Some(PunchSide { node, introduced: it.at, target: introduction.socket(), dialed })
+        }
+        _ => None,
+    })
+}
+
+/// Successive blocks of the main chain: the latest among which the most have a payment.
+fn copy_blocks(backend: &dyn Backend, facts: &RunFacts) -> Option<Vec<CopiedBlock>> {
+    let (node, height, tip) = facts.public_tip()?;
+    let store = backend.stores().get(node as usize)?;
+
+    let chain = successors(Some((height, tip)), |&(height, id)| Some((height.checked_sub(1)?, facts.miners.parent(height, id)?)));
+    let stored = chain.take(SEARCHED_BLOCKS).filter(|(height, _)| *height > 0).map(|(_, id)| store.block(&id).ok().flatten());
+    // The newest blocks may still be on their way to the store.
+    let mut blocks: Vec<_> = stored.skip_while(Option::is_none).map_while(|block| block).collect();
+    blocks.reverse();
+
+    let with_payments =
+        blocks.windows(COPIED_BLOCKS).max_by_key(|window| window.iter().filter(|it| !it.transactions.is_empty()).count());
+    with_payments?.iter().map(|block| CopiedBlock::new(block)).collect()
+}

@@ -1,0 +1,152 @@
+//! Makes one story of a lesson's two runs, and ends it with a slide that compares them.
+
+use crate::preset::lessons::LessonRuns;
+use crate::preset::variable::{UNKNOWN, fill};
+use crate::preset::{Comparison, Moment, Preset, Scene, Stage, StageFigure, StagePanel};
+use crate::state::model::{Abilities, ClockMode, Snapshot, UserCommand};
+use std::sync::Arc;
+
+const OWN_SETTING: &str = "Here are the two runs side by side. Remember that a single run varies by chance.";
+const INTERFERED: &str =
+    "Here are the two runs side by side. They have left the script, so the lesson's answer doesn't apply to them.";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Part {
+    Before,
+    After,
+    Answer,
+}
+
+pub(super) struct LessonProgress {
+    runs: LessonRuns,
+    /// The last snapshot of each run that is over.
+    finished: Vec<Arc<Snapshot>>,
+    has_left_script: bool,
+    /// The number of steps that the second run plans.
+    later_steps: u32,
+    generation: u64,
+}
+
+impl LessonProgress {
+    pub(super) fn new(runs: LessonRuns) -> Self {
+        let later_steps = Stage::new(&runs.after).map_or(0, |stage| stage.steps.1);
+        Self { runs, finished: Vec::new(), has_left_script: false, later_steps, generation: 0 }
+    }
+
+    pub(super) const fn part(&self) -> Part {
+        match self.finished.len() {
+            0 => Part::Before,
+            1 => Part::After,
+            _ => Part::Answer,
+        }
+    }
+
+    /// Converts the number of a slide to the one that it has in the current run.
+    pub(super) fn localize(&self, command: UserCommand) -> UserCommand {
+        match command {
+            UserCommand::Slide(slide) => UserCommand::Slide(slide.saturating_sub(self.earlier_slides())),
+            other => other,
+        }
+    }
+
+    /// Whether a command goes on from the last slide of a run.
+    pub(super) fn ends_run(command: &UserCommand, run: &Snapshot) -> bool {
+        let Some(stage) = &run.stage else { return *command == UserCommand::Slide(run.slide + 1) };
+        match command {
+            UserCommand::Slide(slide) => stage.is_over() && *slide == run.slide + 1,
+            // After leaving the script, this key lets the user go on watching.
+            UserCommand::TogglePause => stage.end.is_some() && run.waits_for_reader(),
+            _ => false,
+        }
+    }
+
+    /// Returns the next run, if there is one.
+    pub(super) fn finish_run(&mut self, last: Arc<Snapshot>, was_changed: bool) -> Option<Preset> {
+        self.has_left_script |= was_changed || last.stage.as_ref().is_none_or(|stage| stage.is_off_script);
+        self.finished.push(last);
+        (self.part() == Part::After).then(|| self.runs.after.clone())
+    }
+
+    /// A snapshot of the current run as a part of the whole lesson.
+    pub(super) fn present(&mut self, run: Arc<Snapshot>) -> Arc<Snapshot> {
+        let (mut snapshot, suffix) = match self.part() {
+            Part::Before => (Arc::unwrap_or_clone(run), "before"),
+            Part::After => (Arc::unwrap_or_clone(run), "after"),
+            Part::Answer => (self.answer(), "the answer"),
+        };
+
+        self.generation += 1;
+        snapshot.generation = self.generation;
+        snapshot.title = format!("{} ({suffix})", snapshot.title);
+        snapshot.slide += self.earlier_slides();
+        // The dashboard follows the scenes that it hasn't counted yet.
+        snapshot.unlisted_scenes += self.finished.iter().map(|run| run.unlisted_scenes + run.story.len()).sum::<usize>();
+
+        if let Some(stage) = snapshot.stage.as_mut().map(Arc::make_mut) {
+            let earlier: u32 = self.finished.iter().filter_map(|run| run.stage.as_ref()).map(|stage| stage.steps.0).sum();
+            let later = match self.part() {
+                Part::Before => self.later_steps + 1,
+                Part::After => 1,
+                Part::Answer => 0,
+            };
+            stage.steps = (earlier + stage.steps.0, earlier + stage.steps.1 + later);
+            if later > 0 {
+                stage.end = None;
+            }
+        }
+        Arc::new(snapshot)
+    }
+
+    fn earlier_slides(&self) -> u32 {
+        self.finished.iter().map(|run| run.slide).sum()
+    }
+
+    /// The second run as it ended, with a single slide.
+    fn answer(&self) -> Snapshot {
+        let mut snapshot = Snapshot::clone(&self.finished[1]);
+        let mut stage = snapshot.stage.as_deref().cloned().unwrap_or_default();
+
+        let shown = stage.panels.iter().flat_map(StagePanel::figures).filter(|figure| figure.is_number());
+        let mut comparison = Comparison { change: self.runs.change.clone(), figures: Vec::new() };
+        for figure in shown {
+            if comparison.figures.iter().all(|(known, _)| *known != figure) {
+                comparison.figures.push((figure, [0, 1].map(|run| self.number(run, figure))));
+            }
+        }
+
+        let note = match &self.runs.conclusion {
+            _ if self.has_left_script => INTERFERED.to_owned(),
+            Some(text) => fill(text, |name| self.value(name)),
+            None => OWN_SETTING.to_owned(),
+        };
+        let at = snapshot.clock.elapsed;
+        snapshot.story = vec![Moment { at, scene: Scene { note: Some(note), pause: true, ..Scene::default() } }];
+        snapshot.unlisted_scenes = 0;
+        snapshot.slide = 1;
+        snapshot.clock.mode = ClockMode::Paused;
+        snapshot.controls = Abilities::default();
+        snapshot.faults.clear();
+
+        stage.steps = (1, 1);
+        stage.end = Some(at);
+        stage.is_off_script = false;
+        stage.comparison = Some(comparison);
+        snapshot.stage = Some(Arc::new(stage));
+        snapshot
+    }
+
+    fn number(&self, run: usize, figure: StageFigure) -> Option<u64> {
+        self.finished[run].stage.as_ref()?.numbers.get(&figure).copied()
+    }
+
+    /// The text for a name such as `before.stale-rate`.
+    fn value(&self, name: &str) -> Option<String> {
+        let (run, figure) = match name.split_once('.')? {
+            ("before", figure) => (0, figure),
+            ("after", figure) => (1, figure),
+            _ => return None,
+        };
+        let figure: StageFigure = serde_json::from_value(figure.into()).ok()?;
+        Some(self.number(run, figure).map_or_else(|| UNKNOWN.to_owned(), |value| figure.format(value)))
+    }
+}

@@ -1,0 +1,236 @@
+//! A simulation for a dashboard that runs on its caller's thread: time passes only while the caller takes turns.
+
+use super::backend::{Backend, BackendHandle, SimulationBackend};
+use super::lesson::{LessonProgress, Part};
+use super::{NodeFactory, Readers, RunListener, RunSettings, ScenarioRunner, supported_controls};
+use crate::measure::{Outcome, SpeedMeter};
+use crate::preset::lessons::LessonRuns;
+use crate::preset::{EngineKind, Plan, Preset, TimelineEntry};
+use crate::state::model::{Snapshot, UserCommand};
+use crate::state::{EventFold, EventQueue, Record, RunEvent, RunInfo};
+use crate::values::Speed;
+use rumormill_node::proto::Time;
+use rumormill_node::util::lock;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// Capacity for events: several times those of one turn.
+const EVENTS: usize = 1 << 18;
+/// A recording is in memory until it is saved. It ends when it is longer.
+const MAX_RECORDING: usize = 256 << 20;
+
+/// Saves a preset together with the user's changes. Returns a message for the user.
+pub type SaveRun = Rc<dyn Fn(&Preset, &[TimelineEntry]) -> String>;
+
+/// Collects what the events do not contain.
+struct Collector {
+    lines: Arc<EventQueue>,
+    now: Mutex<Time>,
+}
+
+impl RunListener for Collector {
+    fn control(&self, at: Time, control: RunEvent) {
+        self.lines.control(at, control);
+    }
+
+    fn set_time(&self, now: Time, _lag: Duration) {
+        *lock(&self.now) = now;
+    }
+}
+
+/// One run of a preset, or the two runs of a lesson and its answer.
+pub struct LiveSimulation {
+    runner: ScenarioRunner<'static>,
+    preset: Preset,
+    /// When the expectations are evaluated.
+    duration: Duration,
+    collector: Arc<Collector>,
+    info: RunInfo,
+    fold: EventFold,
+    /// The lines of the recording, if there is one.
+    recording: Option<Vec<u8>>,
+    save: SaveRun,
+    meter: SpeedMeter,
+    /// The time of the last snapshot.
+    shown: Time,
+    /// The slide of the last snapshot.
+    shown_slide: u32,
+    lesson: Option<Box<LessonProgress>>,
+}
+
+impl LiveSimulation {
+    /// Without a `speed`, the preset and its story set it.
+    pub fn start(preset: Preset, speed: Option<Speed>, save: SaveRun) -> Self {
+        let preset = Preset { engine: EngineKind::Simulation, ..preset };
+        let plan = Plan::new(&preset);
+        let backend = Box::new(SimulationBackend::new(&NodeFactory::new(&preset, None)));
+        let start = backend.start_time();
+        let settings = RunSettings {
+            duration: Some(plan.default_duration()),
+            end_after_verdict: false,
+            speed: speed.unwrap_or(preset.dashboard_speed()),
+            story_sets_speed: speed.is_none(),
+            readers: Readers { observers: true, ..Readers::default() },
+            pauses: true,
+            allows_play: true,
+            is_inspectable: true,
+            ..RunSettings::default()
+        };
+
+        let info = RunInfo::new(&preset, plan.count, start, settings.speed);
+        let collector = Arc::new(Collector { lines: EventQueue::with_capacity(EVENTS), now: Mutex::new(start) });
+        let mut fold = EventFold::new(&info, Arc::clone(&collector.lines)).keeping_current();
+        fold.state.base.controls = supported_controls(EngineKind::Simulation, false);
+
+        let save_changes = {
+            let save = Rc::clone(&save);
+            let preset = preset.clone();
+            Box::new(move |changes: &[TimelineEntry]| save(&preset, changes))
+        };
+        let sinks = vec![collector.lines.sink()];
+        let listener = Arc::clone(&collector);
+        let mut runner =
+            ScenarioRunner::with_backend(BackendHandle::Owned(backend), &plan, settings, sinks, listener, save_changes);
+        runner.start();
+
+        Self {
+            runner,
+            preset,
+            duration: plan.default_duration(),
+            collector,
+            info,
+            fold,
+            recording: None,
+            save,
+            meter: SpeedMeter::default(),
+            shown: start,
+            shown_slide: 0,
+            lesson: None,
+        }
+    }
+
+    /// Starts the first run of a lesson. The slide after its last one starts the second, and the one after that is the answer.
+    pub fn start_lesson(runs: LessonRuns, save: SaveRun) -> Self {
+        Self { lesson: Some(Box::new(LessonProgress::new(runs.clone()))), ..Self::start(runs.before, None, save) }
+    }
+
+    /// Lets time pass for a moment. Returns how long to wait.
+    pub fn turn(&mut self) -> Duration {
+        let wait = self.runner.turn().unwrap_or(Duration::MAX);
+        self.collect();
+        wait
+    }
+
+    /// Folds what has happened into the state.
+    fn collect(&mut self) {
+        let now = *lock(&self.collector.now);
+        self.fold.catch_up(now, |line| {
+            let is_private = matches!(line, Record::Control { control, .. } if !control.is_recorded());
+            if let Some(recording) = self.recording.as_mut().filter(|recording| recording.len() < MAX_RECORDING && !is_private) {
+                push_line(recording, line.to_json(self.info.start).get());
+            }
+        });
+    }
+
+    /// Whether the story has reached a slide that no snapshot has shown. A dashboard can only return to those that it has seen.
+    pub fn has_new_slide(&self) -> bool {
+        self.fold.state.base.slide != self.shown_slide
+    }
+
+    /// The state now. `interval` is the real time since the last one.
+    pub fn snapshot(&mut self, interval: Duration) -> Arc<Snapshot> {
+        let now = *lock(&self.collector.now);
+        let passed = now.since(std::mem::replace(&mut self.shown, now));
+        let clock = &mut self.fold.state.base.clock;
+        clock.measured_percent = self.meter.add_at(clock.live_speed(), interval, passed);
+
+        let snapshot = self.own_snapshot();
+        self.shown_slide = snapshot.slide;
+        match &mut self.lesson {
+            Some(lesson) => lesson.present(snapshot),
+            None => snapshot,
+        }
+    }
+
+    /// The state of the current run, regardless of any lesson.
+    fn own_snapshot(&mut self) -> Arc<Snapshot> {
+        self.collect();
+        self.fold.state.snapshot(*lock(&self.collector.now))
+    }
+
+    pub fn command(&mut self, command: UserCommand) {
+        let Some(mut lesson) = self.lesson.take() else {
+            self.runner.handle_command(command.into());
+            return self.collect();
+        };
+
+        let command = lesson.localize(command);
+        let snapshot = self.own_snapshot();
+        if lesson.part() == Part::Answer {
+            // Both runs are over.
+        } else if LessonProgress::ends_run(&command, &snapshot) {
+            if let Some(next) = lesson.finish_run(snapshot, self.runner.is_play) {
+                *self = Self::start(next, None, Rc::clone(&self.save));
+            } else {
+                self.runner.set_pace(self.runner.pace.speed, true);
+            }
+        } else {
+            self.command(command);
+        }
+        self.lesson = Some(lesson);
+    }
+
+    pub const fn is_lesson(&self) -> bool {
+        self.lesson.is_some()
+    }
+
+    /// The preset of the current run.
+    pub const fn preset(&self) -> &Preset {
+        &self.preset
+    }
+
+    /// When the expectations are evaluated. The run goes on after that.
+    pub const fn duration(&self) -> Duration {
+        self.duration
+    }
+
+    /// What the user has changed so far, as entries of a timeline.
+    pub fn manual_changes(&self) -> Vec<TimelineEntry> {
+        self.runner.manual_changes()
+    }
+
+    /// The result, once the expectations have been evaluated.
+    pub fn outcome(&self) -> Option<&Outcome> {
+        self.runner.outcome()
+    }
+
+    /// Goes to a later moment as fast as possible, and pauses there.
+    pub fn skip_to(&mut self, moment: Duration) {
+        self.runner.skip_to(moment);
+    }
+
+    pub fn is_skipping(&self) -> bool {
+        self.runner.is_skipping()
+    }
+
+    /// Begins to record from the present state of the run.
+    pub fn record(&mut self) {
+        let mut recording = Vec::new();
+        push_line(&mut recording, self.info.to_json().get());
+        for line in self.fold.current() {
+            push_line(&mut recording, line.to_json(self.info.start).get());
+        }
+        self.recording = Some(recording);
+    }
+
+    /// Ends the recording, and returns it.
+    pub fn take_recording(&mut self) -> Vec<u8> {
+        self.recording.take().unwrap_or_default()
+    }
+}
+
+fn push_line(recording: &mut Vec<u8>, json: &str) {
+    recording.extend_from_slice(json.trim_end().as_bytes());
+    recording.push(b'\n');
+}

@@ -1,0 +1,45 @@
+//! Shows the two runs of a lesson and its answer on the dashboard.
+
+use super::display::{configured_options, start_dashboard, wait_for_threads};
+use super::{SNAPSHOT_INTERVAL, SnapshotSlot};
+use crate::error::CliError;
+use crate::shutdown::{Reason, Shutdown};
+use rumormill_node::util::lock;
+use rumormill_scenario::preset::lessons::LessonRuns;
+use rumormill_scenario::run::{LiveSimulation, SaveRun};
+use rumormill_scenario::save_preset;
+use rumormill_ui::ThemeName;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex, mpsc};
+use std::time::{Duration, Instant};
+
+/// Plays until the user quits.
+pub(crate) fn show(runs: LessonRuns, theme: Option<ThemeName>, shutdown: &Shutdown) -> Result<Reason, CliError> {
+    let save: SaveRun = Rc::new(|preset, changes| save_preset(preset, changes, &std::env::current_dir().unwrap_or_default()));
+    let mut simulation = LiveSimulation::start_lesson(runs, save);
+    let slot: SnapshotSlot = Arc::new(Mutex::new(simulation.snapshot(Duration::ZERO)));
+
+    let (sender, commands) = mpsc::channel();
+    // The lesson may have ended already.
+    let on_command = move |command| drop(sender.send(command));
+    let (guard, ended) = mpsc::channel();
+    start_dashboard(configured_options(theme)?, slot.clone(), shutdown.clone(), guard, on_command).map_err(CliError::thread)?;
+
+    let mut shown = Instant::now();
+    while !shutdown.is_triggered() {
+        let wait = simulation.turn().min(SNAPSHOT_INTERVAL);
+        // A dashboard that ends triggers the shutdown.
+        let command = commands.recv_timeout(wait).ok();
+        let has_command = command.is_some();
+        if let Some(command) = command {
+            simulation.command(command);
+        }
+
+        if has_command || simulation.has_new_slide() || shown.elapsed() >= SNAPSHOT_INTERVAL {
+            *lock(&slot) = simulation.snapshot(shown.elapsed());
+            shown = Instant::now();
+        }
+    }
+    wait_for_threads(&ended);
+    Ok(shutdown.reason().unwrap_or(Reason::Quit))
+}

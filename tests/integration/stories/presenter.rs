@@ -1,0 +1,177 @@
+//! A dashboard and its simulation, connected as they are in the program.
+
+use super::small_preset;
+use ratatui::buffer::{Buffer, Cell};
+use ratatui::layout::Rect;
+use ratatui::widgets::{Clear, Widget as _};
+use rumormill_scenario::Preset;
+use rumormill_scenario::preset::lessons::LessonRuns;
+use rumormill_scenario::run::{LiveSimulation, SaveRun};
+use rumormill_scenario::state::model::{Snapshot, UserCommand};
+use rumormill_ui::{App, Input, Key, KeyCode, Options};
+use std::rc::Rc;
+use std::time::Duration;
+
+pub(super) type Size = (u16, u16);
+
+pub(super) const PROJECTOR: Size = (80, 24);
+pub(super) const DESKTOP: Size = (130, 40);
+
+pub(super) struct Presenter {
+    run: LiveSimulation,
+    pub app: App,
+}
+
+fn no_saving() -> SaveRun {
+    Rc::new(|_, _| String::new())
+}
+
+impl Presenter {
+    /// Starts a run, and plays it up to its first note.
+    pub(super) fn of_demo(preset: &Preset) -> Self {
+        Self::with_options(preset, Options::default())
+    }
+
+    pub(super) fn with_options(preset: &Preset, options: Options) -> Self {
+        Self::new(LiveSimulation::start(preset.clone(), None, no_saving()), options)
+    }
+
+    pub(super) fn of_lesson(runs: LessonRuns) -> Self {
+        Self::new(LiveSimulation::start_lesson(runs, no_saving()), Options::default())
+    }
+
+    fn new(run: LiveSimulation, options: Options) -> Self {
+        let mut presenter = Self { run, app: App::new(options) };
+        presenter.refresh();
+        presenter.hurry();
+        presenter
+    }
+
+    fn refresh(&mut self) {
+        self.app.set_snapshot(self.run.snapshot(Duration::ZERO));
+    }
+
+    pub(super) fn command(&mut self, command: UserCommand) {
+        self.run.command(command);
+        self.refresh();
+    }
+
+    /// Injects a fault, written as in a preset.
+    pub(super) fn inject(&mut self, fault: &str) {
+        let nodes = self.shown().nodes.len();
+        let mut preset = small_preset(&format!("nodes.count = {nodes}\ntimeline = [{{ at = '1s', fault = {{ {fault} }} }}]"));
+        self.command(UserCommand::Inject(preset.timeline.remove(0).fault));
+    }
+
+    pub(super) fn press(&mut self, code: KeyCode) {
+        if let Some(command) = self.app.handle(&Input::Key(Key { code, control: false })) {
+            self.command(command);
+        }
+    }
+
+    pub(super) fn type_text(&mut self, text: &str) {
+        for character in text.chars() {
+            self.press(if character == '\n' { KeyCode::Enter } else { KeyCode::Char(character) });
+        }
+    }
+
+    /// Lets time pass on the screen only.
+    pub(super) fn talk(&mut self, time: Duration) {
+        self.run.turn();
+        self.refresh();
+        self.app.animate(time);
+        if let Some(command) = self.app.take_due_command() {
+            self.command(command);
+        }
+    }
+
+    /// Goes to the next note with PageDown.
+    pub(super) fn next(&mut self) {
+        self.press(KeyCode::PageDown);
+        self.hurry();
+    }
+
+    /// Skips ahead to the next note, unless the run waits at one.
+    pub(super) fn hurry(&mut self) {
+        while !self.app.waits_on_slide() {
+            // The first command may only ask the run to wait there.
+            for _ in 0..2 {
+                self.run.command(UserCommand::Slide(self.shown().slide + 1));
+            }
+            while !self.run.has_new_slide() {
+                self.run.turn();
+            }
+            self.refresh();
+        }
+    }
+
+    /// Goes on to the first note that contains these words.
+    pub(super) fn go_to(&mut self, words: &str) {
+        while !self.note().contains(words) {
+            assert!(!self.is_at_end(), "no note says {words:?}; the last is {:?}", self.note());
+            self.next();
+        }
+    }
+
+    pub(super) fn shown(&self) -> &Snapshot {
+        self.app.shown()
+    }
+
+    pub(super) fn note(&self) -> String {
+        self.shown().note().map_or("", |(_, note)| note).to_owned()
+    }
+
+    pub(super) fn is_off_script(&self) -> bool {
+        self.shown().stage.as_ref().is_some_and(|stage| stage.is_off_script)
+    }
+
+    pub(super) fn is_at_end(&self) -> bool {
+        if self.run.is_lesson() {
+            self.app.is_at_answer()
+        } else {
+            self.shown().stage.as_ref().is_some_and(|stage| stage.is_over())
+        }
+    }
+
+    /// The preset of the current run.
+    pub(super) const fn preset(&self) -> &Preset {
+        self.run.preset()
+    }
+
+    /// The words on the screen, including its large digits.
+    pub(super) fn screen(&mut self, size: Size) -> String {
+        let buffer = self.draw(size);
+        self.app.text(&buffer)
+    }
+
+    /// The same with the title and the note covered.
+    pub(super) fn picture(&mut self, size: Size) -> String {
+        let mut buffer = self.draw(size);
+        let is_note = |row: &String| row.trim().is_empty() || row.trim_start().starts_with('▌');
+        let covered = 1 + rows(&buffer).skip(1).take_while(is_note).count();
+        Clear.render(Rect { height: covered as u16, ..buffer.area }, &mut buffer);
+        self.app.text(&buffer)
+    }
+
+    /// Every symbol on the screen.
+    pub(super) fn drawing(&mut self, size: Size) -> String {
+        rows(&self.draw(size)).map(|row| format!("{}\n", row.trim_end())).collect()
+    }
+
+    /// Draws the screen once nothing moves on it any more.
+    fn draw(&mut self, (width, height): Size) -> Buffer {
+        const FRAME: Duration = Duration::from_millis(500);
+
+        let mut buffer = Buffer::empty(Rect::new(0, 0, width, height));
+        self.app.animate(Duration::ZERO);
+        while self.app.is_animated() {
+            self.app.animate(FRAME);
+        }
+        self.app.draw(buffer.area, &mut buffer);
+        buffer
+    }
+}
+
+fn rows(buffer: &Buffer) -> impl Iterator<Item = String> {
+    buffer.content.chunks(buffer.area.width.into()).map(|row| row.iter().map(Cell::symbol).collect())
+}

@@ -1,0 +1,199 @@
+//! Places the panels of a stage. Where not all of them have the room that they need, the main one stays and the others give way.
+
+use super::chain;
+use crate::canvas::layout::{self, Size};
+use ratatui::layout::Rect;
+use rumormill_scenario::preset::{PanelKind, Stage, StagePanel};
+
+const MAX_PANELS: usize = 3;
+/// With fewer columns, two panels beside each other and a third below them are too much to take in.
+const ROOM_FOR_THREE: u16 = 100;
+/// The percentage of a row that figures take beside another panel.
+const FIGURES_SHARE: u16 = 36;
+
+/// The room that a panel takes, with its frame.
+#[derive(Clone, Copy)]
+struct Need {
+    columns: u16,
+    rows: u16,
+    /// It has no use for more; `None` if it can use any number.
+    most_rows: Option<u16>,
+}
+
+#[derive(Clone, Copy)]
+struct Slot<'a> {
+    panel: &'a StagePanel,
+    need: Need,
+    is_main: bool,
+}
+
+impl Need {
+    /// The main panel needs enough to be understood on its own, and any other enough to be recognized.
+    fn of(kind: PanelKind, is_main: bool, stage: &Stage, size: Size) -> Self {
+        let inside = |columns, rows: u16, most_rows: Option<u16>| Self {
+            columns,
+            rows: rows + size.border_rows(),
+            most_rows: most_rows.map(|rows| rows + size.border_rows()),
+        };
+        match kind {
+            PanelKind::Network if is_main => inside(50, 12, None),
+            PanelKind::Network => inside(36, 8, None),
+            PanelKind::Curve if is_main => inside(48, 10, None),
+            PanelKind::Curve => inside(40, 7, None),
+            PanelKind::Figures => inside(30, 5, None),
+            PanelKind::Mempool => inside(50, 8, None),
+            PanelKind::Peers => inside(56, 6, None),
+            PanelKind::Block => inside(56, 8, None),
+            PanelKind::Streams => inside(56, 7, None),
+            PanelKind::Download => inside(56, 6, Some(7)),
+            PanelKind::Chain => {
+                let rows = chain::rows(stage);
+                inside(56, *rows.start(), Some(*rows.end()))
+            }
+            _ => inside(56, 15, None),
+        }
+    }
+}
+
+impl Slot<'_> {
+    /// Whether it tells its story from left to right, and so never shares its row with just one other panel.
+    fn is_wide(&self) -> bool {
+        use PanelKind::{Chain, Conversation, Download, Punch, Streams, Tamper};
+        matches!(self.panel.kind(), Chain | Download | Conversation | Punch | Streams | Tamper)
+    }
+}
+
+pub(super) fn arrange(stage: &Stage, area: Rect, size: Size) -> Vec<(&StagePanel, Rect)> {
+    let panels = &stage.panels[..stage.panels.len().min(MAX_PANELS)];
+    let named = panels.iter().rposition(|panel| Some(panel.kind()) == stage.main_panel);
+    let main = named.unwrap_or(panels.len().saturating_sub(1));
+
+    let mut slots = Vec::new();
+    for (position, panel) in panels.iter().enumerate() {
+        let is_main = position == main;
+        slots.push(Slot { panel, need: Need::of(panel.kind(), is_main, stage, size), is_main });
+    }
+
+    while let Some(first_other) = slots.iter().position(|slot| !slot.is_main) {
+        if let Some(areas) = shapes(&slots, area.width).iter().find_map(|rows| place(rows, area)) {
+            return areas;
+        }
+        slots.remove(first_other);
+    }
+    slots.into_iter().map(|slot| (slot.panel, area)).collect()
+}
+
+/// The ways to put panels into rows, the best first.
+fn shapes<'s, 'a>(slots: &'s [Slot<'a>], width: u16) -> Vec<Vec<&'s [Slot<'a>]>> {
+    let stacked = slots.chunks(1).collect();
+    match slots {
+        [left, right] if !left.is_wide() && !right.is_wide() => vec![vec![slots], stacked],
+        [_, _, _] if width >= ROOM_FOR_THREE => vec![slots.chunks(2).collect(), stacked],
+        _ => vec![stacked],
+    }
+}
+
+/// `None` if any panel would get less than it needs.
+fn place<'a>(rows: &[&[Slot<'a>]], area: Rect) -> Option<Vec<(&'a StagePanel, Rect)>> {
+    let mut areas = Vec::new();
+    let mut rest = area;
+    for (slots, height) in rows.iter().zip(heights(rows, area.height)?) {
+        let row;
+        (row, rest) = layout::top(rest, height);
+        match slots {
+            [left, right] => {
+                let (first, second) = layout::left(row, left_width(left, right, row.width)?);
+                areas.extend([(left.panel, first), (right.panel, second)]);
+            }
+            _ => areas.extend(slots.iter().map(|slot| (slot.panel, row))),
+        }
+    }
+    Some(areas)
+}
+
+fn left_width(left: &Slot<'_>, right: &Slot<'_>, width: u16) -> Option<u16> {
+    let percent = match (left.panel.kind(), right.panel.kind()) {
+        (PanelKind::Figures, PanelKind::Figures) => 50,
+        (PanelKind::Figures, _) => FIGURES_SHARE,
+        (_, PanelKind::Figures) => 100 - FIGURES_SHARE,
+        _ => 50,
+    };
+    let most = width.checked_sub(right.need.columns).filter(|most| *most >= left.need.columns)?;
+    Some(layout::share(width, percent).clamp(left.need.columns, most))
+}
+
+/// Each row gets what it needs, and the rest is dealt out evenly to those that can use it.
+fn heights(rows: &[&[Slot<'_>]], height: u16) -> Option<Vec<u16>> {
+    let least = |slots: &&[Slot<'_>]| slots.iter().map(|slot| slot.need.rows).max().unwrap_or(0);
+    let most = |slots: &[Slot<'_>]| slots.iter().map(|slot| slot.need.most_rows.unwrap_or(u16::MAX)).max().unwrap_or(0);
+    let mut heights: Vec<u16> = rows.iter().map(least).collect();
+
+    for _ in 0..height.checked_sub(heights.iter().sum())? {
+        let growing = heights.iter_mut().zip(rows).filter(|(height, slots)| **height < most(slots));
+        match growing.min_by_key(|(height, _)| **height) {
+            Some((lowest, _)) => *lowest += 1,
+            None => break,
+        }
+    }
+    Some(heights)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use PanelKind::{Chain, Curve, Figures, Network};
+    use rumormill_scenario::preset::StageFigure;
+
+    const PROJECTOR: Rect = Rect::new(0, 4, 80, 18);
+    const LARGE: Rect = Rect::new(0, 7, 130, 31);
+    const PHONE: Rect = Rect::new(0, 1, 60, 36);
+
+    fn arranged(panels: &[PanelKind], main_panel: Option<PanelKind>, area: Rect) -> Vec<(PanelKind, Rect)> {
+        let panel = |kind: &PanelKind| match kind {
+            Network => StagePanel::Network,
+            Figures => StagePanel::Figures { title: None, show: vec![StageFigure::Stale] },
+            Curve => StagePanel::Curve { figure: StageFigure::Stale, beside: None },
+            _ => StagePanel::Chain,
+        };
+        let mut stage = Stage::default();
+        stage.panels = panels.iter().map(panel).collect();
+        stage.main_panel = main_panel;
+
+        let size = if area == LARGE { Size::Full } else { Size::Compact };
+        arrange(&stage, area, size).into_iter().map(|(panel, area)| (panel.kind(), area)).collect()
+    }
+
+    fn kinds(panels: &[PanelKind], main_panel: Option<PanelKind>, area: Rect) -> Vec<PanelKind> {
+        arranged(panels, main_panel, area).into_iter().map(|(kind, _)| kind).collect()
+    }
+
+    #[test]
+    fn other_panels_give_way_to_the_main_one() {
+        let all = [Network, Figures, Chain];
+        assert_eq!(kinds(&all, None, LARGE), all);
+        assert_eq!(kinds(&all, None, PHONE), all);
+        assert_eq!(kinds(&all, None, PROJECTOR), [Figures, Chain]);
+        assert_eq!(kinds(&all, Some(Network), PROJECTOR), [Network]);
+        assert_eq!(kinds(&all, Some(Curve), PROJECTOR), [Figures, Chain], "a panel that isn't there can't be the main one");
+        assert_eq!(kinds(&all, Some(Figures), Rect::new(0, 0, 60, 3)), [Figures]);
+    }
+
+    #[test]
+    fn last_panel_has_the_whole_width_and_no_more_rows_than_it_can_use() {
+        let areas: Vec<_> = arranged(&[Network, Figures, Chain], None, LARGE).into_iter().map(|(_, area)| area).collect();
+        assert_eq!(areas, [Rect::new(0, 7, 83, 19), Rect::new(83, 7, 47, 19), Rect::new(0, 26, 130, 12)]);
+    }
+
+    #[test]
+    fn panels_never_overlap_or_leave_their_area() {
+        for (width, height) in (0..140).step_by(7).flat_map(|width| (0..45).map(move |height| (width, height))) {
+            let area = Rect::new(2, 3, width, height);
+            let areas = arranged(&[Curve, Figures, Chain], Some(Curve), area);
+            assert!(areas.iter().any(|(kind, _)| *kind == Curve));
+            for (position, (_, own)) in areas.iter().enumerate() {
+                assert!(own.right() <= area.right() && own.bottom() <= area.bottom(), "{areas:?}");
+                assert!(areas[..position].iter().all(|(_, other)| !other.intersects(*own)), "{areas:?}");
+            }
+        }
+    }
+}

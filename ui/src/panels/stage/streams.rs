@@ -1,0 +1,115 @@
+//! The recent blocks of the main chain along a time axis, in a row for each stream. A block with more work is larger.
+
+use super::{bars, frame};
+use crate::canvas::layout;
+use crate::state::RenderContext;
+use ratatui::layout::Rect;
+use rumormill_scenario::preset::Stage;
+use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
+use rumormill_scenario::values::{format, format_duration};
+use std::cmp::Reverse;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+/// Columns of the text beside a row.
+const LABEL: u16 = 24;
+/// The rows of a stream: two for its text, and up to two more for larger blocks and a gap.
+const LANE_ROWS: RangeInclusive<u16> = 2..=5;
+/// The columns by which a block is wider than those of the next faster stream.
+const GROWTH: u16 = 2;
+
+struct Lanes {
+    labels: Rect,
+    tracks: Rect,
+    axis: Rect,
+    count: u16,
+    rows: u16,
+    time: RangeInclusive<Duration>,
+}
+
+impl Lanes {
+    fn new(area: Rect, count: u16, time: RangeInclusive<Duration>) -> Self {
+        let rows = (area.height.saturating_sub(1) / count.max(1)).clamp(*LANE_ROWS.start(), *LANE_ROWS.end());
+        let (all, below) = layout::top(area, rows * count);
+        let (labels, tracks) = layout::left(all, LABEL);
+        Self { labels, tracks, axis: layout::left(layout::row(below, 0), LABEL).1, count, rows, time }
+    }
+
+    /// The part of an area that belongs to the stream with this rank, the slowest first.
+    fn lane(&self, area: Rect, rank: u16) -> Rect {
+        let gap = u16::from(self.rows > *LANE_ROWS.start());
+        layout::top(layout::top(area, rank * self.rows).1, self.rows - gap).0
+    }
+
+    /// The cells of a block.
+    fn block(&self, rank: u16, at: Duration) -> Rect {
+        let lane = self.lane(self.tracks, rank);
+        let faster_streams = self.count - 1 - rank;
+        let columns = 1 + GROWTH * faster_streams;
+        let rows = if faster_streams == 0 { 1 } else { lane.height };
+
+        let length = self.time.end().saturating_sub(*self.time.start()).max(Duration::from_millis(1));
+        let share = at.saturating_sub(*self.time.start()).div_duration_f64(length).min(1.0);
+        let x = lane.x + (share * f64::from(lane.width.saturating_sub(columns))).round() as u16;
+        Rect::new(x, lane.y, columns, rows).intersection(lane)
+    }
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
+    let theme = ctx.theme;
+    let blocks: Vec<&ChainBlock> = ctx.snapshot.chain.iter().filter(|block| block.place != BlockPlace::Stale).collect();
+    let inside = frame(ctx, area, "Recent blocks, by stream", "");
+    if stage.streams.is_empty() {
+        return ctx.placeholder(inside, "this chain has only one stream");
+    }
+
+    let now = ctx.snapshot.clock.elapsed;
+    let start = blocks.iter().map(|block| block.at).min().unwrap_or_default();
+    let lanes = Lanes::new(inside, stage.streams.len() as u16, start..=now);
+    let mut streams: Vec<(u8, Duration)> = (0..).zip(stage.streams.iter().copied()).collect();
+    streams.sort_by_key(|(_, block_time)| Reverse(*block_time));
+
+    for (rank, (stream, block_time)) in (0..).zip(streams) {
+        let (name, style) = bars::stream(ctx, stage, stream);
+        let own: Vec<_> = blocks.iter().filter(|block| block.stream == stream).collect();
+
+        let label = lanes.lane(lanes.labels, rank);
+        let work =
+            own.last().map_or_else(|| "none lately".to_owned(), |block| format!("work {} each", format::exact(block.difficulty)));
+        ctx.line(label).put(name, style.bold()).put(&format!(": every {}", format_duration(block_time)), theme.text);
+        ctx.line(layout::row(label, 1)).put(&work, theme.label);
+
+        for block in own {
+            let cells = lanes.block(rank, block.at);
+            // A gap keeps neighbors apart.
+            let fill = if cells.width == 1 {
+                ctx.glyphs.set.choose("▌", "|").to_owned()
+            } else {
+                ctx.glyphs.set.choose("█", "#").repeat(cells.width.into())
+            };
+            for row in cells.rows() {
+                ctx.line(row).put(&fill, style);
+            }
+        }
+    }
+
+    let end = format::minutes(now);
+    ctx.line(lanes.axis).put(&format::minutes(start), theme.label).end_at(end.len()).put(&end, theme.label);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn slower_blocks_are_larger_and_all_share_one_time_axis() {
+        let [start, end] = [10, 20].map(Duration::from_secs);
+        let lanes = Lanes::new(Rect::new(0, 0, 74, 13), 3, start..=end);
+        assert_eq!(
+            [0, 1, 2].map(|rank| lanes.block(rank, start)),
+            [Rect::new(24, 0, 5, 3), Rect::new(24, 4, 3, 3), Rect::new(24, 8, 1, 1)]
+        );
+        assert_eq!([0, 1, 2].map(|rank| lanes.block(rank, end).right()), [74; 3]);
+        assert_eq!(lanes.axis.y, 12);
+    }
+}

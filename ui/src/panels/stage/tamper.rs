@@ -1,0 +1,248 @@
+//! A copy of blocks as cards that show what a change has broken, and below them the search for a new nonce.
+
+use crate::canvas::layout;
+use crate::canvas::line_writer::{width, wrap};
+use crate::keys::Action;
+use crate::panels::block_details::put_hash;
+use crate::panels::cards::draw_outline;
+use crate::state::chain_copy::{ChainCopy, Flaw, LISTED_TRIES, Search};
+use crate::state::{Hit, RenderContext};
+use ratatui::layout::{Constraint, Layout, Margin, Rect};
+use rumormill_node::chain::{BlockId, Header};
+use rumormill_scenario::values::format;
+
+/// The columns between two cards.
+const LINK: u16 = 1;
+/// The rows inside a card, without and with gaps between their groups. A payment and a verdict may take two rows each.
+const TIGHT_ROWS: u16 = 9;
+const ROOMY_ROWS: u16 = 12;
+/// The rows below the cards: a frame, the latest tries, and an explanation.
+const LOG_ROWS: u16 = 2 + LISTED_TRIES as u16 + 2;
+/// Columns of the labels in a card, and of the shorter ones in a narrow card.
+const LABEL: usize = 12;
+const SHORT_LABEL: usize = 7;
+/// The digits of a hash that a card shows.
+const MIN_DIGITS: usize = 8;
+const MAX_DIGITS: usize = 16;
+
+#[derive(Debug)]
+struct Table {
+    cards: Vec<Rect>,
+    log: Rect,
+    /// The rows between the groups of a card.
+    gap: u16,
+    label: usize,
+    digits: usize,
+}
+
+impl Table {
+    fn new(area: Rect, count: usize) -> Self {
+        let is_roomy = area.height >= ROOMY_ROWS + 2 + LOG_ROWS;
+        let (row, below) = layout::top(area, 2 + if is_roomy { ROOMY_ROWS } else { TIGHT_ROWS });
+        let cards = Layout::horizontal(vec![Constraint::Fill(1); count]).spacing(LINK).split(row).to_vec();
+
+        let columns = cards.iter().map(|card| usize::from(inside(*card).width)).min().unwrap_or(0);
+        let label = if columns >= LABEL + MIN_DIGITS { LABEL } else { SHORT_LABEL };
+        let digits = columns.saturating_sub(label).min(MAX_DIGITS);
+        Self { cards, log: layout::top(below, LOG_ROWS + 1).0, gap: is_roomy.into(), label, digits }
+    }
+}
+
+fn inside(card: Rect) -> Rect {
+    card.inner(Margin::new(2, 1))
+}
+
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
+    let Some(copy) = ctx.ui.shown_copy() else {
+        let inside = ctx.frame(area, "A copy of the chain", "");
+        return ctx.placeholder(inside, "it takes three blocks with proof of work");
+    };
+
+    let table = Table::new(area, copy.blocks.len());
+    for position in 0..copy.blocks.len() {
+        draw_card(ctx, &table, copy, position);
+    }
+    draw_log(ctx, &table, copy);
+}
+
+fn draw_card(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy, position: usize) {
+    let theme = ctx.theme;
+    let card = table.cards[position];
+    let header = copy.blocks[position].header;
+    let flaw = copy.flaw(position);
+    let style = match flaw {
+        None => theme.ok,
+        Some(Flaw::Ancestor) => theme.warn,
+        Some(_) => theme.bad,
+    };
+
+    draw_outline(ctx, card, style.not_bold(), false);
+    ctx.hit(card, Hit::Row(position));
+    let is_selected = position == copy.selected;
+    let pointer = if is_selected { format!("{} ", ctx.glyphs.play) } else { String::new() };
+    let title = format!(" {pointer}block {} ", format::exact(header.height));
+    ctx.line(layout::inset(card)).put(&title, if is_selected { theme.tab } else { style.bold() });
+
+    let (parent, rest) = layout::top(inside(card), 1 + table.gap);
+    let (body, rest) = layout::top(rest, 3 + table.gap);
+    let (work, verdict) = layout::top(rest, 3 + table.gap);
+
+    draw_hash(ctx, parent, table, "parent", &header.parent, copy.has_parent(position));
+    if position > 0 {
+        let link = Rect::new(card.x.saturating_sub(LINK), parent.y, LINK, parent.height.min(1));
+        let intact = ctx.glyphs.set.choose("◀", "<");
+        let (symbol, style) = if copy.has_parent(position) { (intact, theme.ok) } else { (ctx.glyphs.down, theme.bad) };
+        ctx.line(link).put(symbol, style);
+    }
+
+    draw_body(ctx, body, table, copy, position);
+    ctx.line(work).left(table.label, "nonce", theme.label).put(&format::exact(header.seal.number()), theme.text);
+    draw_hash(ctx, layout::row(work, 1), table, "hash", &header.id(), copy.has_work(position));
+    let target = Header::target(header.difficulty).to_string();
+    ctx.line(layout::row(work, 2)).left(table.label, "target", theme.label).put(&target[..table.digits], theme.label);
+
+    let symbol = if flaw.is_none() { ctx.glyphs.set.choose("✓", "+") } else { ctx.glyphs.down };
+    let text = format!("{symbol} {}", describe(flaw, &header));
+    for (row, line) in verdict.rows().zip(wrap(&text, verdict.width.into())) {
+        ctx.line(row).put(line, style.bold());
+    }
+}
+
+fn describe(flaw: Option<Flaw>, header: &Header) -> String {
+    match flaw {
+        None => "valid".to_owned(),
+        Some(Flaw::Work) => "the hash is above the target".to_owned(),
+        Some(Flaw::Parent) => format!("its parent is no longer block {}", format::exact(header.height.saturating_sub(1))),
+        Some(Flaw::Signature) => "the signature doesn't match".to_owned(),
+        Some(Flaw::Ancestor) => "it builds on an invalid block".to_owned(),
+    }
+}
+
+fn draw_hash(ctx: &mut RenderContext<'_>, row: Rect, table: &Table, label: &str, hash: &BlockId, is_sound: bool) {
+    let theme = ctx.theme;
+    let digits = &hash.to_string()[..table.digits];
+    let mut writer = ctx.line(row);
+    writer.left(table.label, label, theme.label);
+    if is_sound {
+        put_hash(&mut writer, theme, digits, table.digits);
+    } else {
+        writer.put(digits, theme.bad.bold());
+    }
+}
+
+/// The first payment and the Merkle root. Both stand out once they are changed.
+fn draw_body(ctx: &mut RenderContext<'_>, area: Rect, table: &Table, copy: &ChainCopy, position: usize) {
+    let theme = ctx.theme;
+    let block = &copy.blocks[position];
+    let style = if block.header.tx_root == copy.original(position).header.tx_root { theme.text } else { theme.warn.bold() };
+
+    if let Some(payment) = block.transactions.first() {
+        let [from, to] = [payment.transfer.from, payment.transfer.to].map(|account| ctx.snapshot.account_name(&account));
+        let parties = format!("{from} {} {to}", ctx.glyphs.arrow);
+        let label = if usize::from(area.width) >= table.label + width(&parties) { "payment" } else { "" };
+        ctx.line(area).left(if label.is_empty() { 0 } else { table.label }, label, theme.label).put(&parties, theme.text);
+
+        let amount = format::coins(payment.transfer.amount);
+        let more = block.transactions.len() as u64 - 1;
+        let amount_style = if copy.is_editing && position == copy.selected { style.patch(theme.cursor) } else { style };
+        let mut writer = ctx.line(layout::row(area, 1));
+        writer.left(table.label, "amount", theme.label).put(&amount, amount_style);
+        if more > 0 {
+            writer.put(&format!(" +{} more", format::exact(more)), theme.label);
+        }
+    } else {
+        ctx.line(area).put("no payment", theme.label);
+    }
+
+    let label = if table.label == LABEL { "Merkle root" } else { "root" };
+    let root = block.header.tx_root.to_string();
+    ctx.line(layout::row(area, 2)).left(table.label, label, theme.label).put(&root[..table.digits], style);
+}
+
+fn draw_log(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy) {
+    let theme = ctx.theme;
+    let mut rest = match &copy.search {
+        Some(search) => draw_search(ctx, table, copy, search),
+        None => layout::inset(ctx.frame(table.log, "A copy of the chain", "")),
+    };
+
+    let advice = advice(ctx, copy);
+    let warning = signature_warning(ctx, copy);
+    // While the tries take most of the room, the warning matters most.
+    let texts = [(warning, theme.warn), (advice, theme.text)];
+    for (text, style) in texts.iter().filter_map(|(text, style)| Some((text.as_ref()?, style))) {
+        for line in wrap(text, rest.width.into()) {
+            ctx.line(rest).put(line, *style);
+            rest = layout::top(rest, 1).1;
+        }
+    }
+}
+
+/// Returns the area below the tries.
+fn draw_search(ctx: &mut RenderContext<'_>, table: &Table, copy: &ChainCopy, search: &Search) -> Rect {
+    let theme = ctx.theme;
+    let header = copy.blocks[search.block].header;
+    let title = format!("Mining block {} again", format::exact(header.height));
+    let note =
+        format!("{}; it takes {} on average", format::plural(search.tries, "try", "tries"), format::exact(header.difficulty));
+    let (tries, below) = layout::top(layout::inset(ctx.frame(table.log, &title, &note)), LISTED_TRIES as u16);
+
+    for (row, (nonce, hash)) in tries.rows().zip(&search.latest) {
+        let (verdict, style) =
+            if header.has_work(hash) { ("below the target", theme.ok.bold()) } else { ("too high", theme.label) };
+        let mut writer = ctx.line(row);
+        writer.put("nonce ", theme.label).left(MIN_DIGITS, &format::exact(*nonce), theme.text).put("hash ", theme.label);
+        put_hash(&mut writer, theme, &hash.to_string()[..MAX_DIGITS], MAX_DIGITS);
+        writer.skip(2).put(verdict, style);
+    }
+    below
+}
+
+/// What no amount of mining repairs.
+fn signature_warning(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String> {
+    let position = (0..copy.blocks.len()).find(|position| !copy.has_signature(*position))?;
+    let block = &copy.blocks[position];
+    let payer = ctx.snapshot.account_name(&block.transactions.first()?.transfer.from);
+    let height = format::exact(block.header.height);
+    Some(format!("Even with new hashes, nodes would reject block {height}: {payer}'s signature no longer matches the payment."))
+}
+
+/// What to try next.
+fn advice(ctx: &RenderContext<'_>, copy: &ChainCopy) -> Option<String> {
+    if copy.is_mining() || copy.is_editing {
+        return None;
+    }
+
+    let positions = 0..copy.blocks.len();
+    let height = |position: usize| format::exact(copy.blocks[position].header.height);
+    if positions.clone().all(|position| copy.flaw(position).is_none()) {
+        return Some(format!(
+            "Press {} to change the payment in block {}.",
+            ctx.key_label(Action::EditPayment)?,
+            height(copy.selected)
+        ));
+    }
+
+    let broken = positions.into_iter().find(|position| !copy.has_work(*position) || !copy.has_parent(*position))?;
+    let mine = ctx.key_label(Action::Remine)?;
+    Some(if broken == copy.selected {
+        format!("Press {mine} to mine block {} again.", height(broken))
+    } else {
+        format!("Select block {}, and press {mine} to mine it again.", height(broken))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cards_and_log_fit_on_a_projector_and_a_phone() {
+        let projector = Table::new(Rect::new(0, 4, 80, 18), 3);
+        assert_eq!((projector.label, projector.gap, projector.log.height), (LABEL, 0, LOG_ROWS));
+
+        let phone = Table::new(Rect::new(0, 1, 60, 34), 3);
+        assert_eq!((phone.label, phone.gap), (SHORT_LABEL, 1));
+        assert!(projector.digits >= MIN_DIGITS && phone.digits >= MIN_DIGITS);
+    }
+}
