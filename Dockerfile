@@ -1,17 +1,24 @@
-# An image with nothing but the program. Build the binaries first:
+# An image with the program, its browser page and their licenses. Build those first:
 #
 #     scripts/dist && docker build --tag rumormill:0.1.3 .
 #
-# Sweeps with a protocol in Python need its interpreter too:
+# Add `--platform linux/arm64` for another processor. Sweeps with a protocol in Python need its interpreter too:
 #
 #     docker build --tag rumormill:0.1.3-python --build-arg BASE=python:3.13-slim .
 ARG BASE=scratch
-FROM ${BASE}
-ARG PROCESSOR=x86_64
-COPY dist/rumormill-linux-${PROCESSOR} /rumormill
+# One value chooses both the binary and the image's label, so the two can't differ. x86_64 and aarch64 work too.
+ARG PROCESSOR=${TARGETARCH:-amd64}
+FROM --platform=linux/${PROCESSOR} ${BASE}
+ARG PROCESSOR
+COPY dist/image/rumormill-${PROCESSOR} /rumormill
+COPY dist/web /web
+COPY dist/licenses /licenses
 COPY --chown=65532:65532 dist/data /data
+COPY --chown=65532:65532 dist/data /tmp
 USER 65532:65532
-# The user has no home directory.
-ENV RUMORMILL_DATA_DIR=/data
+WORKDIR /data
+# Wallets and the list of running nodes are kept in the home directory. Loopback can't be reached from outside a container, so the
+# peer port is open on all addresses. RPC keeps its default.
+ENV HOME=/data RUMORMILL_DATA_DIR=/data RUMORMILL_LISTEN=::
 EXPOSE 8080 9080
 ENTRYPOINT ["/rumormill"]

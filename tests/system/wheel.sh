@@ -8,7 +8,8 @@ web=${WEB:-$work/web}
 [ -e "$web/index.html" ] || "$root/scripts/web" "$web" || skip "the page cannot be built"
 
 wheel=$("$root/scripts/wheel" "$(program)" "$web" "$work")
-python3 -m venv "$work/venv" 2>/dev/null || { install_packages python3-venv && python3 -m venv "$work/venv"; }
+python_packages twine==6.2.0
+"$work/venv/bin/twine" check --strict "$wheel" || fail "twine finds a mistake in the wheel"
 "$work/venv/bin/pip" install --quiet --disable-pip-version-check --no-index "$wheel" || fail "pip does not install the wheel"
 PATH=$work/venv/bin:$PATH
 
