@@ -162,7 +162,11 @@ open_file(f"{work}/long.jsonl.gz")
 wait(lambda: "more than 256 MiB" in text("problem"), "a long recording is not refused at its limit")
 
 open_file(f"{work}/run.jsonl")
-wait(lambda: re.search("replay|recording", text("text"), re.I), "the recording does not open")
+wait(lambda: "[] seek" in text("text"), "the recording does not open")
+wait(is_waiting, "the replay does not wait at its first step")
+next_step()
+point("previous")
+wait(lambda: text("note") == first, "Back does not work in a replay")
 point("time")
 wait(lambda: text("moment") >= "0:05", "the slider does not work in a replay")
 picture("replay")
@@ -190,9 +194,9 @@ while "rewrite history" not in text("note"):
     next_step()
 run("window.prompt = () => '900'")
 point("edit")
-wait(lambda: "900.00" in text("text") and "above the target" in text("text"), "an edited block is still valid")
+wait(lambda: "900.00" in text("text") and "hash is above" in text("text"), "an edited block is still valid")
 point("remine")
-wait(lambda: "signature" in text("text") and "above the target" not in text("text"), "the block is not mined again")
+wait(lambda: "below the target" in text("text") and "hash is above" not in text("text"), "the block is not mined again")
 picture("tamper")
 
 open_page("#lesson-6")
@@ -214,7 +218,7 @@ wait(lambda: "(before)" in text("text") and is_waiting(), "the lesson does not s
 
 # A link with a moment is about the second run.
 open_page("#lesson-6&set=timeline.fault.for=100s&at=0:01")
-wait(lambda: 140 < int(run("return document.getElementById('time').max")) < 180, "the slider does not end with the story")
+wait(lambda: 140 < int(run("return document.getElementById('time').max") or 0) < 180, "the slider does not end with the story")
 point("time")
 wait(lambda: text("play") == "Play" and "1:09" < text("moment") < "1:31", "the slider does not lead to its moment")
 wait(lambda: "partition n0..n5" in text("text"), "the setting to try has no effect")

@@ -4,7 +4,7 @@ import { copyText } from "./clipboard.js";
 import { element, setText } from "./elements.js";
 import { LessonPanel } from "./lesson.js";
 import { formatLink, parseLink } from "./links.js";
-import { Player, formatExactMoment } from "./player.js";
+import { Player, formatExactMoment, shownSeconds } from "./player.js";
 import { readRecording, recordingHeader } from "./recording_file.js";
 import { Screen } from "./screen.js";
 
@@ -176,7 +176,8 @@ const handlers = {
   news: (news) => news && show("news", news),
   status: (status) => {
     player.show(status);
-    if (!preparing) lessonPanel.follow(status.slide);
+    // On a phone, the written answer would push the comparison off the screen.
+    if (!preparing) lessonPanel.follow({ ...status.slide, isAnswer: status.slide.isAnswer && !phone.matches });
     showActions(status.actions);
     if (status.account) accountPanel.show(status.account);
   },
@@ -226,7 +227,9 @@ function open() {
 // The part after # that leads others to what the dashboard shows.
 async function link() {
   if (running.port) return `#join=${running.port}`;
-  const { seconds, text, isLesson } = await describe();
+  const status = await describe();
+  const { text, isLesson } = status;
+  const seconds = text ? status.seconds : shownSeconds(status);
   if (isLesson) return formatLink(running);
   if (running.origin) return formatLink({ ...running.origin, at: formatExactMoment(seconds) });
   // The moment must not be before the latest manual fault, whose time a preset rounds to a tenth of a second.

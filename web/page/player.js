@@ -44,6 +44,14 @@ export function formatExactMoment(seconds) {
   return `${formatMoment(Number(whole))}.${fraction}`.replace(/\.?0*$/, "");
 }
 
+/**
+ * The moment on the screen, which is earlier than that of the run after going back.
+ * @param {Pick<Status, "seconds" | "slide">} status
+ */
+export function shownSeconds({ seconds, slide }) {
+  return slide.isWaiting ? (slide.seconds ?? seconds) : seconds;
+}
+
 /** How near to a step the slider has to be released to go exactly there, as a share of its length. */
 const SNAP = 0.012;
 
@@ -111,9 +119,10 @@ export class Player {
     const end = 1.1 * (this.story.at(-1) ?? 0);
     slider.max = String(Math.ceil(seconds < end ? end : Math.max(length ?? 0, seconds)));
     this.mark(this.story.length > 0 ? this.story : steps, Number(slider.max));
-    slider.value = String(Math.floor(seconds));
-    slider.setAttribute("aria-valuetext", formatMoment(seconds));
-    setText("moment", formatMoment(seconds));
+    const shown = shownSeconds({ seconds, slide });
+    slider.value = String(Math.floor(shown));
+    slider.setAttribute("aria-valuetext", formatMoment(shown));
+    setText("moment", formatMoment(shown));
   }
 
   /** @param {Slide} slide */

@@ -182,10 +182,11 @@ impl Lesson {
 
         let first: Vec<_> = self.first_changes.map(|changes| changes.replace('\r', "")).into_iter().collect();
         let conclusion = self.conclusion.filter(|_| tried.is_empty());
+        let after = preset(&self.watched(), &second)?;
         Ok(LessonRuns {
             before: preset(&self.arguments(self.run_commands().next()), &first)?,
-            after: preset(&self.watched(), &second)?,
-            change,
+            change: if change.is_empty() { format!("seed={}", after.seed) } else { change },
+            after,
             conclusion: conclusion.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" ")),
         })
     }

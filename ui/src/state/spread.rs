@@ -25,6 +25,13 @@ pub(crate) struct Spread {
 impl Spread {
     /// Lets time pass on the screen. Shows the newest block next, and skips those that are older. Returns whether the picture changes.
     pub(crate) fn advance(&mut self, snapshot: &Snapshot, by: Duration) -> bool {
+        // A slide is about its own moment, so it doesn't wait for an older block to finish.
+        if snapshot.waits_for_reader()
+            && let Some(newest) = snapshot.relays.iter().find(has_spread)
+        {
+            self.block.take_if(|block| block.key != newest.key);
+        }
+
         if let Some(block) = &mut self.block {
             self.shown += by;
             // It may still be spreading.

@@ -1,7 +1,7 @@
 //! Decides what is wrong with a connected peer.
 
 use super::{Node, Peer, ReputationCause, ReputationTerm, Snapshot};
-use crate::state::limits::{LAG_BLOCKS, PEER_LAG_GRACE};
+use crate::state::limits::{LAG_BLOCKS, PEER_LAG_GRACE, RATE_SECONDS};
 use std::time::Duration;
 
 /// Reputation from which on a peer has made more than a small mistake.
@@ -9,6 +9,8 @@ const POOR_REPUTATION: f64 = -4.0;
 /// A flood has at least this many messages per second, and this many times as many as a usual peer sends.
 const FLOOD_RATE: u64 = 200;
 const FLOOD_FACTOR: u64 = 10;
+/// Rates are averages that lag by a second, so they show a download for this long after its end.
+const DOWNLOAD_ECHO: Duration = Duration::from_secs(RATE_SECONDS as u64 + 1);
 /// Other peers that it takes to tell what is usual.
 const MIN_OTHERS: usize = 2;
 
@@ -47,13 +49,20 @@ impl Snapshot {
             Some(PeerTrouble::Silent(self.clock.elapsed.saturating_sub(since)))
         } else if peer.reputation <= POOR_REPUTATION {
             Some(PeerTrouble::Penalized)
-        } else if is_flooding(node, peer) {
+        } else if is_flooding(node, peer) && !self.counts_download(node, peer) {
             Some(PeerTrouble::Flooding(peer.message_rate))
         } else if peer.obstacle.is_some() || peer.clock_offset.is_some() {
             Some(PeerTrouble::Incompatible)
         } else {
             self.blocks_behind(node, peer).map(PeerTrouble::Behind)
         }
+    }
+
+    /// Whether the rates of a link still include a download that one of its ends has just finished.
+    fn counts_download(&self, node: &Node, peer: &Peer) -> bool {
+        let ends = [Some(node), peer.node.and_then(|index| self.node(index))];
+        let is_recent = |since| self.clock.elapsed.saturating_sub(since) <= DOWNLOAD_ECHO;
+        ends.into_iter().flatten().any(|end| end.sync.downloaded >= FLOOD_RATE && is_recent(end.sync.since))
     }
 
     /// A peer is behind only if it lacks a block that it has had the time to fetch and to report.
@@ -86,7 +95,7 @@ fn is_flooding(node: &Node, peer: &Peer) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::model::{BlockLine, Clock};
+    use crate::state::model::{BlockLine, Clock, Sync};
 
     /// The trouble of the first peer of a node that has had block 9 since second 10, and block 10 since second 19.
     fn trouble(first: Peer, other_rates: &[u64], now: Duration) -> Option<PeerTrouble> {
@@ -122,6 +131,19 @@ mod tests {
         assert!(!is_flood(FLOOD_RATE, 10, &[0, 21]));
         assert!(!is_flood(FLOOD_RATE, 10, &[0]));
         assert!(!is_flood(FLOOD_RATE, 500, &[0, 0]), "the node downloads from it");
+    }
+
+    #[test]
+    fn download_that_has_just_ended_is_no_flood() {
+        let peer = |connection, message_rate| Peer { connection, message_rate, is_ready: true, node: Some(1), ..Peer::default() };
+        let server = Node { peers: vec![peer(0, FLOOD_RATE), peer(1, 0), peer(2, 0)], ..Node::default() };
+        let newcomer = Node { index: 1, sync: Sync { downloaded: FLOOD_RATE, ..Sync::default() }, ..Node::default() };
+        let mut snapshot = Snapshot { nodes: vec![server.clone(), newcomer], ..Snapshot::default() };
+
+        snapshot.clock.elapsed = DOWNLOAD_ECHO;
+        assert_eq!(snapshot.peer_trouble(&server, &server.peers[0]), None);
+        snapshot.clock.elapsed += Duration::from_millis(1);
+        assert_eq!(snapshot.peer_trouble(&server, &server.peers[0]), Some(PeerTrouble::Flooding(FLOOD_RATE)));
     }
 
     #[test]
