@@ -25,6 +25,8 @@ FRAMES_PER_SECOND = 5
 MAX_BYTES = 2_000_000
 FONT = "/usr/share/fonts/truetype/dejavu/DejaVuSansMono{}.ttf"
 FONT_SIZE = 15
+# Each has the quarters whose bits are set in its position. Those of the font leave gaps in large digits.
+QUADRANTS = " ▘▝▀▖▌▞▛▗▚▐▜▄▙▟█"
 PROGRAM = "target/debug/rumormill"
 BACKGROUND, FOREGROUND = (24, 24, 32), (214, 218, 230)
 # What the dashboard asks the terminal, and the answers for which it chooses its dark palette.
@@ -122,12 +124,21 @@ class Painter:
             elif "▁" <= char.data <= "█":
                 # The blocks of the font leave gaps in a chart.
                 draw.rectangle([0, self.height * (ord("█") - ord(char.data)) // 8, self.width, self.height], front)
+            elif char.data in QUADRANTS:
+                self.draw_quadrants(draw, QUADRANTS.index(char.data), front)
             else:
                 draw.text((0, 0), char.data, front, self.fonts[char.bold])
             if char.underscore:
                 draw.line([(0, self.height - 2), (self.width, self.height - 2)], front)
             self.cells[key] = image
         return self.cells[key]
+
+    def draw_quadrants(self, draw, bits, color):
+        for bit in range(4):
+            if bits >> bit & 1:
+                x, y = bit % 2 * self.width // 2, bit // 2 * self.height // 2
+                right, bottom = (bit % 2 + 1) * self.width // 2, (bit // 2 + 1) * self.height // 2
+                draw.rectangle([x, y, right - 1, bottom - 1], color)
 
     def draw_braille(self, draw, dots, color):
         """Draws the dots, because the font has none."""
@@ -286,7 +297,10 @@ def record_messages(painter):
 
 def record_double_spend(painter):
     terminal = Terminal([PROGRAM, "cluster", "double-spend"])
-    terminal.wait_for("hands over the goods")
+    for note in ("hands over its goods", "already mined a secret"):
+        terminal.wait_for(note)
+        terminal.press(" ")
+    terminal.wait_for("looks safe")
     terminal.run(2.5)
     painter.draw(terminal.screen).save("docs/guide/double-spend.png", optimize=True)
     terminal.quit()
@@ -318,14 +332,15 @@ def record_demo(painter):
             frames.append(painter.draw(terminal.screen))
 
     # The first frame has the split network, and both branches.
-    terminal.wait_for("What will happen")
-    terminal.press("P")
+    for note in ("This network has", "What will happen", "has split in two"):
+        terminal.wait_for(note)
+        terminal.press(" ")
     terminal.wait_for("The chain has forked")
     while "the end" not in terminal.screen.display[0]:
         film(0.4)
         if "paused" in terminal.screen.display[0] and "the end" not in terminal.screen.display[0]:
             film(SECONDS_TO_READ)
-            terminal.press("P")
+            terminal.press(" ")
             film(0.6)
     film(SECONDS_AT_THE_END)
     terminal.quit()

@@ -24,7 +24,7 @@ const NOTES: usize = 10;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct AccountArguments {
-    /// The account; the first 8 digits are enough if the node knows it [default: that of the wallet]
+    /// The account; the first 8 digits are enough if the node knows it [default: the wallet's account]
     #[arg(value_name = "ACCOUNT")]
     account: Option<TypedId>,
     /// Print JSON
@@ -38,7 +38,7 @@ pub(super) struct AccountArguments {
 
 #[derive(Debug, clap::Args)]
 pub(super) struct HistoryArguments {
-    /// Also list the payments that are in no block: waiting, replaced and reversed ones
+    /// Also list payments that aren't in a block: pending, replaced and reversed ones
     #[arg(long)]
     all: bool,
     #[command(flatten)]

@@ -38,13 +38,13 @@ pub(super) struct ClusterArguments {
     /// Keep the cluster in this directory, and resume it from there. The nodes run on sockets
     #[arg(long, value_name = "DIR", conflicts_with_all = ["seeds", "shrink"])]
     data_dir: Option<PathBuf>,
-    /// Port of the first node on sockets; the others get the following ones [default: those of the last run, or any free ones]
+    /// Port of the first node on sockets; the rest use consecutive ports [default: the same as last time, or any free ports]
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["seeds", "shrink"])]
     port: Option<u16>,
     /// Run the nodes in a simulation (virtual time, reproducible) or on real sockets [default: the preset's engine]
     #[arg(long, value_name = "ENGINE", value_parser = engine)]
     engine: Option<EngineKind>,
-    /// Transport of the nodes on sockets [default: the preset's transport]
+    /// Transport for nodes on sockets [default: the preset's transport]
     #[arg(long, value_name = "NAME")]
     transport: Option<TransportKind>,
 
@@ -57,16 +57,16 @@ pub(super) struct ClusterArguments {
     /// Run each node in its own process, so that killing a node is a real kill -9 (not in a simulation)
     #[arg(long)]
     processes: bool,
-    /// Seed of keys, links and traffic [default: the preset's seed]
+    /// Random seed for keys, links and traffic [default: the preset's seed]
     #[arg(long, value_name = "N", value_parser = values::run_seed, allow_negative_numbers = true)]
     seed: Option<u64>,
     /// Run once for each seed, such as 1..5 or 1,5,9, on all cores and without the dashboard, and print the mean of the results
     #[arg(long, value_name = "SEEDS", conflicts_with_all = ["seed", "record", "keep"])]
     seeds: Option<Seeds>,
-    /// Number of seeds that run at the same time, with --seeds or --shrink [default: one for each core]
+    /// Number of seeds to run in parallel, with --seeds or --shrink [default: one for each core]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
-    /// Take the first seed that fails, and save a preset with few faults that fails in the same way (simulation only)
+    /// Find the first seed that fails, remove as many faults as possible, and save the result as a preset (simulation only)
     #[arg(long, conflicts_with_all = ["record", "junit", "report", "arrivals", "keep", "rpc", "processes", "json"])]
     shrink: bool,
     /// End after this time, such as 30s or 5m, and check the expectations: exit code 0 if they are met, 1 if not
@@ -75,13 +75,13 @@ pub(super) struct ClusterArguments {
     /// Speed of virtual time (simulation only): a factor such as 10x, or max [default: 1x on the dashboard, max without]
     #[arg(long, value_name = "SPEED", allow_hyphen_values = true)]
     speed: Option<Speed>,
-    /// Record the run into this file, for `rumormill replay`
+    /// Record the run to this file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
     /// Leave the nodes running if an expectation is missed
     #[arg(long)]
     keep: bool,
-    /// Answer JSON-RPC requests on this port of the loopback interface; without PORT on any free one. A cluster on sockets with a
+    /// Answer JSON-RPC requests on this loopback port, or on any free one if PORT is omitted. A cluster on sockets with a
     /// dashboard or --data-dir does so by default, on --port + 1000 or a free port
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "0", require_equals = true)]
     rpc: Option<u16>,
@@ -105,7 +105,7 @@ Examples:
   rumormill cluster hello --headless --duration 30s      prints log lines and the result
   rumormill cluster churn --engine simulation            virtual time: P pauses, . steps, + is faster
   rumormill cluster churn --engine simulation --headless  as fast as possible
-  rumormill cluster mesh-16 --set relay.fan_out=0        with another value in the preset
+  rumormill cluster mesh-16 --set relay.fan_out=0        overrides a value in the preset
   rumormill cluster mesh-16 --seeds 1..5 --report runs.json  for `rumormill compare`
   rumormill cluster chaos --protocol \"python3 raft.py\" --seeds 1..200 --shrink  finds a bug, and its cause
   rumormill cluster churn --record run.jsonl             for `rumormill replay run.jsonl`

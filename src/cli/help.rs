@@ -14,10 +14,29 @@ pub(super) const GROUPS: [(&str, &[&str]); 4] = [
 /// Columns of the name of a subcommand, with the gap behind it.
 const NAME_COLUMNS: usize = 13;
 
+/// A page that gives the purpose of a command, then its examples, and then its options.
+pub(super) const EXAMPLES_FIRST: &str = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
+
+/// Moves the examples of a command and its subcommands above their options. Manual pages keep them at the end.
+fn put_examples_first(command: Command) -> Command {
+    let command = command.mut_subcommands(put_examples_first);
+    let Some(text) = command.get_after_help().map(ToString::to_string).filter(|text| text.starts_with("Example")) else {
+        return command;
+    };
+
+    let (examples, remarks) = text.split_once("\n\n").map_or((text.as_str(), None), |(first, rest)| (first, Some(rest)));
+    let command = command.help_template(EXAMPLES_FIRST).before_help(examples.to_owned());
+    match remarks {
+        Some(remarks) => command.after_help(remarks.to_owned()),
+        None => command.after_help(None::<&str>),
+    }
+}
+
 /// Lists the subcommands in groups. Clap has only one heading for them.
 pub(super) fn group_commands(program: Command) -> Command {
+    let program = put_examples_first(program);
     let (heading, literal) = (*program.get_styles().get_header(), *program.get_styles().get_literal());
-    let mut template = "{about-with-newline}\n{usage-heading} {usage}\n\n".to_owned();
+    let mut template = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n".to_owned();
     for (title, names) in GROUPS {
         let mut rows = String::new();
         // A build without a feature lacks some of them.

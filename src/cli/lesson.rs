@@ -15,10 +15,10 @@ use std::process::{Command, ExitCode, Stdio};
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct LessonArguments {
-    /// The number of a lesson. Without it, the lessons are listed
+    /// The lesson to take. Omit it to list them all
     #[arg(value_name = "LESSON")]
     lesson: Option<usize>,
-    /// Only compute the numbers, without a prediction and the dashboard
+    /// Just compute the numbers, skipping the prediction and the dashboard
     #[arg(long)]
     headless: bool,
     /// Colors of the dashboard: default (asks the terminal), dark, light, high-contrast, color-blind or mono

@@ -56,10 +56,10 @@ Examples:
 
 Exit codes:
   0    success
-  1    a runtime error, a missed expectation, nodes of a cluster that disagree,
+  1    a runtime error, a missed expectation, a cluster whose nodes disagree,
        or a problem that `status` reports
   2    an invalid argument, configuration or preset
-  130  a sweep, or a run with --duration or --seeds, that was ended before
+  130  a sweep, or a run with --duration or --seeds, that was interrupted before
        its verdict";
 
 /// The version, with the commit if the build knew it: `0.1.1 (abcd1234)`.
@@ -68,10 +68,10 @@ fn version() -> String {
     rumormill_scenario::report::COMMIT.map_or_else(|| version.to_owned(), |commit| format!("{version} ({commit})"))
 }
 
-/// A peer-to-peer blockchain playground in a terminal.
+/// A peer-to-peer blockchain playground for your terminal.
 ///
-/// Runs one node or a whole local cluster, with real networking, mining, gossip and chain synchronization, and shows what every
-/// peer does on a live dashboard.
+/// Run a single node or a whole cluster, with real networking, mining, gossip and sync, and watch what every peer does on a live
+/// dashboard. If you're new here, start with `rumormill cluster`.
 #[derive(Debug, Parser)]
 #[command(name = "rumormill", version = version(), propagate_version = true, after_help = EXAMPLES)]
 pub struct Arguments {
@@ -81,61 +81,78 @@ pub struct Arguments {
 
 #[derive(Debug, clap::Subcommand)]
 enum Subcommand {
-    /// Run one node
+    /// Run a single node
+    ///
+    /// The node connects to the peers that you give it, finds more through them, mines, and saves its chain to disk. A dashboard
+    /// shows what it's doing.
     // Boxed because it is far larger than the others.
     Node(Box<node::NodeArguments>),
-    /// Run a cluster of nodes
+    /// Run a cluster of nodes, or play a demo
+    ///
+    /// A preset describes the nodes, their links and the faults to inject. The cluster runs on real sockets, or in a simulation
+    /// that repeats exactly from its seed.
     Cluster(cluster::ClusterArguments),
     /// Run a preset with many settings and seeds, and compare the results
+    ///
+    /// Use a sweep to find out what a setting changes. It runs every combination of values with every seed, and writes one CSV
+    /// row for each run.
     Sweep(sweep::SweepArguments),
-    /// Show the state of a running node
+    /// Print a summary of a node
+    ///
+    /// Shows whether the node is in sync, who its peers are, and what's wrong, if anything. If the node is down, it shows when
+    /// and how it ended.
     #[cfg(feature = "rpc")]
     Status(status::StatusArguments),
-    /// Show nodes that run elsewhere on one dashboard
+    /// Watch your running nodes on one dashboard
+    ///
+    /// The nodes can be on this machine or on others. With --listen, anyone on your network can join, such as the students in a
+    /// class.
     #[cfg(feature = "rpc")]
     Watch(watch::WatchArguments),
-    /// Call a JSON-RPC method of a running node
+    /// Call a JSON-RPC method on a running node
     #[cfg(feature = "rpc")]
     Rpc(call::CallArguments),
-    /// Create a key for payments, or show its account
+    /// Create a wallet, or show its account
     #[cfg(feature = "wallet")]
     Wallet(wallet::WalletArguments),
-    /// Pay from the wallet
+    /// Send coins from your wallet
     #[cfg(feature = "wallet")]
     Pay(wallet::PayArguments),
-    /// Give a waiting payment a higher fee
+    /// Raise the fee of a pending payment
     #[cfg(feature = "wallet")]
     Bump(wallet::ReplaceArguments),
-    /// Cancel a waiting payment
+    /// Cancel a pending payment
     #[cfg(feature = "wallet")]
     Cancel(wallet::ReplaceArguments),
-    /// Show the balance of an account
+    /// Show an account's balance
     #[cfg(feature = "wallet")]
     Balance(account::AccountArguments),
-    /// List the payments and rewards of an account, newest first
+    /// List an account's payments and rewards, newest first
     #[cfg(feature = "wallet")]
     History(account::HistoryArguments),
-    /// Get coins on a lab chain
+    /// Get free coins on a lab chain
     #[cfg(feature = "wallet")]
     Faucet(wallet::FaucetArguments),
-    /// Play a recorded run
+    /// Replay a recorded run
     Replay(replay::ReplayArguments),
-    /// Create a plot, to mine on a chain with proofs of space
+    /// Create a plot for mining on a proof-of-space chain
     Plot(plot::PlotArguments),
-    /// Check, compact or reset the stored chain of a node
+    /// Check, compact or reset a node's stored chain
     #[command(subcommand)]
     Store(store::StoreCommand),
-    /// Play a short experiment for beginners
+    /// Take a short lesson
+    ///
+    /// Each lesson asks for your prediction, runs a network before and after one change, and explains the difference.
     Lesson(lesson::LessonArguments),
-    /// Serve the playground for browsers
+    /// Serve the browser version of the playground
     #[cfg(feature = "rpc")]
     Web(web::WebArguments),
-    /// Compare the reports of runs
+    /// Compare the reports of two or more runs
     Compare(compare::CompareArguments),
     /// List, show and check presets
     #[command(subcommand, after_help = preset::EXAMPLES)]
     Preset(preset::PresetCommand),
-    /// Write a protocol of your own, in Python
+    /// Write your own protocol in Python
     #[command(subcommand, after_help = protocol::EXAMPLES)]
     Protocol(protocol::ProtocolCommand),
     /// Print a completion script for a shell

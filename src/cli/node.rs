@@ -14,7 +14,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 #[derive(Debug, clap::Args)]
-#[command(help_template = TEMPLATE, before_help = EXAMPLES, after_long_help = DETAILS)]
+#[command(help_template = help::EXAMPLES_FIRST, before_help = EXAMPLES, after_long_help = DETAILS)]
 #[command(mut_args = |argument| help::shorten(argument, &SHORT_HELP))]
 pub(super) struct NodeArguments {
     #[command(flatten)]
@@ -23,7 +23,7 @@ pub(super) struct NodeArguments {
     programs: ProgramArguments,
     #[command(flatten)]
     situation: SituationArguments,
-    /// Print the id of the node, for --members, and exit. This creates its key if it has none
+    /// Print the node's id, for use in --members, and exit. Creates its key if necessary
     #[arg(long, conflicts_with = "print_config")]
     print_id: bool,
 
@@ -31,30 +31,28 @@ pub(super) struct NodeArguments {
     output: OutputArguments,
 }
 
-const TEMPLATE: &str = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
-
 const EXAMPLES: &str = "\
 Examples, each in its own terminal:
   rumormill node 8080 --name alice       the first node
   rumormill node 8081 127.0.0.1:8080     a second node, which dials the first
-  rumormill node 8082 8080 --headless    a third one, with plain lines";
+  rumormill node 8082 8080 --headless    a third, which prints log lines";
 
 /// The arguments that `-h` shows, so that it fits on a screen of 80x24.
 const SHORT_HELP: [(&str, &str); 8] = [
     ("port", "Port to listen on"),
-    ("peers", "Peers to dial, as host:port or as a port of this machine"),
-    ("listen", "0.0.0.0 accepts other machines"),
+    ("peers", "Peers to dial, as host:port or just a local port"),
+    ("listen", "Use 0.0.0.0 to accept other machines"),
     ("no_mine", "Do not mine"),
     ("network", "Keep an experiment apart from the others"),
     ("ephemeral", "Keep everything in memory"),
-    ("name", "Name on the dashboards of this node and its peers"),
-    ("traffic", "Send small payments to the peers, this many a second"),
+    ("name", "Name to show on dashboards"),
+    ("traffic", "Send peers this many small payments a second"),
 ];
 
 const DETAILS: &str = "\
 More examples:
   rumormill node 8082 127.0.0.1:8080 --no-mine
-  rumormill node 8082 8081 --fixed-peers    dials only 8081, as for a line or a ring
+  rumormill node 8082 8081 --fixed-peers    dials only 8081, to build a line or a ring
   rumormill node 8080 --listen 0.0.0.0      accepts connections from other machines
   rumormill node 9090 --network monday      an experiment that stays apart from the others
   rumormill node 8083 localhost:8080 --ephemeral --json | jq .event

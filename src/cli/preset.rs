@@ -15,21 +15,21 @@ pub(super) enum PresetCommand {
     /// List the built-in presets
     #[command(after_help = "Examples:\n  rumormill preset list")]
     List,
-    /// Print the TOML of a preset, as a template for your own
+    /// Print a preset's TOML, to use as a template for your own
     #[command(after_help = "Examples:\n  rumormill preset show ring-8\n  rumormill preset show partition-heal > mine.toml")]
     Show {
         /// Name of a built-in preset, or path of a preset file
         #[arg(value_name = "PRESET")]
         preset: String,
     },
-    /// Print all errors in presets: exit code 0 if there are none, else 2
+    /// Check presets for errors, and exit with 2 if there are any
     #[command(after_help = "Examples:\n  rumormill preset check mine.toml\n  rumormill preset check presets/*.toml")]
     Check {
         /// Paths of preset files, or names of built-in presets
         #[arg(value_name = "PRESET", required = true)]
         presets: Vec<String>,
     },
-    /// Write the files that run the nodes of a preset in containers, or its network for other programs
+    /// Export a preset to run in containers, or export its network for other programs
     #[cfg(feature = "export")]
     #[command(after_help = "\
 Examples:
@@ -46,7 +46,7 @@ docs/reference/deploy.md describes how to build the image, and docs/reference/ne
         /// Which files to write
         #[arg(long, value_enum, value_name = "TARGET")]
         to: Target,
-        /// Directory for the files; without it they are printed
+        /// Directory to write the files to, instead of printing them
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
         /// Replace existing files

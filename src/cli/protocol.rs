@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum ProtocolCommand {
-    /// Write a protocol in Python, a preset for it, and the module that it imports, into the current directory
+    /// Create a Python protocol in the current directory, along with a preset and the module that it imports
     #[command(after_help = EXAMPLES)]
     New {
         /// Name of the protocol and of its files: letters, digits, '-' and '_'
@@ -26,7 +26,7 @@ Examples:
   rumormill cluster chat.toml --protocol \"python3 chat.py\"  runs it on a cluster
   rumormill protocol new raft --from raft                   a larger example
 
-docs/guide/protocols.md goes from here to a protocol under a partition.";
+For a tutorial, see docs/guide/protocols.md.";
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub(super) enum Example {
@@ -34,13 +34,13 @@ pub(super) enum Example {
     Start,
     /// Flooding, with its cost and its latency; in JavaScript too
     Broadcast,
-    /// Votes on the blocks of miners, which the chain does not obey
+    /// Votes on mined blocks, without affecting the chain
     Finality,
     /// Blocks with several parents
     Ghostdag,
     /// Leader election and a replicated log, with bugs that a parameter plants
     Raft,
-    /// A chain without miners, on which four validators make blocks final although one lies
+    /// A chain without miners, where four validators finalize blocks even if one of them lies
     Validators,
 }
 

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct RemoteArguments {
-    /// The node: its port on this machine, HOST:PORT, its data directory, or its name [default: the only one that runs]
+    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running]
     #[arg(long, value_name = "NODE")]
     pub node: Option<String>,
     #[command(flatten)]
@@ -17,7 +17,7 @@ pub(super) struct RemoteArguments {
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct TokenArguments {
-    /// File with the token of a node on another machine, or of another user [default: RUMORMILL_RPC_TOKEN]
+    /// File containing the token, for a node on another machine or one run by another user [default: RUMORMILL_RPC_TOKEN]
     #[arg(long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
 }

@@ -24,19 +24,19 @@ use std::time::Duration;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct StatusArguments {
-    /// The node: its port on this machine, HOST:PORT, its data directory, or its name [default: the only one that runs]
+    /// Node to use: a local port, HOST:PORT, a data directory or a name [default: the only one that's running]
     #[arg(value_name = "NODE", group = "which")]
     node: Option<String>,
-    /// The same as NODE, as in the other commands
+    /// Same as NODE, for consistency with the other commands
     #[arg(long = "node", value_name = "NODE", group = "which")]
     node_option: Option<String>,
     /// Print JSON
     #[arg(long)]
     json: bool,
-    /// First wait until the node answers and isn't downloading, for at most this time [default: 1m]
+    /// First wait up to this long for the node to answer and finish downloading [default: 1m]
     #[arg(long, value_name = "TIME", value_parser = values::duration, num_args = 0..=1, default_missing_value = "1m", require_equals = true)]
     wait: Option<Duration>,
-    /// Stop listing a node that doesn't run, here and in `watch`, until it starts again
+    /// Stop listing a node that isn't running, here and in `watch`, until it starts again
     #[arg(long, requires = "which", conflicts_with_all = ["json", "wait"])]
     dismiss: bool,
     #[command(flatten)]
@@ -45,7 +45,7 @@ pub(super) struct StatusArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill status                         the only node that runs on this machine
+  rumormill status                         the only node running on this machine
   rumormill status 8081                    the node on port 8081
   rumormill status 192.168.1.7:8080 --token-file token
   rumormill status lab --wait=30s          waits for the cluster in the directory lab

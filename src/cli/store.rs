@@ -20,7 +20,7 @@ Examples:
   rumormill store check                     the node on port 8080
   rumormill store check ~/nodes/a           the node with this data directory")]
     Check(Target),
-    /// Return unused space of the database to the file system
+    /// Return the database's unused space to the file system
     Compact(Target),
     /// Forget which block a custom protocol has made final, so that the node may choose any branch again
     #[command(after_help = "\

@@ -39,7 +39,7 @@ pub(super) struct SweepArguments {
     #[command(flatten)]
     programs: ProgramArguments,
 
-    /// File for the results, with a row for each run. If it has some already, only the others run
+    /// File for the results, with one row per run. Runs that it already contains are skipped
     #[arg(long, value_name = "FILE", default_value = "runs.csv")]
     out: PathBuf,
     /// Write an HTML report with curves: the mean of each figure with its 95% confidence interval
@@ -47,17 +47,17 @@ pub(super) struct SweepArguments {
     report: Option<PathBuf>,
     #[command(flatten)]
     force: Force,
-    /// Run only one part of several, such as 3/16: each machine runs another one, with its own --out
+    /// Run only one part of the sweep, such as 3/16. Give each machine a different part and its own --out
     #[arg(long, value_name = "I/N", default_value = "1/1", hide_default_value = true)]
     shard: Shard,
-    /// Number of runs at the same time [default: one for each core]
+    /// Number of runs to do in parallel [default: one for each core]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
     /// Print the manifests of a Job that runs the sweep, instead of running it
     #[cfg(feature = "export")]
     #[arg(long, value_enum, value_name = "TARGET", conflicts_with_all = ["out", "report", "shard", "jobs", "protocol_debug"])]
     to: Option<Target>,
-    /// Number of pods of the Job, each with a part of the sweep
+    /// Number of pods to divide the sweep among
     #[cfg(feature = "export")]
     #[arg(long, value_name = "N", requires = "to", default_value = "8", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pods: u32,
@@ -77,7 +77,7 @@ Examples:
   rumormill sweep mine.toml --seeds 1..100 --shard 3/16 --out 3.csv     the third of 16 parts
   rumormill sweep mine.toml --seeds 1..100 --to kubernetes > job.yaml   a Job with a pod for each part
 
-To continue after an interruption, run the same command again. docs/guide/experiments.md describes a sweep from the start to the plot.
+To continue after an interruption, run the same command again. For a tutorial, see docs/guide/experiments.md.
 
 Exit codes:
   0    all runs are complete

@@ -18,6 +18,16 @@ fn help_lists_each_command_once() {
 }
 
 #[test]
+fn examples_come_before_the_options() {
+    let mut program = help::group_commands(Arguments::command());
+    for name in ["cluster", "sweep", "preset"] {
+        let page = program.find_subcommand_mut(name).unwrap().render_long_help().to_string();
+        assert!(page.find("Examples:").unwrap() < page.find("Usage:").unwrap(), "{page}");
+        assert_eq!(page.matches("Examples:").count(), 1, "{page}");
+    }
+}
+
+#[test]
 fn short_help_of_a_node_fits_on_a_screen_and_begins_with_examples() {
     let help =
         |flag| Arguments::command().term_width(80).try_get_matches_from(["rumormill", "node", flag]).unwrap_err().to_string();

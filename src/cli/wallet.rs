@@ -34,7 +34,7 @@ pub(super) struct WalletArguments {
 Examples:
   rumormill pay 8f3ac21e 12.50
   rumormill pay 8f3ac21e 12.50 --fee 0.05 --wait --node 8081
-  rumormill pay 8f3ac21e 12.50 --wait=6     until five more blocks follow its own
+  rumormill pay 8f3ac21e 12.50 --wait=6     waits for six confirmations
   rumormill pay bob 12.50                   the peer with this name, after you confirm its account
 
 TO is an account: 64 hexadecimal digits, or the first 8 if the node knows it. The id of a node is also its account. On a terminal, TO \
@@ -51,7 +51,7 @@ pub(super) struct PayArguments {
     fee: u64,
     #[command(flatten)]
     wait: WaitArgument,
-    /// Do not ask about a new account, a high fee or a node that is behind
+    /// Do not ask for confirmation about a new account, a high fee or a node that is behind
     #[arg(long, short)]
     yes: bool,
     #[command(flatten)]
@@ -65,7 +65,7 @@ pub(super) struct FaucetArguments {
     /// The amount in coins
     #[arg(value_name = "AMOUNT", value_parser = coins, default_value = "100", allow_negative_numbers = true)]
     amount: u64,
-    /// The account of the recipient [default: that of the wallet]
+    /// The account of the recipient [default: the wallet's account]
     #[arg(long, value_name = "ACCOUNT")]
     to: Option<TypedId>,
     #[command(flatten)]
@@ -83,19 +83,19 @@ Examples:
   rumormill bump 4ab6c1d0 --fee 0.50
   rumormill cancel 4ab6c1d0 --wait
 
-Both replace the payment by one with the same nonce and a higher fee. An earlier version can still win if a miner has it already. With \
+Both commands replace the payment with one that has the same nonce and a higher fee. An earlier version can still win if a miner has it already. With \
 --wait, bump succeeds if any version that pays the receiver is confirmed, and cancel if a cancellation is.
-The payment is one of the wallet, of the faucet or of the node.")]
+You can replace payments made by your wallet, the faucet or the node.")]
 pub(super) struct ReplaceArguments {
     /// The id of any version of the payment, as `pay` and `history --all` print it; the first 8 digits are enough
     #[arg(value_name = "PAYMENT")]
     id: TypedId,
-    /// The new fee [default: the lowest one that replaces it, a tenth more]
+    /// The new fee [default: a tenth more, the minimum for a replacement]
     #[arg(long, value_name = "COINS", value_parser = coins, allow_negative_numbers = true)]
     fee: Option<u64>,
     #[command(flatten)]
     wait: WaitArgument,
-    /// Do not ask about a high fee, a node that is behind, or the bump of a cancelled payment
+    /// Do not ask for confirmation about a high fee, a node that is behind, or bumping a cancelled payment
     #[arg(long, short)]
     yes: bool,
     #[command(flatten)]

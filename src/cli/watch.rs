@@ -17,10 +17,11 @@ use std::process::ExitCode;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct WatchArguments {
-    /// Nodes to show: ports on this machine, HOST:PORT, data directories, or names [default: all of your nodes on this machine, including those that have crashed or start later, or else your cluster]
+    /// Nodes to show: local ports, HOST:PORT, data directories or names [default: all your nodes on this machine, including any
+    /// that crashed or that you start later; failing that, your cluster]
     #[arg(value_name = "NODE")]
     nodes: Vec<String>,
-    /// Run a node that others can join with `rumormill node --join`, and show all that do. The default port is 8080
+    /// Run a node that others can join with `rumormill node --join`, and show everyone who does. The default port is 8080
     #[arg(long, value_name = "PORT", value_parser = values::port, num_args = 0..=1, default_missing_value = "8080")]
     listen: Option<u16>,
     /// The name of that node
@@ -30,7 +31,7 @@ pub(super) struct WatchArguments {
     /// dashboard changes it
     #[arg(long, value_name = "NAME", default_value = "free", value_parser = topology, requires = "listen")]
     topology: ClassTopology,
-    /// Directory with the page for members without this program [default: `web` beside this program]
+    /// Directory containing the browser page, for members who don't have this program [default: `web` beside this program]
     #[arg(long, value_name = "DIRECTORY", requires = "listen")]
     page: Option<PathBuf>,
     /// Let pages from this origin join too, such as `https://class.example.org`; can be repeated

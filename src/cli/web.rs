@@ -14,10 +14,10 @@ use tokio::net::TcpListener;
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct WebArguments {
-    /// Address to listen on; 0.0.0.0:8000 lets others in this network open the page
+    /// Address to listen on; 0.0.0.0:8000 lets others on your network open the page
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8000")]
     listen: SocketAddr,
-    /// Directory with the files of the page [default: `web` beside this program]
+    /// Directory containing the page's files [default: `web` beside this program]
     #[arg(long, value_name = "DIRECTORY")]
     directory: Option<PathBuf>,
 }
@@ -25,7 +25,7 @@ pub(super) struct WebArguments {
 const EXAMPLES: &str = "\
 Examples:
   rumormill web                          then open http://127.0.0.1:8000
-  rumormill web --listen 0.0.0.0:8000    for all in this network
+  rumormill web --listen 0.0.0.0:8000    for everyone on your network
   rumormill web --directory dist/web     after scripts/web, in a checkout
 
 The page simulates a network in the browser. This program only sends it the files.";

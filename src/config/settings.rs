@@ -26,17 +26,17 @@ type Peers = Number<0, 10_000>;
 #[derive(Debug, Args, Deserialize, Serialize)]
 #[serde(default)]
 pub(crate) struct Settings {
-    /// Network of the node: lab (loopback or a local network; short timeouts) or public (the Internet; long timeouts, only
+    /// Kind of network that the node runs on: lab (loopback or a local network; short timeouts) or public (the Internet; long
+    /// timeouts, only
     /// publicly routable addresses)
     #[arg(long, value_name = "NAME", default_value = "lab")]
     pub profile: NetworkProfile,
 
-    /// Port to listen on, 0 to 65535; 0 is any free one
+    /// Port to listen on, 0 to 65535; 0 picks a free one
     #[arg(value_name = "PORT", value_parser = values::port, allow_negative_numbers = true, default_value = "8080")]
     pub port: u16,
 
-    /// Peers to dial, as host:port or as a port of this machine, up to 100. The node keeps trying those that it cannot reach or
-    /// resolve
+    /// Peers to dial, as host:port or just a local port, up to 100. The node keeps trying any that it can't reach or resolve
     #[arg(value_name = "PEER", value_delimiter = ',')]
     pub peers: Vec<PeerAddress>,
 
@@ -45,16 +45,16 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "PEER")]
     pub join: Option<PeerAddress>,
 
-    /// Address of this machine to listen on; 0.0.0.0 accepts connections from other machines
+    /// Address to listen on; 0.0.0.0 accepts connections from other machines
     #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
     pub listen: IpAddr,
 
-    /// Outer address of this node, as host:port, such as that of a router that forwards a port with another number. A name is resolved
-    /// again at intervals
+    /// Public address of this node, as host:port. Use it if your router forwards a different port number. A host name is resolved
+    /// again from time to time
     #[arg(long, value_name = "HOST:PORT")]
     pub announce: Option<OuterAddress>,
 
-    /// Encryption of connections: noise, tls, quic (over UDP) or plain (none, for labs). Both ends must use the same
+    /// How to encrypt connections: noise, tls, quic (over UDP) or plain (not at all, for labs). Both ends must use the same one
     #[arg(long, value_name = "NAME", default_value = "noise")]
     pub transport: Transport,
 
@@ -66,15 +66,15 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_mine: bool,
 
-    /// Hashes per second of the miner, 1 to 10000000
+    /// Hash rate of the miner, in hashes per second, 1 to 10000000
     #[arg(long, value_name = "N", value_parser = values::tries, allow_negative_numbers = true, default_value = "2000")]
     pub tries: Number<1, MAX_TRIES>,
 
-    /// Threads that mine, 1 to 64. They share the hashes per second
+    /// Number of mining threads, 1 to 64. They share the hash rate
     #[arg(long, value_name = "N", allow_negative_numbers = true, default_value = "1")]
     pub miner_threads: Number<1, 64>,
 
-    /// Chain of the node: lab (proof of work), space (proof of space), clock (a lottery) or tristream (three streams of blocks)
+    /// Chain to run: lab (proof of work), space (proof of space), clock (a lottery) or tristream (three streams of blocks)
     #[arg(long, value_name = "NAME", default_value = "lab")]
     pub chain: ChainName,
 
@@ -86,7 +86,7 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "FILE")]
     pub plot: Option<String>,
 
-    /// Directory of the chain, the node's key and its node.toml. In a file, relative to the directory of that file
+    /// Directory for the node's chain, key and node.toml. In a configuration file, a relative path starts from that file
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<String>,
 
@@ -98,7 +98,7 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_ephemeral: bool,
 
-    /// Name on the dashboards of this node and its peers: up to 16 letters, digits, '-', '_' and '.'
+    /// Name to show on this node's dashboard and its peers': up to 16 letters, digits, '-', '_' and '.'
     #[arg(long, value_name = "NAME")]
     pub name: Option<NodeName>,
 
@@ -142,12 +142,12 @@ pub(crate) struct Settings {
     #[arg(long, hide = true, default_value = "true", overrides_with = "no_hole_punching")]
     pub hole_punching: bool,
 
-    /// Do not connect through routers by hole punching, and do not help peers to
+    /// Do not use hole punching to get through NAT, or help peers to do so
     #[arg(long, overrides_with = "hole_punching")]
     #[serde(skip)]
     no_hole_punching: bool,
 
-    /// Ask the gateway by UPnP to forward the port. Needs a build with the cargo feature `upnp`
+    /// Ask the router to forward the port, using UPnP. Needs a build with the cargo feature `upnp`
     #[arg(long, default_value = "false", overrides_with = "no_upnp")]
     pub upnp: bool,
     /// Do not ask the gateway to forward the port
@@ -163,11 +163,11 @@ pub(crate) struct Settings {
     #[serde(skip)]
     no_rpc: bool,
 
-    /// Port of the JSON-RPC server; 0 is any free one
+    /// Port of the JSON-RPC server; 0 picks a free one
     #[arg(long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
     pub rpc_port: Option<u16>,
 
-    /// Address of this machine for the JSON-RPC server. If other machines can reach it, all requests need the token
+    /// Address for the JSON-RPC server to listen on. If other machines can reach it, all requests need the token
     #[arg(long, value_name = "ADDR", value_parser = values::listen_address, default_value = "127.0.0.1")]
     pub rpc_listen: IpAddr,
 

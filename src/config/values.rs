@@ -227,7 +227,7 @@ pub(crate) fn file_size(text: &str) -> Result<u64, String> {
 pub(crate) enum ChainName {
     /// Proof of work, a block every 4 s
     Lab,
-    /// Proof of space: blocks are shared by the size of the miners' plots
+    /// Proof of space: a miner's share of the blocks follows the size of its plot
     Space,
     /// A lottery in which all miners have the same chance, without any work
     Clock,

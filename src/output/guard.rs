@@ -19,7 +19,7 @@ const BEGINNING: u64 = 64 << 10;
 
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub(crate) struct Force {
-    /// Let a report replace an input of the command, or a preset, network, recording, sweep, wallet or key
+    /// Allow a report to overwrite one of the command's inputs, or a preset, network, recording, sweep, wallet or key
     #[arg(long)]
     force: bool,
 }

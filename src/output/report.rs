@@ -26,7 +26,7 @@ pub(crate) struct ReportArguments {
     /// Write the expectations as JUnit XML after the run
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
-    /// Write when each node got each block as CSV
+    /// Write the time at which each node received each block, as CSV
     #[arg(long, value_name = "FILE")]
     arrivals: Option<PathBuf>,
     #[command(flatten)]

@@ -74,7 +74,8 @@ pub(crate) struct ProgramArguments {
     /// Run a program as a custom protocol on each node, such as "python3 chat.py" (see `rumormill protocol --help`); can be repeated
     #[arg(long, value_name = "COMMAND")]
     pub protocol: Vec<Program>,
-    /// Give these programs unlimited time for each event, and the terminal, so that a debugger can stop them; use it with --headless
+    /// Let a debugger stop protocol programs, by giving them the terminal and unlimited time for each event. Use it with
+    /// --headless
     #[arg(long, requires = "protocol")]
     pub protocol_debug: bool,
 }

@@ -23,26 +23,28 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Display")]
 pub(crate) struct DisplayArguments {
-    /// Print plain lines instead of the dashboard, as without a terminal
+    /// Print log lines instead of showing the dashboard. This is the default without a terminal
     #[arg(long)]
     headless: bool,
-    /// Print every event as a line of JSON instead of the dashboard
+    /// Print every event as a line of JSON instead of showing the dashboard
     #[arg(long)]
     json: bool,
     /// Draw with ASCII characters only
     #[arg(long)]
     ascii: bool,
-    /// Colors: default (asks the terminal), dark, light, high-contrast, color-blind or mono [default: that in config.toml, else mono if NO_COLOR is set]
+    /// Colors: default (asks the terminal), dark, light, high-contrast, color-blind or mono [default: the theme in config.toml,
+    /// or mono if NO_COLOR is set]
     #[arg(long, value_name = "NAME")]
     theme: Option<ThemeName>,
     /// Do not capture the mouse
     #[arg(long)]
     no_mouse: bool,
-    /// Level of the log and of plain lines: error, warn, info, debug or trace, or a filter such as info,rumormill_node::net=debug
+    /// Log level, for the log file and printed lines: error, warn, info, debug or trace, or a filter such as
+    /// info,rumormill_node::net=debug
     /// [default: RUST_LOG for the log, or info]
     #[arg(long, value_name = "LEVEL", value_parser = log_filter)]
     log_level: Option<String>,
-    /// Times of plain lines: seconds or millis in UTC, or elapsed since the start
+    /// Timestamps of printed lines: seconds or millis for UTC, or elapsed for the time since the start
     #[arg(long, value_name = "FORM", default_value = "seconds", hide_possible_values = true)]
     log_time: LineTime,
 }

@@ -52,10 +52,12 @@ pub(crate) struct OutputArguments {
     /// Record the run to a new file, for `rumormill replay`
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// Send small payments to the peers, this many a second, while the node has more than 10 coins. The key T starts and stops them
+    /// Send peers this many small payments a second, as long as the node has more than 10 coins. Press T on the dashboard to
+    /// start or stop them
     #[arg(long, value_name = "RATE", value_parser = parse_rate, allow_negative_numbers = true)]
     traffic: Option<f64>,
-    /// Join a cluster on sockets by its data directory or its process id, and keep everything in memory. Its dashboard shows which
+    /// Join a cluster that runs on sockets, and keep everything in memory. Give its data directory or process id, as shown on its
+    /// dashboard
     #[arg(long, value_name = "DIR|PID")]
     cluster: Option<PathBuf>,
     #[command(flatten)]

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SituationArguments {
-    /// The members of the cluster, for protocols: ids that --print-id has printed, separated by commas [default: this node alone]
+    /// The cluster's members, for protocols: a comma-separated list of ids from --print-id [default: this node alone]
     #[arg(long, value_name = "IDS", value_delimiter = ',', value_parser = member)]
     members: Vec<NodeId>,
     /// A parameter of the protocols, such as batch=2 or lies=true; can be repeated

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct WalletFile {
-    /// File with the key of the account [default: `wallet` in the platform's data directory]
+    /// Wallet file to use [default: `wallet` in the platform's data directory]
     #[arg(long, value_name = "FILE")]
     wallet: Option<PathBuf>,
 }

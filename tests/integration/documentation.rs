@@ -101,7 +101,7 @@ fn numbers_are_those_of_the_code() {
         ),
         ("docs/reference/deploy.md", format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN)),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} .  ")),
-        ("docs/reference/deploy.md", format!("--tag rumormill:{version} --build-arg")),
+        ("docs/reference/deploy.md", format!("--tag rumormill:{version} --platform")),
         ("docs/reference/presets.md", format!("A file can have up to {}", mib(scenario::MAX_FILE as usize))),
         ("docs/reference/presets.md", format!("up to {} links", exact(scenario::MAX_LINKS))),
         ("docs/reference/presets.md", format!("can be up to {}, and `cut`", seconds(scenario::MAX_LINK_LATENCY))),

@@ -96,7 +96,7 @@ pub struct Sync {
     #[schemars(extend("x-default" = "5s"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub retry: Option<Duration>,
-    /// A node that is more blocks behind than this is in its initial block download and ignores transactions.
+    /// How many blocks behind a node must be to count as in its initial block download, during which it ignores transactions.
     #[schemars(extend("x-default" = "1000"))]
     #[schemars(range(min = 1))]
     pub initial_download: Option<u64>,
@@ -130,7 +130,7 @@ pub struct Reputation {
     #[schemars(extend("x-default" = "1m, or 1 day with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub second_ban: Option<Duration>,
-    /// Length of its other bans.
+    /// Length of any later bans.
     #[schemars(extend("x-default" = "10m, or 7 days with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 1))]
     pub later_bans: Option<Duration>,
@@ -180,7 +180,7 @@ pub struct Timing {
     #[schemars(extend("x-default" = "2s, or 211s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub ping: Option<Duration>,
-    /// Time for the answer to a ping.
+    /// Timeout for the answer to a ping.
     #[schemars(extend("x-default" = "6s, or 90s with the public profile"))]
     #[schemars(schema_with = "duration", extend("minimum" = 0.1))]
     pub pong: Option<Duration>,
