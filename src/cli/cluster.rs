@@ -100,18 +100,18 @@ pub(super) struct ClusterArguments {
 const EXAMPLES: &str = "\
 Examples:
   rumormill cluster                                      eight nodes in a ring
-  rumormill cluster hello                                three nodes on a line
-  rumormill cluster hello --data-dir lab --port 9000     can be stopped and resumed
-  rumormill cluster hello --headless --duration 30s      prints log lines and the result
-  rumormill cluster churn --engine simulation            virtual time: P pauses, . steps, + is faster
-  rumormill cluster churn --engine simulation --headless  as fast as possible
-  rumormill cluster mesh-16 --set relay.fan_out=0        overrides a value in the preset
-  rumormill cluster mesh-16 --seeds 1..5 --report runs.json  for `rumormill compare`
-  rumormill cluster chaos --protocol \"python3 raft.py\" --seeds 1..200 --shrink  finds a bug, and its cause
-  rumormill cluster churn --record run.jsonl             for `rumormill replay run.jsonl`
-  rumormill cluster churn --processes                    one process per node: kill one and watch
-  rumormill cluster ring-8 --transport quic              over QUIC instead of TCP
-  rumormill cluster --protocol \"python3 chat.py\"         with your own protocol on each node
+  rumormill cluster partition-heal                       a demo
+  rumormill cluster hello --data-dir lab --port 9000     a cluster that you can stop and resume
+  rumormill cluster hello --headless --duration 30s      log lines and a verdict
+
+More examples:
+  rumormill cluster churn --engine simulation            virtual time: P pauses, + speeds up
+  rumormill cluster churn --processes                    one process per node
+  rumormill cluster churn --record run.jsonl             a recording for `rumormill replay`
+  rumormill cluster ring-8 --transport quic              QUIC instead of TCP
+  rumormill cluster mesh-16 --set relay.fan_out=0        a different value in the preset
+  rumormill cluster mesh-16 --seeds 1..5 --report runs.json
+  rumormill cluster chaos --protocol \"python3 raft.py\" --seeds 1..200 --shrink
   rumormill cluster my-preset.toml --seed 7 --report report.json --junit report.xml";
 
 fn engine(text: &str) -> Result<EngineKind, String> {
