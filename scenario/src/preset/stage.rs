@@ -44,13 +44,13 @@ pub struct Stage {
     pub sides: Vec<Vec<u32>>,
     /// For the panel `punch`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub punch: Option<HolePunch>,
+    pub punch: Option<Box<HolePunch>>,
     /// For the panel `tamper`, the lowest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub copied_blocks: Vec<CopiedBlock>,
     /// The answer of a lesson, which takes the place of the panels.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub comparison: Option<Comparison>,
+    pub comparison: Option<Box<Comparison>>,
 }
 
 impl Stage {

@@ -25,7 +25,7 @@ impl ScenarioRunner<'_> {
 
         // Captures are bounded, so this can't wait until the panel appears.
         if staging.ever_shows(PanelKind::Punch) && staging.stage.punch.is_none() {
-            staging.stage.punch = first_punch(&mut *self.backend, facts);
+            staging.stage.punch = first_punch(&mut *self.backend, facts).map(Box::new);
         }
 
         if !staging.shows(PanelKind::Tamper) {

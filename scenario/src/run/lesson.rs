@@ -130,7 +130,7 @@ impl LessonProgress {
         stage.steps = (1, 1);
         stage.end = Some(at);
         stage.is_off_script = false;
-        stage.comparison = Some(comparison);
+        stage.comparison = Some(Box::new(comparison));
         snapshot.stage = Some(Arc::new(stage));
         snapshot
     }

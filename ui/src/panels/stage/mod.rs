@@ -53,7 +53,7 @@ fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &St
         StagePanel::Download if let Some(node) = subject(ctx, stage) => download::draw(ctx, area, node),
         StagePanel::Block { mark } => block::draw(ctx, area, *mark),
         StagePanel::Conversation { node, peer } => conversation::draw_on_stage(ctx, area, *node, *peer),
-        StagePanel::Punch { until } => punch::draw(ctx, area, stage.punch.as_ref(), *until),
+        StagePanel::Punch { until } => punch::draw(ctx, area, stage.punch.as_deref(), *until),
         StagePanel::Streams => streams::draw(ctx, area, stage),
         StagePanel::Tamper => tamper::draw(ctx, area),
         _ => {}
