@@ -16,8 +16,8 @@ outside=192.0.2.1
 ip link set lo up
 ip address add $outside/32 dev lo
 
-export BUILDAH_ISOLATION=chroot STORAGE_DRIVER=vfs
-storage=(--root "$work/storage" --runroot "$work/run")
+export BUILDAH_ISOLATION=chroot
+storage=(--storage-driver vfs --root "$work/storage" --runroot "$work/run")
 
 build() { buildah "${storage[@]}" build --quiet --network none "$@" "$root" >/dev/null || fail "the image does not build with $*"; }
 

@@ -181,7 +181,7 @@ impl Lesson {
         }
 
         let first: Vec<_> = self.first_changes.map(|changes| changes.replace('\r', "")).into_iter().collect();
-        let conclusion = self.conclusion.filter(|_| tried.is_empty());
+        let conclusion = if tried.is_empty() { self.conclusion } else { None };
         let after = preset(&self.watched(), &second)?;
         Ok(LessonRuns {
             before: preset(&self.arguments(self.run_commands().next()), &first)?,

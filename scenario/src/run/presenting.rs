@@ -47,7 +47,7 @@ impl ScenarioRunner<'_> {
             let is_slide = scene.note.is_some();
             let is_awaited = is_slide && self.presentation.awaits_slide;
             let pauses = is_simulation && (scene.pause || is_awaited) && self.settings.pauses && !self.is_skipping();
-            let speed = scene.speed.filter(|_| is_simulation && self.settings.story_sets_speed);
+            let speed = if is_simulation && self.settings.story_sets_speed { scene.speed } else { None };
 
             // A replay pauses at the scene, and needs the figures of its note then.
             self.publish_stage(elapsed);

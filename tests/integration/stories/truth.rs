@@ -1,4 +1,4 @@
-//! Compares each note with what the dashboard shows at that moment, also in runs that leave their script.
+//! Compares each note with what the dashboard shows at that moment, even in runs that leave their script.
 //!
 //! The runner tells a story from its own facts, and the dashboard has a separate model. So one checks the other.
 

@@ -259,7 +259,10 @@ impl UiState {
 
     /// The copy of blocks, while it is on the stage.
     pub(crate) fn shown_copy(&self) -> Option<&ChainCopy> {
-        self.copy.as_ref().filter(|_| !self.has_left_stage && Requires::CopiedBlocks.is_met(&self.snapshot))
+        if self.has_left_stage || !Requires::CopiedBlocks.is_met(&self.snapshot) {
+            return None;
+        }
+        self.copy.as_ref()
     }
 
     pub(crate) fn shown_copy_mut(&mut self) -> Option<&mut ChainCopy> {

@@ -146,7 +146,7 @@ fn quantity(variable: Variable, setting: &Setting, run: RunView<'_>) -> Option<u
     }
 }
 
-/// Those that run.
+/// Adversaries that are down don't count.
 fn adversaries(facts: &RunFacts) -> impl Iterator<Item = u32> {
     facts.running_tips().map(|(node, ..)| node).filter(|node| !facts.is_honest(*node))
 }

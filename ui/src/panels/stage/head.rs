@@ -117,7 +117,9 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacin
     for (row, line) in place.text.rows().zip(&place.lines) {
         ctx.line(row).put(line, theme.title);
     }
-    if let Some((at, _)) = snapshot.note().filter(|_| !pacing.is_waiting) {
+    if !pacing.is_waiting
+        && let Some((at, _)) = snapshot.note()
+    {
         // The picture has moved on since.
         let time = format!("as of {}", format::minutes(at));
         ctx.line(place.corner).right(CORNER.into(), &time, theme.label);

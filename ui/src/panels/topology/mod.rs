@@ -123,7 +123,10 @@ fn draw_network(ctx: &mut RenderContext<'_>, area: Rect, planned: usize, metric:
     let of_peers = snapshot.external_peers.iter().map(|peer| name_columns(&peer.name, shows_names));
     let columns: Vec<u16> = of_nodes.chain(of_peers).collect();
     let is_split = !ctx.ui.summary.sides.is_empty();
-    let sides = ctx.ui.stage().filter(|_| !is_split).map_or(&ctx.ui.summary.sides, |stage| &stage.sides);
+    let sides = match ctx.ui.stage() {
+        Some(stage) if !is_split => &stage.sides,
+        _ => &ctx.ui.summary.sides,
+    };
     let Places { places, mut dividers } =
         Places::new(snapshot, planned, sides, layout::top(drawing, is_grouped.into()).1, &columns);
     if !is_split {
