@@ -8,7 +8,7 @@ use crate::study::compare::{Runs, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
 use rumormill_scenario::preset_change;
 use rumormill_ui::ThemeName;
-use std::io::{self, IsTerminal};
+use std::io::{self, IsTerminal, Write as _};
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
 
@@ -113,12 +113,14 @@ fn this_program() -> io::Result<Command> {
 /// Runs a command of a lesson.
 fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
     let command = words.join(" ");
-    let status = this_program()
-        .and_then(|mut program| program.args(words).current_dir(directory).stdin(Stdio::null()).stdout(Stdio::null()).status());
-    let status = status.map_err(|error| CliError::Runtime(format!("cannot run `rumormill {command}`: {error}")))?;
-    // With a changed setting, a run may miss an expectation of its preset, and ends with 1.
-    if !matches!(status.code(), Some(0 | 1)) {
-        return Err(CliError::Runtime(format!("`rumormill {command}` was ended")));
+    let output = this_program().and_then(|mut program| program.args(words).current_dir(directory).stdin(Stdio::null()).output());
+    let output = output.map_err(|error| CliError::Runtime(format!("cannot run `rumormill {command}`: {error}")))?;
+
+    // A changed setting often misses an expectation of the preset. That's the point of a lesson, so it isn't reported as a failure.
+    let has_report = words.windows(2).any(|pair| pair[0] == "--report" && directory.join(pair[1]).exists());
+    if !has_report || !matches!(output.status.code(), Some(0 | 1)) {
+        let _ = io::stderr().write_all(&output.stderr);
+        return Err(CliError::Runtime(format!("`rumormill {command}` didn't finish")));
     }
     Ok(())
 }

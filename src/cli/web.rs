@@ -41,7 +41,7 @@ pub(super) fn run(arguments: &WebArguments, shutdown: Shutdown) -> Result<ExitCo
     };
     let listener = listener.map_err(failed)?;
     let address = listener.local_addr().map_err(failed)?;
-    write_stdout(&format!("open http://{address} in a browser. Ctrl-C ends this server\n"));
+    write_stdout(&format!("open http://{address} in a browser. Press Ctrl-C to stop the server\n"));
     runtime.spawn(page::serve(listener, site));
     runtime.block_on(shutdown.wait());
     Ok(shutdown.reason().map_or(ExitCode::SUCCESS, Reason::exit_code))

@@ -11,7 +11,7 @@ fn check(name: &str) {
     // On a busy machine, the many runs of a lesson take minutes.
     let output = rumormill().args(["lesson", number, "--headless"]).output().unwrap();
     let (text, errors) = (String::from_utf8(output.stdout).unwrap(), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{errors}");
+    assert!(output.status.success() && !errors.contains("failed seeds"), "{errors}");
     let (_, shown) = text.split_once("$ rumormill compare before.json after.json\n\n").unwrap_or_else(|| panic!("{text}"));
     let (numbers, answer) = shown.split_once("\n\n").unwrap();
     let (before, rest) = page.split_once("```text\n").unwrap();

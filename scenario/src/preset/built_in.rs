@@ -42,7 +42,7 @@ built_in! {
     "broadcast-25-mesh": "The messages and the time of a broadcast in a mesh.",
     "sybil": "Many identities of one operator take slots and relay nothing.",
     "proof-of-work": "Miners search for a hash with three leading zeros.",
-    "chaos": "Each seed draws other nodes and faults, to find bugs in your protocol.",
+    "chaos": "Picks nodes and faults at random, to find bugs in your protocol.",
 }
 
 /// The first ones of [`BUILT_IN`], which tell a story on a stage.

@@ -194,7 +194,10 @@ fn conclusion(case: &Case, end: End, replay: &Replay) -> String {
             return format!("It keeps {kept}, on which the expectation may depend, and no random one that isn't needed");
         }
         (_, End::Minimal) => {
-            return format!("It is minimal: with one fault less, none of {} seeds fails in this way", SEEDS[SEEDS.len() - 1].end);
+            return format!(
+                "It is minimal: with any one fault removed, none of {} seeds fails in this way",
+                SEEDS[SEEDS.len() - 1].end
+            );
         }
     };
     text.to_owned()

@@ -52,7 +52,7 @@ impl Ranking {
         let note = ctx.join([note, join]);
         let inside = ctx.frame(area, "Ranking", &note);
         let Some(first) = places.first() else {
-            return ctx.placeholder(inside, "no member yet");
+            return ctx.placeholder(inside, "no members yet");
         };
         let room = usize::from(inside.width).saturating_sub(SIGNS);
         let (columns, _) = table::fit(&cells(ctx, first), &BTreeSet::new(), room);

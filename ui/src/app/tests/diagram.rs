@@ -61,7 +61,7 @@ pub(super) fn check_next_cause(action: Action) {
     let mut run = elections(3);
     run.violation(650, [(140, 0), (640, 2)]);
     let mut app = diagram(&mut run);
-    for title in ["Part in the failure of n2", "Part in the failure of n0", "─ Fault ─", "Part in the failure of n2"] {
+    for title in ["Key moment of n2", "Key moment of n0", "─ Fault ─", "Key moment of n2"] {
         act(&mut app, action);
         assert!(page(&mut app).contains(title), "{title}: {}", page(&mut app));
     }

@@ -136,7 +136,7 @@ fn check_key(action: Action) {
             app.set_snapshot(Arc::new(Snapshot { ranking: Some(Vec::new()), ..snapshots::snapshot(snapshots::TICK) }));
             act(&mut app, action);
             let ranking = page(&mut app);
-            assert!(ranking.contains("no member yet") && !ranking.contains("Events"));
+            assert!(ranking.contains("no members yet") && !ranking.contains("Events"));
             act(&mut app, action);
             assert!(page(&mut app).contains("Events"));
         }

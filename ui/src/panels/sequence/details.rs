@@ -38,7 +38,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, selected: Selected<'
                 Mark::Report(_) => "Report",
                 Mark::Note { .. } => "Chain",
                 Mark::Down(_) => "End",
-                Mark::Evidence(_) => "Part in the failure",
+                Mark::Evidence(_) => "Key moment",
                 Mark::Link { .. } => "Connection",
             };
             (format!("{what} of {node}"), when)
