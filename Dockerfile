@@ -6,11 +6,12 @@
 #
 #     docker build --tag rumormill:0.1.3-python --build-arg BASE=python:3.13-slim .
 ARG BASE=scratch
-# One value chooses both the binary and the image's label, so the two can't differ. x86_64 and aarch64 work too.
-ARG PROCESSOR=${TARGETARCH:-amd64}
-FROM --platform=linux/${PROCESSOR} ${BASE}
+# x86_64 or aarch64, in place of `--platform`. Either one chooses both the binary and the image's label.
+ARG PROCESSOR=""
+FROM --platform=${PROCESSOR:+linux/}${PROCESSOR:-$TARGETPLATFORM} ${BASE}
 ARG PROCESSOR
-COPY dist/image/rumormill-${PROCESSOR} /rumormill
+ARG TARGETARCH
+COPY dist/image/rumormill-${PROCESSOR:-${TARGETARCH:-amd64}} /rumormill
 COPY dist/web /web
 COPY dist/licenses /licenses
 COPY --chown=65532:65532 dist/data /data
