@@ -34,7 +34,7 @@ fn short_help_of_a_node_fits_on_a_screen_and_begins_with_examples() {
     let short = help("-h");
     assert!(short.lines().count() < 24 && short.lines().all(|line| line.len() <= 80), "{short}");
     assert!(short.find("Examples").unwrap() < short.find("Arguments").unwrap(), "{short}");
-    assert!(help("--help").contains("--max-inbound") && help("--help").contains("The node keeps trying"));
+    assert!(help("--help").contains("--max-inbound") && help("--help").contains("up to 100"));
 }
 
 /// What a reader of the guide types in place of its placeholders and shell variables.
