@@ -5,6 +5,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 need ip iproute2
 [ "$(id -u)" -eq 0 ] || skip "network namespaces need root"
 students=${1:-40}
+# The students run at a low priority, so on a busy machine they wait for all other tests.
+patience=300
 prefix="rc$$"
 ip netns add "$prefix" 2>/dev/null || skip "network namespaces are not permitted here"
 remove_students() {

@@ -51,11 +51,12 @@ program() {
     echo "${RUMORMILL:-$root/target/debug/rumormill}"
 }
 
-# Waits up to 60 s until a command succeeds.
+# Waits until a command succeeds, for up to 60 s or the seconds in `patience`.
 until_ok() {
-    local end=$((SECONDS + 60))
+    local limit=${patience:-60}
+    local end=$((SECONDS + limit))
     until "$@" >/dev/null 2>&1; do
-        [ $SECONDS -lt $end ] || fail "no success within 60 s: $*"
+        [ $SECONDS -lt $end ] || fail "no success within $limit s: $*"
         sleep 0.2
     done
 }

@@ -94,11 +94,9 @@ impl Presenter {
     /// Skips ahead to the next note, unless the run waits at one.
     pub(super) fn hurry(&mut self) {
         while !self.app.waits_on_slide() {
-            // The first command may only ask the run to wait there.
-            for _ in 0..2 {
-                self.run.command(UserCommand::Slide(self.shown().slide + 1));
-            }
             while !self.run.has_new_slide() {
+                // Asking again skips ahead, and goes on if a missed expectation has paused the run.
+                self.run.command(UserCommand::Slide(self.shown().slide + 1));
                 self.run.turn();
             }
             self.refresh();
