@@ -96,6 +96,8 @@ pub struct ScenarioRunner<'a> {
     pub(super) snapshots: Vec<Vec<Option<Batch>>>,
     /// When the expectations are evaluated. Moves while the nodes do not agree.
     pub(super) end: Option<Duration>,
+    /// When the run began to wait for the nodes to agree.
+    pub(super) grace_start: Option<Duration>,
     pub(super) outcome: Option<Outcome>,
     /// Whether the user has changed the run, which therefore gets no verdict.
     pub(super) is_play: bool,
@@ -173,6 +175,7 @@ impl<'a> ScenarioRunner<'a> {
             pace: Pace::new(settings.speed, now),
             goal: None,
             end: settings.duration,
+            grace_start: None,
             backend,
             settings,
             events,

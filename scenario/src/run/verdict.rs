@@ -17,8 +17,9 @@ impl ScenarioRunner<'_> {
         self.faults.begin_grace_period();
         let agree = || self.checker.facts().tips().is_agreed_at(self.min_height);
         let is_settled = self.checker.is_settled() && (self.checker.can_decide_all(elapsed) || agree());
-        let planned_end = self.settings.duration.unwrap_or(end);
-        if !is_settled && end < planned_end.saturating_add(AGREEMENT_GRACE) {
+        // The run waits while a node starts, so on a busy machine it can get here long after its planned end.
+        let grace_start = *self.grace_start.get_or_insert_with(|| end.max(self.backend.elapsed()));
+        if !is_settled && end < grace_start.saturating_add(AGREEMENT_GRACE) {
             self.end = Some(end + EXTENSION);
             return;
         }

@@ -21,6 +21,7 @@ mod edits;
 mod network;
 mod payments;
 mod save;
+mod slow_start;
 mod story;
 mod variation;
 
