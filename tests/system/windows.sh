@@ -39,7 +39,11 @@ linux=$("$(program)" cluster partition-heal --engine simulation --headless | tra
 [ -n "$windows" ] && [ "$windows" = "$linux" ] || fail "the simulation differs: $windows, $linux"
 echo "presets and the simulation work"
 
-rumormill cluster hello --processes --headless --duration 15s | tail -1 | grep -q "all 3 nodes agree" || fail "a cluster of processes"
+run_processes() {
+    rumormill cluster "$@" --processes --headless >"$work/cluster.log" 2>&1 || fail "cluster $1 has failed: $(cat "$work/cluster.log")"
+    grep -q "^all 3 nodes agree" "$work/cluster.log" || fail "the nodes of $1 disagree: $(cat "$work/cluster.log")"
+}
+run_processes hello --duration 15s
 cat >"$folder/kill.toml" <<'TOML'
 title = "A process is killed"
 about = "It starts again."
@@ -50,12 +54,13 @@ nodes = { count = 3, mining = { nodes = "all", block_time = "2s" } }
 topology = { kind = "ring" }
 timeline = [{ at = "5s", fault = { kill = "n1" } }, { at = "10s", fault = { restart = "n1" } }]
 TOML
-rumormill cluster "$(winepath -w "$folder/kill.toml")" --processes --headless | tail -1 | grep -q "all 3 nodes agree" || fail "a killed process"
+run_processes "$(winepath -w "$folder/kill.toml")"
 echo "clusters of processes work, also after one was killed"
 
 data=$(winepath -w "$folder/Daten")
 start node.log wine "$folder/rumormill.exe" node 0 --headless --tries 200000 --data-dir "$data"
 until_ok rumormill status --wait
+until_ok grep "mined block" "$work/node.log"
 rumormill node 0 --headless --data-dir "$data" >"$work/second" 2>&1 && fail "two nodes use one directory"
 until_ok grep "another process" "$work/second"
 wineserver --kill
