@@ -110,6 +110,8 @@ pub const LAG_BLOCKS: u64 = 2;
 pub const LAG_GRACE: Duration = Duration::from_secs(3);
 /// The same for a peer, which reports its height with each pong.
 pub(super) const PEER_LAG_GRACE: Duration = Duration::from_secs(10);
+/// Gaining this many blocks at once takes a download, whose messages must not be mistaken for a flood.
+pub(super) const DOWNLOAD_BLOCKS: u64 = 100;
 /// Interval at which states that depend on the time are updated.
 pub const TICK: Duration = Duration::from_millis(250);
 /// Updates made up for after a gap: ten minutes. An event far in the future must not block the state of the run.

@@ -472,6 +472,8 @@ pub struct Peer {
     pub reputation_terms: Vec<ReputationTerm>,
     /// Messages per second from it.
     pub message_rate: u64,
+    /// When its reported height last rose by so many blocks that it must have downloaded them.
+    pub downloaded_at: Option<Duration>,
 }
 
 /// Messages that wait for a peer.

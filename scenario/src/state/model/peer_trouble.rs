@@ -1,7 +1,7 @@
 //! Decides what is wrong with a connected peer.
 
 use super::{Node, Peer, ReputationCause, ReputationTerm, Snapshot};
-use crate::state::limits::{LAG_BLOCKS, PEER_LAG_GRACE, RATE_SECONDS};
+use crate::state::limits::{DOWNLOAD_BLOCKS, LAG_BLOCKS, PEER_LAG_GRACE, RATE_SECONDS};
 use std::time::Duration;
 
 /// Reputation from which on a peer has made more than a small mistake.
@@ -60,9 +60,8 @@ impl Snapshot {
 
     /// Whether the rates of a link still include a download that one of its ends has just finished.
     fn counts_download(&self, node: &Node, peer: &Peer) -> bool {
-        let ends = [Some(node), peer.node.and_then(|index| self.node(index))];
-        let is_recent = |since| self.clock.elapsed.saturating_sub(since) <= DOWNLOAD_ECHO;
-        ends.into_iter().flatten().any(|end| end.sync.downloaded >= FLOOD_RATE && is_recent(end.sync.since))
+        let own = (node.sync.downloaded >= DOWNLOAD_BLOCKS).then_some(node.sync.since);
+        [own, peer.downloaded_at].into_iter().flatten().any(|at| self.clock.elapsed.saturating_sub(at) <= DOWNLOAD_ECHO)
     }
 
     /// A peer is behind only if it lacks a block that it has had the time to fetch and to report.
@@ -135,15 +134,20 @@ mod tests {
 
     #[test]
     fn download_that_has_just_ended_is_no_flood() {
-        let peer = |connection, message_rate| Peer { connection, message_rate, is_ready: true, node: Some(1), ..Peer::default() };
-        let server = Node { peers: vec![peer(0, FLOOD_RATE), peer(1, 0), peer(2, 0)], ..Node::default() };
-        let newcomer = Node { index: 1, sync: Sync { downloaded: FLOOD_RATE, ..Sync::default() }, ..Node::default() };
-        let mut snapshot = Snapshot { nodes: vec![server.clone(), newcomer], ..Snapshot::default() };
+        let peer = Peer { message_rate: FLOOD_RATE, height: 10, downloaded_at: Some(Duration::ZERO), ..Peer::default() };
+        assert_eq!(trouble(peer.clone(), &[0, 0], DOWNLOAD_ECHO), None);
+        assert_eq!(trouble(peer, &[0, 0], DOWNLOAD_ECHO + Duration::from_millis(1)), Some(PeerTrouble::Flooding(FLOOD_RATE)));
+    }
 
-        snapshot.clock.elapsed = DOWNLOAD_ECHO;
-        assert_eq!(snapshot.peer_trouble(&server, &server.peers[0]), None);
-        snapshot.clock.elapsed += Duration::from_millis(1);
-        assert_eq!(snapshot.peer_trouble(&server, &server.peers[0]), Some(PeerTrouble::Flooding(FLOOD_RATE)));
+    #[test]
+    fn own_download_explains_a_rate_only_if_it_was_large() {
+        let peer = |connection, message_rate| Peer { connection, message_rate, is_ready: true, ..Peer::default() };
+        let is_flood = |downloaded| {
+            let peers = vec![peer(0, FLOOD_RATE), peer(1, 0), peer(2, 0)];
+            let node = Node { peers, sync: Sync { downloaded, ..Sync::default() }, ..Node::default() };
+            Snapshot::default().peer_trouble(&node, &node.peers[0]).is_some()
+        };
+        assert_eq!([DOWNLOAD_BLOCKS - 1, DOWNLOAD_BLOCKS].map(is_flood), [true, false]);
     }
 
     #[test]

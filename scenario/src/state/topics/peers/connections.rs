@@ -2,7 +2,7 @@
 
 use super::drops::Drops;
 use super::reputation::{Change, Reputation};
-use crate::state::limits::{REMEMBERED_PEERS, RTT_SAMPLES};
+use crate::state::limits::{DOWNLOAD_BLOCKS, REMEMBERED_PEERS, RTT_SAMPLES};
 use crate::state::model::{Direction, Node, Peer};
 use crate::state::records::NamedPeer;
 use crate::state::topics::bounded::{push_bounded, saturating_u32};
@@ -61,6 +61,9 @@ struct PeerFacts {
     mined: u64,
     /// A height that the peer has reported and the node hasn't reached, and since when.
     lead: Option<(u64, RunTime)>,
+    /// It matters for only a few seconds.
+    #[serde(skip)]
+    downloaded_at: Option<RunTime>,
     silent_since: Option<RunTime>,
     clock_offset: Option<i64>,
     obstacle: Option<Obstacle>,
@@ -120,6 +123,9 @@ impl Connections {
 
             Event::Punched { connection, .. } if let Some(facts) = self.facts(*connection) => facts.is_punched = true,
             Event::PeerTip { connection, height, is_lower_bound } if let Some(facts) = self.facts(*connection) => {
+                if height.saturating_sub(facts.height) >= DOWNLOAD_BLOCKS {
+                    facts.downloaded_at = Some(context.at);
+                }
                 facts.height = *height;
                 facts.is_height_lower_bound = Some(*is_lower_bound);
             }
@@ -360,6 +366,7 @@ impl Connection {
             height: facts.height,
             is_height_lower_bound: facts.is_height_lower_bound == Some(true),
             ahead_since: facts.lead.map(|(_, since)| since.output()),
+            downloaded_at: facts.downloaded_at.map(RunTime::output),
             silent_since: facts.silent_since.map(RunTime::output),
             clock_offset: facts.clock_offset,
             obstacle: facts.obstacle,
