@@ -236,3 +236,29 @@ fn all_demos_stay_true_under_interference() {
         }
     }
 }
+
+#[test]
+fn payments_shown_as_waiting_are_in_no_block() {
+    let mut presenter = Presenter::of_demo(&demo("fee-market", &[]));
+    presenter.go_to("is still pending");
+
+    // A payer that lacks the last block still counts its payments in it as pending.
+    let tips: BTreeSet<_> = presenter.shown().nodes.iter().map(|node| &node.tip).collect();
+    assert_eq!(tips.len(), 1, "{tips:?}");
+}
+
+#[test]
+fn node_that_has_served_a_download_sees_no_flood() {
+    let mut presenter = Presenter::of_demo(&demo("late-joiner", &[]));
+    presenter.go_to("has downloaded and validated every block");
+    let mut run = presenter.shown().clone();
+    // As on a real node, which knows only its own end of each link.
+    run.nodes.iter_mut().flat_map(|node| &mut node.peers).for_each(|peer| peer.node = None);
+
+    let links = run.nodes.iter().flat_map(|node| node.peers.iter().map(move |peer| (node, peer)));
+    let busy: Vec<_> = links.filter(|(node, peer)| peer.message_rate >= 200 && peer.height == node.height).collect();
+    assert!(busy.iter().any(|(node, _)| node.sync.downloaded == 0), "no server has seen the end of the download");
+    for (node, peer) in busy {
+        assert_eq!(run.peer_trouble(node, peer), None, "{} at {}", peer.name, node.name);
+    }
+}

@@ -160,10 +160,13 @@ fn next_block_has_what_the_miner_has_selected() {
 fn high_fee_that_has_to_wait_is_explained() {
     let mut snapshot = with_stage(usual(), vec![StagePanel::Mempool]);
     let payment = |(nonce, fee)| Arc::new(payments::payment(nonce, fee, PaymentStatus::Pending));
-    snapshot.payments = [(1, 5), (2, 1), (3, 90)].map(payment).into();
+    let mut of_other_payer = payments::payment(9, 1, PaymentStatus::Pending);
+    of_other_payer.transfer.from.0 = [0xef; 32];
+    snapshot.payments = [payment((1, 5)), payment((2, 1)), payment((3, 90)), Arc::new(of_other_payer)].into();
 
-    for (selected, is_explained) in [(1, true), (2, false)] {
-        snapshot.next_block = Some((1..=selected).map(|number| TxId([number; 32])).collect());
+    // In the last case, the miner had room for the third payment, so it can't have received it yet.
+    for (selected, is_explained) in [(&[1][..], true), (&[1, 2], true), (&[1, 2, 9], false)] {
+        snapshot.next_block = Some(selected.iter().map(|number| TxId([*number; 32])).collect());
         let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone()));
         assert_eq!(shown.contains("▒ behind an earlier one from its payer"), is_explained, "{shown}");
     }

@@ -20,19 +20,22 @@ struct Queue {
     transfers: Vec<Transfer>,
     /// How many of them the next block has; `None` if no miner has told, as in old recordings.
     selected: Option<usize>,
-    /// The lowest nonce of each sender among those that aren't selected.
+    /// The lowest nonce of each sender among those that aren't selected, or were selected last.
     first_nonces: BTreeMap<AccountId, u64>,
 }
 
 impl Queue {
     fn new(snapshot: &Snapshot) -> Self {
-        let selection: BTreeSet<_> = snapshot.next_block.as_deref().unwrap_or_default().iter().collect();
+        let next_block = snapshot.next_block.as_deref().unwrap_or_default();
+        let selection: BTreeSet<_> = next_block.iter().collect();
         let mut waiting: Vec<_> = snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting()).collect();
         waiting.sort_by_cached_key(|payment| (!selection.contains(&payment.id), Reverse(payment.transfer.fee)));
         let count = waiting.partition_point(|payment| selection.contains(&payment.id));
 
+        // The payment that takes the last place leaves no room for its sender's next one.
+        let last = waiting[..count].iter().find(|payment| Some(&payment.id) == next_block.last());
         let mut first_nonces = BTreeMap::new();
-        for Transfer { from, nonce, .. } in waiting[count..].iter().map(|payment| payment.transfer) {
+        for Transfer { from, nonce, .. } in waiting[count..].iter().chain(last).map(|payment| payment.transfer) {
             let first = first_nonces.entry(from).or_insert(nonce);
             *first = nonce.min(*first);
         }
@@ -43,7 +46,7 @@ impl Queue {
         }
     }
 
-    /// Whether no fee can get a payment into the next block, because an earlier one of its sender isn't in it.
+    /// Whether no fee can get a payment into the next block, because an earlier one of its sender has to go first.
     fn is_held_back(&self, transfer: &Transfer) -> bool {
         self.selected.is_some() && self.first_nonces.get(&transfer.from).is_some_and(|first| *first < transfer.nonce)
     }
