@@ -17,54 +17,135 @@ const PATHS: usize = 32;
 const SYMBOLS: usize = 128;
 /// Nodes on a ring from which it is a band, so that they stay apart.
 const CROWDED: usize = 60;
+/// The width of such a band, and the margin around the last ring, as shares of the distance between two rings.
+const BAND: f64 = 0.4;
+const MARGIN: f64 = 0.25;
+/// The fractional parts of its multiples are spread evenly, however many there are.
+const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
+
+/// The ellipse that holds the nodes, in dots. It is at most twice as wide as high.
+#[derive(Clone, Copy)]
+struct Disk {
+    center: (i32, i32),
+}
+
+impl Disk {
+    fn of(dots: &Dots) -> Self {
+        let (width, height) = dots.size();
+        Self { center: (width / 2, height / 2) }
+    }
+
+    /// The dot at a share of the radius and a share of a turn, clockwise from the top.
+    fn dot(self, radius: f64, turn: f64) -> (i32, i32) {
+        let (x, y) = self.center;
+        let (sine, cosine) = (turn * TAU).sin_cos();
+        (x + (radius * sine * f64::from(x.min(2 * y))) as i32, y - (radius * cosine * f64::from(y)) as i32)
+    }
+
+    /// Dots that cover the disk evenly, like the seeds of a sunflower.
+    fn scatter(self, count: usize) -> impl Iterator<Item = (i32, i32)> {
+        (0..count).map(move |index| self.dot((index as f64 / count as f64).sqrt(), index as f64 * GOLDEN_RATIO))
+    }
+}
+
+/// Where the nodes that have a block are.
+struct Rings {
+    places: BTreeMap<u32, (u8, f64)>,
+    /// The number of nodes at each number of hops.
+    sizes: BTreeMap<u8, usize>,
+}
+
+impl Rings {
+    fn new(hops: &[Hop]) -> Self {
+        let places = places(hops);
+        let mut sizes = BTreeMap::new();
+        for (hops, _) in places.values() {
+            *sizes.entry(*hops).or_default() += 1;
+        }
+        Self { places, sizes }
+    }
+
+    fn dot(&self, disk: Disk, node: u32) -> Option<(i32, i32)> {
+        let (hops, turn) = *self.places.get(&node)?;
+        let offset = if self.sizes[&hops] >= CROWDED { ((f64::from(node) * GOLDEN_RATIO).fract() - 0.5) * BAND } else { 0.0 };
+        let depth = (self.sizes.len() - 1) as f64 + MARGIN;
+        Some(disk.dot((f64::from(hops) + offset) / depth, turn))
+    }
+
+    /// The number of inner rings that have few enough nodes to draw their paths.
+    fn with_paths(&self) -> usize {
+        let mut nodes = 0;
+        let fits = |size: &&usize| {
+            nodes += **size;
+            nodes <= PATHS
+        };
+        self.sizes.values().take_while(fits).count()
+    }
+}
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
-    let (theme, spread) = (ctx.theme, &ctx.ui.spread);
+    let spread = &ctx.ui.spread;
     let inside = frame(ctx, area, "Network", &spread.title(&ctx.snapshot.clock).unwrap_or_default());
-    let Some(block) = spread.last_block() else {
-        let nodes = format::plural(ctx.snapshot.nodes.len() as u64, "node waits", "nodes wait");
-        return ctx.placeholder(inside, &format!("{nodes} for a block"));
-    };
     let (drawing, legend) = layout::bottom(inside, 1);
-    let places = places(&block.hops);
-    let mut rings = BTreeMap::<u8, usize>::new();
-    places.values().for_each(|(hops, _)| *rings.entry(*hops).or_default() += 1);
-    let mut dots = Dots::new(drawing);
-    let (center, depth) = ((dots.size().0 / 2, dots.size().1 / 2), rings.len() as f64 - 0.75);
-    let dot = |node: u32| {
-        let (hops, turn) = *places.get(&node)?;
-        // Nodes with successive numbers get different offsets.
-        let offset = if rings[&hops] >= CROWDED { (f64::from(node) * 0.618).fract() * 0.4 - 0.2 } else { 0.0 };
-        let (radius, (sine, cosine)) = ((f64::from(hops) + offset) / depth, (turn * TAU).sin_cos());
-        let across = f64::from(center.0.min(2 * center.1));
-        Some((center.0 + (radius * sine * across) as i32, center.1 - (radius * cosine * f64::from(center.1)) as i32))
-    };
-    let mut drawn = 0;
-    let near = rings.values().take_while(|count| {
-        drawn += **count;
-        drawn <= PATHS
-    });
-    let near = near.count();
-    for hop in &block.hops {
-        let Some((hops, to)) = spread.hops(hop.node).zip(dot(hop.node)) else { continue };
-        if let Some(from) = hop.from.and_then(dot).filter(|_| usize::from(hops) < near) {
-            dots.line(from, to, 0, |_, _| true);
+
+    match spread.last_block() {
+        Some(block) => draw_block(ctx, drawing, legend, &block.hops),
+        None => draw_waiting(ctx, drawing, legend),
+    }
+}
+
+fn draw_waiting(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect) {
+    let style = ctx.theme.label;
+    let count = ctx.snapshot.nodes.len();
+
+    let mut dots = Dots::new(area);
+    for dot in Disk::of(&dots).scatter(count) {
+        dots.line(dot, dot, 0, |_, _| true);
+    }
+    dots.paint(ctx.buf, ctx.glyphs.set, |_| style);
+
+    let nodes = format::plural(count as u64, "node waits", "nodes wait");
+    ctx.line(legend).put(&format!("{nodes} for a block"), style);
+}
+
+fn draw_block(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect, hops: &[Hop]) {
+    let (theme, spread) = (ctx.theme, &ctx.ui.spread);
+    let rings = Rings::new(hops);
+    let mut dots = Dots::new(area);
+    let disk = Disk::of(&dots);
+    let reached: Vec<_> =
+        hops.iter().filter_map(|hop| Some((hop.from, spread.hops(hop.node)?, rings.dot(disk, hop.node)?))).collect();
+
+    let with_paths = rings.with_paths();
+    for &(sender, ring, dot) in &reached {
+        if usize::from(ring) < with_paths
+            && let Some(from) = sender.and_then(|sender| rings.dot(disk, sender))
+        {
+            dots.line(from, dot, 0, |_, _| true);
         }
-        dots.line(to, to, hops.max(1), |_, _| true);
+        dots.line(dot, dot, ring.max(1), |_, _| true);
     }
-    let styles: Vec<_> = (0..=rings.len()).map(|hops| if hops == 0 { theme.border } else { bars::numbered(ctx, hops) }).collect();
-    dots.paint(ctx.buf, ctx.glyphs.set, |rank| styles.get(usize::from(rank)).copied().unwrap_or_default());
-    for hop in block.hops.iter().filter(|_| places.len() <= SYMBOLS) {
-        let Some((hops, (x, y))) = spread.hops(hop.node).zip(dot(hop.node)) else { continue };
-        let (cell, symbol) = (Rect::new(drawing.x + x.max(0) as u16 / 2, drawing.y + y.max(0) as u16 / 4, 1, 1), ctx.glyphs.ok);
-        ctx.line(cell.intersection(drawing)).put(symbol, styles.get(usize::from(hops)).copied().unwrap_or_default());
+
+    let styles: Vec<_> =
+        (0..=rings.sizes.len()).map(|ring| if ring == 0 { theme.border } else { bars::numbered(ctx, ring) }).collect();
+    let style = |ring: u8| styles.get(usize::from(ring)).copied().unwrap_or_default();
+    dots.paint(ctx.buf, ctx.glyphs.set, style);
+
+    if rings.places.len() <= SYMBOLS {
+        let symbol = ctx.glyphs.ok;
+        for &(_, ring, (x, y)) in &reached {
+            let cell = Rect::new(area.x + x.max(0) as u16 / 2, area.y + y.max(0) as u16 / 4, 1, 1);
+            ctx.line(cell.intersection(area)).put(symbol, style(ring));
+        }
     }
-    let (middle, symbol) =
-        (layout::left(layout::row(drawing, (drawing.height / 2).into()), drawing.width / 2).1, ctx.glyphs.message);
-    ctx.line(middle).put(symbol, theme.title);
-    let texts = ["miner of the block; a dot is a node, a ring is a hop", "miner; a ring is a hop"];
-    let text = texts[usize::from(width(texts[0]) + 2 > legend.width.into())];
-    ctx.line(legend).put(symbol, theme.title).skip(1).put(text, theme.label);
+
+    let miner = ctx.glyphs.message;
+    let middle = layout::left(layout::row(area, (area.height / 2).into()), area.width / 2).1;
+    ctx.line(middle).put(miner, theme.title);
+
+    let long = "miner of the block; a dot is a node, a ring is a hop";
+    let text = if width(long) + 2 <= legend.width.into() { long } else { "miner; a ring is a hop" };
+    ctx.line(legend).put(miner, theme.title).skip(1).put(text, theme.label);
 }
 
 /// The hops to each node, and its place on its ring as a share of a turn. Nodes are in the order of their senders, so that paths do
@@ -83,4 +164,26 @@ fn places(hops: &[Hop]) -> BTreeMap<u32, (u8, f64)> {
         }
     }
     places
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn wide_disk_is_twice_as_wide_as_high() {
+        let disk = Disk { center: (100, 20) };
+        assert_eq!([disk.dot(0.0, 0.3), disk.dot(1.0, 0.0), disk.dot(1.0, 0.25)], [(100, 20), (100, 0), (140, 20)]);
+    }
+
+    #[test]
+    fn thousand_waiting_nodes_have_a_dot_each_on_a_projector() {
+        let dots = Dots::new(Rect::new(0, 0, 48, 16));
+        let (width, height) = dots.size();
+        let scattered: BTreeSet<_> = Disk::of(&dots).scatter(1_000).collect();
+
+        assert!(scattered.len() >= 990, "{}", scattered.len());
+        assert!(scattered.iter().all(|(x, y)| (0..width).contains(x) && (0..height).contains(y)));
+    }
 }
