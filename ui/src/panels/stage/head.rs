@@ -129,7 +129,9 @@ pub(crate) fn note(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, pacin
     }
 
     if pacing.is_waiting && stage.comparison.is_none() {
-        let button = format!(" {} next ", ctx.key_label(Action::NextStep).unwrap_or_default());
+        // No step follows the last one, but the run goes on.
+        let effect = if stage.end.is_some() { "resume" } else { "next" };
+        let button = format!(" {} {effect} ", ctx.key_label(Action::NextStep).unwrap_or_default());
         let cells = ctx.line(place.corner).end_at(width(&button)).area_of(|writer| writer.put(&button, theme.tab));
         ctx.hit(cells, Hit::Action(Action::NextStep));
     }
