@@ -154,7 +154,12 @@ fn unconfirmed_line(payment: &PaymentInfo, account: &AccountId) -> String {
 
 /// A line of the history. `place` is the height of a block, or the state of a payment that is in none.
 fn line(place: &str, kind: &str, (amount, fee): (u64, u64), account: &str, details: &str) -> String {
-    let amount = format!("{}{}", if kind == "sent" { '-' } else { '+' }, format::coins(amount));
+    let sign = match (amount, kind) {
+        (0, _) => "",
+        (_, "sent") => "-",
+        _ => "+",
+    };
+    let amount = format!("{sign}{}", format::coins(amount));
     let fee = if fee > 0 { format!(", fee {}", format::coins(fee)) } else { String::new() };
     sanitize(&format!("{place:>8}  {kind:<8} {amount:>14}  {account}{fee}{details}")) + "\n"
 }

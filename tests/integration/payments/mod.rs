@@ -182,7 +182,7 @@ fn waiting_payments_are_shown_bumped_and_cancelled() {
     assert_eq!(command(home, &["balance"]), (Some(0), "89.43\n".to_owned(), String::new()));
     let (_, history, _) = command(home, &["history", "--all"]);
     assert!(history.contains(&format!("payment {}, its rival is {}", short(&first), short(&bumped))), "{history}");
-    assert!(history.contains(", a cancellation"), "{history}");
+    assert!(history.contains(", a cancellation") && !history.contains("-0.00"), "{history}");
     let (code, _, error) = command(home, &["cancel", bumped.trim()]);
     assert!(code == Some(1) && error.contains("it is too late") && error.contains("is in block 2"), "{error}");
     let (code, _, error) = command(home, &["pay", "12345678", "1"]);
