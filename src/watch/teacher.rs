@@ -73,8 +73,9 @@ pub(crate) async fn run(watch: &Watch<'_>, port: u16, shutdown: Shutdown) -> Res
     if let Some(last) = session.close(system_time()) {
         report::print_summary(&last, None, watch.record);
     }
-    if let Some(results) = results {
+    if let Some((results, path)) = results.zip(watch.report) {
         reports.write_run(&results)?;
+        write_stderr(format_args!("the report is in {}", path.display()));
     }
     Ok(reason.exit_code())
 }
