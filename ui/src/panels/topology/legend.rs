@@ -37,6 +37,7 @@ fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
         match condition {
             Condition::Branch(branch) => (theme.branch(branch).0, style, format::plural(count, "node", "nodes")),
             Condition::Adversary(_) if count > 1 => (symbol, style, format!("{count_text} adversaries")),
+            Condition::NoPeers | Condition::Silent => (symbol, style, format!("{count_text} with {word}")),
             _ => (symbol, style, format!("{count_text} {word}")),
         }
     });
