@@ -95,6 +95,7 @@ fn is_flooding(node: &Node, peer: &Peer) -> bool {
 mod tests {
     use super::*;
     use crate::state::model::{BlockLine, Clock, Sync};
+    use crate::testing::run::Run;
 
     /// The trouble of the first peer of a node that has had block 9 since second 10, and block 10 since second 19.
     fn trouble(first: Peer, other_rates: &[u64], now: Duration) -> Option<PeerTrouble> {
@@ -137,6 +138,21 @@ mod tests {
         let peer = Peer { message_rate: FLOOD_RATE, height: 10, downloaded_at: Some(Duration::ZERO), ..Peer::default() };
         assert_eq!(trouble(peer.clone(), &[0, 0], DOWNLOAD_ECHO), None);
         assert_eq!(trouble(peer, &[0, 0], DOWNLOAD_ECHO + Duration::from_millis(1)), Some(PeerTrouble::Flooding(FLOOD_RATE)));
+    }
+
+    #[test]
+    fn only_a_large_jump_in_height_is_a_download() {
+        let mut run = Run::new(2);
+        run.connect(0, 0, 1, 7);
+        let mut height = run.snapshot(0).nodes[0].peers[0].height;
+        let mut downloaded_at = |millis, jump| {
+            height += jump;
+            run.peer_tip(millis, 0, 7, height);
+            run.snapshot(millis).nodes[0].peers[0].downloaded_at
+        };
+
+        assert_eq!(downloaded_at(1_000, DOWNLOAD_BLOCKS - 1), None);
+        assert_eq!(downloaded_at(2_000, DOWNLOAD_BLOCKS), Some(Duration::from_secs(2)));
     }
 
     #[test]
