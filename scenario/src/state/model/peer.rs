@@ -1,0 +1,151 @@
+//! What a node knows about its peers.
+
+use super::{Direction, KindTraffic, Obstacle, ReputationTerm};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A connection of a node, as that node sees it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Peer {
+    /// Number of the connection. A new connection to the same peer has a new number.
+    pub connection: u64,
+    /// Index of the peer, if it is an observed node.
+    pub node: Option<u32>,
+    /// 64 hex digits.
+    pub id: String,
+    /// `n3`, or the short id.
+    pub name: String,
+    pub address: String,
+    pub direction: Direction,
+    /// The handshake is completed.
+    pub is_ready: bool,
+    /// User agent, such as `rumormill/0.1.0`.
+    pub agent: String,
+    /// Protocol version in use.
+    pub version: u32,
+    /// Balance of its account at this node's tip, in hundredths of a coin. Nodes of a cluster do not report it.
+    pub balance: Option<u64>,
+    /// The height of its tip, as the peer has last told or shown it. It is only for display.
+    pub height: u64,
+    /// Last round-trip time; `None` before the first pong, and while the peer is silent.
+    pub rtt: Option<Duration>,
+    /// In microseconds, oldest first, at most 32.
+    pub rtt_history: Vec<u64>,
+    /// Bytes per second, in and out.
+    pub rate: (u64, u64),
+    /// Bytes in and out since the connection was made.
+    pub bytes: (u64, u64),
+    /// Messages in and out since the connection was made.
+    pub messages: (u64, u64),
+    /// -100 to 100.
+    pub reputation: f64,
+    /// Newest first, at most 16.
+    pub reputation_history: Vec<ReputationChange>,
+    /// Blocks requested from the peer, and how many may be requested at a time.
+    pub requested_blocks: (u32, u32),
+    /// Blocks received from the peer since the connection was made.
+    pub received_blocks: u64,
+    pub blocks_per_second: f64,
+    /// The last request sent to the peer, such as `block 12010`.
+    pub last_request: Option<String>,
+    /// The last thing received from the peer, such as `block 12011`.
+    pub last_received: Option<String>,
+    pub connected_at: Duration,
+    pub outbox: Outbox,
+    /// Blocks, transactions and published messages from the peer that the node did not relay, by reason.
+    pub drops: Vec<(String, u64)>,
+    /// How long the peer took to confirm the last message with a receipt.
+    pub receipt: Option<Duration>,
+    /// The node's health score for the peer, in percent.
+    pub health: Option<u8>,
+    /// Used percentage of the messages that the peer may send without a request.
+    pub rate_used: u8,
+    /// Whether hole punching made the connection.
+    pub is_punched: bool,
+    /// Bytes per second in both directions together: a sample for each five seconds of the last minute, oldest first.
+    pub rate_history: Vec<u64>,
+    /// Penalties of about the last minute that [`reputation_history`](Self::reputation_history) has no room for, newest first.
+    pub unlisted_penalties: Vec<Penalties>,
+    /// Its [`name`](Self::name) comes from the cluster or class. Otherwise it is the peer's own claim, its address or its short id.
+    pub has_given_name: bool,
+    /// It doesn't report its tip, so its [`height`](Self::height) may be too low.
+    pub is_height_lower_bound: bool,
+    /// Since when it has reported a height that the node hasn't reached.
+    pub ahead_since: Option<Duration>,
+    /// Since when it has sent nothing, if a pong is overdue.
+    pub silent_since: Option<Duration>,
+    /// How many seconds its clock is ahead, if the clocks differ enough for one side to refuse the other's blocks.
+    pub clock_offset: Option<i64>,
+    /// Why the node cannot follow its chain.
+    pub obstacle: Option<Obstacle>,
+    /// When anything last arrived from it, as of the node's last report; `None` if the node doesn't tell.
+    pub heard_at: Option<Duration>,
+    /// Its messages by kind since the connection was made; `None` if the node doesn't count them.
+    pub kinds: Option<Arc<[KindTraffic]>>,
+    /// The requests that it has answered in time, and all that it has answered or missed; `None` if the node doesn't count them.
+    pub requests: Option<(u64, u64)>,
+    /// The terms that add up to its [`reputation`](Self::reputation), the penalties first.
+    pub reputation_terms: Vec<ReputationTerm>,
+    /// Messages per second from it.
+    pub message_rate: u64,
+    /// When its reported height last rose by so many blocks that it must have downloaded them.
+    pub downloaded_at: Option<Duration>,
+}
+
+/// Messages that wait for a peer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Outbox {
+    pub messages: u64,
+    pub bytes: u64,
+    /// How long the oldest one has waited.
+    pub age: Duration,
+    /// Messages dropped so far, because there was no room or they were too old.
+    pub dropped: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReputationChange {
+    pub at: Duration,
+    pub delta: f64,
+    /// The reputation after the change.
+    pub value: f64,
+    pub reason: String,
+}
+
+/// The sum of a peer's penalties for one reason within a second.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Penalties {
+    pub at: Duration,
+    pub reason: String,
+    pub count: u64,
+    /// The reputation that they have cost together.
+    pub loss: f64,
+}
+
+/// A ban of a peer or of an IP address.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Ban {
+    /// The peer's name or short id, or the IP address.
+    pub name: String,
+    /// The peer's id, 64 hex digits, or the IP address.
+    pub id: String,
+    pub reason: String,
+    pub until: Duration,
+    /// The user asked for it.
+    pub is_by_user: bool,
+}
+
+/// A peer that is not observed itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ExternalPeer {
+    /// Short id.
+    pub name: String,
+    /// Last known height of its tip.
+    pub height: u64,
+}
