@@ -253,7 +253,9 @@ fn node_that_has_served_a_download_sees_no_flood() {
     presenter.go_to("has downloaded and validated every block");
     let mut run = presenter.shown().clone();
     // As on a real node, which knows only its own end of each link.
-    run.nodes.iter_mut().flat_map(|node| &mut node.peers).for_each(|peer| peer.node = None);
+    for peer in run.nodes.iter_mut().flat_map(|node| &mut node.peers) {
+        peer.node = None;
+    }
 
     let links = run.nodes.iter().flat_map(|node| node.peers.iter().map(move |peer| (node, peer)));
     let busy: Vec<_> = links.filter(|(node, peer)| peer.message_rate >= 200 && peer.height == node.height).collect();

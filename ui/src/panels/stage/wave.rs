@@ -13,9 +13,9 @@ use std::f64::consts::TAU;
 
 /// With more, the paths would hide the nodes. Those near the miner are drawn.
 const PATHS: usize = 32;
-/// Up to so many nodes have a symbol in place of a dot.
+/// With no more nodes than this, each has a symbol instead of a dot.
 const SYMBOLS: usize = 128;
-/// Nodes on a ring from which it is a band, so that they stay apart.
+/// A ring with this many nodes is drawn as a band, so that they stay apart.
 const CROWDED: usize = 60;
 /// The width of such a band, and the margin around the last ring, as shares of the distance between two rings.
 const BAND: f64 = 0.4;
@@ -75,11 +75,13 @@ impl Rings {
     /// The number of inner rings that have few enough nodes to draw their paths.
     fn with_paths(&self) -> usize {
         let mut nodes = 0;
-        let fits = |size: &&usize| {
-            nodes += **size;
-            nodes <= PATHS
-        };
-        self.sizes.values().take_while(fits).count()
+        for (ring, size) in self.sizes.values().enumerate() {
+            nodes += size;
+            if nodes > PATHS {
+                return ring;
+            }
+        }
+        self.sizes.len()
     }
 }
 
@@ -109,7 +111,8 @@ fn draw_waiting(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect) {
 }
 
 fn draw_block(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect, hops: &[Hop]) {
-    let (theme, spread) = (ctx.theme, &ctx.ui.spread);
+    let theme = ctx.theme;
+    let spread = &ctx.ui.spread;
     let rings = Rings::new(hops);
     let mut dots = Dots::new(area);
     let disk = Disk::of(&dots);

@@ -61,7 +61,7 @@ struct PeerFacts {
     mined: u64,
     /// A height that the peer has reported and the node hasn't reached, and since when.
     lead: Option<(u64, RunTime)>,
-    /// It matters for only a few seconds.
+    /// Not saved, because it matters for only a few seconds.
     #[serde(skip)]
     downloaded_at: Option<RunTime>,
     silent_since: Option<RunTime>,
