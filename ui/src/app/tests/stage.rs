@@ -166,9 +166,23 @@ fn high_fee_that_has_to_wait_is_explained() {
 
     // In the last case, the miner had room for the third payment, so it can't have received it yet.
     for (selected, is_explained) in [(&[1][..], true), (&[1, 2], true), (&[1, 2, 9], false)] {
+        Arc::make_mut(snapshot.stage.as_mut().unwrap()).block_capacity = selected.len() as u64;
         snapshot.next_block = Some(selected.iter().map(|number| TxId([*number; 32])).collect());
         let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone()));
         assert_eq!(shown.contains("▒ behind an earlier one from its payer"), is_explained, "{shown}");
+    }
+}
+
+#[test]
+fn payment_is_not_held_back_while_the_block_has_room() {
+    let mut snapshot = with_stage(usual(), vec![StagePanel::Mempool]);
+    snapshot.payments = [1, 2].map(|nonce| Arc::new(payments::payment(nonce, 5, PaymentStatus::Pending))).into();
+    snapshot.next_block = Some([TxId([1; 32])].into());
+
+    for (capacity, is_held_back) in [(1, true), (2, false)] {
+        Arc::make_mut(snapshot.stage.as_mut().unwrap()).block_capacity = capacity;
+        let shown = page(&mut app_with(ThemeName::Default, GlyphSet::Unicode, snapshot.clone()));
+        assert_eq!(shown.contains("behind an earlier one"), is_held_back, "{shown}");
     }
 }
 

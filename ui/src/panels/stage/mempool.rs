@@ -5,6 +5,7 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::{EIGHTHS, width};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
+use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::model::{AccountId, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -20,12 +21,12 @@ struct Queue {
     transfers: Vec<Transfer>,
     /// How many of them the next block has; `None` if no miner has told, as in old recordings.
     selected: Option<usize>,
-    /// The lowest nonce of each sender among those that aren't selected, or were selected last.
+    /// The lowest nonce of each sender among those that aren't selected, or fill the block.
     first_nonces: BTreeMap<AccountId, u64>,
 }
 
 impl Queue {
-    fn new(snapshot: &Snapshot) -> Self {
+    fn new(snapshot: &Snapshot, block_capacity: u64) -> Self {
         let next_block = snapshot.next_block.as_deref().unwrap_or_default();
         let selection: BTreeSet<_> = next_block.iter().collect();
         let mut waiting: Vec<_> = snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting()).collect();
@@ -33,7 +34,8 @@ impl Queue {
         let count = waiting.partition_point(|payment| selection.contains(&payment.id));
 
         // The payment that takes the last place leaves no room for its sender's next one.
-        let last = waiting[..count].iter().find(|payment| Some(&payment.id) == next_block.last());
+        let last_id = if next_block.len() as u64 >= block_capacity { next_block.last() } else { None };
+        let last = waiting[..count].iter().find(|payment| Some(&payment.id) == last_id);
         let mut first_nonces = BTreeMap::new();
         for Transfer { from, nonce, .. } in waiting[count..].iter().chain(last).map(|payment| payment.transfer) {
             let first = first_nonces.entry(from).or_insert(nonce);
@@ -85,8 +87,8 @@ impl Columns {
     }
 }
 
-pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect) {
-    let queue = Queue::new(ctx.snapshot);
+pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
+    let queue = Queue::new(ctx.snapshot, stage.block_capacity);
     let listed = queue.transfers.len() as u64;
     let unlisted = ctx.snapshot.unlisted_waiting();
     let title = match unlisted {

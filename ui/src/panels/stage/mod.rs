@@ -48,7 +48,7 @@ fn draw_panel(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage, panel: &St
         StagePanel::Chain => chain::draw(ctx, area, stage),
         StagePanel::Figures { title, show } => figures::draw(ctx, area, stage, title.as_deref(), show),
         StagePanel::Curve { figure, beside } => curve::draw(ctx, area, stage, *figure, *beside),
-        StagePanel::Mempool => mempool::draw(ctx, area),
+        StagePanel::Mempool => mempool::draw(ctx, area, stage),
         StagePanel::Peers if let Some(node) = subject(ctx, stage) => peers::draw(ctx, area, node),
         StagePanel::Download if let Some(node) = subject(ctx, stage) => download::draw(ctx, area, node),
         StagePanel::Block { mark } => block::draw(ctx, area, *mark),
