@@ -1,10 +1,10 @@
 # An image with the program, its browser page and their licenses. Build those first:
 #
-#     scripts/dist && docker build --tag rumormill:0.1.3 .
+#     scripts/dist && docker build --tag rumormill:0.1.4 .
 #
 # Add `--platform linux/arm64` for another processor. Sweeps with a protocol in Python need its interpreter too:
 #
-#     docker build --tag rumormill:0.1.3-python --build-arg BASE=python:3.13-slim .
+#     docker build --tag rumormill:0.1.4-python --build-arg BASE=python:3.13-slim .
 ARG BASE=scratch
 # x86_64 or aarch64, in place of `--platform`. Either one chooses both the binary and the image's label.
 ARG PROCESSOR=""
