@@ -7,3 +7,4 @@ mod of_0836bf16;
 mod of_113ffc67;
 mod of_2ce8f7ea;
 mod of_4b1b7f4a;
+mod of_f7991058;
