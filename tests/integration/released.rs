@@ -1,6 +1,6 @@
 //! Files of earlier releases work.
 
-use crate::common::background::wait_for;
+use crate::common::background::{output_of, result_when, start_in, wait_for};
 use crate::common::released::{files_ending_with, released, releases};
 use crate::common::{TIMEOUT, TestNodes, rumormill, run};
 use flate2::read::GzDecoder;
@@ -8,11 +8,14 @@ use rumormill::rpc::PaymentInfo;
 use rumormill::rpc::client::Client;
 use rumormill_node::chain::{AccountId, ChainSpec};
 use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, Store, identity};
+use rumormill_node::wire::decode;
+use rumormill_node::wire::limits::{FRAME_HEADER, LENGTH_BYTES};
 use rumormill_scenario::recording::Player;
-use rumormill_scenario::state::model::{LogLevel, Snapshot};
+use rumormill_scenario::state::model::{Glossary, LogLevel, Snapshot};
 use rumormill_scenario::{Plan, Preset};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::fs::{self, File};
+use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -36,6 +39,16 @@ fn succeed(mut command: Command, arguments: &[&str]) -> String {
     let (code, output, errors) = run(command);
     assert_eq!(code, Some(0), "{arguments:?}: {output}{errors}");
     output
+}
+
+/// The entries of an address book. No running node gets the file: it would dial them, and another program may use those ports today.
+fn read_addresses(file: &Path) -> Vec<String> {
+    let directory = tempfile::tempdir().unwrap();
+    fs::copy(file, directory.path().join("addresses.json")).unwrap();
+
+    let (saved, warning) = AddressFile::in_directory(directory.path()).load();
+    assert_eq!(warning, None);
+    saved.unwrap().addresses.iter().map(|entry| entry.address.to_string()).collect()
 }
 
 /// What the data directory of a node contains.
@@ -67,13 +80,7 @@ impl Node {
         let keys = identity::load(&directory.join("identity.key")).unwrap().unwrap();
         assert_eq!(keys.node_id().to_string(), self.id);
         if !self.peers.is_empty() {
-            fs::copy(file("addresses.json"), directory.join("addresses.json")).unwrap();
-            let (addresses, warning) = AddressFile::in_directory(&directory).load();
-            let addresses: Vec<_> = addresses.unwrap().addresses.iter().map(|entry| entry.address.to_string()).collect();
-            assert_eq!(addresses, self.peers);
-            assert_eq!(warning, None);
-            // Nodes dial the addresses that they know, and another program may use this port today.
-            fs::remove_file(directory.join("addresses.json")).unwrap();
+            assert_eq!(read_addresses(&file("addresses.json")), self.peers);
         }
 
         let old_blocks = self.check_store(&directory);
@@ -92,6 +99,14 @@ impl Node {
             assert_eq!(nodes.end(0, TIMEOUT).0.code(), Some(0));
         }
         drop(nodes);
+
+        if let Ok(earlier) = fs::read_to_string(file("journal.jsonl")) {
+            // The node rewrites the whole file, so a line that it can't read would be missing.
+            let journal = fs::read_to_string(directory.join("journal.jsonl")).unwrap();
+            assert!(journal.starts_with(&earlier), "{journal}");
+            #[cfg(unix)]
+            assert!(journal.len() > earlier.len(), "this run is not in the journal");
+        }
 
         let mut store = DiskStore::open(&directory, &ChainSpec::lab()).unwrap();
         let checked = store.check(|_, _| {}).unwrap();
@@ -206,10 +221,8 @@ fn validator_keeps_its_final_block_and_journal_and_pays_a_new_node() {
     };
     node.check(|directory| {
         let old = directory.to_str().unwrap();
-        let status: serde_json::Value = wait_for(directory, &["status", old, "--json"], "final_height").parse().unwrap();
+        let status: Value = wait_for(directory, &["status", old, "--json"], "final_height").parse().unwrap();
         assert_eq!(status["final_height"], 14);
-        let journal = fs::read_to_string(directory.join("journal.jsonl")).unwrap();
-        assert!(journal.starts_with(&fs::read_to_string(released("0836bf16/node/journal.jsonl")).unwrap()), "{journal}");
 
         let new = directory.with_file_name("new");
         let new = new.to_str().unwrap();
@@ -228,20 +241,102 @@ fn validator_keeps_its_final_block_and_journal_and_pays_a_new_node() {
 }
 
 #[test]
+fn node_keeps_a_crash_and_a_failure_in_its_journal_and_mines_its_pending_payment() {
+    let node = Node {
+        release: "f7991058",
+        id: "514492dad239a70dc2d661f65f8998acba73138da81a0938a4e00f7a03e18a37",
+        height: 2,
+        tip: "00055180c23219bc175d43cd11a601b82e04ec299e576452b1df903b7f10e2ae",
+        peers: &["127.0.0.1:26321"],
+        is_upgraded: false,
+    };
+    node.check(|directory| {
+        // The wallet has 87.49 at the stored tip.
+        let wallet = directory.join("wallet");
+        copy_key(&released("f7991058/wallet-plain"), &wallet);
+        let balance = ["balance", "--wallet", wallet.to_str().unwrap(), "--node", directory.to_str().unwrap()];
+        wait_for(directory, &balance, "86.48");
+    });
+}
+
+/// The first of some consecutive free ports. They are above those of other tests, and below those that the system hands out.
+fn free_ports(count: u16) -> u16 {
+    let start = 30_000 + (std::process::id() % 100) as u16 * 10;
+    let is_free = |first: &u16| (*first..first + count).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
+    (start..31_700).step_by(10).find(is_free).unwrap()
+}
+
+/// Copies the cluster of `f7991058` without its address books, which are only read.
+fn copy_cluster(to: &Path) {
+    let from = released("f7991058/cluster");
+    for (name, address_count) in [("n0", 2), ("n1", 2), ("n2", 1), ("n3", 2)] {
+        fs::create_dir_all(to.join(name)).unwrap();
+        unpack(&from.join(name).join("chain.redb.gz"), &to.join(name).join("chain.redb"));
+        assert_eq!(read_addresses(&from.join(name).join("addresses.json")).len(), address_count, "{name}");
+    }
+    fs::copy(from.join("cluster.json"), to.join("cluster.json")).unwrap();
+}
+
+#[test]
+fn cluster_resumes_with_its_nodes_links_chain_and_payments() {
+    const N0: &str = "514960e3f74df6dbe81f23cb62739e42343de31d90d295269ea95483c7a48db9";
+    const N1: &str = "e05c58c71bbdc13ac5c03ee6e9d0a1012fef287ddb0c48e777c416299c5c40e7";
+    const N3: &str = "fbd5d788123f26b3f56fd0d8267200d57e653528f65cbdbd0ed4459d2872d356";
+    const TIP: &str = "0007e6a5dbce9b8042c2bb1cf5b7bab0ad42bc2bb48bdc070f5956febf7697b1";
+
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    copy_cluster(&home.join("lab"));
+    copy_key(&released("f7991058/wallet-plain"), &home.join("wallet"));
+    let _cluster = start_in(home, &format!("cluster --data-dir lab --port {}", free_ports(4)));
+    output_of(home, "status lab --wait");
+
+    // The preset is a line of n0, n1 and n2. Later, n2 was removed, and n3 was added with links to both others.
+    for (name, id) in [("n0", N0), ("n1", N1), ("n3", N3)] {
+        let status = result_when(home, &format!("node_status --node lab/{name}"), |status| status["peers"] == 2);
+        assert_eq!(status["id"], id, "{name}");
+        assert_eq!(status["tip"], TIP, "{name}");
+    }
+    let nodes = result_when(home, "node_list --node lab", Value::is_array);
+    let names: Vec<_> = nodes.as_array().unwrap().iter().map(|node| node["name"].as_str().unwrap()).collect();
+    assert_eq!(names, ["n0", "n1", "n3"]);
+
+    assert_eq!(output_of(home, &format!("balance {N0} --node lab/n3")), "1150.02\n");
+    assert_eq!(output_of(home, "balance --wallet wallet --node lab/n3"), "87.49\n");
+    for (id, state) in [
+        ("8b23df129362eb0016932ea3fdb5763a0b795c4a07d4a477bf9aca46691adbaa", "confirmed"),
+        ("f63ab4cf68310104fae83702bd178539b5610d9ed951597baf30ad8c4d4cf421", "confirmed"),
+        ("bc23c8f84f74b16042ae27aa7d6bc79701b958df7ec64ad97a345c0a172f58ac", "replaced"),
+        ("23e1365373974dbfd3aeb4df788ae3bf3e35ba09cc9baab22b7b26d0fcf34350", "pending"),
+    ] {
+        let payment = result_when(home, &format!("chain_payment id={id} --node lab/n0"), Value::is_object);
+        assert_eq!(payment["state"], state, "{payment}");
+        assert_eq!(payment["kept"], true, "{payment}");
+    }
+
+    output_of(home, "rpc mining_mine blocks=1 --node lab/n0");
+    result_when(home, "node_status --node lab/n3", |status| status["height"] == 4);
+    assert_eq!(output_of(home, "balance --wallet wallet --node lab/n3"), "85.99\n");
+}
+
+#[test]
 fn votes_of_a_validator_are_read() {
     let directory = tempfile::tempdir().unwrap();
     unpack(&released("0836bf16/node/chain.redb.gz"), &directory.path().join("chain.redb"));
     let stored = DiskStore::open(directory.path(), &ChainSpec::lab()).unwrap().load().unwrap().unwrap();
-    let vote: serde_json::Value = serde_json::from_slice(&stored.protocols[&("chain".into(), "last_vote".into())]).unwrap();
+    let vote: Value = serde_json::from_slice(&stored.protocols[&("chain".into(), "last_vote".into())]).unwrap();
     assert_eq!((stored.protocols.len(), vote), (4, json!({ "epoch": 31_234_180, "height": 15 })));
 }
 
 #[test]
 fn wallets_have_the_same_accounts() {
     let directory = tempfile::tempdir().unwrap();
-    for (name, account) in
-        [("113ffc67/wallet-plain", "75f421c6"), ("113ffc67/wallet-encrypted", ACCOUNT), ("2ce8f7ea/wallet-plain", "c68a7d6c")]
-    {
+    for (name, account) in [
+        ("113ffc67/wallet-plain", "75f421c6"),
+        ("113ffc67/wallet-encrypted", ACCOUNT),
+        ("2ce8f7ea/wallet-plain", "c68a7d6c"),
+        ("f7991058/wallet-plain", "f68511e3"),
+    ] {
         let wallet = directory.path().join(account);
         copy_key(&released(name), &wallet);
         let output = succeed(rumormill(), &["wallet", "--wallet", wallet.to_str().unwrap()]);
@@ -294,6 +389,40 @@ fn recordings_keep_their_stage_finality_and_failures() {
     assert_eq!(validators.iter().map(|node| (node.height, node.final_height)).collect::<Vec<_>>(), [(7, Some(6)); 4]);
     let raft = end_of(&released("0836bf16/raft.jsonl.gz"));
     assert!(raft.sequence.is_some() && raft.failures[0].text.contains("term 2"));
+
+    let chaos = end_of(&released("f7991058/chaos-shrunk.jsonl.gz"));
+    let failures: Vec<_> = chaos.failures.iter().map(|failure| failure.text.as_str()).collect();
+    assert_eq!(failures, [r#"the leader of term 2 is "n0" on n0 at 2s 679ms, but "n1" on n1 at 3s 108ms"#]);
+    assert!(chaos.sequence.is_some());
+}
+
+/// A recording has the bytes of its frames, so they must keep their meaning.
+#[test]
+fn captured_messages_of_a_recording_are_decoded() {
+    let end = end_of(&released("f7991058/handshake.jsonl.gz"));
+    assert_eq!(end.nodes.iter().map(|node| node.height).collect::<Vec<_>>(), [13; 3]);
+
+    let conversation = &end.conversations[0];
+    let (messages, notes): (Vec<_>, Vec<_>) = conversation.lines.iter().partition(|line| line.frame().is_some());
+    assert_eq!([messages.len(), notes.len()], [60, 15]);
+
+    let glossary = Glossary::new(conversation, &end);
+    let mut texts = Vec::new();
+    let mut decoded = 0;
+    for line in messages {
+        let frame = line.frame().unwrap();
+        texts.push(format!("{} {}, {} B", line.kind(), glossary.summary(line), frame.size));
+        assert_ne!(line.kind(), "unknown", "{frame:?}");
+
+        // Of a long frame, only the start is kept.
+        if frame.start.len() == frame.size as usize {
+            let message = decode(frame.start[LENGTH_BYTES], &frame.start[FRAME_HEADER..]);
+            assert!(matches!(message, Ok(Some(_))), "{frame:?}: {message:?}");
+            decoded += 1;
+        }
+    }
+    assert_eq!(decoded, 58);
+    assert_eq!(texts[..2], ["handshake height 0, 182 B", "handshake-ack height 12, 200 B"]);
 }
 
 #[test]
@@ -317,6 +446,21 @@ fn history_of_a_watched_node_is_read() {
     assert_eq!([node.blocks_mined, end.totals.bytes_in, end.totals.duplicates], [12, 14_397, 12]);
     assert_eq!([node.started_at, node.peers[0].connected_at].map(|at| (end.clock.elapsed - at).as_secs()), [22, 21]);
     assert_eq!(node.address_book.as_ref().unwrap().entries.len(), 3);
+}
+
+/// The history has version 2. Everything here happened before `watch` began.
+#[test]
+fn history_with_a_version_is_read() {
+    let end = end_of(&released("f7991058/watch.jsonl.gz"));
+    let node = &end.nodes[0];
+    assert!(!node.lacks_history);
+    assert_eq!(node.reorgs, (1, 2));
+    assert_eq!([node.blocks_mined, node.blocks_received], [3, 4]);
+    assert_eq!([end.chain.len(), end.payments.len(), node.bans.len()], [7, 1, 1]);
+    assert!(end.events.iter().any(|event| event.text.starts_with("dave was banned")), "{:?}", end.events);
+
+    assert_eq!((end.clock.elapsed - node.started_at).as_secs(), 20);
+    assert_eq!((node.peers[0].connected_at - node.started_at).as_secs(), 6);
 }
 
 #[test]

@@ -179,6 +179,27 @@ fn study_with_random_faults_of_the_first_version_is_recognized() {
     }
 }
 
+/// The preset is a file, so only the hash of the preset and the protocol shows that the rows belong to this study.
+#[cfg(unix)]
+#[test]
+fn study_of_a_protocol_with_drawn_values_is_recognized() {
+    let directory = tempfile::tempdir().unwrap();
+    for name in ["chaos-runs.csv", "presets/chaos.toml", "protocol/raft.py", "protocol/rumormill.py"] {
+        let file = released("f7991058").join(name);
+        fs::copy(&file, directory.path().join(file.file_name().unwrap())).unwrap();
+    }
+
+    let line = "sweep chaos.toml --protocol 'python3 raft.py' --set nodes.count=3 --set params.bug=1 \
+        --vary links.loss=0%,5% --seeds 1..2 --out chaos-runs.csv";
+    let (code, table, errors) = crate::common::background::run_in(directory.path(), line);
+    assert_eq!(code, Some(0), "{errors}");
+    assert!(errors.contains("already, as results of version 0.1.3"), "{errors}");
+
+    // The loss, the runs, those that were met, and the mean of the protocol's value `commit`.
+    let rows: Vec<Vec<_>> = table.lines().skip(1).map(|row| row.split_whitespace().take(4).collect()).collect();
+    assert_eq!(rows, [["0%", "2", "2", "54"], ["5%", "2", "2", "60"]], "{table}");
+}
+
 #[test]
 fn incomplete_study_of_an_earlier_version_names_the_command_that_completes_it() {
     let study = "sweep figures.toml --set 'title=A B' --vary relay.fan_out=1,3 --out 'my runs.csv' --seeds";
