@@ -62,9 +62,13 @@ pub mod net {
     pub mod secure;
 }
 pub mod proto;
+#[doc(hidden)] // For the other crates of Rumormill.
+pub mod shared_sort;
 pub mod sim;
-#[doc(hidden)] // For the crate `rumormill-scenario`.
+#[doc(hidden)] // For the other crates of Rumormill.
 pub mod small_map;
+#[doc(hidden)] // For the other crates of Rumormill.
+pub mod small_set;
 #[allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "does I/O")]
 pub mod store;
 #[cfg(feature = "testing")]

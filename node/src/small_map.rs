@@ -1,14 +1,23 @@
-//! A map for few entries. Simulations run measurably faster with it than with `BTreeMap`; `docs/internals/decisions.md` has the figures.
+//! An ordered map for few entries.
+//!
+//! Simulations run measurably faster with it than with `BTreeMap`, and each pair of key and value types compiles to a fraction of
+//! the code. `docs/internals/decisions.md` has the figures.
 
+use crate::shared_sort::SharedSort;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::borrow::Borrow;
 use std::iter::Zip;
-use std::slice;
+use std::marker::PhantomData;
+use std::ops::Index;
+use std::{fmt, slice, vec};
 
 pub type Iter<'a, K, V> = Zip<slice::Iter<'a, K>, slice::Iter<'a, V>>;
 pub type IterMut<'a, K, V> = Zip<slice::Iter<'a, K>, slice::IterMut<'a, V>>;
 
 /// An ordered map as two sorted lists. To insert or remove an entry moves those after it, so it is for at most a few thousand entries,
-/// or for keys that ascend.
-#[derive(Clone, Debug)]
+/// for keys that ascend, or for a map that is collected at once.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SmallMap<K, V> {
     keys: Vec<K>,
     values: Vec<V>,
@@ -17,16 +26,6 @@ pub struct SmallMap<K, V> {
 impl<K, V> Default for SmallMap<K, V> {
     fn default() -> Self {
         Self::new()
-    }
-}
-
-impl<K: Ord, V> FromIterator<(K, V)> for SmallMap<K, V> {
-    fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
-        let entries = entries.into_iter();
-        let most = entries.size_hint().1.unwrap_or(0);
-        let mut map = Self { keys: Vec::with_capacity(most), values: Vec::with_capacity(most) };
-        entries.for_each(|(key, value)| drop(map.insert(key, value)));
-        map
     }
 }
 
@@ -62,6 +61,15 @@ impl<K, V> SmallMap<K, V> {
     pub fn values_mut(&mut self) -> slice::IterMut<'_, V> {
         self.values.iter_mut()
     }
+
+    pub fn into_values(self) -> vec::IntoIter<V> {
+        self.values.into_iter()
+    }
+
+    pub fn clear(&mut self) {
+        self.keys.clear();
+        self.values.clear();
+    }
 }
 
 impl<K: Ord, V> SmallMap<K, V> {
@@ -73,6 +81,13 @@ impl<K: Ord, V> SmallMap<K, V> {
         }
     }
 
+    fn position<Q: Ord + ?Sized>(&self, key: &Q) -> Option<usize>
+    where
+        K: Borrow<Q>,
+    {
+        self.keys.binary_search_by(|known| known.borrow().cmp(key)).ok()
+    }
+
     fn insert_at(&mut self, place: usize, key: K, value: V) {
         // Values can be large, and each of thousands of nodes has several maps. So they grow by a quarter, where `Vec` would double.
         if self.values.len() == self.values.capacity() {
@@ -82,16 +97,26 @@ impl<K: Ord, V> SmallMap<K, V> {
         self.values.insert(place, value);
     }
 
-    pub fn get(&self, key: &K) -> Option<&V> {
-        self.keys.binary_search(key).ok().and_then(|place| self.values.get(place))
+    pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
+    where
+        K: Borrow<Q>,
+    {
+        self.values.get(self.position(key)?)
     }
 
-    pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        self.keys.binary_search(key).ok().and_then(|place| self.values.get_mut(place))
+    pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
+    where
+        K: Borrow<Q>,
+    {
+        let place = self.position(key)?;
+        self.values.get_mut(place)
     }
 
-    pub fn contains_key(&self, key: &K) -> bool {
-        self.keys.binary_search(key).is_ok()
+    pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
+    where
+        K: Borrow<Q>,
+    {
+        self.position(key).is_some()
     }
 
     /// Returns the value that the key had before.
@@ -114,8 +139,18 @@ impl<K: Ord, V> SmallMap<K, V> {
         &mut self.values[place]
     }
 
-    pub fn remove(&mut self, key: &K) -> Option<V> {
-        let place = self.keys.binary_search(key).ok()?;
+    pub fn get_or_default(&mut self, key: K) -> &mut V
+    where
+        V: Default,
+    {
+        self.get_or_insert_with(key, V::default)
+    }
+
+    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
+    where
+        K: Borrow<Q>,
+    {
+        let place = self.position(key)?;
         self.keys.remove(place);
         Some(self.values.remove(place))
     }
@@ -129,6 +164,124 @@ impl<K: Ord, V> SmallMap<K, V> {
                 self.keys.remove(place);
                 self.values.remove(place);
             }
+        }
+    }
+}
+
+/// Takes `O(n log n)` time. Of entries with the same key, the last one stays.
+impl<K: Ord, V> From<Vec<(K, V)>> for SmallMap<K, V> {
+    fn from(mut entries: Vec<(K, V)>) -> Self {
+        entries.shared_sort_by(|first, second| first.0.cmp(&second.0));
+
+        let mut map = Self { keys: Vec::with_capacity(entries.len()), values: Vec::with_capacity(entries.len()) };
+        map.extend(entries);
+        map
+    }
+}
+
+impl<K: Ord, V> FromIterator<(K, V)> for SmallMap<K, V> {
+    fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
+        Vec::from_iter(entries).into()
+    }
+}
+
+impl<K: Ord, V> Extend<(K, V)> for SmallMap<K, V> {
+    fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
+        for (key, value) in entries {
+            self.insert(key, value);
+        }
+    }
+}
+
+impl<K, V> IntoIterator for SmallMap<K, V> {
+    type Item = (K, V);
+    type IntoIter = Zip<vec::IntoIter<K>, vec::IntoIter<V>>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.keys.into_iter().zip(self.values)
+    }
+}
+
+impl<'a, K, V> IntoIterator for &'a SmallMap<K, V> {
+    type Item = (&'a K, &'a V);
+    type IntoIter = Iter<'a, K, V>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.iter()
+    }
+}
+
+impl<'a, K, V> IntoIterator for &'a mut SmallMap<K, V> {
+    type Item = (&'a K, &'a mut V);
+    type IntoIter = IterMut<'a, K, V>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.iter_mut()
+    }
+}
+
+impl<K: Ord + Borrow<Q>, Q: Ord + ?Sized, V> Index<&Q> for SmallMap<K, V> {
+    type Output = V;
+
+    fn index(&self, key: &Q) -> &V {
+        self.get(key).expect("the map has the key")
+    }
+}
+
+impl<K: Serialize, V: Serialize> Serialize for SmallMap<K, V> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self)
+    }
+}
+
+impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Deserialize<'de> for SmallMap<K, V> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(MapVisitor(PhantomData))
+    }
+}
+
+struct MapVisitor<K, V>(PhantomData<(K, V)>);
+
+impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for MapVisitor<K, V> {
+    type Value = SmallMap<K, V>;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("a map")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Self::Value, A::Error> {
+        // Inserting one by one would take quadratic time for a file whose keys descend.
+        let mut entries = Vec::new();
+        while let Some(entry) = access.next_entry()? {
+            entries.push(entry);
+        }
+        Ok(entries.into())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use std::collections::BTreeMap;
+
+    proptest! {
+        #[test]
+        fn behaves_like_a_btree_map(entries in any::<Vec<(u8, u8)>>(), changes in any::<Vec<(u8, Option<u8>)>>()) {
+            let mut map: SmallMap<u8, u8> = entries.iter().copied().collect();
+            let mut expected: BTreeMap<u8, u8> = entries.into_iter().collect();
+
+            for (key, value) in changes {
+                prop_assert_eq!(map.get(&key), expected.get(&key));
+                match value {
+                    Some(value) => prop_assert_eq!(map.insert(key, value), expected.insert(key, value)),
+                    None => prop_assert_eq!(map.remove(&key), expected.remove(&key)),
+                }
+            }
+
+            let json = serde_json::to_string(&expected).unwrap();
+            prop_assert_eq!(&serde_json::to_string(&map).unwrap(), &json);
+            prop_assert_eq!(serde_json::from_str::<SmallMap<u8, u8>>(&json).unwrap(), map);
         }
     }
 }

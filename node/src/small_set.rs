@@ -1,0 +1,119 @@
+//! An ordered set for few items. It's to `BTreeSet` what [`SmallMap`](crate::small_map::SmallMap) is to `BTreeMap`.
+
+use crate::shared_sort::SharedSort;
+use std::ops::Deref;
+use std::{slice, vec};
+
+/// An ordered set as a sorted list. To insert or remove an item moves those after it, so it is for at most a few thousand items, or
+/// for a set that is collected at once.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SmallSet<T>(Vec<T>);
+
+impl<T> SmallSet<T> {
+    pub const fn new() -> Self {
+        Self(Vec::new())
+    }
+}
+
+impl<T: Ord> SmallSet<T> {
+    pub fn contains(&self, item: &T) -> bool {
+        self.0.binary_search(item).is_ok()
+    }
+
+    pub fn is_disjoint(&self, other: &Self) -> bool {
+        !self.iter().any(|item| other.contains(item))
+    }
+
+    /// Returns whether the item is new.
+    pub fn insert(&mut self, item: T) -> bool {
+        let Err(place) = self.0.binary_search(&item) else { return false };
+        self.0.insert(place, item);
+        true
+    }
+
+    /// Returns whether the set had the item.
+    pub fn remove(&mut self, item: &T) -> bool {
+        let Ok(place) = self.0.binary_search(item) else { return false };
+        self.0.remove(place);
+        true
+    }
+
+    pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
+        self.0.retain(keep);
+    }
+}
+
+impl<T> Default for SmallSet<T> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+/// The items in ascending order.
+impl<T> Deref for SmallSet<T> {
+    type Target = [T];
+
+    fn deref(&self) -> &[T] {
+        &self.0
+    }
+}
+
+impl<T: Ord> FromIterator<T> for SmallSet<T> {
+    fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
+        let mut items = Vec::from_iter(items);
+        items.shared_sort();
+        items.dedup();
+        Self(items)
+    }
+}
+
+impl<T: Ord> Extend<T> for SmallSet<T> {
+    fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) {
+        for item in items {
+            self.insert(item);
+        }
+    }
+}
+
+impl<T> IntoIterator for SmallSet<T> {
+    type Item = T;
+    type IntoIter = vec::IntoIter<T>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.into_iter()
+    }
+}
+
+impl<'a, T> IntoIterator for &'a SmallSet<T> {
+    type Item = &'a T;
+    type IntoIter = slice::Iter<'a, T>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.iter()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use std::collections::BTreeSet;
+
+    proptest! {
+        #[test]
+        fn behaves_like_a_btree_set(items in any::<Vec<u8>>(), changes in any::<Vec<(u8, bool)>>()) {
+            let mut set: SmallSet<u8> = items.iter().copied().collect();
+            let mut expected: BTreeSet<u8> = items.into_iter().collect();
+
+            for (item, is_added) in changes {
+                prop_assert_eq!(set.contains(&item), expected.contains(&item));
+                if is_added {
+                    prop_assert_eq!(set.insert(item), expected.insert(item));
+                } else {
+                    prop_assert_eq!(set.remove(&item), expected.remove(&item));
+                }
+            }
+            prop_assert!(set.into_iter().eq(expected));
+        }
+    }
+}
