@@ -3,9 +3,10 @@
 use crate::proto::Time;
 use std::borrow::Cow;
 use std::cell::Cell;
-#[allow(clippy::disallowed_types, reason = "see `RecentIds`")]
-use std::collections::HashSet;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+#[allow(clippy::disallowed_types, reason = "never iterated")]
+use std::collections::{HashMap, HashSet};
+use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -83,15 +84,16 @@ impl TokenBucket {
 }
 
 /// A bounded map that drops the oldest entry.
+#[allow(clippy::disallowed_types, reason = "never iterated")]
 pub(crate) struct RecentMap<K, V> {
-    map: BTreeMap<K, V>,
+    map: HashMap<K, V>,
     order: VecDeque<K>,
     most: usize,
 }
 
-impl<K: Ord + Copy, V> RecentMap<K, V> {
+impl<K: Hash + Eq + Copy, V> RecentMap<K, V> {
     pub(crate) fn new(most: usize) -> Self {
-        Self { map: BTreeMap::new(), order: VecDeque::new(), most }
+        Self { map: Default::default(), order: VecDeque::new(), most }
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<&V> {

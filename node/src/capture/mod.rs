@@ -14,11 +14,13 @@ pub use entry::{Content, Entry, Frame, Note};
 
 use crate::chain::NodeId;
 use crate::proto::{ConnectionId, Direction, Time};
+use crate::shared_sort::SharedSort;
+use crate::small_map::SmallMap;
 use limits::{CLOSED_CONNECTIONS, REQUESTED_PEERS};
 use log::{ConnectionLog, Kept, Room};
 use notes::Pending;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::net::SocketAddr;
 
 /// Which connections a node captures.
@@ -63,7 +65,7 @@ pub struct Capture {
     /// The peers that queries have added to the scope, the latest last.
     requested: VecDeque<NodeId>,
     transport: Option<&'static str>,
-    open: BTreeMap<ConnectionId, ConnectionLog>,
+    open: SmallMap<ConnectionId, ConnectionLog>,
     /// The connection that ended last. It is kept only if the node reports it, unlike one for a single query.
     ended: Option<ConnectionLog>,
     /// The oldest first.
@@ -81,7 +83,7 @@ impl Capture {
             scope,
             requested: VecDeque::new(),
             transport,
-            open: BTreeMap::new(),
+            open: SmallMap::new(),
             ended: None,
             closed: Vec::new(),
             captured: 0,
@@ -105,7 +107,7 @@ impl Capture {
         };
         let logs = self.closed.iter().chain(self.open.values()).filter(is_wanted);
         let mut entries: Vec<Entry> = logs.flat_map(|log| log.entries_after(query.after)).collect();
-        entries.sort_unstable_by_key(|entry| entry.number);
+        entries.shared_sort_by_key(|entry| entry.number);
         entries
     }
 

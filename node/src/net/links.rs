@@ -6,9 +6,10 @@ use super::pause_control::PauseControl;
 use crate::chain::NodeId;
 use crate::link::{LinkConditions, Shaper};
 use crate::proto::{Bandwidth, Time};
+use crate::small_map::SmallMap;
 use crate::util::lock;
 use bytes::Bytes;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, Weak};
 use tokio::time::Instant;
@@ -25,7 +26,7 @@ pub(super) struct LinkTable {
 #[derive(Default)]
 struct Links {
     /// Peers whose link is not clear.
-    conditioned: BTreeMap<NodeId, ConditionedLink>,
+    conditioned: SmallMap<NodeId, ConditionedLink>,
     connections: Vec<(NodeId, Weak<ConnectionHandle>)>,
 }
 
@@ -47,7 +48,7 @@ impl LinkTable {
         if conditions.is_clear() {
             state.conditioned.remove(&peer);
         } else {
-            state.conditioned.entry(peer).or_default().conditions = conditions;
+            state.conditioned.get_or_default(peer).conditions = conditions;
         }
         for handle in state.connections.iter().filter(|(id, _)| *id == peer).filter_map(|(_, handle)| handle.upgrade()) {
             handle.set_conditions(conditions);

@@ -7,9 +7,9 @@ use super::connection_handle::ConnectionHandle;
 use super::limits::{PENDING_GRACE, PENDING_INBOUND};
 use super::pause_control::{Deadline, PauseControl};
 use crate::proto::{CloseReason, DisconnectReason, host};
+use crate::small_map::SmallMap;
 use crate::util::lock;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -28,7 +28,7 @@ struct Pending {
 #[derive(Default)]
 struct PendingConnections {
     /// In the order of arrival.
-    pending: BTreeMap<u64, Pending>,
+    pending: SmallMap<u64, Pending>,
     next_id: u64,
 }
 
@@ -62,7 +62,7 @@ impl PendingInbound {
                 if state.pending.len() < PENDING_INBOUND {
                     return;
                 }
-                state.pending.first_key_value().map(|(_, oldest)| oldest.grace.clone())
+                state.pending.values().next().map(|oldest| oldest.grace.clone())
             };
             let Some(grace) = grace.filter(|grace| grace.due() > Instant::now()) else { return };
             tokio::select! {
@@ -97,8 +97,8 @@ impl PendingInbound {
 impl PendingConnections {
     /// Selects the oldest connection of the host with the most pending ones, among those past their grace period.
     fn select_eviction_candidate(&self, now: Instant) -> Option<u64> {
-        let mut per_host: BTreeMap<IpAddr, usize> = BTreeMap::new();
-        self.pending.values().for_each(|pending| *per_host.entry(pending.host).or_default() += 1);
+        let mut per_host: SmallMap<IpAddr, usize> = SmallMap::new();
+        self.pending.values().for_each(|pending| *per_host.get_or_default(pending.host) += 1);
         let candidates = self.pending.iter().filter(|(_, pending)| pending.grace.due() <= now);
         candidates.max_by_key(|(id, pending)| (per_host.get(&pending.host).copied(), Reverse(**id))).map(|(id, _)| *id)
     }

@@ -5,10 +5,10 @@ use super::dials::{DialPurpose, Dials};
 use super::timers::{Timer, Timers};
 use super::{Config, ConnectionId, Direction, DropReason, Event, Output, Time};
 use crate::chain::{BlockId, ChainId, Hash256, Header, KeyPair, NodeId};
+use crate::small_map::SmallMap;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ pub(super) struct Context {
     pub(super) dials: Dials,
     pub(super) metrics: Metrics,
     /// What fails at the moment: parts with their errors, as in [`Failure`](super::Failure).
-    pub(super) failures: BTreeMap<Cow<'static, str>, String>,
+    pub(super) failures: SmallMap<Cow<'static, str>, String>,
     pub(super) out: Vec<Output>,
     /// Number of the last request to the driver or to a peer.
     requests: u64,
@@ -58,7 +58,7 @@ impl Context {
             timers: Timers::default(),
             dials: Dials::default(),
             metrics: Metrics::default(),
-            failures: BTreeMap::new(),
+            failures: SmallMap::new(),
             out: Vec::new(),
             requests: 0,
         }

@@ -10,7 +10,7 @@ use super::timers::Timer;
 use super::{Event, Failure, Output, Time};
 use crate::chain::limits::{MAX_FUTURE_MS, MEDIAN_SPAN};
 use crate::chain::{Block, BlockId, Ledger, Mempool, SealKind};
-use std::collections::BTreeSet;
+use crate::small_set::SmallSet;
 use std::time::Duration;
 
 /// What the decision to mine depends on.
@@ -70,7 +70,7 @@ pub(super) struct Miner {
     requested: u32,
     raised: Option<Raised>,
     /// Blocks of this node that have had no [`Event::BlockMined`] yet.
-    unreported: BTreeSet<BlockId>,
+    unreported: SmallSet<BlockId>,
 }
 
 impl Miner {

@@ -9,7 +9,7 @@ use super::timers::Timer;
 use super::{BookEntry, Condition, ConnectionId, Counters, DialState, Event, Failure, PeerCondition, StoredBlock, Time};
 use crate::chain::limits::MAX_FUTURE_MS;
 use crate::chain::{Block, Ledger, Mempool, NodeId, SealKind};
-use std::collections::BTreeSet;
+use crate::small_set::SmallSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -204,7 +204,7 @@ impl Report {
 /// The entries of the address book. The book only follows the connections that the node has dialed, so the peers decide which
 /// addresses are connected.
 pub(super) fn list_addresses(discovery: &Discovery, peers: &Peers, now: Time, limit: usize) -> Vec<BookEntry> {
-    let connected: BTreeSet<_> = peers.ready().filter_map(|(_, peer)| peer.listens).collect();
+    let connected: SmallSet<_> = peers.ready().filter_map(|(_, peer)| peer.listens).collect();
     let mut entries = discovery.book.list(now, limit);
     for entry in &mut entries {
         if connected.contains(&entry.address) {

@@ -153,7 +153,9 @@ impl Timers {
         if pause <= tolerance {
             return None;
         }
-        self.queue = std::mem::take(&mut self.queue).into_iter().map(|(at, timer)| (at + pause, timer)).collect();
+        for (at, timer) in std::mem::take(&mut self.queue) {
+            self.queue.insert((at + pause, timer));
+        }
         self.update_next();
         Some(pause)
     }

@@ -2,7 +2,8 @@
 
 use super::link::Payload;
 use crate::proto::{ConnectionId, Pacer, Priority, Time};
-use std::collections::{BTreeMap, VecDeque};
+use crate::small_map::SmallMap;
+use std::collections::VecDeque;
 use std::time::Duration;
 
 /// Payload that is not through yet.
@@ -20,7 +21,7 @@ pub(super) struct Downlink {
     /// Bytes per second.
     bandwidth: u64,
     /// What waits, by connection and in order. No queue is empty.
-    waiting: BTreeMap<ConnectionId, VecDeque<Transfer>>,
+    waiting: SmallMap<ConnectionId, VecDeque<Transfer>>,
     /// What uses the line, and the size of the chunk.
     current: Option<(ConnectionId, Transfer, usize)>,
     /// What rounding the time of the last chunk to microseconds left over, so that the errors do not add up.
@@ -29,13 +30,13 @@ pub(super) struct Downlink {
 
 impl Downlink {
     pub(super) fn new(bandwidth: u64) -> Self {
-        Self { bandwidth: bandwidth.max(1), waiting: BTreeMap::new(), current: None, remainder: 0 }
+        Self { bandwidth: bandwidth.max(1), waiting: SmallMap::new(), current: None, remainder: 0 }
     }
 
     /// Payload reaches the line. Returns when the next chunk is through, if the line was free.
     pub(super) fn push(&mut self, id: ConnectionId, payload: Payload, now: Time) -> Option<Time> {
         let transfer = Transfer { left: payload.arriving(), priority: payload.priority(), payload };
-        let queue = self.waiting.entry(id).or_default();
+        let queue = self.waiting.get_or_default(id);
         let place = queue.partition_point(|other| other.priority <= transfer.priority);
         queue.insert(place, transfer);
         if self.current.is_some() { None } else { self.start_after(id, now) }
@@ -48,7 +49,7 @@ impl Downlink {
         let arrived = if transfer.left == 0 {
             transfer.payload
         } else {
-            let queue = self.waiting.entry(id).or_default();
+            let queue = self.waiting.get_or_default(id);
             let place = queue.partition_point(|other| other.priority < transfer.priority);
             queue.insert(place, transfer);
             Payload::chunk(bytes)
@@ -68,7 +69,7 @@ impl Downlink {
 
     /// The turn passes to the next connection after this one.
     fn start_after(&mut self, last: ConnectionId, now: Time) -> Option<Time> {
-        let mut following = self.waiting.range(ConnectionId(last.0 + 1)..).chain(self.waiting.range(..=last));
+        let mut following = self.waiting.iter().skip_while(|(id, _)| **id <= last).chain(&self.waiting);
         let id = *following.next()?.0;
         let queue = self.waiting.get_mut(&id)?;
         let transfer = queue.pop_front()?;

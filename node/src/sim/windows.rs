@@ -8,6 +8,7 @@ use super::mailbox::Mailbox;
 use super::worker::Worker;
 use super::world::World;
 use crate::proto::Time;
+use crate::shared_sort::SharedSort;
 use crate::util::lock;
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -218,7 +219,7 @@ impl Simulation {
                 // From the other end, so that most partitions stay on one core, whose cache has them.
                 partitions = run_waiting(|| lock(&waiting).pop_back(), window_end, world, own);
                 partitions.extend(threads.iter().filter_map(|(_, results)| results.recv().ok()).flatten());
-                partitions.sort_unstable_by_key(|partition| partition.index);
+                partitions.shared_sort_by_key(|partition| partition.index);
                 next = exchange(&mut partitions);
                 events.extend(partitions.iter_mut().flat_map(|partition| partition.mailbox.reported.drain(..)));
                 self.now = Time(window_end.0 - 1);

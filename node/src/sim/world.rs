@@ -4,6 +4,8 @@ use super::router::Router;
 use crate::chain::{self, Block, ChainSpec, NodeId};
 use crate::link::LinkConditions;
 use crate::proto::{EventFilter, EventSink, NodeEvent, VerifiedRecords};
+use crate::shared_sort::SharedSort;
+use crate::small_map::SmallMap;
 use crate::wire::Message;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -50,13 +52,13 @@ pub(super) struct World {
     /// Nodes with public addresses.
     public: BTreeMap<SocketAddr, usize>,
     /// Their addresses.
-    addresses: BTreeMap<usize, SocketAddr>,
+    addresses: SmallMap<usize, SocketAddr>,
     /// The routers that nodes are behind.
-    pub(super) routers: BTreeMap<usize, Router>,
+    pub(super) routers: SmallMap<usize, Router>,
     /// Verified node records, shared by all nodes.
     pub(super) records: Arc<VerifiedRecords>,
     /// DNS names.
-    pub(super) names: BTreeMap<String, Vec<IpAddr>>,
+    pub(super) names: SmallMap<String, Vec<IpAddr>>,
     /// How long a node takes to validate a block.
     pub(super) validation_time: Duration,
     /// Bytes that each block takes on links in addition to its own.
@@ -77,10 +79,10 @@ impl World {
             filter: None,
             ids: Vec::new(),
             public: BTreeMap::new(),
-            addresses: BTreeMap::new(),
-            routers: BTreeMap::new(),
+            addresses: SmallMap::new(),
+            routers: SmallMap::new(),
             records: Arc::new(VerifiedRecords::new(VERIFIED_RECORDS)),
-            names: BTreeMap::new(),
+            names: SmallMap::new(),
             validation_time: Duration::ZERO,
             block_padding: 0,
             default_conditions: LinkConditions::default(),
@@ -112,7 +114,7 @@ impl World {
     pub(super) fn report(&self, events: &mut Vec<NodeEvent>) {
         let Some(sink) = &self.events else { return };
         // Events are large, so each is moved only once.
-        events.sort_by_cached_key(|event| (event.at, event.node));
+        events.shared_sort_by_key(|event| (event.at, event.node));
         events.drain(..).for_each(|event| sink(event));
     }
 

@@ -2,6 +2,7 @@
 
 use super::{Batch, Store, StoreError};
 use crate::chain::{Block, BlockId, Header, ProtocolData, Snapshot, State, Stored, StoredPayments};
+use crate::shared_sort::SharedSort;
 use crate::util::lock;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -33,7 +34,7 @@ impl Store for MemoryStore {
     fn load(&mut self) -> Result<Option<Stored>, StoreError> {
         let mut headers: Vec<_> = self.headers.values().copied().chain(self.blocks.values().map(|block| block.header)).collect();
         // The sort is stable and the map is ordered by id, so the order depends on the set of blocks only.
-        headers.sort_by_key(|header| header.height);
+        headers.shared_sort_by_key(|header| header.height);
         Ok(self.load_without_headers()?.map(|stored| Stored { headers, ..stored }))
     }
 

@@ -2,7 +2,8 @@
 
 use super::tree::Index;
 use crate::chain::Block;
-use std::collections::BTreeMap;
+use crate::shared_sort::SharedSort;
+use crate::small_map::SmallMap;
 use std::sync::Arc;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -33,7 +34,7 @@ struct Usage {
 pub(super) type Eviction = Option<(bool, u64)>;
 
 pub(super) struct Bodies {
-    bodies: BTreeMap<Index, Body>,
+    bodies: SmallMap<Index, Body>,
     /// Number of all insertions into a status.
     inserted: u64,
     /// Indexed by [`BodyStatus`].
@@ -46,7 +47,7 @@ pub(super) struct Bodies {
 
 impl Bodies {
     pub(super) fn new(max_blocks: usize, max_bytes: usize) -> Self {
-        Self { bodies: BTreeMap::new(), inserted: 0, usage: Default::default(), max_blocks, max_bytes }
+        Self { bodies: SmallMap::new(), inserted: 0, usage: Default::default(), max_blocks, max_bytes }
     }
 
     pub(super) fn get(&self, index: Index) -> Option<&Arc<Block>> {
@@ -125,7 +126,7 @@ impl Bodies {
             let candidates =
                 bodies.filter_map(|(index, body)| Some((eviction(*index, inserted - body.number)?, *index, body.block.size())));
             let mut candidates: Vec<_> = candidates.collect();
-            candidates.sort_unstable();
+            candidates.shared_sort();
             let selected = candidates.into_iter().rev().take_while(|(_, _, size)| {
                 let exceeded = blocks > max_blocks || bytes > max_bytes;
                 (blocks, bytes) = (blocks - 1, bytes - size);

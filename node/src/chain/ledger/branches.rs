@@ -7,6 +7,7 @@ use super::fork_choice::{Threshold, download_order, may_be_chosen};
 use super::tree::{Index, Tree};
 use crate::chain::limits::BRANCHES;
 use crate::chain::{BlockId, Tip};
+use crate::shared_sort::SharedSort;
 use std::collections::{BTreeSet, VecDeque};
 
 /// The unvalidated blocks from a validated one up to a header that nothing builds on; never empty.
@@ -120,7 +121,7 @@ impl Paths {
     /// Positions of all paths, the most promising first.
     pub(super) fn heaviest_first(&self, tree: &Tree) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.0.len()).collect();
-        order.sort_by_key(|position| download_order(tree, self.0[*position].last()));
+        order.shared_sort_by_key(|position| download_order(tree, self.0[*position].last()));
         order
     }
 

@@ -32,6 +32,7 @@ use super::{
     AccountId, Block, BlockError, BlockId, ChainSpec, Header, HeaderError, MiningJob, SealKind, State, StoredPayments,
     ValidationJob,
 };
+use crate::shared_sort::SharedSort;
 pub use branches::Branch;
 pub(crate) use finality::Readiness;
 pub use finality::RefusalReason;
@@ -278,7 +279,7 @@ impl Ledger {
     /// The last blocks of all known branches, the main chain included, the heaviest first.
     pub fn branch_tips(&self) -> Vec<Tip> {
         let mut tips: Vec<Tip> = self.tree.leaves().map(|index| self.tree.tip(index)).collect();
-        tips.sort_by_key(|tip| (Reverse(tip.work), tip.id));
+        tips.shared_sort_by_key(|tip| (Reverse(tip.work), tip.id));
         tips
     }
 

@@ -7,7 +7,7 @@ use crate::chain::limits::{
     UNVALIDATED_HEADERS,
 };
 use crate::chain::{BlockId, Header, State};
-use std::collections::BTreeMap;
+use crate::small_map::SmallMap;
 use std::ops::Range;
 
 /// The height of the newest snapshot on a chain of this height; `None` if the chain is too short.
@@ -131,7 +131,7 @@ impl Ledger {
 ///
 /// A reorg replays blocks from the nearest state below the fork. States share unchanged accounts, so each takes memory for its changes only.
 pub(super) struct States {
-    entries: BTreeMap<Index, CachedState>,
+    entries: SmallMap<Index, CachedState>,
     inserted: u64,
     /// Transactions in the blocks of all inserted states.
     transactions: u64,
@@ -150,7 +150,13 @@ struct CachedState {
 impl States {
     pub(super) fn new(genesis: State) -> Self {
         let genesis = CachedState { state: genesis, number: 0, transactions: 0 };
-        Self { entries: BTreeMap::from([(GENESIS, genesis)]), inserted: 0, transactions: 0, pruned: 0, pruned_transactions: 0 }
+        Self {
+            entries: SmallMap::from_iter([(GENESIS, genesis)]),
+            inserted: 0,
+            transactions: 0,
+            pruned: 0,
+            pruned_transactions: 0,
+        }
     }
 
     pub(super) fn get(&self, index: Index) -> Option<&State> {

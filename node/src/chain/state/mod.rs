@@ -9,9 +9,9 @@ mod node;
 mod partial;
 
 use super::{AccountId, Hash256};
+use crate::small_map::SmallMap;
 use node::{Keyed, Node};
 pub use partial::{PartialState, Prefix, StatePart};
-use std::collections::BTreeMap;
 use std::fmt;
 
 /// An account.
@@ -32,8 +32,8 @@ pub struct State {
 impl State {
     /// Builds a state from accounts in any order. If an id occurs twice, the last entry counts.
     pub fn from_accounts(accounts: impl IntoIterator<Item = (AccountId, Account)>) -> Self {
-        let accounts: BTreeMap<AccountId, Account> = accounts.into_iter().collect();
-        Self { root: node::build(0, &keyed(accounts)) }
+        let accounts: SmallMap<AccountId, Account> = accounts.into_iter().collect();
+        Self { root: node::build(0, &keyed(&Vec::from_iter(accounts))) }
     }
 
     /// The account, or `None` if it never had a transaction.
@@ -58,7 +58,7 @@ impl State {
 
     /// The state with changed accounts. `changes` is sorted by id and has no id twice.
     pub fn with(&self, changes: &[(AccountId, Account)]) -> Self {
-        Self { root: self.root.with(0, &keyed(changes.iter().copied())) }
+        Self { root: self.root.with(0, &keyed(changes)) }
     }
 
     /// All accounts, sorted by id. Expensive, since the tree is not in this order.
@@ -76,8 +76,8 @@ impl State {
 }
 
 /// Adds keys and sorts by them.
-fn keyed(accounts: impl IntoIterator<Item = (AccountId, Account)>) -> Vec<Keyed> {
-    let mut keyed: Vec<_> = accounts.into_iter().map(|(id, account)| (node::key(&id), id, account)).collect();
+fn keyed(accounts: &[(AccountId, Account)]) -> Vec<Keyed> {
+    let mut keyed: Vec<_> = accounts.iter().map(|(id, account)| (node::key(id), *id, *account)).collect();
     keyed.sort_unstable_by_key(|(key, _, _)| *key);
     keyed
 }

@@ -59,11 +59,15 @@ fn digit(key: &Key, depth: usize) -> usize {
     usize::from(if depth.is_multiple_of(2) { byte >> 4 } else { byte & 15 })
 }
 
+fn sort_by_id(accounts: &mut [(AccountId, Account)]) {
+    accounts.sort_unstable_by_key(|(id, _)| *id);
+}
+
 /// Builds a subtree. The accounts are sorted by key, and their first `depth` digits are equal.
 pub(super) fn build(depth: usize, accounts: &[Keyed]) -> Node {
     if accounts.len() <= BUCKET_ACCOUNTS || depth == DIGITS {
         let mut accounts: Vec<_> = accounts.iter().map(|(_, id, account)| (*id, *account)).collect();
-        accounts.sort_unstable_by_key(|(id, _)| *id);
+        sort_by_id(&mut accounts);
         return bucket(accounts);
     }
     let mut children: [Option<Node>; FANOUT] = Default::default();
@@ -158,7 +162,7 @@ impl Node {
     pub(super) fn accounts(&self) -> Vec<(AccountId, Account)> {
         let mut accounts = Vec::with_capacity(self.len());
         self.collect(&mut accounts);
-        accounts.sort_unstable_by_key(|(id, _)| *id);
+        sort_by_id(&mut accounts);
         accounts
     }
 
@@ -212,10 +216,10 @@ impl Bucket {
             return None;
         }
         if accounts.len() <= BUCKET_ACCOUNTS || depth == DIGITS {
-            accounts.sort_unstable_by_key(|(id, _)| *id);
+            sort_by_id(&mut accounts);
             return Some(bucket(accounts));
         }
-        Some(build(depth, &super::keyed(accounts)))
+        Some(build(depth, &super::keyed(&accounts)))
     }
 }
 

@@ -79,7 +79,7 @@ impl PartialState {
         let Some(expected) = self.missing.get(prefix) else { return true };
         match part {
             StatePart::Accounts(accounts) => {
-                let subtree = node::build(usize::from(prefix.digits), &keyed(accounts.iter().copied()));
+                let subtree = node::build(usize::from(prefix.digits), &keyed(accounts));
                 if *subtree.hash() != expected.0 {
                     return false;
                 }

@@ -30,6 +30,7 @@ use crate::proto::{
     CloseReason, Command, ConnectionId, Direction, DisconnectReason, Event, Failure, Input, NatTraversal, NodeBehavior,
     OutboxStats, Output, Priority, State, Time, Timing, shortened,
 };
+use crate::shared_sort::SharedSort;
 use crate::util::LogThrottle;
 use crate::wire::{Message, compress, encode};
 use std::cell::LazyCell;
@@ -527,7 +528,7 @@ impl Driver {
             }
         }
         // The map has no fixed order.
-        events.sort_by_key(|(connection, _)| *connection);
+        events.shared_sort_by_key(|(connection, _)| *connection);
         events.into_iter().for_each(|(_, event)| self.publish(event));
     }
 }

@@ -14,13 +14,13 @@ use super::stream::Stream;
 use crate::chain::KeyPair;
 use crate::proto::Timing;
 use crate::proto::limits::LONGEST_PONG;
+use crate::small_map::SmallMap;
 use crate::util::lock;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, EndpointConfig, ServerConfig, TransportConfig};
 use quinn_proto::RandomConnectionIdGenerator;
 use ring::hmac;
 use rustls::pki_types::CertificateDer;
-use std::collections::btree_map::{BTreeMap, Entry};
 use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::{Arc, Mutex};
@@ -36,7 +36,7 @@ pub(crate) struct Endpoints {
     server: ServerConfig,
     /// Those that dial, by their local IP address, and under `None` the one that listens. They are separate, because a node that listens
     /// on loopback or on IPv4 can dial other addresses too.
-    open: Mutex<BTreeMap<Option<IpAddr>, Endpoint>>,
+    open: Mutex<SmallMap<Option<IpAddr>, Endpoint>>,
     tasks: Arc<Tasks>,
 }
 
@@ -95,18 +95,23 @@ impl Endpoints {
     /// # Errors
     /// [`SecureError::Full`] if the listener refuses it.
     pub(crate) async fn connect(&self, address: SocketAddr) -> Result<(Stream, Secured), SecureError> {
-        let source = any_source(address);
-        let endpoint = match lock(&self.open).entry(Some(source)) {
-            Entry::Occupied(open) => open.get().clone(),
-            Entry::Vacant(place) => {
-                place.insert(self.endpoint(UdpSocket::bind((source, 0))?, EndpointConfig::default(), None)?).clone()
-            }
-        };
+        let endpoint = self.dialing_endpoint(any_source(address))?;
         let connecting = endpoint.connect_with(self.client.clone(), address, TlsIdentity::SERVER_NAME);
         let connection = connecting.map_err(io::Error::other)?.await?;
         let (mut send, receive) = connection.open_bi().await?;
         send.write_all(&[OPENING]).await.map_err(io::Error::from)?;
         secured(QuicStream { connection, send, receive })
+    }
+
+    /// The endpoint that dials from an address. The first dial opens it.
+    fn dialing_endpoint(&self, source: IpAddr) -> io::Result<Endpoint> {
+        let mut open = lock(&self.open);
+        if let Some(endpoint) = open.get(&Some(source)) {
+            return Ok(endpoint.clone());
+        }
+        let endpoint = self.endpoint(UdpSocket::bind((source, 0))?, EndpointConfig::default(), None)?;
+        open.insert(Some(source), endpoint.clone());
+        Ok(endpoint)
     }
 
     /// Tells the remaining peers that their connections are gone, and closes the sockets, so that the port is free.

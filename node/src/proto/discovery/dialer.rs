@@ -17,8 +17,8 @@ use crate::proto::peers::{Peer, Peers, Purpose};
 use crate::proto::scope::{canonical, group};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DialError, Direction, DisconnectReason, Event, NatTraversal, Time};
+use crate::small_set::SmallSet;
 use crate::wire::{Capabilities, GoodbyeReason};
-use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ pub(super) struct Dialer {
     /// Until then only anchors and bootstrap addresses are dialed, because the network seems to be down.
     paused_until: Time,
     /// Bootstrap addresses that were dialed.
-    bootstrap_dialed: BTreeSet<SocketAddr>,
+    bootstrap_dialed: SmallSet<SocketAddr>,
 }
 
 impl Dialer {
@@ -129,7 +129,7 @@ impl Discovery {
             return;
         }
         let now = cx.now;
-        let connected: BTreeSet<NodeId> =
+        let connected: SmallSet<NodeId> =
             peers.values().filter(|peer| peer.is_permanent()).map(|peer| peer.id).chain([cx.id]).collect();
         let kademlia = &self.kademlia;
         let wanted = |address: SocketAddr, id: Option<&NodeId>| {
@@ -150,7 +150,7 @@ impl Discovery {
         cx.metrics.add(Metric::AnchorsDialed, due.len() as u64);
         due.extend(book.due_bootstrap(now, free - due.len(), &wanted));
         let dialed = peers.values().filter(|peer| peer.takes_outbound_slot()).map(|peer| peer.address);
-        let mut groups: BTreeSet<IpAddr> = dialed.chain(book.dialed()).filter_map(|address| group(address.ip())).collect();
+        let mut groups: SmallSet<IpAddr> = dialed.chain(book.dialed()).filter_map(|address| group(address.ip())).collect();
         for address in due {
             free -= 1;
             groups.extend(group(address.ip()));

@@ -15,10 +15,12 @@ use crate::proto::peers::{Peer, Peers, Purpose};
 use crate::proto::scope::Range;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DisconnectReason, Event, Time, canonical};
+use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use crate::wire::limits::MAX_PEERS;
 use crate::wire::{Message, MessageKind, PeerAddress};
 use rand::RngExt;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -33,7 +35,7 @@ struct Answer {
 /// time, a node that asks often enough would learn the whole address book. (Bitcoin Core caches its answers in the same way.)
 /// There is one for each kind of network, so that two addresses of this node cannot be linked by the same answer.
 #[derive(Default)]
-pub(super) struct Answers(BTreeMap<NetworkKind, Answer>);
+pub(super) struct Answers(SmallMap<NetworkKind, Answer>);
 
 /// The range, and whether it is IPv4 on the Internet.
 type NetworkKind = (Range, bool);
@@ -150,7 +152,7 @@ impl Discovery {
         let answer = self.answers.get(cx, book, kind);
         // The answer may be old, but the entries are current.
         let known = answer.iter().filter_map(|address| book.known_at(address)).filter(|known| known.node != id);
-        let except: BTreeSet<_> = except.iter().map(PeerAddress::socket).collect();
+        let except: SmallSet<_> = except.iter().map(PeerAddress::socket).collect();
         let new = known.filter(|known| !except.contains(&known.address)).take(limit);
         let addresses = new.map(|known| known.to_message(cx.now)).collect();
         Some(Message::Peers { answer: true, addresses })

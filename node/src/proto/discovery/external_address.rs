@@ -8,8 +8,9 @@ use crate::proto::peers::{Peer, Peers};
 use crate::proto::scope::{GROUP, Range, span};
 use crate::proto::timers::Timer;
 use crate::proto::{AddressScope, ConnectionId, Direction, Event, Failure, NatTraversal, Time};
+use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use crate::wire::mapped;
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
 #[derive(Default)]
@@ -123,7 +124,7 @@ impl Discovery {
         if let Some(address) = self.external.mapped {
             cx.event(Event::Unmapped { address });
             let error = || format!("no longer reachable from outside at {address}");
-            cx.failures.entry(Failure::PORT_MAPPING.into()).or_insert_with(error);
+            cx.failures.get_or_insert_with(Failure::PORT_MAPPING.into(), error);
             self.set_mapping(cx, None);
         }
     }
@@ -144,7 +145,7 @@ impl Discovery {
         if let Some(peer) = peers.get_mut(&connection) {
             peer.discovery.observed_ip = Some(IpAddr::from(ip).to_canonical());
         }
-        let mut votes: BTreeMap<IpAddr, BTreeSet<[u8; 16]>> = BTreeMap::new();
+        let mut votes: SmallMap<IpAddr, SmallSet<[u8; 16]>> = SmallMap::new();
         let dialed = peers
             .values()
             .filter(|peer| peer.direction == Direction::Outbound && peer.purpose.is_reported() && !peer.is_closing());
@@ -155,7 +156,7 @@ impl Discovery {
                 AddressScope::Any => peer.id.0.as_chunks().0[0],
                 AddressScope::Routable => mapped(span(peer.address.ip(), GROUP).0.ip()),
             };
-            votes.entry(ip).or_default().insert(voter);
+            votes.get_or_default(ip).insert(voter);
         }
         let observed = &mut self.external.observed;
         let agreed = votes.into_iter().filter(|(_, voters)| voters.len() >= OWN_ADDRESS_VOTES);

@@ -7,6 +7,7 @@ use crate::proto::limits::{ANCHORS, HEALTHY_CONNECTION, STALE_CHECK};
 use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{Failure, Output, Time};
+use crate::shared_sort::SharedSort;
 use crate::store::SavedAddresses;
 use std::cmp::Reverse;
 use std::net::SocketAddr;
@@ -81,7 +82,7 @@ impl Discovery {
                 (reputation >= 0).then_some((Reverse(healthy), since, Reverse(reputation), peer.address))
             })
             .collect();
-        best.sort_unstable();
+        best.shared_sort();
         best.into_iter().take(ANCHORS).map(|(.., address)| address).collect()
     }
 

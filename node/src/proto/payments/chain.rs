@@ -6,7 +6,8 @@ use crate::chain::limits::LOAD_BATCH;
 use crate::chain::{Block, BlockId, Ledger, Mempool, PaymentStatus, Reorg, Transaction, Transfer, TxId};
 use crate::proto::Output;
 use crate::proto::context::Context;
-use std::collections::BTreeSet;
+use crate::shared_sort::SharedSort;
+use crate::small_set::SmallSet;
 use std::sync::Arc;
 
 impl Payments {
@@ -111,15 +112,15 @@ impl Payments {
 
     /// Follows the payments of dropped blocks. If there are too many, those that the mempool does not hold come first.
     fn follow_dropped(&mut self, cx: &Context, mempool: &Mempool, connected: &[Arc<Block>], dropped: &[Arc<Block>]) {
-        let adopted: BTreeSet<_> = transactions(connected).map(|transaction| &transaction.signature.0).collect();
+        let adopted: SmallSet<_> = transactions(connected).map(|transaction| &transaction.signature.0).collect();
         let mut payments = Vec::new();
         for block in dropped {
             let status = PaymentStatus::Confirmed { block: block.id(), height: block.header.height };
             payments.extend(block.transactions.iter().map(|transaction| (transaction, status)));
         }
-        payments.sort_by_cached_key(|(transaction, _)| {
+        payments.shared_sort_by_key(|(transaction, _)| {
             let is_foreign = !is_own(cx, &new_payment(cx, transaction, PaymentStatus::Pending));
-            (is_foreign, adopted.contains(&transaction.signature.0), mempool.contains(&transaction.id()))
+            (is_foreign, adopted.contains(&&transaction.signature.0), mempool.contains(&transaction.id()))
         });
         payments.into_iter().for_each(|(transaction, status)| self.follow_new(cx, transaction, status));
     }

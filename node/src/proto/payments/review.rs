@@ -33,7 +33,9 @@ use crate::chain::limits::POOL_EXPIRY_MS;
 use crate::chain::{AccountId, BlockId, Ledger, Mempool, Payment, PaymentStatus, PoolError, Rival, Transaction, TxId};
 use crate::proto::context::Context;
 use crate::proto::limits::{FAILED_PAYMENTS, KEPT_CONFIRMATIONS};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::shared_sort::SharedSort;
+use crate::small_set::SmallSet;
+use std::collections::BTreeMap;
 
 /// A transaction in a block of the main chain that a review sees.
 pub(super) struct Spending<'a> {
@@ -75,7 +77,7 @@ impl Payments {
         let is_returned =
             |payment: &Payment| payment.status == PaymentStatus::Returned || dropped_height(ledger, payment).is_some();
         let returned = payments.iter().filter(|(key, payment)| is_returned(payment) && is_unspent(key));
-        let receivers: BTreeSet<_> = returned.map(|(_, payment)| payment.transaction.transfer.to).collect();
+        let receivers: SmallSet<_> = returned.map(|(_, payment)| payment.transaction.transfer.to).collect();
 
         let (mut added, mut failed) = (Vec::new(), Vec::new());
         for of_account in payments.chunk_by(|(one, _), (other, _)| one.0 == other.0) {
@@ -107,7 +109,7 @@ impl Payments {
                 }
             }
         }
-        failed.sort_unstable();
+        failed.shared_sort();
         failed.iter().rev().skip(FAILED_PAYMENTS).for_each(|(.., key)| self.forget(key));
         added
     }

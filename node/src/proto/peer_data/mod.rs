@@ -12,9 +12,11 @@ use super::limits::{
 };
 use super::{Time, config};
 use crate::chain::{BlockId, NodeId, TxId};
+use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use crate::util::{Rate, TokenBucket, id_suffix};
 use crate::wire::{Hello, PeerAddress};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
@@ -70,7 +72,7 @@ pub(crate) struct Gossip {
     /// The next batch, at most [`GOSSIP_ADDRESSES`].
     pending: Vec<Known>,
     /// Addresses that the peer knows, and since when; at most [`GOSSIP_KNOWN`].
-    known: BTreeMap<SocketAddr, Time>,
+    known: SmallMap<SocketAddr, Time>,
     /// Limits the addresses that the peer may announce.
     budget: TokenBucket,
 }
@@ -168,7 +170,7 @@ pub(crate) struct PeerSync {
     /// A chain of low work that the peer offers.
     pub(crate) low_work: Option<LowWorkChain>,
     /// Bodies requested from the peer.
-    pub(crate) bodies: BTreeSet<BlockId>,
+    pub(crate) bodies: SmallSet<BlockId>,
     /// Limit of bodies requested at a time, unless they are large. It falls when the peer is slow.
     pub(crate) body_window: usize,
     /// Moving average of the time from the request of a body to its arrival. On a slow connection it is much longer than a round
@@ -178,7 +180,7 @@ pub(crate) struct PeerSync {
     /// Whether the last body was not sent in time.
     pub(crate) withholding: bool,
     /// Announced blocks that the peer did not send in time and that were then requested from others.
-    pub(crate) overdue_blocks: BTreeSet<BlockId>,
+    pub(crate) overdue_blocks: SmallSet<BlockId>,
 }
 
 /// A chain of low work that is followed without storing its headers.

@@ -10,8 +10,8 @@ use crate::proto::limits::{BANNED_IDS_PER_ADDRESS, BANS};
 use crate::proto::scope::{group, host};
 use crate::proto::timers::Timer;
 use crate::proto::{BanReason, DisconnectReason, Event, Time};
+use crate::small_map::SmallMap;
 use crate::store::{Banned, SavedBan};
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,12 +35,12 @@ impl Ban {
 
 /// At most [`BANS`] entries. Ended bans are kept because they determine the duration of the next one.
 struct List<K> {
-    entries: BTreeMap<K, Ban>,
+    entries: SmallMap<K, Ban>,
 }
 
 impl<K> Default for List<K> {
     fn default() -> Self {
-        Self { entries: BTreeMap::new() }
+        Self { entries: SmallMap::new() }
     }
 }
 
@@ -52,7 +52,7 @@ impl<K: Ord + Copy> List<K> {
         }
         let (now, durations) = (cx.now, cx.config.timing.bans);
         let new = Ban { since: now, until: now, active: false, steps: 0, reason, from: None };
-        let ban = self.entries.entry(key).or_insert(new);
+        let ban = self.entries.get_or_insert_with(key, || new);
         let time = time.unwrap_or_else(|| {
             let step = ban.steps.min(durations.len() - 1);
             ban.steps = ban.steps.saturating_add(1);

@@ -7,9 +7,11 @@
 use super::health::UNHEALTHY;
 use crate::proto::limits::{EVICTION_GRACE, PROTECTED_SHARE};
 use crate::proto::{ConnectionId, Time};
+use crate::shared_sort::SharedSort;
+use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use sha2::{Digest, Sha256};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -49,9 +51,9 @@ pub(super) fn select_eviction_candidate(candidates: &[Candidate], salt: u64, now
     protect(&mut left, share, |one| (one.reputation > 0).then_some(Reverse(one.reputation)));
     let unhealthy = |one: &Candidate| one.health < UNHEALTHY;
     protect(&mut left, share, |one| one.rtt.filter(|_| !unhealthy(one)));
-    let mut oldest: BTreeMap<Option<IpAddr>, (Time, ConnectionId)> = BTreeMap::new();
+    let mut oldest: SmallMap<Option<IpAddr>, (Time, ConnectionId)> = SmallMap::new();
     for one in left.iter().filter(|one| !unhealthy(one)) {
-        let first = oldest.entry(one.group).or_insert((one.since, one.connection));
+        let first = oldest.get_or_insert_with(one.group, || (one.since, one.connection));
         *first = (*first).min((one.since, one.connection));
     }
     // The oldest one of each network.
@@ -62,8 +64,8 @@ pub(super) fn select_eviction_candidate(candidates: &[Candidate], salt: u64, now
     protect(&mut left, half, |one| (!unhealthy(one)).then_some(one.since));
 
     left.retain(|one| now.since(one.since) >= EVICTION_GRACE);
-    let mut networks: BTreeMap<Option<IpAddr>, Vec<&Candidate>> = BTreeMap::new();
-    left.iter().for_each(|one| networks.entry(one.group).or_default().push(one));
+    let mut networks: SmallMap<Option<IpAddr>, Vec<&Candidate>> = SmallMap::new();
+    left.iter().for_each(|one| networks.get_or_default(one.group).push(one));
     let youngest = |network: &Vec<&Candidate>| network.iter().map(|one| (one.since, one.connection)).max();
     let largest = networks.values().max_by_key(|network| (network.len(), youngest(network)))?;
     youngest(largest).map(|(_, connection)| connection)
@@ -72,8 +74,8 @@ pub(super) fn select_eviction_candidate(candidates: &[Candidate], salt: u64, now
 /// Removes the first `count` candidates by `key`. Those without a key are not protected.
 fn protect<K: Ord>(left: &mut Vec<Candidate>, count: usize, key: impl Fn(&Candidate) -> Option<K>) {
     let mut ranked: Vec<_> = left.iter().filter_map(|one| Some((key(one)?, one.since, one.connection))).collect();
-    ranked.sort_unstable();
-    let safe: BTreeSet<_> = ranked.into_iter().take(count).map(|(_, _, connection)| connection).collect();
+    ranked.shared_sort();
+    let safe: SmallSet<_> = ranked.into_iter().take(count).map(|(_, _, connection)| connection).collect();
     left.retain(|one| !safe.contains(&one.connection));
 }
 
@@ -156,7 +158,7 @@ mod tests {
     fn protected_networks_depend_on_the_salt() {
         let all: Vec<_> =
             (0..32u8).map(|n| Candidate { group: Some(IpAddr::from([n, 0, 0, 0])), ..plain(n.into(), 1_000) }).collect();
-        let chosen: BTreeSet<_> = (0..50).filter_map(|salt| select_eviction_candidate(&all, salt, NOW)).collect();
+        let chosen: SmallSet<_> = (0..50).filter_map(|salt| select_eviction_candidate(&all, salt, NOW)).collect();
         assert!(chosen.len() > 1, "{chosen:?}");
     }
 

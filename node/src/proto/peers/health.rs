@@ -7,6 +7,7 @@ use super::Peers;
 use crate::proto::context::Context;
 use crate::proto::limits::NEAR;
 use crate::proto::{ConnectionId, Event};
+use crate::shared_sort::SharedSort;
 use std::time::Duration;
 
 /// Below this score a peer is not protected from eviction for its age, round-trip time or network.
@@ -72,7 +73,7 @@ fn proximity(rtt: Option<Duration>, median: Option<Duration>) -> u32 {
 
 /// The median, or the lower of the two middle values.
 fn median(mut times: Vec<Duration>) -> Option<Duration> {
-    times.sort_unstable();
+    times.shared_sort();
     times.get(times.len().saturating_sub(1) / 2).copied()
 }
 

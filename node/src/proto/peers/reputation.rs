@@ -9,7 +9,7 @@ use crate::proto::context::Context;
 use crate::proto::{
     BanReason, CloseReason, ConnectionId, Contribution, DisconnectReason, Event, Misbehavior, ReputationReason, Time,
 };
-use std::collections::BTreeMap;
+use crate::small_map::SmallMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -66,7 +66,7 @@ struct Score {
 
 #[derive(Default)]
 pub(super) struct Reputations {
-    entries: BTreeMap<NodeId, Score>,
+    entries: SmallMap<NodeId, Score>,
 }
 
 /// The reputation that is left of `value` (in hundredths) after `passed` without a change. It halves every ten minutes, linearly
@@ -100,7 +100,7 @@ impl Reputations {
                 self.entries.remove(&least);
             }
         }
-        let entry = self.entries.entry(*peer).or_insert(Score { value: 0, at: now, earned: (0, now) });
+        let entry = self.entries.get_or_insert_with(*peer, || Score { value: 0, at: now, earned: (0, now) });
         (entry.value, entry.at) = (value, now);
         value
     }

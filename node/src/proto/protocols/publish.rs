@@ -15,13 +15,13 @@ use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Time};
 use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use crate::util::{Rate, RecentIds, RecentMap, TokenBucket};
 use crate::wire::Message;
 use crate::wire::limits::{MAX_DATA, MAX_IDS, MAX_TEXT};
 use bytes::Bytes;
 use rand::{Rng, RngExt};
 use sha2::{Digest, Sha256};
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -54,7 +54,7 @@ pub(super) struct PublishRelay {
     seen: RecentIds,
     /// The last messages, for neighbors that missed them.
     recent: RecentMap<Hash256, Message>,
-    missing: BTreeMap<Hash256, Missing>,
+    missing: SmallMap<Hash256, Missing>,
     /// When the last new message arrived.
     last_arrival: Time,
     /// Whether [`Timer::AnnouncePublished`] is set.
@@ -67,7 +67,7 @@ impl Default for PublishRelay {
             neighbors: SmallMap::new(),
             seen: RecentIds::default(),
             recent: RecentMap::new(PUBLICATIONS),
-            missing: BTreeMap::new(),
+            missing: SmallMap::new(),
             last_arrival: Time(0),
             announcing: false,
         }
@@ -268,7 +268,7 @@ impl PublishRelay {
             neighbor.announce_only = false;
         }
         // Each one once, however often it is requested.
-        let ids: BTreeSet<_> = ids.iter().collect();
+        let ids: SmallSet<_> = ids.iter().collect();
         for message in ids.into_iter().filter_map(|id| self.recent.get(id)) {
             peers.serve(cx, from, message.clone());
         }

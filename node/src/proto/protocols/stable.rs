@@ -6,6 +6,7 @@
 use super::{ProtocolContext, Protocols};
 use crate::chain::ProtocolData;
 use crate::proto::limits::{MAX_STORED_VALUE, STORED_BYTES};
+use crate::small_map::SmallMap;
 use crate::store::ProtocolChanges;
 use crate::wire::limits::MAX_TEXT;
 use std::collections::BTreeMap;
@@ -44,7 +45,7 @@ impl Entries {
 #[derive(Default)]
 pub(super) struct StableStorage {
     /// By the name of the protocol.
-    entries: BTreeMap<String, Entries>,
+    entries: SmallMap<String, Entries>,
     changes: ProtocolChanges,
 }
 
@@ -64,7 +65,7 @@ impl ProtocolContext<'_> {
         if self.stored(key) == Some(&value) {
             return Ok(());
         }
-        let entries = self.stable.entries.entry(self.protocol.to_owned()).or_default();
+        let entries = self.stable.entries.get_or_default(self.protocol.to_owned());
         if entries.bytes - entries.size_of(key) + key.len() + value.len() > STORED_BYTES {
             return Err(StorageError::Full);
         }
@@ -99,7 +100,7 @@ impl ProtocolContext<'_> {
 impl Protocols {
     pub(crate) fn restore(&mut self, data: ProtocolData) {
         for ((protocol, key), value) in data {
-            self.stable.entries.entry(protocol).or_default().insert(key, value);
+            self.stable.entries.get_or_default(protocol).insert(key, value);
         }
     }
 

@@ -6,11 +6,11 @@ use crate::proto::context::Context;
 use crate::proto::limits::{COMPACT_BLOCK_BYTES, EAGER_BLOCK_BYTES, LOADS_PER_PEER};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::{ConnectionId, Event, Output};
+use crate::small_map::SmallMap;
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Message, Priority};
 use rand::Rng;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 impl Relay {
@@ -203,7 +203,7 @@ impl PartialBlock {
     /// Takes the transactions with these short ids from the mempool. If several have the same one, it counts as missing.
     pub(crate) fn new(header: Header, key: u64, ids: &[u32], mempool: &Mempool) -> Self {
         // How many transactions have each short id, and the last of them.
-        let mut found: BTreeMap<u32, (usize, Option<&Transaction>)> = ids.iter().map(|id| (*id, (0, None))).collect();
+        let mut found: SmallMap<u32, (usize, Option<&Transaction>)> = ids.iter().map(|id| (*id, (0, None))).collect();
         // Twice as many, in case the block before this one is not validated yet.
         for transaction in mempool.first_of_each_account(2 * ids.len()) {
             if let Some(found) = found.get_mut(&short_id(transaction, key)) {

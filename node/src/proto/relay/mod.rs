@@ -19,10 +19,11 @@ use super::limits::{LOADS_PER_PEER, MEMPOOL_ANSWER, SEEN_IDS, TRANSACTIONS_CHECK
 use super::peers::{Peers, Sender};
 use super::{ConnectionId, Time};
 use crate::chain::{Mempool, TxId};
+use crate::small_map::SmallMap;
 use crate::util::RecentIds;
 use crate::wire::limits::MAX_IDS;
 use inventory::Inventory;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// How often a transaction that one peer did not send is requested from others, at most, while that peer's requests are replaced.
 const REPEATED_REQUESTS: usize = 8;
@@ -31,11 +32,11 @@ const REPEATED_REQUESTS: usize = 8;
 pub(crate) struct Relay {
     inventory: Inventory,
     /// Transactions whose signatures are being checked, by request: the sender (`None` if submitted to this node) and their ids.
-    checking: BTreeMap<u64, (Option<Sender>, Vec<TxId>)>,
+    checking: SmallMap<u64, (Option<Sender>, Vec<TxId>)>,
     /// Transactions that the mempool has rejected since the last block, and may accept after the next one.
     rejected: Vec<TxId>,
     /// Blocks that are being read from the store, by request: the peer that requested them.
-    loads: BTreeMap<u64, ConnectionId>,
+    loads: SmallMap<u64, ConnectionId>,
     /// Which peers have accepted which blocks of this node: their ids combined.
     accepted: RecentIds,
     /// Whether [`Timer::Announce`](super::timers::Timer::Announce) is set.
@@ -54,9 +55,9 @@ impl Relay {
     pub(crate) fn new(now: Time) -> Self {
         Self {
             inventory: Inventory::new(now),
-            checking: BTreeMap::new(),
+            checking: SmallMap::new(),
             rejected: Vec::new(),
-            loads: BTreeMap::new(),
+            loads: SmallMap::new(),
             accepted: RecentIds::default(),
             announcing: false,
             next_announcement: Time(0),

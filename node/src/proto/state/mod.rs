@@ -36,6 +36,7 @@ use super::{
 };
 use crate::chain::limits::{MAX_BODIES, POOL_TRANSACTIONS};
 use crate::chain::{KeyPair, Ledger, Mempool, NodeId};
+use crate::shared_sort::SharedSort;
 use crate::store::{SavedAddresses, SavedBan};
 use crate::wire::MessageKind;
 use decisions::Decisions;
@@ -111,7 +112,7 @@ impl State {
     /// The node ids of all peers whose handshake completed, in order.
     pub fn ready_peers(&self) -> Vec<NodeId> {
         let mut ids: Vec<_> = self.peers.ready().map(|(_, peer)| peer.id).collect();
-        ids.sort_unstable();
+        ids.shared_sort();
         ids
     }
 

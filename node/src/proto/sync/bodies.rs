@@ -14,9 +14,9 @@ use crate::proto::relay::blocks::PartialBlock;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DropReason, Event, Misbehavior, Requested, Time};
 use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use crate::wire::{Capabilities, Message};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 use std::sync::Arc;
 use std::time::Duration;
@@ -47,7 +47,7 @@ impl Synchronizer {
         }
         let tip = self.ledger.tip().height;
         let mut requests = Vec::new();
-        let mut requested = BTreeSet::new();
+        let mut requested = SmallSet::new();
         // How many more bodies can be requested from each peer.
         let free = peers.ready().map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
         let mut free: SmallMap<_, _> = free.filter(|(_, slots)| *slots > 0).collect();
@@ -435,9 +435,9 @@ impl Synchronizer {
 
     /// For how long each of the other peers has sent none of its requested bodies, at least.
     fn shortest_wait(&self, now: Time, connection: ConnectionId) -> Duration {
-        let mut oldest = BTreeMap::new();
+        let mut oldest = SmallMap::new();
         for request in self.requests.values().filter(|request| request.from != connection) {
-            let at = oldest.entry(request.from).or_insert(request.at);
+            let at = oldest.get_or_insert_with(request.from, || request.at);
             *at = request.at.min(*at);
         }
         oldest.into_values().max().map_or(Duration::ZERO, |at| now.since(at))

@@ -8,6 +8,7 @@ use crate::proto::peer_data::{HeadersRequest, RefusedChain, Side};
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Direction, Event, Misbehavior, Requested};
+use crate::shared_sort::SharedSort;
 use crate::wire::Message;
 use crate::wire::limits::MAX_HEADERS;
 use std::cmp::Reverse;
@@ -291,7 +292,7 @@ impl Synchronizer {
             let mut offering: Vec<_> = offering
                 .map(|(connection, peer)| (peer.direction == Direction::Outbound, peer.times.block, *connection))
                 .collect();
-            offering.sort_unstable();
+            offering.shared_sort();
             if offering.is_empty() {
                 return;
             }

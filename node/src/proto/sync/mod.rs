@@ -45,7 +45,6 @@ use claims::Distrust;
 use dropped::Gap;
 use snapshot::StateDownload;
 pub(crate) use snapshot::answer_state_part;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use wanted::Search;
@@ -60,7 +59,7 @@ pub(crate) struct Synchronizer {
     has_offers: bool,
     requests: SmallMap<BlockId, BodyRequest>,
     /// Peers that did not send a body, and since when.
-    refusals: BTreeMap<BlockId, BTreeMap<ConnectionId, Time>>,
+    refusals: SmallMap<BlockId, SmallMap<ConnectionId, Time>>,
     /// The senders of bodies that are not validated yet.
     senders: SmallMap<BlockId, Sender>,
     /// The pending [`Output::Load`] for the ledger.
@@ -110,7 +109,7 @@ impl Synchronizer {
             headers_from: None,
             has_offers: true,
             requests: SmallMap::new(),
-            refusals: BTreeMap::new(),
+            refusals: SmallMap::new(),
             senders: SmallMap::new(),
             loading: None,
             next_check: None,
@@ -278,7 +277,7 @@ impl Synchronizer {
 
     /// A peer did not send a body, and does not get another request for it for a while.
     fn note_refusal(&mut self, id: BlockId, connection: ConnectionId, now: Time) {
-        self.refusals.entry(id).or_default().insert(connection, now);
+        self.refusals.get_or_default(id).insert(connection, now);
     }
 
     /// Drops old refusals: by now the peer may have the block.

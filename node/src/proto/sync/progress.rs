@@ -8,7 +8,7 @@ use crate::proto::context::Context;
 use crate::proto::limits::{BODY_WINDOW, CATCH_UP_TIMEOUT, CLAIM_TIMEOUT, REPORTED_BRANCHES, STEADY_LAG, SYNC_REPORT};
 use crate::proto::peers::Peers;
 use crate::proto::{Event, PeerDownloads, SyncPhase, Time};
-use std::collections::BTreeMap;
+use crate::small_map::SmallMap;
 
 impl Synchronizer {
     /// Whether a branch is more than `lag` blocks ahead, and its blocks arrive. Headers alone do not count, because any peer
@@ -110,11 +110,11 @@ impl Synchronizer {
 
     fn downloads(&self, peers: &Peers) -> Event {
         // Whether a block of each height has arrived, on any branch: the heaviest one may be withheld.
-        let mut heights = BTreeMap::new();
+        let mut heights: SmallMap<u64, bool> = SmallMap::new();
         for branch in self.ledger.branches().take(REPORTED_BRANCHES) {
             for (id, height, has_body) in branch.blocks(BODY_WINDOW) {
                 if has_body || self.requests.contains_key(&id) {
-                    *heights.entry(height).or_insert(false) |= has_body;
+                    *heights.get_or_default(height) |= has_body;
                 }
             }
         }

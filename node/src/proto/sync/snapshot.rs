@@ -11,9 +11,10 @@ use crate::proto::limits::{
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Event, Failure, Misbehavior, Requested, Time};
+use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use crate::wire::{Capabilities, Message, StateEntry};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The download of a state.
 pub(super) struct StateDownload {
@@ -21,9 +22,9 @@ pub(super) struct StateDownload {
     block: Tip,
     state: PartialState,
     /// Requested parts: the peer, and when it was requested.
-    requests: BTreeMap<Prefix, (ConnectionId, Time)>,
+    requests: SmallMap<Prefix, (ConnectionId, Time)>,
     /// Peers that are not asked again: they do not have the snapshot, were late, or sent an invalid part.
-    excluded: BTreeSet<ConnectionId>,
+    excluded: SmallSet<ConnectionId>,
     /// When the download began, or a part last arrived.
     last_part: Time,
 }
@@ -64,7 +65,7 @@ impl Synchronizer {
             };
             let Some(root) = self.ledger.header(&block.id).map(|header| header.state_root) else { return false };
             let state = PartialState::new(root);
-            let (requests, excluded) = (BTreeMap::new(), BTreeSet::new());
+            let (requests, excluded) = (SmallMap::new(), SmallSet::new());
             self.state_download = Some(StateDownload { block, state, requests, excluded, last_part: cx.now });
             cx.set_timer(STATE_PART_TIMEOUT, Timer::StateParts);
         }
@@ -99,7 +100,7 @@ impl Synchronizer {
         let is_proven = |peer: &Peer| !Self::claims_better_chain(peer, &self.ledger);
         let has_proven = peers.ready().filter(is_able).any(|(_, peer)| is_proven(peer));
         let able = peers.ready().filter(is_able).filter(|(_, peer)| !has_proven || is_proven(peer));
-        let mut free: BTreeMap<ConnectionId, usize> = able
+        let mut free: SmallMap<ConnectionId, usize> = able
             .map(|(connection, _)| (*connection, STATE_PARTS_PER_PEER.saturating_sub(download.requested_from(*connection))))
             .collect();
         if free.is_empty() {
@@ -198,11 +199,15 @@ impl Synchronizer {
         if cx.now >= download.last_part + ANSWER_TIMEOUT && !is_arriving && peers.has_received(download.last_part) {
             return self.give_up_state(cx, peers);
         }
-        let late = download.requests.extract_if(.., |_, (from, at)| {
+        let mut late = SmallSet::new();
+        download.requests.retain(|_, (from, at)| {
             let silent_since = peers.get(from).map_or(*at, |peer| peer.last_answer(*at));
-            cx.now >= silent_since + STATE_PART_TIMEOUT || cx.now >= *at + LONGEST_ANSWER_TIMEOUT
+            let is_late = cx.now >= silent_since + STATE_PART_TIMEOUT || cx.now >= *at + LONGEST_ANSWER_TIMEOUT;
+            if is_late {
+                late.insert(*from);
+            }
+            !is_late
         });
-        let late: BTreeSet<ConnectionId> = late.map(|(_, (connection, _))| connection).collect();
         for connection in &late {
             if let Some(peer) = peers.get_mut(connection) {
                 peer.note_request(false);
@@ -224,7 +229,7 @@ impl Synchronizer {
         }
         let proven = peers.ready().filter(|(_, peer)| !Self::claims_better_chain(peer, &self.ledger));
         let free = proven.map(|(connection, peer)| (*connection, peer.sync.free_requests(self.body_size)));
-        let mut free: BTreeMap<ConnectionId, usize> = free.filter(|(_, slots)| *slots > 0).collect();
+        let mut free: SmallMap<ConnectionId, usize> = free.filter(|(_, slots)| *slots > 0).collect();
         if free.is_empty() {
             return;
         }

@@ -13,16 +13,18 @@ use crate::proto::limits::{MAINTENANCE, SOUGHT_HEADERS};
 use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, Time};
+use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use crate::wire::Message;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 #[derive(Default)]
 pub(super) struct Search {
     /// Headers that do not connect to the ledger yet.
     headers: BTreeMap<BlockId, Header>,
     /// For each wanted block that the ledger lacks, the block that is needed next, or why its branch is useless.
-    progress: BTreeMap<BlockId, Result<BlockId, RefusalReason>>,
+    progress: SmallMap<BlockId, Result<BlockId, RefusalReason>>,
 }
 
 impl Search {
@@ -47,7 +49,7 @@ impl Search {
     }
 
     fn drop_unneeded_headers(&mut self) {
-        let mut needed = BTreeSet::new();
+        let mut needed = SmallSet::new();
         for (target, _) in self.open() {
             for (id, _) in self.branch(target) {
                 // Branches share their older parts.
@@ -61,7 +63,7 @@ impl Search {
 
     /// Gives up the longest branch, if another one waits for room.
     fn make_room(&mut self) {
-        let needed: BTreeSet<_> = self.open().map(|(_, next)| next).collect();
+        let needed: SmallSet<_> = self.open().map(|(_, next)| next).collect();
         if needed.len() < 2 {
             return;
         }
@@ -149,7 +151,7 @@ impl Synchronizer {
         // A node that catches up probably gets them anyway, and faster.
         let searches = !self.is_behind(cx.now, 1) && self.search.len() < SOUGHT_HEADERS;
         let unknown = self.search.progress.values().flatten().filter(|id| searches && self.ledger.header(id).is_none());
-        for id in unknown.copied().chain(self.ledger.lost_bodies()).collect::<BTreeSet<_>>() {
+        for id in unknown.copied().chain(self.ledger.lost_bodies()).collect::<SmallSet<_>>() {
             if let Some(connection) = self.source_of(peers, &id).filter(|_| !self.requests.contains_key(&id)) {
                 self.expect_body(cx, peers, connection, id);
                 peers.send(cx, connection, Message::GetBlock { id });

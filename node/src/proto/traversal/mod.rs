@@ -23,17 +23,17 @@ use crate::proto::limits::{DIAL_BACKS, PUNCH_BUDGET};
 use crate::proto::peers::Peers;
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, NatTraversal, Time};
+use crate::small_map::SmallMap;
 use crate::util::TokenBucket;
 use local_network::LocalIntroduction;
 use punching::Punching;
 use reachability::{Check, Verdict};
-use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
 /// Finds out who can dial this node, and connects it to other nodes behind routers.
 #[derive(Default)]
 pub(crate) struct Traversal {
-    peers: BTreeMap<ConnectionId, PeerState>,
+    peers: SmallMap<ConnectionId, PeerState>,
     /// What the checks of this node's address have shown. It outlasts the peers that made them.
     verdict: Option<Verdict>,
     /// When the address is checked again.
@@ -69,7 +69,7 @@ struct PeerState {
 
 impl Traversal {
     fn peer(&mut self, connection: ConnectionId) -> &mut PeerState {
-        self.peers.entry(connection).or_default()
+        self.peers.get_or_default(connection)
     }
 
     fn is_punched(&self, connection: ConnectionId) -> bool {

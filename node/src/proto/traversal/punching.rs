@@ -13,18 +13,18 @@ use crate::proto::limits::PUNCH_ATTEMPTS;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::timers::Timer;
 use crate::proto::{ConnectionId, DialError, Direction, Event, NatTraversal, Output, PunchError, Time};
+use crate::small_map::SmallMap;
 use crate::wire::limits::MAX_IDS;
 use crate::wire::{Capabilities, Introduction, Message};
 use rand::seq::IndexedRandom;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 #[derive(Default)]
 pub(super) struct Punching {
     /// By the number of their timers.
-    attempts: BTreeMap<u64, Attempt>,
+    attempts: SmallMap<u64, Attempt>,
     /// Failed attempts with each node, and when they are forgotten.
-    failures: BTreeMap<NodeId, (u32, Time)>,
+    failures: SmallMap<NodeId, (u32, Time)>,
 }
 
 struct Attempt {
@@ -73,7 +73,7 @@ impl Traversal {
     pub(crate) fn on_punch_failed(&mut self, cx: &mut Context, number: u64, error: DialError) {
         let Some(Attempt { introduction, via: (_, via), .. }) = self.punching.end(cx, number) else { return };
         let pause = cx.config.timing.punch_pause();
-        let failures = self.punching.failures.entry(introduction.node).or_default();
+        let failures = self.punching.failures.get_or_default(introduction.node);
         *failures = (failures.0 + 1, cx.now + pause);
         let pause = (failures.0 >= PUNCH_ATTEMPTS).then_some(pause);
         let reason = match self.verdict.filter(|verdict| verdict.is_translated) {

@@ -11,6 +11,7 @@ use crate::proto::limits::CHECKING_PEERS;
 use crate::proto::peers::{Peer, Peers};
 use crate::proto::scope::{Range, accepts_family};
 use crate::proto::{ConnectionId, Direction, Event, NatTraversal, Reachability, Time};
+use crate::shared_sort::SharedSort;
 use crate::wire::{Capabilities, Message};
 use std::cmp::Reverse;
 use std::net::SocketAddr;
@@ -167,7 +168,7 @@ impl Traversal {
         // Only a peer that this node dialed makes a new connection for the check.
         let mut ranked: Vec<_> =
             able.map(|(connection, peer)| (Reverse(peer.range()), peer.direction == Direction::Inbound, *connection)).collect();
-        ranked.sort_unstable();
+        ranked.shared_sort();
         for (.., connection) in ranked.into_iter().take(CHECKING_PEERS) {
             self.request_check(cx, peers, discovery, connection);
         }

@@ -11,10 +11,10 @@ use super::layout::{self, ACCOUNTS, BLOCKS, HEADERS, META, SNAPSHOT_ACCOUNTS};
 use super::limits::{CHAIN_FILE, FORMAT};
 use super::{Batch, ChainMark, Store, StoreError};
 use crate::chain::{AccountId, Block, BlockId, ChainId, ChainSpec, Hash256, Header, Snapshot, State, Stored};
+use crate::small_map::SmallMap;
 use crate::util::catch_panic;
 use redb::{Database, DatabaseError, ReadableDatabase, ReadableTable, Table, TableDefinition, TableError};
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -103,7 +103,7 @@ impl DiskStore {
 
         // Verifies headers and accounts.
         let Some(stored) = self.load()? else { return Ok(checked) };
-        let heights: BTreeMap<BlockId, u64> = stored.headers.iter().map(|header| (header.id(), header.height)).collect();
+        let heights: SmallMap<BlockId, u64> = stored.headers.iter().map(|header| (header.id(), header.height)).collect();
         checked.height = heights.get(&stored.tip).copied().unwrap_or(0);
         for (position, (id, height)) in heights.iter().enumerate() {
             match self.block(id)? {

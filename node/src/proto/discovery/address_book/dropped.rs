@@ -3,7 +3,7 @@
 use super::entry::AddressEntry;
 use crate::proto::Time;
 use crate::proto::limits::{DROPPED_ADDRESSES, STALE_NEW};
-use std::collections::BTreeMap;
+use crate::small_map::SmallMap;
 use std::net::SocketAddr;
 
 /// The back-off that an address had when it was removed.
@@ -15,7 +15,7 @@ struct BackOff {
 }
 
 #[derive(Default)]
-pub(super) struct Dropped(BTreeMap<SocketAddr, BackOff>);
+pub(super) struct Dropped(SmallMap<SocketAddr, BackOff>);
 
 impl Dropped {
     /// Keeps an address out until its next dial would have been due.

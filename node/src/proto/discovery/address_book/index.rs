@@ -3,6 +3,7 @@
 use super::entry::{AddressEntry, ConnectionState};
 use crate::proto::Time;
 use crate::proto::scope::group;
+use crate::small_set::SmallSet;
 use crate::store::AddressSource;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
@@ -19,7 +20,7 @@ pub(super) struct Index {
     /// Those of them that ever answered.
     pub(super) bootstrap_tried: usize,
     /// Dials for connections, without feelers.
-    pub(super) dialing: BTreeSet<SocketAddr>,
+    pub(super) dialing: SmallSet<SocketAddr>,
 }
 
 impl Index {
@@ -61,7 +62,7 @@ pub(super) type Rank = (u16, Time);
 
 /// Addresses by group and rank, so that the worst one of the largest group is found quickly.
 pub(super) struct RankedGroups<K> {
-    rows: BTreeMap<K, BTreeSet<(Rank, SocketAddr)>>,
+    rows: BTreeMap<K, SmallSet<(Rank, SocketAddr)>>,
     /// Sizes of the groups, the largest last.
     sizes: BTreeSet<(usize, K)>,
     len: usize,
@@ -82,7 +83,7 @@ impl<K: Ord + Clone> RankedGroups<K> {
         self.change(key, |row| row.remove(&(rank, address)));
     }
 
-    fn change(&mut self, key: &K, change: impl FnOnce(&mut BTreeSet<(Rank, SocketAddr)>) -> bool) {
+    fn change(&mut self, key: &K, change: impl FnOnce(&mut SmallSet<(Rank, SocketAddr)>) -> bool) {
         let row = self.rows.entry(key.clone()).or_default();
         let before = row.len();
         change(row);
@@ -103,7 +104,7 @@ impl<K: Ord + Clone> RankedGroups<K> {
 
     /// Number of addresses in a group.
     pub(super) fn share(&self, key: &K) -> usize {
-        self.rows.get(key).map_or(0, BTreeSet::len)
+        self.rows.get(key).map_or(0, |row| row.len())
     }
 
     /// The largest group.

@@ -37,6 +37,8 @@ use crate::proto::limits::{
 use crate::proto::peer_data::Known;
 use crate::proto::scope::{self, GROUP, Prefix, SUBNET};
 use crate::proto::{AddressScope, Config, Time};
+use crate::small_map::SmallMap;
+use crate::small_set::SmallSet;
 use crate::store::AddressSource;
 use dropped::Dropped;
 use entry::{AddressEntry, ConnectionState};
@@ -44,7 +46,7 @@ use index::Index;
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
 /// The stream of the node's seed that the book uses. It is separate from the node's own, so that neither influences the other.
@@ -62,11 +64,11 @@ pub(crate) struct AddressBook {
     entries: BTreeMap<SocketAddr, AddressEntry>,
     index: Index,
     /// This node's own addresses, at most [`OWN_ADDRESSES`].
-    own: BTreeSet<SocketAddr>,
+    own: SmallSet<SocketAddr>,
     /// Addresses removed by the user or because they did not answer.
     dropped: Dropped,
     /// Tried addresses to be tested, each with the new address that would replace it.
-    challenges: BTreeMap<SocketAddr, SocketAddr>,
+    challenges: SmallMap<SocketAddr, SocketAddr>,
     /// Addresses dialed before all others.
     anchors: Vec<SocketAddr>,
     /// Whether there is something to save.
@@ -86,9 +88,9 @@ impl AddressBook {
             rng,
             entries: BTreeMap::new(),
             index: Index::default(),
-            own: BTreeSet::new(),
+            own: SmallSet::new(),
             dropped: Dropped::default(),
-            challenges: BTreeMap::new(),
+            challenges: SmallMap::new(),
             anchors: Vec::new(),
             changed: false,
             revision: 0,
@@ -249,8 +251,8 @@ impl AddressBook {
     fn select_from_network(&self, ip: IpAddr, network: Prefix, origin: &AddressSource, is_confirmed: bool) -> Option<SocketAddr> {
         let new = |network| self.in_network(ip, network).filter(|(_, entry)| !entry.tried);
         let shares = |network| {
-            let mut shares: BTreeMap<&AddressSource, usize> = BTreeMap::from([(origin, 0)]);
-            new(network).for_each(|(_, entry)| *shares.entry(&entry.origin).or_default() += 1);
+            let mut shares: SmallMap<&AddressSource, usize> = SmallMap::from_iter([(origin, 0)]);
+            new(network).for_each(|(_, entry)| *shares.get_or_default(&entry.origin) += 1);
             shares
         };
         let in_group = shares(GROUP);
