@@ -3,8 +3,9 @@
 use crate::state::model::Standing;
 use rumormill_node::chain::{AccountId, BlockId, NodeId};
 use rumormill_node::proto;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 /// Blocks counted at a time, because the node waits for it. The others follow a second later.
 const BLOCKS: usize = 20_000;
@@ -14,7 +15,7 @@ const BLOCKS: usize = 20_000;
 pub(super) struct Ranking {
     /// The blocks after the first one, by height.
     chain: Vec<(BlockId, AccountId)>,
-    counts: BTreeMap<AccountId, u64>,
+    counts: SmallMap<AccountId, u64>,
 }
 
 impl Ranking {
@@ -32,7 +33,7 @@ impl Ranking {
             let next = ledger.at_height(self.chain.len() as u64 + 1);
             let Some((id, header)) = next.and_then(|id| Some((id, ledger.header(&id)?))) else { return };
             self.chain.push((id, header.miner));
-            *self.counts.entry(header.miner).or_default() += 1;
+            *self.counts.get_or_default(header.miner) += 1;
         }
     }
 
@@ -46,7 +47,7 @@ impl Ranking {
             Standing { place: 0, node: *node, blocks, balance: accounts.get(&account).unwrap_or_default().balance }
         };
         let mut places: Vec<_> = members.iter().map(standing).collect();
-        places.sort_by_key(|standing| (Reverse((standing.blocks, standing.balance)), standing.node));
+        places.shared_sort_by_key(|standing| (Reverse((standing.blocks, standing.balance)), standing.node));
         let mut last = Standing::default();
         for (position, standing) in (1..).zip(&mut places) {
             let is_equal = (standing.blocks, standing.balance) == (last.blocks, last.balance) && last.place > 0;

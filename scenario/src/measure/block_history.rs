@@ -2,6 +2,8 @@
 
 use super::TipStatus;
 use rumormill_node::chain::BlockId;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -121,10 +123,10 @@ impl BlockHistory {
     }
 
     fn shrink(&mut self) {
-        let mut counts: BTreeMap<u64, usize> = BTreeMap::new();
-        self.blocks.keys().for_each(|(height, _)| *counts.entry(*height).or_default() += 1);
+        let mut counts: SmallMap<u64, usize> = SmallMap::new();
+        self.blocks.keys().for_each(|(height, _)| *counts.get_or_default(*height) += 1);
         // The blocks before and after a branch show where it is.
-        let is_near_fork = |height: u64| counts.range(height.saturating_sub(1)..=height + 1).any(|(_, count)| *count > 1);
+        let is_near_fork = |height: u64| (height.saturating_sub(1)..=height + 1).any(|near| counts.get(&near) > Some(&1));
         let top = self.top();
         self.blocks.retain(|(height, _), _| height + RECENT > top || is_near_fork(*height));
         while self.blocks.len() > BLOCKS / 2
@@ -149,15 +151,14 @@ impl BlockHistory {
     }
 
     /// Blocks on the main chain, and on other branches that end in a tip. The main chain is that of most nodes.
-    fn places(&self, tips: &TipStatus) -> BTreeMap<Key, Branch> {
+    fn places(&self, tips: &TipStatus) -> SmallMap<Key, Branch> {
         let tips: Vec<Key> = tips.groups.iter().map(|(id, height, _)| (*height, *id)).collect();
         let highest = || self.blocks.last_key_value().map(|(key, _)| *key);
-        let Some(most) = tips.first().copied().or_else(highest) else { return BTreeMap::new() };
+        let Some(most) = tips.first().copied().or_else(highest) else { return SmallMap::new() };
         // Some nodes may already have the next block.
         let continues = |tip: &&Key| self.chain(**tip).take_while(|(height, _)| *height >= most.0).any(|key| key == most);
         let main = tips.iter().filter(continues).max().copied().unwrap_or(most);
-        let mut places = BTreeMap::new();
-        places.extend(self.chain(main).map(|key| (key, Branch::Main)));
+        let mut places: SmallMap<_, _> = self.chain(main).map(|key| (key, Branch::Main)).collect();
         for tip in tips {
             let branch: Vec<_> = self.chain(tip).take_while(|key| !places.contains_key(key)).collect();
             places.extend(branch.into_iter().map(|key| (key, Branch::Open)));
@@ -166,21 +167,21 @@ impl BlockHistory {
     }
 
     /// The heights of a report.
-    fn heights(&self, places: &BTreeMap<Key, Branch>) -> BTreeSet<u64> {
+    fn heights(&self, places: &SmallMap<Key, Branch>) -> BTreeSet<u64> {
         if self.blocks.len() <= SHORT || self.is_whole {
             return self.blocks.keys().map(|(height, _)| *height).collect();
         }
         // The first block of the branch that each block is on, and for each branch its number of blocks and last height.
-        let (mut firsts, mut branches) = (BTreeMap::new(), BTreeMap::new());
+        let (mut firsts, mut branches) = (SmallMap::new(), SmallMap::new());
         for (key, block) in self.blocks.iter().filter(|(key, _)| places.get(key) != Some(&Branch::Main)) {
             let first: Key = firsts.get(&(key.0.saturating_sub(1), block.parent)).copied().unwrap_or(*key);
             firsts.insert(*key, first);
-            let branch = branches.entry(first).or_insert((0_usize, 0));
+            let branch = branches.get_or_insert_with(first, || (0_usize, 0));
             *branch = (branch.0 + 1, key.0);
         }
         let mut branches: Vec<_> =
             branches.into_iter().map(|((first, _), (count, last))| (Reverse(count), first, last)).collect();
-        branches.sort_unstable();
+        branches.shared_sort();
         let (mut heights, mut room) = (BTreeSet::new(), SHOWN);
         for (_, first, last) in branches {
             let (first, last) = (first.saturating_sub(1), last + 1);
@@ -221,7 +222,7 @@ impl BlockHistory {
         let mut rows = Vec::new();
         for height in self.heights(&places) {
             let mut blocks: Vec<_> = self.at(height).collect();
-            blocks.sort_by_key(|(key, block)| (place(key) != Branch::Main, block.at));
+            blocks.shared_sort_by_key(|(key, block)| (place(key) != Branch::Main, block.at));
             if blocks.is_empty() {
                 continue;
             }

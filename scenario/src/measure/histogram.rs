@@ -2,7 +2,8 @@
 //!
 //! Values below two milliseconds are exact to the microsecond. Above, a bucket is a thousandth of its values wide.
 
-use std::collections::BTreeMap;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
 /// Buckets per octave.
@@ -18,7 +19,7 @@ struct Bucket {
 #[derive(Clone, Default)]
 pub struct Histogram {
     /// By their lower ends in microseconds.
-    buckets: BTreeMap<u64, Bucket>,
+    buckets: SmallMap<u64, Bucket>,
     pub count: u64,
     max: Duration,
     sum: Duration,
@@ -29,7 +30,7 @@ impl Histogram {
         let micros = u64::try_from(value.as_micros()).unwrap_or(u64::MAX);
         let width = (micros / BUCKETS).checked_ilog2().map_or(1, |log| 1 << log);
         let offset = micros % width;
-        let bucket = self.buckets.entry(micros - offset).or_default();
+        let bucket = self.buckets.get_or_default(micros - offset);
         bucket.count += 1;
         bucket.offsets = bucket.offsets.saturating_add(offset);
         self.count += 1;
@@ -52,7 +53,7 @@ impl Histogram {
 
     /// The median of its values together with some others.
     pub(super) fn median_with(&self, mut others: Vec<Duration>) -> Option<Duration> {
-        others.sort_unstable();
+        others.shared_sort();
         let total = self.count + others.len() as u64;
         let mean = |lower: u64, bucket: &Bucket| Duration::from_micros(lower.saturating_add(bucket.offsets / bucket.count));
         let mut own = self.buckets.iter().map(|(lower, bucket)| (mean(*lower, bucket), bucket.count)).peekable();

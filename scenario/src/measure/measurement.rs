@@ -12,6 +12,7 @@ use crate::values::units::Unit;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Event, NodeEvent, ProtocolValue, SyncPhase};
+use rumormill_node::small_set::SmallSet;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -145,7 +146,7 @@ impl Measurement {
 
     /// In how many groups that cannot reach each other the nodes with a tip are.
     pub(super) fn partitions(&self, facts: &RunFacts) -> usize {
-        self.tips.values.keys().filter_map(|node| facts.groups.get(*node as usize)).collect::<BTreeSet<_>>().len()
+        self.tips.values.keys().filter_map(|node| facts.groups.get(*node as usize)).collect::<SmallSet<_>>().len()
     }
 
     /// Time passes from `now` to `then` without events.

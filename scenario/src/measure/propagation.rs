@@ -2,6 +2,7 @@
 
 use super::histogram::{Histogram, lower_median};
 use rumormill_node::proto::Time;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::id_prefix;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::time::Duration;
@@ -47,7 +48,7 @@ pub struct Propagation {
     /// Times to 50, 95 and 100 % of the running nodes. Competing blocks and those of adversaries are not timed.
     pub times: [Histogram; 3],
     /// How many items took each number of hops to their most distant node.
-    hops: BTreeMap<u8, u64>,
+    hops: SmallMap<u8, u64>,
     pub created: u64,
     pub reached_95_percent: u64,
     /// Times from creation to the arrival at each other honest node: at all nodes, and then in each region. The same blocks count
@@ -173,7 +174,7 @@ impl Propagation {
         let took = (is_complete && trace.is_timed).then_some(elapsed);
         if is_complete {
             if trace.is_timed {
-                *self.hops.entry(trace.max_hops).or_default() += 1;
+                *self.hops.get_or_default(trace.max_hops) += 1;
             }
             // Nodes that join later do not count.
             trace.hops = Vec::new();

@@ -1,8 +1,9 @@
 //! The values that the protocols of the running nodes have set.
 
 use rumormill_node::proto::ProtocolValue;
+use rumormill_node::small_set::SmallSet;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// By name, and then by node. `None`: the node has set the value before it stopped.
 #[derive(Clone, Debug, Default)]
@@ -27,7 +28,7 @@ impl ValueTotals {
         let sum = numbers().reduce(|sum, number| sum + number);
         Self {
             nodes: values.clone().count(),
-            distinct: values.clone().collect::<BTreeSet<_>>().len(),
+            distinct: values.clone().collect::<SmallSet<_>>().len(),
             min: numbers().reduce(f64::min),
             mean: sum.map(|sum| sum / numbers().count() as f64),
             max: numbers().reduce(f64::max),

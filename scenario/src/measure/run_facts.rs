@@ -20,6 +20,8 @@ use rumormill_node::chain::{BlockId, NodeId, PoolError};
 use rumormill_node::proto::{
     ConnectionId, Direction, Event, KindCount, NodeEvent, PeerTraffic, ProtocolValue, SubmitError, SyncPhase, Time,
 };
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
@@ -55,7 +57,7 @@ pub(super) struct NodeFacts {
     /// Hashes per second.
     tries: u64,
     payments: NodePayments,
-    connections: BTreeMap<ConnectionId, OpenConnection>,
+    connections: SmallMap<ConnectionId, OpenConnection>,
     duplicates: u64,
     /// The latest counts, in the order of the node's reports.
     messages: Vec<(Cow<'static, str>, KindTotals)>,
@@ -328,7 +330,7 @@ impl RunFacts {
     /// What a story can say about a node; `None` unless it runs.
     pub(crate) fn node_summary(&self, index: u32) -> Option<NodeSummary> {
         let node = self.nodes.get(index as usize).filter(|node| node.is_running)?;
-        let peers: BTreeSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
+        let peers: SmallSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
         let honest = peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer)));
         Some(NodeSummary {
             height: node.height,
@@ -346,7 +348,7 @@ impl RunFacts {
 
     /// The number of groups of running nodes that cannot reach each other.
     pub(crate) fn side_count(&self) -> usize {
-        self.running_tips().map(|(node, ..)| self.groups.get(node as usize)).collect::<BTreeSet<_>>().len()
+        self.running_tips().map(|(node, ..)| self.groups.get(node as usize)).collect::<SmallSet<_>>().len()
     }
 
     /// Whether two nodes can reach each other.
@@ -426,7 +428,9 @@ impl RunFacts {
                 node.connections.insert(*connection, new);
             }
             Event::NewPeer { connection, .. } => {
-                node.connections.entry(*connection).and_modify(|connection| connection.is_ready = true);
+                if let Some(connection) = node.connections.get_mut(connection) {
+                    connection.is_ready = true;
+                }
             }
             Event::Disconnected { connection, traffic: last, .. } => {
                 traffic = node.sent_since_last(&PeerTraffic { connection: connection.0, ..*last });
@@ -521,7 +525,7 @@ impl RunFacts {
 
     fn current(&self, at: Duration) -> ChartPoint {
         let running = || self.honest_nodes().map(|(_, node)| node).filter(|node| node.is_running);
-        let tips: BTreeSet<BlockId> = running().map(|node| node.tip).collect();
+        let tips: SmallSet<BlockId> = running().map(|node| node.tip).collect();
         let height = running().map(|node| node.height).max().unwrap_or_default();
         let mut traffic = self.traffic;
         traffic.add(self.earlier_traffic);
@@ -531,7 +535,7 @@ impl RunFacts {
     /// The number of honest peers to which a node has outbound connections.
     pub(super) fn honest_outbound(&self, node: &NodeFacts) -> u64 {
         let outbound = node.ready_peers().filter(|connection| connection.is_outbound);
-        let peers: BTreeSet<_> = outbound.filter_map(|connection| self.index(&connection.peer)).collect();
+        let peers: SmallSet<_> = outbound.filter_map(|connection| self.index(&connection.peer)).collect();
         peers.into_iter().filter(|peer| self.is_honest(*peer)).count() as u64
     }
 
@@ -564,7 +568,7 @@ impl NodeFacts {
 
     /// The number of different peers.
     pub(super) fn peer_count(&self) -> u64 {
-        self.ready_peers().map(|connection| connection.peer).collect::<BTreeSet<_>>().len() as u64
+        self.ready_peers().map(|connection| connection.peer).collect::<SmallSet<_>>().len() as u64
     }
 
     /// Adds the messages since the last statistics. The counters of a restarted node start at zero.

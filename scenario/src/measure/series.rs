@@ -3,6 +3,7 @@
 use super::Arrival;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Time;
+use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -162,7 +163,7 @@ impl Series {
         let (took, trace) = complete.min_by_key(|(took, _)| took.abs_diff(median))?;
         let mut arrivals: Vec<_> = trace.arrivals.iter().filter(|(_, (after, _))| *after <= took).collect();
         // The miner is the first one, and nodes come after those that they got it from.
-        arrivals.sort_by_key(|(_, (after, from))| (*after, from.is_some()));
+        arrivals.shared_sort_by_key(|(_, (after, from))| (*after, from.is_some()));
         let count = arrivals.len();
         arrivals.truncate(SPREAD_NODES);
         Some(Spread {

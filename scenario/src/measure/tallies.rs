@@ -44,13 +44,13 @@ struct Tally {
     /// Peers and round-trip times of open connections.
     connections: SmallMap<ConnectionId, (NodeId, RoundTrips)>,
     /// Those of ended connections.
-    earlier: BTreeMap<NodeId, RoundTrips>,
+    earlier: SmallMap<NodeId, RoundTrips>,
 }
 
 impl Tally {
     fn end(&mut self, connection: ConnectionId) {
         if let Some((peer, times)) = self.connections.remove(&connection) {
-            self.earlier.entry(peer).or_default().add(&times);
+            self.earlier.get_or_default(peer).add(&times);
         }
     }
 }

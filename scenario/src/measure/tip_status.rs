@@ -2,6 +2,7 @@
 
 use crate::values::NameTable;
 use rumormill_node::chain::BlockId;
+use rumormill_node::shared_sort::SharedSort;
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +28,7 @@ impl TipStatus {
             }
         }
         // The sort is stable: of equal groups, the one with the lowest node stays first.
-        groups.sort_by_key(|(.., nodes)| std::cmp::Reverse(nodes.len()));
+        groups.shared_sort_by_key(|(.., nodes)| std::cmp::Reverse(nodes.len()));
         Self { groups, missing }
     }
 

@@ -7,6 +7,7 @@ use super::schema::{Variant, is_free_table, names};
 use crate::values::format::plural;
 use crate::values::toml_errors::{Diagnostic, Report, Span, describe, nearest, number, whole};
 use crate::values::units::Unit;
+use rumormill_node::shared_sort::SharedSort;
 use serde_json::{Map, Value, json};
 use std::cell::Cell;
 use std::cmp::Reverse;
@@ -54,7 +55,7 @@ impl<'a> Checker<'a> {
             });
             entries.extend(key.map(|key| KeyValue { key, key_span, value }));
         }
-        entries.sort_by_key(|entry| entry.key_span.start);
+        entries.shared_sort_by_key(|entry| entry.key_span.start);
         entries
     }
 

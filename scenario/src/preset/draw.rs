@@ -5,6 +5,7 @@
 use super::document::SpannedValue;
 use super::{Preset, PresetError, read};
 use crate::values::toml_errors::{Diagnostic, Report, describe};
+use rumormill_node::shared_sort::SharedSort;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::sync::Arc;
@@ -129,7 +130,7 @@ fn collect<'i>(value: SpannedValue<'i>, path: Vec<Spanned<DeString<'i>>>, lists:
     match value.get_ref() {
         DeValue::Table(table) => {
             let mut entries: Vec<_> = table.iter().collect();
-            entries.sort_by_key(|(key, _)| key.span().start);
+            entries.shared_sort_by_key(|(key, _)| key.span().start);
             for (key, inner) in entries {
                 // A path in quotation marks means the same as without.
                 let parts = key.get_ref().split('.').map(|part| Spanned::new(key.span(), part.to_owned().into()));

@@ -6,7 +6,7 @@
 
 use super::document::SpannedValue;
 use crate::values::toml_errors::{Diagnostic, Span};
-use std::collections::BTreeMap;
+use rumormill_node::small_map::SmallMap;
 use toml::de::{DeArray, DeTable, DeValue};
 
 /// The parts of a preset that give way.
@@ -49,7 +49,7 @@ pub(super) struct Adjustments {
     /// Where the skipped entries are written.
     pub skipped: Vec<Span>,
     /// By position in the file.
-    changes: BTreeMap<usize, Adjustment>,
+    changes: SmallMap<usize, Adjustment>,
 }
 
 struct Adjustment {

@@ -18,6 +18,7 @@ use crate::limits::MAX_NODE_NAME;
 use crate::topology::{NetworkFile, Region, Topology, TopologyTable, is_defined};
 use crate::values::toml_errors::{Diagnostic, Report, Span, whole};
 use crate::values::{LinkChange, Selection};
+use rumormill_node::shared_sort::SharedSort;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -247,8 +248,8 @@ impl<'d, 'i> Reader<'d, 'i> {
         expectations.iter().for_each(|(expectation, table)| self.check_expectation(expectation, table, &adversaries));
 
         timeline.extend(entries.into_iter().map(|(entry, _)| entry));
-        timeline.sort_by_key(|entry| entry.at);
-        story.sort_by_key(|moment| moment.at);
+        timeline.shared_sort_by_key(|entry| entry.at);
+        story.shared_sort_by_key(|moment| moment.at);
         let (transport, params) = (self.read("transport").unwrap_or_default(), self.read("params").unwrap_or_default());
         let preset = Preset {
             name: name.to_owned(),

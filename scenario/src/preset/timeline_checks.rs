@@ -9,6 +9,7 @@ use super::{FaultRate, Nodes, Objection, RandomFault, Scene, StagePanel, TimedFa
 use crate::limits::MAX_MESHED;
 use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
+use rumormill_node::small_set::SmallSet;
 use std::collections::BTreeSet;
 use strum::VariantNames;
 
@@ -38,7 +39,7 @@ impl Reader<'_, '_> {
     pub(super) fn check_story(&self, triggers: &[(Trigger, &SpannedValue<'_>)], headline: Option<&String>) {
         // An entry with a mistake is missing among `triggers`, but its name is no further mistake.
         let entries = self.node("timeline").and_then(|list| list.get_ref().as_array()).into_iter().flat_map(|list| list.iter());
-        let written: BTreeSet<_> = entries.filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect();
+        let written: SmallSet<_> = entries.filter_map(|entry| entry.get_ref().get("name")?.get_ref().as_str()).collect();
         let names = || triggers.iter().filter_map(|(trigger, _)| trigger.name.as_deref());
         let follows = |name: &&str| triggers.iter().find(|(other, _)| other.name.as_deref() == Some(*name))?.0.after.as_deref();
         let mut earlier = BTreeSet::new();

@@ -1,6 +1,8 @@
 //! The order of the columns in CSV files. Scripts read columns by their position, so a new one goes to the end, wherever its field is
 //! in the report.
 
+use rumormill_node::shared_sort::SharedSort;
+
 /// The columns that each release added, beginning with all of version 0.1.1. `*` stands for the name of a protocol's value.
 const RELEASED: &[&str] = &[
     "\
@@ -29,11 +31,12 @@ const RELEASED: &[&str] = &[
     "\
     events_address_book events_address_forgotten events_agreed events_block_built events_block_fetched events_decision_refused \
     events_finalized events_protocol_failed events_protocol_message failure",
+    "events_next_block events_peer_messages events_peer_tip nothing_checked drawn",
 ];
 
 /// Sorts columns by the release that added them, with those of no release last. The columns of one release keep their order.
 pub fn sort_columns(columns: &mut [impl AsRef<str>]) {
-    columns.sort_by_cached_key(|column| release_of(RELEASED, column.as_ref()));
+    columns.shared_sort_by_key(|column| release_of(RELEASED, column.as_ref()));
 }
 
 /// The index of the release that added a column, or else the number of releases.

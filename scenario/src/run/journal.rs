@@ -10,6 +10,7 @@ use crate::values::format_duration;
 use rumormill_node::chain::{AccountId, PaymentStatus, Transfer};
 use rumormill_node::link::MILLION;
 use rumormill_node::proto::{Command, Event, NodeEvent};
+use rumormill_node::shared_sort::SharedSort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -145,7 +146,7 @@ impl ScenarioRunner<'_> {
     /// is there with the duration that it had.
     pub fn manual_changes(&self) -> Vec<TimelineEntry> {
         let mut changes = [self.faults.undone_faults(), self.faults.manual_faults(), &self.journal.entries].concat();
-        changes.sort_by_key(|entry| entry.at);
+        changes.shared_sort_by_key(|entry| entry.at);
         changes.dedup_by(|later, earlier| matches!(later.fault.kind, Fault::Connect { .. }) && later.fault == earlier.fault);
         for (&(from, _), versions) in &self.journal.replaced {
             let [Some(first), latest] = versions.map(|Transfer { to, amount, fee, .. }| {

@@ -14,11 +14,14 @@ use rumormill_node::link::MILLION;
 use rumormill_node::proto::{
     BehaviorWrapper, Config, Discovery, Mining, NatTraversal, ProtocolFactories, Relay, Situation, Timing,
 };
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::store::{Batch, MemoryStore, Store, StoreError};
 use rumormill_node::util::derived_seed;
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -78,7 +81,7 @@ pub fn genesis_spec(preset: &Preset, ids: &[NodeId]) -> ChainSpec {
     let more_streams = more.collect();
     if seals.into_iter().any(|seal| seal == Seal::Clock) {
         spec.weights = (0..).zip(ids).filter_map(|(node, id)| Some((id.account(), preset.hash_rate(node)?))).collect();
-        spec.weights.sort_unstable();
+        spec.weights.shared_sort();
     }
     let Stream { seal, block_time_ms, initial_difficulty, .. } = first;
     ChainSpec { seal, block_time_ms, initial_difficulty, more_streams, ..spec }
@@ -175,7 +178,7 @@ pub struct NodeFactory {
     /// The ids of all nodes, by index.
     pub ids: Arc<[NodeId]>,
     /// The accounts of the selfish miners whose blocks an honest miner prefers, sorted.
-    preferred_miners: BTreeMap<u32, Arc<[AccountId]>>,
+    preferred_miners: SmallMap<u32, Arc<[AccountId]>>,
     /// The parameters of custom protocols, which can be large, so the nodes share them.
     params: Arc<Map<String, Value>>,
     /// For each group, those with its own added.
@@ -385,12 +388,12 @@ impl NodeFactory {
 
 /// The honest miners that continue on the blocks of selfish pools when two branches are equally long, each with the accounts of these
 /// pools. A pool has as many followers as have its share of the honest hash power.
-fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> BTreeMap<u32, Arc<[AccountId]>> {
+fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> SmallMap<u32, Arc<[AccountId]>> {
     let nodes = || 0..preset.nodes.count;
     let honest: Vec<_> =
         nodes().filter(|node| preset.attack(*node).is_none()).filter_map(|node| Some((node, preset.hash_rate(node)?))).collect();
     let total: u64 = honest.iter().map(|(_, power)| power).sum();
-    let mut preferred = BTreeMap::<u32, Arc<[AccountId]>>::new();
+    let mut preferred = SmallMap::<u32, Arc<[AccountId]>>::new();
     let attacks: Vec<_> = preset.adversaries.iter().map(|adversaries| &adversaries.attack).collect();
     for (position, attack) in attacks.iter().enumerate() {
         let AttackKind::SelfishMining { followers: Some(share), .. } = attack else { continue };
@@ -398,16 +401,16 @@ fn preferred_miners(preset: &Preset, ids: &[NodeId]) -> BTreeMap<u32, Arc<[Accou
             continue;
         }
         let pool = (0..).zip(ids).filter(|(node, _)| preset.attack(*node) == Some(attack)).map(|(_, id)| id.account());
-        let pool: Arc<[AccountId]> = pool.collect::<BTreeSet<_>>().into_iter().collect();
+        let pool: Arc<[AccountId]> = pool.collect::<SmallSet<_>>().into_iter().collect();
         let limit = u128::from(total) * u128::from(*share) / u128::from(MILLION);
         let mut sum = 0u128;
         for (node, power) in &honest {
             // Rounds to the nearest node.
             if sum + u128::from(*power) / 2 < limit {
                 sum += u128::from(*power);
-                let others = preferred.entry(*node).or_insert_with(|| Arc::clone(&pool));
+                let others = preferred.get_or_insert_with(*node, || Arc::clone(&pool));
                 if !Arc::ptr_eq(others, &pool) {
-                    *others = others.iter().chain(&*pool).copied().collect::<BTreeSet<_>>().into_iter().collect();
+                    *others = others.iter().chain(&*pool).copied().collect::<SmallSet<_>>().into_iter().collect();
                 }
             }
         }

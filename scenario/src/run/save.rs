@@ -3,6 +3,7 @@
 use crate::limits::{MAX_COINS, MAX_DURATION};
 use crate::preset::{Fault, Objection, Preset, TimedFault, TimelineEntry};
 use rumormill_node::chain::limits::COIN;
+use rumormill_node::shared_sort::SharedSort;
 use std::fs::File;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -50,7 +51,7 @@ pub fn preset_with_faults(preset: &Preset, manual: &[TimelineEntry]) -> (String,
             _ => not_allowed.push(entry.fault.kind.to_string()),
         }
     }
-    saved.timeline.sort_by_key(|entry| entry.at);
+    saved.timeline.shared_sort_by_key(|entry| entry.at);
     // On the dashboard, a run continues after the preset's end, but a preset must end after its last fault.
     let last_fault_end = saved.timeline.iter().map(|entry| entry.end().unwrap_or(entry.at)).max();
     if let (Some(duration), Some(end)) = (&mut saved.duration, last_fault_end)

@@ -1,9 +1,10 @@
 //! Selections of nodes by name: `all`, `n2`, `n0..n3` (inclusive), or several of these separated by commas.
 
 use super::units::Unit;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::{Range, RangeInclusive};
 use std::str::FromStr;
@@ -34,7 +35,7 @@ impl Selection {
     /// The nodes in any of these ranges.
     pub fn of(ranges: impl IntoIterator<Item = RangeInclusive<u32>>) -> Self {
         let mut ranges: Vec<_> = ranges.into_iter().filter(|range| !range.is_empty()).collect();
-        ranges.sort_unstable_by_key(|range| (*range.start(), *range.end()));
+        ranges.shared_sort_by_key(|range| (*range.start(), *range.end()));
         let mut merged: Vec<RangeInclusive<u32>> = Vec::with_capacity(ranges.len());
         for range in ranges {
             match merged.last_mut() {
@@ -157,7 +158,7 @@ impl From<Selection> for String {
 
 /// What sentences call nodes: by the name that they have here, or else by their number, such as `n3`.
 #[derive(Default)]
-pub(crate) struct NameTable(BTreeMap<u32, String>);
+pub(crate) struct NameTable(SmallMap<u32, String>);
 
 impl NameTable {
     pub(crate) fn of(&self, node: u32) -> String {

@@ -1,8 +1,9 @@
 //! Mistakes in TOML files that people write, with line, column, caret and the name that was probably meant.
 
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::{is_unprintable, sanitize};
 use std::cell::RefCell;
-use std::collections::BTreeSet;
 use std::ops::Range;
 use toml::de::DeValue;
 
@@ -132,7 +133,7 @@ impl Report {
             Diagnostic::new(error.span().unwrap_or(0..0), "invalid TOML").label(error.message().replace('\n', "; "))
         });
         let syntax: Vec<_> = syntax.collect();
-        let broken: BTreeSet<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
+        let broken: SmallSet<usize> = syntax.iter().map(|error| line(error.span.start)).collect();
         let others = self.0.get_mut();
         others.retain(|other| !other.may_follow && !broken.contains(&line(other.span.start)));
         others.extend(syntax);
@@ -179,7 +180,7 @@ impl Report {
     /// The number of different mistakes.
     pub fn count_distinct(&mut self) -> usize {
         let mistakes = self.0.get_mut();
-        mistakes.sort_by_key(|mistake| (mistake.span.start, mistake.span.end));
+        mistakes.shared_sort_by_key(|mistake| (mistake.span.start, mistake.span.end));
         mistakes.dedup_by(|a, b| (&a.span, &a.what, &a.label) == (&b.span, &b.what, &b.label));
         mistakes.len()
     }

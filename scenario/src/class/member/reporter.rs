@@ -7,10 +7,11 @@ use crate::state::model::LogLevel;
 use crate::values::PeerAddress;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, Time, canonical};
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use rumormill_node::wire::limits::MAX_DATA;
 use serde_json::value::RawValue;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// Messages that a node sends at a time. With 64 KiB each, this limits a node to 1 MB per second.
@@ -40,7 +41,7 @@ pub struct Reporter {
     /// Connected nodes that ask for events. Anybody can ask, but only the dashboard that the user joined gets an answer.
     asking: BTreeSet<NodeId>,
     dashboard: Option<Subscription>,
-    names: BTreeMap<NodeId, String>,
+    names: SmallMap<NodeId, String>,
     /// The current orders, who gave them, and until when they are valid.
     orders: Option<(Orders, NodeId, Time)>,
     instruct: Box<dyn Fn(Instruction) + Send>,

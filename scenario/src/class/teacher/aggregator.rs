@@ -5,9 +5,10 @@ use crate::state::model::LogLevel;
 use crate::state::{Incident, Record, RunEvent, RunInfo};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Event, NodeEvent, Time};
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::{lock, sanitize};
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -58,7 +59,7 @@ struct Source {
     /// The names of its nodes.
     names: Vec<String>,
     /// The numbers of its nodes on this dashboard.
-    nodes: BTreeMap<u32, u32>,
+    nodes: SmallMap<u32, u32>,
     /// The least differences between the arrival of an event and its time, in microseconds: in this [`CLOCK_INTERVAL`] and in the one
     /// before. They correct clocks that are wrong.
     offsets: [Option<i64>; 2],
@@ -105,7 +106,7 @@ fn network_of(source: &SourceName, run: &RunInfo) -> Option<String> {
 
 /// All sources of a dashboard.
 struct SourceTable {
-    sources: BTreeMap<SourceName, Source>,
+    sources: SmallMap<SourceName, Source>,
     /// Number of nodes so far.
     count: u32,
 }
@@ -137,7 +138,7 @@ pub struct Aggregator {
 impl Aggregator {
     /// `first` is the number of nodes that the dashboard shows already.
     pub fn new(output: impl Fn(Record) + Send + Sync + 'static, first: u32, now: fn() -> Time) -> Self {
-        let state = SourceTable { sources: BTreeMap::new(), count: first };
+        let state = SourceTable { sources: SmallMap::new(), count: first };
         Self { state: Arc::new(Mutex::new(state)), output: Arc::new(output), now }
     }
 
@@ -263,7 +264,7 @@ impl Aggregator {
     pub(super) fn on_header(&self, source: &SourceName, run: RunInfo) {
         let mut names = Vec::new();
         let mut state = lock(&self.state);
-        let entry = state.sources.entry(source.clone()).or_default();
+        let entry = state.sources.get_or_default(source.clone());
         (entry.start, entry.offsets) = (run.start, [None; 2]);
         entry.names = run.nodes.iter().map(|name| sanitize(name)).collect();
         entry.network = network_of(source, &run);
@@ -330,7 +331,7 @@ impl Aggregator {
     fn node(&self, source: &SourceName, node: u32) -> Option<u32> {
         let mut state = lock(&self.state);
         let SourceTable { sources, count } = &mut *state;
-        let entry = sources.entry(source.clone()).or_default();
+        let entry = sources.get_or_default(source.clone());
         if let Some(index) = entry.nodes.get(&node) {
             return Some(*index);
         }

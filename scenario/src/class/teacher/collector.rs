@@ -6,8 +6,8 @@ use crate::state::RunInfo;
 use crate::state::model::LogLevel;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Protocol, ProtocolContext, Time};
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::{Rate, TokenBucket};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Names in a message. They take less than 100 bytes each.
@@ -22,7 +22,7 @@ pub struct Collector {
     members: Members,
     /// The name of the dashboard's node, which no member can have.
     name: String,
-    connected: BTreeMap<NodeId, ConnectedPeer>,
+    connected: SmallMap<NodeId, ConnectedPeer>,
 }
 
 /// A connected peer that may be a member.
@@ -50,7 +50,7 @@ impl ConnectedPeer {
 
 impl Collector {
     pub fn new(aggregator: Aggregator, members: Members, name: String) -> Self {
-        Self { aggregator, members, name, connected: BTreeMap::new() }
+        Self { aggregator, members, name, connected: SmallMap::new() }
     }
 
     fn on_line(&mut self, cx: &mut ProtocolContext<'_>, from: NodeId, line: &str) {
@@ -108,9 +108,9 @@ impl Protocol for Collector {
             FOLLOWS => {
                 self.members.set_follows(&from, true);
                 // Its first events may follow later.
-                self.connected.entry(from).or_default().follows = true;
+                self.connected.get_or_default(from).follows = true;
             }
-            READS => self.connected.entry(from).or_default().reads_names = true,
+            READS => self.connected.get_or_default(from).reads_names = true,
             _ => {}
         }
     }

@@ -5,8 +5,10 @@
 use crate::state::model::ClassTopology;
 use crate::topology::Topology;
 use rumormill_node::chain::NodeId;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::FixedHasher;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
 /// Links of each member in a mesh. A smaller class is linked completely.
@@ -38,7 +40,7 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
             hasher.finish()
         };
         let mut others: Vec<_> = (0..members.len()).filter(|other| *other != position).collect();
-        others.sort_by_cached_key(rank);
+        others.shared_sort_by_key(rank);
         edges.extend(others.into_iter().take(RANDOM).map(|other| (position.min(other), position.max(other))));
     }
     edges.into_iter().collect()
@@ -48,7 +50,7 @@ fn random(members: &[NodeId]) -> Vec<(usize, usize)> {
 /// no fault separates the groups. Members whose network allows no connections between them, or with an older program, are groups of
 /// their own.
 pub(super) fn relays(members: &BTreeSet<u32>, links: &BTreeSet<(u32, u32)>, is_cut: impl Fn(u32, u32) -> bool) -> BTreeSet<u32> {
-    let mut groups: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();
+    let mut groups: SmallMap<u32, BTreeSet<u32>> = SmallMap::new();
     let mut left = members.clone();
     while let Some(first) = left.pop_first() {
         let mut group = BTreeSet::from([first]);

@@ -4,6 +4,7 @@ use crate::class::{MAX_MEMBERS, Orders};
 pub(super) use crate::state::default_name;
 pub use crate::state::{MAX_NAME, is_in_name};
 use rumormill_node::chain::NodeId;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -25,7 +26,7 @@ struct Member {
 
 #[derive(Default)]
 struct Roster {
-    members: BTreeMap<NodeId, Member>,
+    members: SmallMap<NodeId, Member>,
     version: u64,
     /// Number of members that left so far.
     left: u64,
@@ -71,7 +72,7 @@ impl Members {
         if state.members.get(&id).is_none_or(|member| member.requested != requested) {
             let name = state.free_name(id, requested);
             state.version += 1;
-            let member = state.members.entry(id).or_default();
+            let member = state.members.get_or_default(id);
             (member.requested, member.name, member.version) = (requested.to_owned(), name, state.version);
         }
         let member = state.members.get_mut(&id)?;

@@ -22,6 +22,8 @@ use rumormill_node::chain::NodeId;
 use rumormill_node::link::LinkConditions;
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::Time;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -101,7 +103,7 @@ impl Class {
                 self.bans.retain(|ban| ban.by != by || ban.peer != peer);
                 self.last_ban += 1;
                 self.bans.push(Ban { number: self.last_ban, by, peer, duration, until: now + duration });
-                self.bans.sort_by_key(|ban| ban.until);
+                self.bans.shared_sort_by_key(|ban| ban.until);
                 // The dashboard's own node bans it too.
                 by?;
                 Ok(format!("{} bans {} for {}", snapshot.node_name(*node), name(&peer, snapshot), format_duration(duration)))
@@ -219,16 +221,16 @@ impl Class {
     /// What each member has to do now.
     fn orders(&self, snapshot: &Snapshot) -> BTreeMap<NodeId, Orders> {
         let connected = self.members.connected();
-        let ids: BTreeMap<u32, NodeId> =
+        let ids: SmallMap<u32, NodeId> =
             snapshot.nodes.iter().filter_map(|node| Some((node.index, self.member(node.index, snapshot)?))).collect();
-        let present: BTreeMap<u32, NodeId> = ids.into_iter().filter(|(_, id)| connected.contains_key(id)).collect();
+        let present: SmallMap<u32, NodeId> = ids.into_iter().filter(|(_, id)| connected.contains_key(id)).collect();
         let (numbers, followers): (Vec<u32>, Vec<NodeId>) =
             present.iter().filter(|(_, id)| connected.get(id) == Some(&true)).map(|(node, id)| (*node, *id)).unzip();
         let mut orders: BTreeMap<NodeId, Orders> = followers.iter().map(|id| (*id, Orders::default())).collect();
 
         // Where the dashboard's node sees them.
         let peers = snapshot.node(DASHBOARD).into_iter().flat_map(|dashboard| &dashboard.peers);
-        let addresses: BTreeMap<&str, _> = peers.filter_map(|peer| Some((&*peer.id, peer.address.parse().ok()?))).collect();
+        let addresses: SmallMap<&str, _> = peers.filter_map(|peer| Some((&*peer.id, peer.address.parse().ok()?))).collect();
         if let Some(edges) = edges(self.topology, &followers) {
             orders.values_mut().for_each(|orders| orders.neighbors = Some(BTreeMap::new()));
             for (a, b) in edges.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]) {

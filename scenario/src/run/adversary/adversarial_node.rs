@@ -5,9 +5,11 @@ use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use rumormill_node::chain::{Block, MiningJob, Template};
 use rumormill_node::proto::{ConnectionId, Event, Input, NodeBehavior, Output, Priority, State, Time, shortened};
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::wire::limits::FRAME_HEADER;
 use rumormill_node::wire::{Message, encoded_len};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// What an attack can see and use.
@@ -16,7 +18,7 @@ pub(super) struct BehaviorContext<'a> {
     /// The wrapped node.
     pub(super) node: &'a State,
     /// Connections whose handshake completed.
-    pub(super) peers: &'a BTreeSet<ConnectionId>,
+    pub(super) peers: &'a SmallSet<ConnectionId>,
     pub(super) rng: &'a mut ChaCha8Rng,
     /// Outputs for the driver.
     pub(super) out: &'a mut Vec<Output>,
@@ -120,7 +122,7 @@ impl AttackMiner {
 pub(super) struct AdversarialNode {
     node: State,
     attack: Box<dyn Attack>,
-    peers: BTreeSet<ConnectionId>,
+    peers: SmallSet<ConnectionId>,
     rng: ChaCha8Rng,
     /// When the attack is called next.
     deadline: Time,
@@ -129,7 +131,7 @@ pub(super) struct AdversarialNode {
     inputs: VecDeque<Input>,
     /// Bytes and messages sent on each connection. The counters of the wrapped node do not include what the attack sends or
     /// suppresses.
-    sent: BTreeMap<ConnectionId, (u64, u64)>,
+    sent: SmallMap<ConnectionId, (u64, u64)>,
 }
 
 impl AdversarialNode {
@@ -137,12 +139,12 @@ impl AdversarialNode {
         Self {
             node,
             attack,
-            peers: BTreeSet::new(),
+            peers: SmallSet::new(),
             rng: ChaCha8Rng::seed_from_u64(seed),
             deadline: Time::MAX,
             miner: None,
             inputs: VecDeque::new(),
-            sent: BTreeMap::new(),
+            sent: SmallMap::new(),
         }
     }
 
@@ -189,7 +191,7 @@ impl AdversarialNode {
                 Output::Send { to, message, .. } => {
                     let bytes = encoded_len(message) as u64;
                     for connection in to {
-                        let sent = self.sent.entry(*connection).or_default();
+                        let sent = self.sent.get_or_default(*connection);
                         *sent = (sent.0 + bytes, sent.1 + 1);
                     }
                 }

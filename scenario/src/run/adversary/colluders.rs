@@ -5,6 +5,8 @@ use super::adversarial_node::{Attack, BehaviorContext};
 use super::limits::{DIAL_INTERVAL, DIALS_AT_ONCE, GOSSIP_ADDRESSES, GOSSIP_INTERVAL, MAX_ADDRESSES, MAX_TARGETS};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Event, Input, Output, Time};
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::limits::MAX_RECORDS;
 use rumormill_node::wire::{Message, NodeRecord, PeerAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,8 +21,8 @@ pub(super) struct Colluders {
     ids: ColluderIds,
     addresses: BTreeMap<NodeId, SocketAddr>,
     /// The newest signed record of each colluder.
-    records: BTreeMap<NodeId, NodeRecord>,
-    peers: BTreeMap<ConnectionId, NodeId>,
+    records: SmallMap<NodeId, NodeRecord>,
+    peers: SmallMap<ConnectionId, NodeId>,
     /// The target of the `FindNode` that the wrapped node is answering.
     target: Option<NodeId>,
     /// The last colluder of the previous gossip.
@@ -99,7 +101,7 @@ impl Colluders {
         let target = self.target.take().unwrap_or_default();
         let mut records: Vec<_> = self.records.values().filter(|record| Some(record.node) != receiver).copied().collect();
         let distance = |record: &NodeRecord| -> [u8; 32] { std::array::from_fn(|at| record.node.0[at] ^ target.0[at]) };
-        records.sort_unstable_by_key(distance);
+        records.shared_sort_by_key(distance);
         records.truncate(MAX_RECORDS);
         records
     }

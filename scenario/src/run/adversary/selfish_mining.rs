@@ -8,15 +8,15 @@ use super::limits::MAX_HELD;
 use crate::preset::strategy::{Action, Fork, action};
 use rumormill_node::chain::{AccountId, BlockId, Header, Ledger, NodeId};
 use rumormill_node::proto::{ConnectionId, Event, Input, Output};
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::wire::{Hello, Message};
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(super) struct SelfishMining {
     strategy: Vec<String>,
     pool: ColluderIds,
     /// Connections with other members of the pool.
-    members: BTreeSet<ConnectionId>,
+    members: SmallSet<ConnectionId>,
     /// The last block of the longest public branch, with its height.
     public: (BlockId, u64),
     /// Height up to which the main chain of the wrapped node is published.
@@ -31,7 +31,7 @@ impl SelfishMining {
         Self {
             strategy,
             pool: Arc::clone(pool),
-            members: BTreeSet::new(),
+            members: SmallSet::new(),
             public: Default::default(),
             published: 0,
             fork: Fork::default(),

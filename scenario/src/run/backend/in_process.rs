@@ -9,11 +9,10 @@ use rumormill_node::capture::{self, Query};
 use rumormill_node::chain::NodeId;
 use rumormill_node::net::{NodeClient, StartError, Workers};
 use rumormill_node::proto::{Command, EventSink};
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::{AddressFile, DataDirectory, DiskStore, DiskSwitch, SharedStore, Store, StoreError};
 use rumormill_node::util::lock;
 use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -153,7 +152,7 @@ impl RunningNode for LocalNode {
 
 /// Sends queries to the nodes of this process, by index.
 #[derive(Clone, Default)]
-pub struct NodeClients(Arc<Mutex<BTreeMap<u32, NodeClient>>>);
+pub struct NodeClients(Arc<Mutex<SmallMap<u32, NodeClient>>>);
 
 impl NodeClients {
     /// Adds a node that has started, in place of the one before.
@@ -192,16 +191,14 @@ pub(super) fn in_memory(all: AllStorage) -> StorageSource {
 
 /// Gives each node a directory within this one. It stays open while the node is down, because a killed node may not have let go yet.
 pub(super) fn on_disk(directory: PathBuf) -> StorageSource {
-    let opened = RefCell::new(BTreeMap::new());
+    let opened = RefCell::new(SmallMap::new());
     Box::new(move |factory, node| {
         let mut opened = opened.borrow_mut();
-        let (storage, _) = match opened.entry(node) {
-            Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => {
-                let storage = Storage::open(factory, node, &node_directory(&directory, node));
-                entry.insert(storage.map_err(|error| error.to_string())?)
-            }
-        };
+        if !opened.contains_key(&node) {
+            let storage = Storage::open(factory, node, &node_directory(&directory, node));
+            opened.insert(node, storage.map_err(|error| error.to_string())?);
+        }
+        let (storage, _) = &opened[&node];
         Ok(storage.clone())
     })
 }

@@ -23,6 +23,7 @@ use edits::Edits;
 use network_state::{NetworkState, links_with_faults, nodes_with_faults};
 use random::RandomFaults;
 use rumormill_node::link::LinkConditions;
+use rumormill_node::shared_sort::SharedSort;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -95,7 +96,7 @@ impl FaultScheduler {
     pub fn new(plan: &Plan) -> Self {
         let mut timeline = plan.timeline.clone();
         // The sort is stable: entries for the same time keep their order.
-        timeline.sort_by_key(|entry| entry.at);
+        timeline.shared_sort_by_key(|entry| entry.at);
         Self {
             count: plan.count,
             default_links: plan.links.iter().chain(&plan.others).map(|(pair, conditions)| (*pair, *conditions)).collect(),

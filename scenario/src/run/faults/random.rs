@@ -10,6 +10,7 @@ use crate::values::format::truncate;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::{SliceRandom, index};
 use rand::{Rng, SeedableRng};
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::util::derived_seed;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -95,7 +96,7 @@ impl RandomFaults {
         ends.sort_unstable();
         let mut groups: Vec<_> = ends.into_iter().rev().map(|end| nodes.split_off(end + 1)).collect();
         groups.push(nodes);
-        groups.sort_by_key(|group| group.iter().min().copied());
+        groups.shared_sort_by_key(|group| group.iter().min().copied());
         entry.fault.kind = Fault::Partition { groups: groups.into_iter().map(Selection::of_nodes).collect() };
     }
 

@@ -8,6 +8,7 @@ use crate::topology::lowest_reachable;
 use crate::values::format::{exact, truncate};
 use crate::values::{LinkChange, format_duration};
 use rumormill_node::link::LinkConditions;
+use rumormill_node::shared_sort::SharedSort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -94,7 +95,7 @@ impl FaultScheduler {
         });
         let manual = excerpt(&self.manual, ", manual");
         let mut lines: Vec<_> = scheduled.chain(random).chain(manual).collect();
-        lines.sort_by_key(|line| line.at);
+        lines.shared_sort_by_key(|line| line.at);
         lines
     }
 

@@ -8,7 +8,8 @@ use crate::preset::{StageFigure, Trigger, When};
 use crate::values::{Selection, format};
 use rumormill_node::chain::{AccountId, BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
-use std::collections::{BTreeSet, VecDeque};
+use rumormill_node::small_set::SmallSet;
+use std::collections::VecDeque;
 
 /// Tips among which a fork is looked for. Each pair of them takes a walk back to their last common block.
 const COMPARED_TIPS: usize = 8;
@@ -178,7 +179,7 @@ fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<V
 }
 
 /// The fork between these tips whose shorter branch is the longest, if that has enough blocks.
-fn fork(tips: &BTreeSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Option<Values> {
+fn fork(tips: &SmallSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Option<Values> {
     let tips: Vec<_> = tips.iter().rev().take(COMPARED_TIPS).copied().collect();
     let pairs =
         tips.iter().enumerate().flat_map(|(position, higher)| tips[position + 1..].iter().map(move |lower| (*higher, *lower)));

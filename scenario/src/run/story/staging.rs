@@ -4,7 +4,7 @@ use super::RunView;
 use super::figures::{self, RateMeter};
 use super::values::Setting;
 use crate::preset::{PanelKind, Plan, Scene, Stage, StageFigure, StagePanel};
-use std::collections::BTreeSet;
+use rumormill_node::small_set::SmallSet;
 
 pub(in crate::run) struct Staging {
     /// The stage as the scenes have left it, and as it was published last.
@@ -12,7 +12,7 @@ pub(in crate::run) struct Staging {
     published: Option<Stage>,
     /// Those of all scenes.
     panels: Vec<StagePanel>,
-    figures: BTreeSet<StageFigure>,
+    figures: SmallSet<StageFigure>,
     traffic: RateMeter,
 }
 

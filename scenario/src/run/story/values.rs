@@ -7,7 +7,8 @@ use crate::preset::claim::{Claim, Value};
 use crate::preset::variable::{UNKNOWN, Variable, fill};
 use crate::preset::{Plan, StageFigure};
 use rumormill_node::chain::BlockId;
-use std::collections::{BTreeMap, BTreeSet};
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 use std::fmt::Display;
 use std::time::Duration;
 
@@ -41,7 +42,7 @@ impl Setting {
 
 /// The values of what an entry has waited for.
 #[derive(Clone, Default)]
-pub(super) struct Values(BTreeMap<Variable, String>);
+pub(super) struct Values(SmallMap<Variable, String>);
 
 impl Values {
     pub(super) fn with(mut self, variable: Variable, value: impl Display) -> Self {
@@ -154,7 +155,7 @@ fn adversaries(facts: &RunFacts) -> impl Iterator<Item = u32> {
 /// The number of branches that honest nodes follow. A node that is merely behind adds none.
 fn chains(facts: &RunFacts) -> usize {
     let honest = facts.running_tips().filter(|(node, ..)| facts.is_honest(*node));
-    let tips: BTreeSet<_> = honest.map(|(_, height, tip, _)| (height, tip)).collect();
+    let tips: SmallSet<_> = honest.map(|(_, height, tip, _)| (height, tip)).collect();
 
     let mut ends: Vec<(u64, BlockId)> = Vec::new();
     for tip in tips.into_iter().rev() {

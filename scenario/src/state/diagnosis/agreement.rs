@@ -6,8 +6,9 @@ use crate::state::model::{
 };
 use crate::values::format;
 use rumormill_node::chain::BlockId;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Only nodes this close to the best tip are compared; the others are reported as lagging.
@@ -42,9 +43,9 @@ pub(crate) fn partitions(snapshot: &Snapshot) -> Vec<Vec<&Node>> {
             parents[a.max(b)] = a.min(b);
         }
     }
-    let mut partitions: BTreeMap<usize, Vec<&Node>> = BTreeMap::new();
+    let mut partitions: SmallMap<usize, Vec<&Node>> = SmallMap::new();
     for (position, node) in snapshot.nodes.iter().enumerate().filter(|(_, node)| node.is_running()) {
-        partitions.entry(find(&mut parents, position)).or_default().push(node);
+        partitions.get_or_default(find(&mut parents, position)).push(node);
     }
     let partitions = partitions.into_values().filter(|nodes| nodes.len() > 1 || snapshot.has_cut_link(nodes[0].index));
     // At the start, only faults separate nodes: the others still connect.
@@ -162,7 +163,7 @@ pub(super) fn disagreement(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     if branches.len() < 2 {
         return;
     }
-    branches.sort_by_key(|branch| (Reverse(branch.nodes.len()), branch.nodes[0].index));
+    branches.shared_sort_by_key(|branch| (Reverse(branch.nodes.len()), branch.nodes[0].index));
     let depth = fork_depth(snapshot, branches[0].nodes[0], branches[1].nodes[0], height);
     let since = branches.iter().map(|branch| branch.since).max().unwrap_or_default();
     // The same names as everywhere else.

@@ -2,7 +2,7 @@
 
 use super::{behind, explain_obstacle, report, time_since};
 use crate::state::model::{Node, NodeState, Problem, ProblemKind, Severity, Snapshot, Subject, SyncStatus};
-use std::collections::BTreeMap;
+use rumormill_node::small_map::SmallMap;
 use std::time::Duration;
 
 /// Time for which a warning is shown.
@@ -79,11 +79,11 @@ pub(super) fn failures(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 
 /// Reports each recent warning once, regardless of the number of nodes that gave it.
 pub(super) fn warnings(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    let mut warnings: BTreeMap<&str, Vec<(&Node, Duration)>> = BTreeMap::new();
+    let mut warnings: SmallMap<&str, Vec<(&Node, Duration)>> = SmallMap::new();
     for node in snapshot.nodes.iter().filter(|node| node.is_running()) {
         let is_recent = |at: Duration| at.saturating_add(RECENT) > snapshot.clock.elapsed;
         for (at, text) in node.warnings.iter().filter(|(at, _)| is_recent(*at)) {
-            warnings.entry(text).or_default().push((node, *at));
+            warnings.get_or_default(text).push((node, *at));
         }
     }
     for (text, given_by) in warnings {

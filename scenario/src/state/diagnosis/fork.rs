@@ -3,7 +3,8 @@
 use super::SETTLED;
 use super::agreement::partitions;
 use crate::state::model::{BlockPlace, Fork, Node, Snapshot};
-use std::collections::{BTreeMap, BTreeSet};
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 
 /// Blocks of the second longest branch from which on a fork does not resolve by itself.
 const FORK_BLOCKS: u64 = 2;
@@ -12,11 +13,11 @@ impl Snapshot {
     /// The current fork. Two blocks that were found at the same time are none yet, because the next block decides between them,
     /// unless it cannot reach both sides of a split network.
     pub fn fork(&self) -> Option<Fork> {
-        let mut ends: BTreeMap<u8, u64> = BTreeMap::new();
+        let mut ends: SmallMap<u8, u64> = SmallMap::new();
         // The others do not know of a secret branch.
         for node in self.nodes.iter().filter(|node| !node.hides_blocks()) {
             if let Some(branch) = node.branch {
-                let end = ends.entry(branch).or_default();
+                let end = ends.get_or_default(branch);
                 *end = node.height.max(*end);
             }
         }
@@ -32,7 +33,7 @@ impl Snapshot {
 
     /// The highest block that all of these nodes have: not one that is still on its way, or that has a rival.
     pub fn common_height(&self, nodes: &[&Node]) -> u64 {
-        let branches: BTreeSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
+        let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
         let is_contested =
             |place| branches.len() > 1 && matches!(place, BlockPlace::Branch(number) if branches.contains(&number));
         let contested = self.chain.iter().find(|block| is_contested(block.place)).map(|block| block.height.saturating_sub(1));
@@ -41,7 +42,7 @@ impl Snapshot {
 
     fn has_sides_without_common_branch(&self) -> bool {
         let branches = |side: &Vec<&Node>| side.iter().filter_map(|node| node.branch).collect();
-        let mut sides: Vec<BTreeSet<u8>> = partitions(self).iter().map(branches).collect();
+        let mut sides: Vec<SmallSet<u8>> = partitions(self).iter().map(branches).collect();
         sides.retain(|side| !side.is_empty());
         sides.iter().any(|side| sides.iter().any(|other| side.is_disjoint(other)))
     }

@@ -9,8 +9,9 @@ use crate::state::model::{
     Severity, Snapshot, Subject, Verdict,
 };
 use crate::values::format;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 mod agreement;
@@ -81,7 +82,7 @@ pub fn diagnose(snapshot: &Snapshot) -> Vec<Problem> {
     peers::flooding(snapshot, &mut problems);
     warnings(snapshot, &mut problems);
     // The sort is stable, so that lines do not jump.
-    problems.sort_by_key(|problem| Reverse(problem.severity));
+    problems.shared_sort_by_key(|problem| Reverse(problem.severity));
     problems
 }
 
@@ -336,10 +337,10 @@ fn unstored(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 
 /// Reports each banned peer once, regardless of the number of nodes that banned it.
 fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    let mut bans: BTreeMap<&str, Vec<(&Node, &Ban)>> = BTreeMap::new();
+    let mut bans: SmallMap<&str, Vec<(&Node, &Ban)>> = SmallMap::new();
     for node in &snapshot.nodes {
         for ban in node.bans.iter().filter(|ban| ban.until > snapshot.clock.elapsed) {
-            bans.entry(&ban.id).or_default().push((node, ban));
+            bans.get_or_default(&ban.id).push((node, ban));
         }
     }
     for (id, banned_by) in bans {
@@ -364,12 +365,12 @@ fn recent_penalties(snapshot: &Snapshot, peer: &Peer) -> impl Iterator<Item = Pe
 
 /// Reports each peer with falling reputation once, regardless of the number of nodes that penalized it.
 fn reputation(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    let mut penalized: BTreeMap<&str, Vec<(&Node, &Peer, f64)>> = BTreeMap::new();
+    let mut penalized: SmallMap<&str, Vec<(&Node, &Peer, f64)>> = SmallMap::new();
     for node in &snapshot.nodes {
         for peer in &node.peers {
             let loss: f64 = recent_penalties(snapshot, peer).map(|penalties| penalties.loss).sum();
             if loss >= REPUTATION_LOSS {
-                penalized.entry(&peer.id).or_default().push((node, peer, loss));
+                penalized.get_or_default(&peer.id).push((node, peer, loss));
             }
         }
     }

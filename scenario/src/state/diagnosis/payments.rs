@@ -3,6 +3,7 @@
 use super::payment_status::describe_payment;
 use super::{report, time_since};
 use crate::state::model::{PaymentStatus, Problem, ProblemKind, Severity, Snapshot, Subject};
+use rumormill_node::shared_sort::SharedSort;
 
 /// Reversals that are listed one by one. A deep reorg can cause hundreds.
 const LISTED: usize = 5;
@@ -11,7 +12,7 @@ const LISTED: usize = 5;
 pub(super) fn reversed(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
     let is_recent = |until| until > snapshot.clock.elapsed;
     let mut payments: Vec<_> = snapshot.payments.iter().filter(|payment| payment.warns_until.is_some_and(is_recent)).collect();
-    payments.sort_by_key(|payment| !(payment.is_received || payment.is_kept));
+    payments.shared_sort_by_key(|payment| !(payment.is_received || payment.is_kept));
     let unlisted = snapshot.unlisted_reversals.saturating_add(payments.len().saturating_sub(LISTED) as u64);
     let listed = payments.len().min(LISTED);
     for (position, payment) in payments.into_iter().take(LISTED).enumerate() {

@@ -2,6 +2,7 @@
 
 use super::{Reorg, Severity};
 use rumormill_node::proto::Time;
+use rumormill_node::shared_sort::SharedSort;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,7 +31,7 @@ impl RecentEvent {
     /// the last [`TrackRecord::LENGTH`] that have one come before the others. Returns their positions in order.
     pub fn choose(events: impl Iterator<Item = (Time, bool)>, rows: usize, now: Time) -> Vec<usize> {
         let mut events: Vec<_> = events.enumerate().collect();
-        events.sort_by_key(|(_, (time, has_severity))| !(*has_severity && now.since(*time) < TrackRecord::LENGTH));
+        events.shared_sort_by_key(|(_, (time, has_severity))| !(*has_severity && now.since(*time) < TrackRecord::LENGTH));
         let mut positions: Vec<_> = events.into_iter().take(rows).map(|(position, _)| position).collect();
         positions.sort_unstable();
         positions

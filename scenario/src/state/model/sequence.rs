@@ -3,7 +3,9 @@
 use super::ids::with_short_ids;
 use super::{ConversationLine, ProtocolValue, RunFailure, Severity};
 use crate::values::format;
-use std::collections::{BTreeMap, BTreeSet};
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -147,7 +149,7 @@ impl Sequence {
 
         let mut repeats = self.seen_before();
         // Backwards, because the message that explains a new answer is then new itself, and needs its own cause.
-        let mut answers = BTreeSet::new();
+        let mut answers = SmallSet::new();
         for (row, is_repeat) in self.rows.iter().zip(&mut repeats).rev() {
             let Some(message) = row.entry.message() else { continue };
             let is_answered = |part: &SequenceMessage| part.arrivals.iter().any(|(node, at)| answers.contains(&(node, *at)));
@@ -163,10 +165,10 @@ impl Sequence {
 
     /// For each row, whether its message has been seen since the last fault and the last marks on its nodes.
     fn seen_before(&self) -> Vec<bool> {
-        let mut seen = BTreeMap::new();
-        let mut marked = BTreeMap::new();
+        let mut seen = SmallMap::new();
+        let mut marked = SmallMap::new();
         let mut last_fault = None;
-        let mut new_messages = BTreeSet::new();
+        let mut new_messages = SmallSet::new();
 
         let mut result = vec![false; self.rows.len()];
         for (position, row) in self.rows.iter().enumerate() {

@@ -4,6 +4,7 @@ use super::{Record, RunEvent};
 use crate::state::limits::PAYMENTS;
 use rumormill_node::chain::{BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{ConnectionId, Event};
+use rumormill_node::shared_sort::SharedSort;
 use std::collections::{HashMap, VecDeque};
 use std::mem::{Discriminant, discriminant};
 use std::net::IpAddr;
@@ -160,7 +161,7 @@ impl CurrentEvents {
         let blocks = self.blocks.values().flatten().map(|(_, number, line)| (*number, line));
         let payments = self.payments.iter().flatten().map(|(.., number, line)| (*number, line));
         let mut lines: Vec<_> = self.lines.values().map(|(number, line)| (*number, line)).chain(blocks).chain(payments).collect();
-        lines.sort_unstable_by_key(|(number, _)| *number);
+        lines.shared_sort_by_key(|(number, _)| *number);
         lines.into_iter().map(|(_, line)| line).collect()
     }
 }

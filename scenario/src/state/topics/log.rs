@@ -5,6 +5,7 @@ use super::time::RunTime;
 use crate::state::limits::{DEBUG_LOG_LINES, HISTORY_LOG_BYTES, LAST_LINES, LAST_LINES_OF_ALL, LOG_LINES, LOGGED_NODES};
 use crate::state::model::{LogLevel, LogLine};
 use rumormill_node::proto::Event;
+use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -112,7 +113,7 @@ impl LogBuffer {
     fn entries(&self) -> Vec<(Kind, LogEntry)> {
         let by_kind = Kind::VARIANTS.iter().zip(&self.lines);
         let mut lines: Vec<_> = by_kind.flat_map(|(kind, lines)| lines.iter().map(|line| (*kind, line))).collect();
-        lines.sort_by_key(|(_, line)| line.number);
+        lines.shared_sort_by_key(|(_, line)| line.number);
 
         let entries = lines.into_iter().map(|(kind, line)| {
             let LogLine { at, level, node, target, text, .. } = LogLine::clone(line);
@@ -150,7 +151,7 @@ impl LogBuffer {
     }
 
     fn replace(&mut self, mut entries: Vec<(Kind, LogEntry)>) {
-        entries.sort_by_key(|(_, entry)| entry.at);
+        entries.shared_sort_by_key(|(_, entry)| entry.at);
         self.lines = Default::default();
         for (kind, entry) in entries {
             self.add_as(kind, entry);
@@ -160,7 +161,7 @@ impl LogBuffer {
     pub(crate) fn output(&self) -> Vec<Arc<LogLine>> {
         let mut lines: Vec<_> = self.lines.iter().flatten().cloned().collect();
         // Merges the sorted runs.
-        lines.sort_by_key(|line| line.number);
+        lines.shared_sort_by_key(|line| line.number);
         lines
     }
 }

@@ -5,8 +5,9 @@ use crate::state::model::replace_ids;
 use crate::state::records::{NamedPeer, RunInfo};
 use crate::values::format::short_id;
 use rumormill_node::chain::{AccountId, NodeId};
+use rumormill_node::small_map::SmallMap;
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
 
 /// Longest name of a node, in characters: what a table's column holds.
@@ -63,7 +64,7 @@ enum CalledBy {
 pub struct Names {
     nodes: Vec<String>,
     /// The observed nodes that have no name of their own, by index.
-    unnamed: BTreeMap<u32, CalledBy>,
+    unnamed: SmallMap<u32, CalledBy>,
     // The random order of the maps has no effect on any result.
     ids: HashMap<NodeId, u32>,
     /// Names of other nodes; `None` for those that have none.
@@ -159,7 +160,7 @@ impl Names {
 
     /// The nodes that are not observed, with their names.
     pub(crate) fn others(&self) -> Vec<(NodeId, String)> {
-        let given: BTreeMap<_, _> =
+        let given: SmallMap<_, _> =
             self.peers.iter().map(|(id, name)| (*id, name.clone().unwrap_or_else(|| id.short()))).collect();
         self.learned.iter().cloned().chain(given).collect()
     }

@@ -9,6 +9,7 @@ use crate::state::topics::peers::Connection;
 use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
 use rumormill_node::proto::{BanReason, Event, host_name};
+use rumormill_node::shared_sort::SharedSort;
 use std::sync::Arc;
 
 /// The note about an event, before it changes the fold.
@@ -62,7 +63,7 @@ fn last_penalty(open: &Connection, reason: &BanReason) -> Option<String> {
 pub(crate) fn with_reorgs(mut rows: Vec<Arc<Relay>>, reorgs: &[Arc<Reorg>], names: &Names) -> Vec<Arc<Relay>> {
     rows.extend(reorgs.iter().rev().map(|reorg| Arc::new(reorg_row(reorg, names))));
     // The sort is stable, so that rows of the same time don't jump.
-    rows.sort_by_key(|row| row.at);
+    rows.shared_sort_by_key(|row| row.at);
     rows.reverse();
     rows
 }

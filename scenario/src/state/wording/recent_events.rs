@@ -11,8 +11,10 @@ use crate::state::topics::time::RunTime;
 use crate::values::format::{self, plural};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -53,7 +55,7 @@ pub(crate) struct RecentEvents {
     /// The revision of the journals and names that the lists were made from. Journals also change in the past, so the lists are made anew.
     revision: u64,
     /// What the dashboard of each watched node lists.
-    of_nodes: BTreeMap<u32, Arc<[Arc<RecentEvent>]>>,
+    of_nodes: SmallMap<u32, Arc<[Arc<RecentEvent>]>>,
 }
 
 impl RecentEvents {
@@ -86,7 +88,7 @@ impl RecentEvents {
     /// text for several.
     fn combine(&mut self, group: Group, mut pair: [NodeId; 2], event: RecentEvent, summary: impl FnOnce(&Entry) -> String) {
         let [reporter, other] = pair;
-        pair.sort_unstable();
+        pair.shared_sort();
         let list = if matches!(group, Group::Connected | Group::Disconnected) { CONNECTIONS } else { OTHERS };
         let within = |entry: &Entry| match group {
             Group::Penalized(_) | Group::Banned(_) => SAME_MISBEHAVIOR,
@@ -203,7 +205,7 @@ impl RecentEvents {
                 return self.combine(Group::Disconnected, [own, peer.id], lost, |entry| match entry.in_all[..] {
                     [node] if !entry.reporters.contains(&node) => {
                         let mut reporters: Vec<String> = entry.reporters.iter().map(|id| names.peer(id)).collect();
-                        reporters.sort_unstable();
+                        reporters.shared_sort();
                         sanitize(&format!("{} lost {}: {reason}", enumerate(&reporters, "nodes"), called(peer)))
                     }
                     [node] => format!("{} lost {} peers", names.peer(&node), entry.parts.len()),
@@ -261,7 +263,7 @@ impl RecentEvents {
         for (index, journal) in journals {
             entries.extend(journal.with_absences().map(|(incident, away)| (*index, incident, away)));
         }
-        entries.sort_by_key(|(_, incident, _)| incident.at);
+        entries.shared_sort_by_key(|(_, incident, _)| incident.at);
 
         let mut events = Self { revision: setting.fold.revision(), ..Self::default() };
         for (index, incident, away) in entries {
@@ -298,7 +300,7 @@ impl RecentEvents {
     fn rows(&self, others: impl IntoIterator<Item = Arc<RecentEvent>>) -> Vec<Arc<RecentEvent>> {
         let merged = |list: &Vec<Entry>| merge_alike(list.iter().map(|entry| (&entry.event, entry.alike.as_ref())));
         let mut rows: Vec<_> = self.lists.iter().rev().flat_map(merged).chain(others).collect();
-        rows.sort_by_key(|event| event.time);
+        rows.shared_sort_by_key(|event| event.time);
         rows.reverse();
         rows
     }

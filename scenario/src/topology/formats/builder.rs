@@ -10,6 +10,7 @@ use crate::values::format;
 use crate::values::parse::split_unit;
 use crate::values::toml_errors::nearest;
 use rumormill_node::link::MILLION;
+use rumormill_node::shared_sort::SharedSort;
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -345,21 +346,21 @@ impl Builder {
         let number = |draft: &Draft| draft.node.name.strip_prefix(prefix)?.parse::<u64>().ok();
         let numbers: Option<Vec<_>> = self.nodes.iter().map(number).collect();
         let mut order: Vec<usize> = (0..self.nodes.len()).collect();
-        order.sort_by_key(|index| (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].described));
+        order.shared_sort_by_key(|index| (numbers.as_ref().map(|numbers| numbers[*index]), self.nodes[*index].described));
         let mut places = vec![0; order.len()];
         (0..).zip(&order).for_each(|(place, index)| places[*index] = place);
         for direction in &mut self.directions {
             (direction.from, direction.to) = (places[direction.from as usize], places[direction.to as usize]);
         }
         let mut nodes: Vec<_> = places.into_iter().zip(std::mem::take(&mut self.nodes)).collect();
-        nodes.sort_by_key(|(place, _)| *place);
+        nodes.shared_sort_by_key(|(place, _)| *place);
         self.nodes = nodes.into_iter().map(|(_, draft)| draft).collect();
     }
 
     /// Labels need not be unique, but names are.
     fn use_ids_for_equal_names(&mut self) {
         let mut names: Vec<_> = self.nodes.iter().map(|draft| &draft.node.name).collect();
-        names.sort_unstable();
+        names.shared_sort();
         if names.windows(2).any(|pair| pair[0] == pair[1]) {
             self.nodes.iter_mut().for_each(|draft| draft.node.name.clone_from(&draft.id));
         }
@@ -371,7 +372,7 @@ impl Builder {
     fn links(&mut self) -> Vec<Link> {
         let ends = |direction: &Direction| (direction.from.min(direction.to), direction.from.max(direction.to));
         let cost = |link: &Conditions| (link.latency.unwrap_or(Duration::MAX), Reverse(link.bandwidth), link.loss, link.jitter);
-        self.directions.sort_by_key(ends);
+        self.directions.shared_sort_by_key(ends);
         let (mut links, mut parallel) = (Vec::new(), Vec::new());
         for same in self.directions.chunk_by(|a, b| ends(a) == ends(b)) {
             let towards = |is_back: bool| {

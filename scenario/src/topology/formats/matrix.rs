@@ -9,7 +9,7 @@ use super::columns::{Column, Field, has_both_ends};
 use super::values::{is_infinite, is_missing};
 use crate::values::parse::split_unit;
 use csv::{ReaderBuilder, StringRecord, Trim};
-use std::collections::BTreeSet;
+use rumormill_node::small_set::SmallSet;
 
 /// The most columns that an edge list has a use for: two ends and four conditions.
 const EDGE_COLUMNS: usize = 6;
@@ -67,7 +67,7 @@ impl Matrix {
             (false, _) => (0..count).map(|node| format!("n{node}")).collect(),
         };
         let senders = if indent == 1 { row_labels } else { receivers.clone() };
-        let names: BTreeSet<_> = senders.iter().collect();
+        let names: SmallSet<_> = senders.iter().collect();
         if names.len() != count || names != receivers.iter().collect() {
             return None;
         }

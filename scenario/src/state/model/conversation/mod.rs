@@ -15,8 +15,8 @@ use gist::Gist;
 use rumormill_node::capture::limits::FIRST_ENTRIES;
 use rumormill_node::capture::{Content, Entry, Frame, Note};
 use rumormill_node::proto::{ConnectionId, Time};
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::MessageKind;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -92,12 +92,12 @@ impl Conversation {
     /// Drops the oldest lines beyond the limit. Those at the start of a connection go last, as in the node.
     pub(in crate::state) fn trim(&mut self) {
         let mut excess = self.lines.len().saturating_sub(CONVERSATION_LINES);
-        let mut lengths: BTreeMap<ConnectionId, usize> = BTreeMap::new();
+        let mut lengths: SmallMap<ConnectionId, usize> = SmallMap::new();
         // The starts of many short connections must leave room for the present.
         let mut protected = CONVERSATION_LINES / 2;
 
         self.lines.retain(|line| {
-            let length = lengths.entry(line.entry.connection).or_default();
+            let length = lengths.get_or_default(line.entry.connection);
             *length = if line.begins_connection() { 1 } else { *length + 1 };
             if *length <= FIRST_ENTRIES && protected > 0 {
                 protected -= 1;
@@ -112,7 +112,7 @@ impl Conversation {
     /// Each line with the number of frames on its connection that are missing right before it. That is `None` for a note, and if no
     /// earlier line of the connection is here.
     pub fn with_gaps(&self) -> impl Iterator<Item = (&Arc<ConversationLine>, Option<u64>)> {
-        let mut expected: BTreeMap<ConnectionId, u64> = BTreeMap::new();
+        let mut expected: SmallMap<ConnectionId, u64> = SmallMap::new();
         self.lines.iter().map(move |line| {
             if line.begins_connection() {
                 expected.insert(line.entry.connection, 0);

@@ -7,9 +7,10 @@ use crate::values::format::{self, coins, exact};
 use rumormill_node::capture::Note;
 use rumormill_node::chain::{BlockId, NodeId, Transfer};
 use rumormill_node::proto::Direction;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use rumormill_node::wire::{Field, Value, dissect};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// Fields that are amounts of coins.
@@ -30,14 +31,14 @@ pub struct FieldLine {
 /// What the ids in a conversation stand for.
 pub struct Glossary<'a> {
     snapshot: &'a Snapshot,
-    heights: BTreeMap<BlockId, u64>,
+    heights: SmallMap<BlockId, u64>,
     /// Heights with several blocks, which only their ids tell apart.
     contested: BTreeSet<u64>,
 }
 
 impl<'a> Glossary<'a> {
     pub fn new(conversation: &Conversation, snapshot: &'a Snapshot) -> Self {
-        let mut heights: BTreeMap<_, _> = conversation.lines.iter().flat_map(|line| line.gist.heights.iter().copied()).collect();
+        let mut heights: SmallMap<_, _> = conversation.lines.iter().flat_map(|line| line.gist.heights.iter().copied()).collect();
         heights.extend(snapshot.chain.iter().map(|block| (block.hashes.0, block.height)));
         // That is the id of all blocks in old recordings.
         heights.remove(&BlockId::default());

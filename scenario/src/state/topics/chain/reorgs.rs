@@ -10,6 +10,7 @@ use crate::state::topics::output::Shared;
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Event;
+use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -136,7 +137,7 @@ impl Reorgs {
                 None => self.recent.push(reorg),
             }
         }
-        self.recent.sort_by_key(|reorg| Reverse(reorg.first_at));
+        self.recent.shared_sort_by_key(|reorg| Reverse(reorg.first_at));
         self.recent.truncate(REORGS);
     }
 

@@ -7,15 +7,16 @@ use crate::state::topics::output::Shared;
 use crate::state::topics::time::RunTime;
 use rumormill_node::proto::Event;
 use rumormill_node::proto::limits::REVERSAL_WARNING;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct RecentPayments {
-    listed: BTreeMap<TxId, Shared<Payment, model::Payment>>,
+    listed: SmallMap<TxId, Shared<Payment, model::Payment>>,
     last_number: u64,
     unlisted_reversals: Unlisted<TxId>,
     /// The last selection that a miner has reported. Only clusters ask for it, and they have no history.
@@ -85,7 +86,7 @@ impl RecentPayments {
     }
 
     fn find_or_add(&mut self, id: TxId, transfer: Transfer, at: RunTime, node: u32) -> &mut Payment {
-        let payment = self.listed.entry(id).or_insert_with(|| {
+        let payment = self.listed.get_or_insert_with(id, || {
             increase(&mut self.last_number, 1);
             self.unlisted_reversals.remove(&id);
             Shared::new(Payment {
@@ -109,7 +110,7 @@ impl RecentPayments {
     /// Drops the least important payments.
     fn shrink(&mut self, now: RunTime) {
         let mut ranked: Vec<_> = self.listed.values().cloned().collect();
-        ranked.sort_by_cached_key(|payment| {
+        ranked.shared_sort_by_key(|payment| {
             (payment.share(Payment::output).needs_attention(now.output()), payment.is_kept, payment.number)
         });
 
@@ -142,7 +143,7 @@ impl RecentPayments {
     /// Newest first.
     pub(crate) fn output(&self) -> Vec<Arc<model::Payment>> {
         let mut payments: Vec<_> = self.listed.values().collect();
-        payments.sort_unstable_by_key(|payment| Reverse(payment.number));
+        payments.shared_sort_by_key(|payment| Reverse(payment.number));
         payments.into_iter().map(|payment| payment.share(Payment::output)).collect()
     }
 }

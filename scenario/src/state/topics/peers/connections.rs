@@ -13,15 +13,16 @@ use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, Event, Obstacle, PeerCondition, PeerTraffic};
+use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Connections {
     /// By connection rather than by peer, so that a late event of an old connection can't affect a newer one.
-    open: BTreeMap<ConnectionId, Connection>,
+    open: SmallMap<ConnectionId, Connection>,
     /// The reputations of disconnected peers, oldest first. The node remembers them too.
     remembered: Vec<(NodeId, Reputation)>,
     max_peers: u32,

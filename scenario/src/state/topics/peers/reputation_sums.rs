@@ -7,6 +7,7 @@ use super::reputation::Change;
 use crate::state::limits::REPUTATION_REASONS;
 use crate::state::model::{ReputationCause, ReputationTerm};
 use rumormill_node::proto::decayed;
+use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -63,7 +64,7 @@ impl Sums {
     /// The terms of a reputation that was `reported` last, and has decayed to `current` since.
     pub(super) fn terms(&self, reported: i32, current: i32) -> Vec<ReputationTerm> {
         let mut terms: Vec<ReputationTerm> = self.reasons.iter().map(ReasonSum::term).collect();
-        terms.sort_by(|a, b| a.points.total_cmp(&b.points));
+        terms.shared_sort_by(|a, b| a.points.total_cmp(&b.points));
 
         let explained =
             self.reasons.iter().map(|reason| reason.sum).chain([self.capped, self.decayed]).fold(0, i64::saturating_add);

@@ -14,8 +14,9 @@ use crate::state::topics::peers::Connections;
 use crate::state::topics::time::RunTime;
 use catch_up::CatchUp;
 use rumormill_node::proto::{ConnectionId, Event};
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// [`model::Sync`] describes most of the fields.
@@ -38,7 +39,7 @@ pub(crate) struct SyncState {
     missed: Option<u64>,
     ranges: Vec<BlockRange>,
     progress: Progress,
-    downloads: BTreeMap<ConnectionId, Download>,
+    downloads: SmallMap<ConnectionId, Download>,
     /// Since when the node has been at least [`LAG_BLOCKS`] behind.
     behind_since: Option<RunTime>,
 }
@@ -82,7 +83,7 @@ impl SyncState {
                 self.add_ranges(requested, DownloadState::Requested);
                 self.add_ranges(downloaded, DownloadState::Downloaded);
                 for peer in peers.iter().filter(|peer| connections.get(peer.connection).is_some()) {
-                    let download = self.downloads.entry(peer.connection).or_default();
+                    let download = self.downloads.get_or_default(peer.connection);
                     download.requested = saturating_u32(peer.requested);
                     download.window = saturating_u32(peer.window);
                 }
@@ -175,7 +176,7 @@ impl SyncState {
     fn add_ranges(&mut self, ranges: &[(u64, u64)], state: DownloadState) {
         let valid = ranges.iter().filter(|(first, last)| first <= last).take(DOWNLOAD_RANGES);
         self.ranges.extend(valid.map(|&(first, last)| BlockRange { first, last, state }));
-        self.ranges.sort_by_key(|range| range.first);
+        self.ranges.shared_sort_by_key(|range| range.first);
     }
 
     fn count_block(&mut self, at: RunTime, connection: ConnectionId) {
@@ -183,7 +184,7 @@ impl SyncState {
             catch_up.count_received(at);
         }
 
-        let Download { received, progress, .. } = self.downloads.entry(connection).or_default();
+        let Download { received, progress, .. } = self.downloads.get_or_default(connection);
         increase(received, 1);
         if is_downloading(self.phase) {
             progress.get_or_insert_with(|| Progress::new(at, *received)).update(at, *received);

@@ -11,6 +11,8 @@ use crate::state::topics::lifecycle::Lifecycle;
 use crate::state::topics::names::Names;
 use rumormill_node::chain::{BlockId, NodeId};
 use rumormill_node::proto::{Event, HeaderDetails};
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_set::SmallSet;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -184,7 +186,7 @@ impl BlockTree {
             roots.push(self.parent(position).map_or(position, |parent| roots[parent]));
         }
         let tips = self.tips.values().filter_map(|(height, id)| self.position(*height, id));
-        let followed: BTreeSet<usize> = tips.map(|position| roots[position]).collect();
+        let followed: SmallSet<usize> = tips.map(|position| roots[position]).collect();
         if roots.last().is_none_or(|highest| followed.contains(highest)) {
             return;
         }
@@ -227,7 +229,7 @@ impl BlockTree {
         for block in blocks {
             self.merge(block);
         }
-        self.blocks.sort_by_key(|known| (known.height(), known.block.at));
+        self.blocks.shared_sort_by_key(|known| (known.height(), known.block.at));
     }
 
     /// A block and its known ancestors, highest first.
@@ -276,7 +278,7 @@ impl BlockTree {
         let tips: Vec<_> = tips.filter(|(_, tip)| !self.blocks[*tip].is_secret).collect();
         let mut ends = vec![None; self.blocks.len()];
         // The highest first, so that each block keeps the first end.
-        for tip in tips.iter().map(|(_, tip)| *tip).collect::<BTreeSet<_>>().into_iter().rev() {
+        for tip in tips.iter().map(|(_, tip)| *tip).collect::<SmallSet<_>>().into_iter().rev() {
             for position in successors(Some(tip), |position| parents[*position]) {
                 if ends[position].is_some() {
                     break;
@@ -311,7 +313,7 @@ impl BlockTree {
     /// The place of each block.
     fn places(&self, parents: &[Option<usize>]) -> Vec<BlockPlace> {
         let chain = |tip: usize| successors(Some(tip), |position| parents[*position]);
-        let tips: BTreeSet<_> = self.tips.values().filter_map(|(height, id)| self.position(*height, id)).collect();
+        let tips: SmallSet<_> = self.tips.values().filter_map(|(height, id)| self.position(*height, id)).collect();
         // The tips that no other tip descends from, and how many of them descend from each block.
         let mut heads = Vec::new();
         let mut descendants = vec![0; self.blocks.len()];
@@ -347,8 +349,8 @@ impl BlockTree {
         let old = |branch: &[usize]| branch.iter().find_map(|position| Some((*position, self.blocks[*position].branch?)));
         // When a branch splits, the part with its highest block keeps the number.
         let mut branches: Vec<_> = branches.into_iter().map(|branch| (Reverse(old(&branch)), branch)).collect();
-        branches.sort_unstable();
-        let mut used: BTreeSet<u8> = branches.iter().filter_map(|(Reverse(old), _)| old.map(|(_, number)| number)).collect();
+        branches.shared_sort();
+        let mut used: SmallSet<u8> = branches.iter().filter_map(|(Reverse(old), _)| old.map(|(_, number)| number)).collect();
         let free: Vec<_> = (0..=u8::MAX).filter(|number| !used.contains(number)).collect();
         let mut free = free.into_iter();
         let mut numbered: Vec<_> = (branches.into_iter())
@@ -357,7 +359,7 @@ impl BlockTree {
                 (old.or_else(|| free.next()).unwrap_or(u8::MAX), branch)
             })
             .collect();
-        numbered.sort_unstable();
+        numbered.shared_sort();
         numbered
     }
 
