@@ -3,10 +3,11 @@
 use crate::canvas::layout;
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
+use font8x8::legacy::BASIC_LEGACY;
+use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use ratatui::widgets::Widget as _;
-use tui_big_text::{BigText, PixelSize};
+use ratatui::symbols::pixel::QUADRANTS;
 
 pub(super) const ROWS: u16 = 4;
 /// Columns of a decimal point or a comma. The font would make them as wide as a digit.
@@ -36,6 +37,14 @@ impl DigitWidth {
             Self::Narrow => 4,
         }
     }
+
+    /// Two bits for the left and the right quadrant that a row of pixels fills in a column of cells.
+    const fn half_cell(self, pixels: u8, column: u16) -> u8 {
+        match self {
+            Self::Wide => (pixels >> column & 1) * 0b11,
+            Self::Narrow => pixels >> (2 * column) & 0b11,
+        }
+    }
 }
 
 /// The number at the start of a text, and the rest.
@@ -49,7 +58,6 @@ fn split(text: &str) -> (&str, &str) {
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &str, digits: DigitWidth, style: Style) {
     let area = layout::top(area, ROWS).0.intersection(ctx.buf.area);
     let (number, unit) = split(text);
-    let pixels = if digits == DigitWidth::Wide { PixelSize::HalfHeight } else { PixelSize::Quadrant };
 
     let mut rest = area;
     for character in number.chars() {
@@ -58,15 +66,25 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, text: &str, digits: 
         match character {
             '.' => _ = ctx.line(layout::bottom(cell, 1).1).put("▀", style),
             ',' => _ = ctx.line(layout::bottom(cell, 1).1).put("▞", style),
-            digit => {
-                // The font's zero has a slash, which makes it look like an eight.
-                let glyph = if digit == '0' { 'O' } else { digit }.to_string();
-                BigText::builder().pixel_size(pixels).style(style).lines([glyph.into()]).build().render(cell, ctx.buf);
-            }
+            // The font's zero has a slash, which makes it look like an eight.
+            '0' => draw_glyph(ctx.buf, cell, 'O', digits, style),
+            digit => draw_glyph(ctx.buf, cell, digit, digits, style),
         }
     }
     ctx.line(layout::bottom(rest, 1).1).skip(1).put(unit, style.bold());
     ctx.transcript.push((area, text.to_owned()));
+}
+
+/// Draws an ASCII character of 8 by 8 pixels. A cell shows two rows of pixels, and one or two columns.
+fn draw_glyph(buf: &mut Buffer, area: Rect, character: char, digits: DigitWidth, style: Style) {
+    let glyph = BASIC_LEGACY[character as usize];
+    for position in area.positions() {
+        let column = position.x - area.x;
+        let row = 2 * usize::from(position.y - area.y);
+        let upper = digits.half_cell(glyph[row], column);
+        let lower = digits.half_cell(glyph[row + 1], column);
+        buf[position].set_char(QUADRANTS[usize::from(upper | lower << 2)]).set_style(style);
+    }
 }
 
 #[cfg(test)]
