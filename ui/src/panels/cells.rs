@@ -7,9 +7,11 @@ use crate::canvas::line_writer::width as columns;
 use crate::state::{Condition, Hit, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Node, NodeState};
 use rumormill_scenario::values::format;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use strum::VariantArray;
 
 /// What the cells show.
@@ -37,7 +39,7 @@ const DIGITS: [&str; 10] = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"];
 /// The arrangement of the cells.
 struct Grid<'a> {
     /// With more than one group, their names are before the cells.
-    groups: BTreeMap<&'a str, Vec<&'a Node>>,
+    groups: SmallMap<&'a str, Vec<&'a Node>>,
     /// Columns of the names.
     names: usize,
     nodes_per_cell: usize,
@@ -49,15 +51,15 @@ impl<'a> Grid<'a> {
     /// Finds the largest cells with which all nodes fit.
     fn new(nodes: &'a [Node], sides: &[Vec<u32>], area: Rect) -> Self {
         let (width, height) = (usize::from(area.width), usize::from(area.height));
-        let mut groups: BTreeMap<&str, Vec<&Node>> = BTreeMap::new();
+        let mut groups: SmallMap<&str, Vec<&Node>> = SmallMap::new();
         for node in nodes {
             let side = sides.iter().position(|side| side.binary_search(&node.index).is_ok());
             let group = if sides.is_empty() { node.group.as_deref() } else { side.map(|side| SIDES[side.min(SIDES.len() - 1)]) };
-            groups.entry(group.unwrap_or_default()).or_default().push(node);
+            groups.get_or_default(group.unwrap_or_default()).push(node);
         }
         let mut names = groups.keys().map(|name| columns(name)).max().unwrap_or(0) + 1;
         if groups.len() < 2 || groups.len() > height || names > width / 2 {
-            groups = BTreeMap::from([("", groups.into_values().flatten().collect())]);
+            groups = SmallMap::from_iter([("", groups.into_values().flatten().collect())]);
             names = 0;
         }
         let width = width - names;
@@ -93,7 +95,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent
     let mut grid = Grid::new(&snapshot.nodes, &ctx.ui.summary.sides, layout::left(area, 1).1);
     if shows_spread && grid.cell_width == 1 {
         // Such cells are too small to tell nodes apart. In this order, a block runs through them as a wave.
-        grid.groups.values_mut().for_each(|nodes| nodes.sort_by_cached_key(|node| ctx.ui.spread.order(node.index)));
+        grid.groups.values_mut().for_each(|nodes| nodes.shared_sort_by_key(|node| ctx.ui.spread.order(node.index)));
     }
     let linked = snapshot.linked_nodes(ctx.ui.node);
     let mut row = 0;
@@ -180,8 +182,8 @@ fn wave(ctx: &RenderContext<'_>, hops: u8) -> (&'static str, Style) {
 fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent, nodes_per_cell: usize) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let selected = snapshot.node_name(ctx.ui.node);
-    let mut waves: BTreeMap<u8, u64> = BTreeMap::new();
-    snapshot.nodes.iter().filter_map(|node| ctx.ui.spread.hops(node.index)).for_each(|hops| *waves.entry(hops).or_default() += 1);
+    let mut waves: SmallMap<u8, u64> = SmallMap::new();
+    snapshot.nodes.iter().filter_map(|node| ctx.ui.spread.hops(node.index)).for_each(|hops| *waves.get_or_default(hops) += 1);
     let waves: Vec<_> = waves.into_iter().skip(1).map(|(hops, count)| (wave(ctx, hops), count)).collect();
     let mut writer = ctx.line(area);
     writer.skip(1);
@@ -203,8 +205,8 @@ fn draw_legend(ctx: &mut RenderContext<'_>, area: Rect, content: CellContent, no
             writer.put("1-9", theme.warn).put(" blocks behind  ", theme.label).put("+", theme.bad).put(" more  ", theme.label);
         }
         CellContent::Branch => {
-            let mut branches: BTreeMap<u8, u64> = BTreeMap::new();
-            snapshot.nodes.iter().filter_map(|node| node.branch).for_each(|branch| *branches.entry(branch).or_default() += 1);
+            let mut branches: SmallMap<u8, u64> = SmallMap::new();
+            snapshot.nodes.iter().filter_map(|node| node.branch).for_each(|branch| *branches.get_or_default(branch) += 1);
             if branches.is_empty() {
                 writer.put("all tips are on one chain  ", theme.label);
             }

@@ -13,9 +13,12 @@ use crate::widgets::list::{Cursor, Scroll};
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, Node, Relay, Snapshot};
 use rumormill_scenario::values::format;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// As many names as fit into `columns`, and the number of the others: `n0 n1 n4 +12`
 pub(crate) fn names(snapshot: &Snapshot, nodes: &[u32], columns: usize) -> String {
@@ -36,7 +39,7 @@ pub(crate) fn names(snapshot: &Snapshot, nodes: &[u32], columns: usize) -> Strin
 }
 
 /// The numbers of the branches that tips are on, sorted.
-fn branches(snapshot: &Snapshot) -> BTreeSet<u8> {
+fn branches(snapshot: &Snapshot) -> SmallSet<u8> {
     snapshot.nodes.iter().filter_map(|node| node.branch).collect()
 }
 
@@ -129,7 +132,7 @@ impl Chain {
         let branches = branches(snapshot);
         let lane = |position: usize| match blocks[position].place {
             BlockPlace::Shared => 0,
-            BlockPlace::Branch(number) => branches.range(..number).count(),
+            BlockPlace::Branch(number) => branches.partition_point(|other| *other < number),
             BlockPlace::Stale => branches.len().max(1),
         };
         let parents: Vec<_> = blocks.iter().map(|block| block.parent).collect();
@@ -216,10 +219,10 @@ pub(crate) fn work(work: Option<u64>) -> String {
 
 /// The branch that will stay, if it is known: no other one has as much work.
 pub(crate) fn heaviest_branch(snapshot: &Snapshot) -> Option<u8> {
-    let mut works: BTreeMap<u8, u64> = BTreeMap::new();
+    let mut works: SmallMap<u8, u64> = SmallMap::new();
     for tip in tips(snapshot) {
         if let BlockPlace::Branch(number) = tip.place {
-            let work = works.entry(number).or_default();
+            let work = works.get_or_default(number);
             *work = snapshot.branch_work(tip)?.max(*work);
         }
     }
@@ -277,6 +280,6 @@ pub(crate) fn draw_tips(ctx: &mut RenderContext<'_>, area: Rect, scroll: &mut Sc
 /// The blocks that are tips: by branch, and then those on a common chain.
 pub(crate) fn tips(snapshot: &Snapshot) -> Vec<&ChainBlock> {
     let mut tips: Vec<_> = snapshot.chain.iter().rev().filter(|block| !block.tip_of.is_empty()).collect();
-    tips.sort_by_key(|tip| if let BlockPlace::Branch(number) = tip.place { number.into() } else { u16::MAX });
+    tips.shared_sort_by_key(|tip| if let BlockPlace::Branch(number) = tip.place { number.into() } else { u16::MAX });
     tips
 }

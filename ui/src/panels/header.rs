@@ -8,6 +8,7 @@ use crate::state::{Hit, RenderContext};
 use crate::view_id::ViewId;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{Clock, ClockMode, Node, Reachability, Severity};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -75,7 +76,7 @@ pub(crate) fn networks(ctx: &mut RenderContext<'_>, area: Rect) -> Rect {
     // The worst come first, in case there is no room for all.
     let mut others: Vec<_> =
         list.iter().filter(|(name, _)| name != shown).map(|(name, status)| (name, status, status_mark(ctx, status))).collect();
-    others.sort_by_key(|(_, status, _)| Reverse(status.severity));
+    others.shared_sort_by_key(|(_, status, _)| Reverse(status.severity));
     let key = ctx.key_label(Action::NextNetwork).unwrap_or_default();
 
     let mut writer = ctx.line(line);

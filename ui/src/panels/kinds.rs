@@ -6,6 +6,7 @@ use crate::state::RenderContext;
 use crate::widgets::list::{Scroll, rows};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::MessageCount;
 use rumormill_scenario::values::format;
 
@@ -98,7 +99,7 @@ fn draw_short(ctx: &mut RenderContext<'_>, area: Rect) {
     let mut kinds: Vec<&MessageCount> = ctx.snapshot.messages.iter().collect();
     let mut columns = short_columns(&ctx.snapshot.messages);
     if area.height == 1 {
-        kinds.sort_by_key(|kind| std::cmp::Reverse(kind.count));
+        kinds.shared_sort_by_key(|kind| std::cmp::Reverse(kind.count));
         columns = 0;
     }
     let mut kinds = kinds.into_iter().peekable();

@@ -6,6 +6,7 @@ use crate::state::{Hit, RenderContext};
 use crate::widgets::list::Cursor;
 use crate::widgets::table::{self, Cell, Column};
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{Link, LinkConditions, LinkEnd, Snapshot};
 use rumormill_scenario::values::format;
 use std::array;
@@ -115,7 +116,7 @@ fn configured(link: &Link, text: impl Fn(LinkConditions) -> Option<String>) -> O
 fn sorted(snapshot: &Snapshot) -> Vec<(Change, &Link)> {
     let baseline = Baseline::new(&snapshot.links);
     let mut links: Vec<(Change, &Link)> = snapshot.links.iter().map(|link| (change(link, &baseline), link)).collect();
-    links.sort_by_key(|(change, _)| *change);
+    links.shared_sort_by_key(|(change, _)| *change);
     links
 }
 

@@ -11,9 +11,10 @@ use crate::widgets::list::rows;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{Node, NodeState, RunKind, Snapshot};
 use rumormill_scenario::values::format::{self, short_id};
-use std::collections::BTreeSet;
 
 /// A node and its mean reputation.
 type Row<'a> = (&'a Node, Option<f64>);
@@ -86,7 +87,7 @@ fn cells<'a>(nodes: &'a [Node]) -> impl Fn(&RenderContext<'_>, Row<'a>) -> [Cell
     let tries = |node: &Node| node.mining.filter(|_| node.is_running()).map_or(0, |mining| mining.tries_per_second);
     let all_tries = nodes.iter().map(tries).fold(0, u64::saturating_add);
     // The shares matter where they differ.
-    let speeds: BTreeSet<u64> = nodes.iter().map(tries).filter(|tries| *tries > 0).collect();
+    let speeds: SmallSet<u64> = nodes.iter().map(tries).filter(|tries| *tries > 0).collect();
     let peak = nodes.iter().flat_map(last_minute).max().unwrap_or(0);
     let rates = format::BYTES_WIDTH + 2;
     move |ctx, (node, reputation)| {
@@ -167,7 +168,7 @@ fn trouble_counts(ctx: &RenderContext<'_>) -> Vec<(String, Style)> {
     };
     let mut parts: Vec<(String, Style)> = counts.into_iter().map(describe).collect();
     // A narrow frame leaves out the last ones.
-    parts.sort_by_key(|(_, style)| *style != ctx.theme.bad);
+    parts.shared_sort_by_key(|(_, style)| *style != ctx.theme.bad);
     parts
 }
 

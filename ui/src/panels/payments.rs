@@ -10,11 +10,12 @@ use crate::widgets::frame::filter_note;
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::describe_status;
 use rumormill_scenario::state::model::{AccountId, Payment, PaymentStatus, Snapshot, TxId};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Columns of a time.
@@ -42,9 +43,9 @@ impl Payments {
             let text = || contains(&payment.id.short(), &self.filter) || contains(&state(snapshot, payment), &self.filter);
             self.filter.is_empty() || text() || name(&payment.transfer.from) || name(&payment.transfer.to)
         };
-        let (mut groups, mut positions) = (Vec::<Vec<&Payment>>::new(), BTreeMap::new());
+        let (mut groups, mut positions) = (Vec::<Vec<&Payment>>::new(), SmallMap::new());
         for payment in &snapshot.payments {
-            let position = *positions.entry(nonce(payment)).or_insert_with(|| {
+            let position = *positions.get_or_insert_with(nonce(payment), || {
                 groups.push(Vec::new());
                 groups.len() - 1
             });
@@ -52,9 +53,9 @@ impl Payments {
         }
         groups.retain(|versions| versions.iter().any(matches));
         for versions in &mut groups {
-            versions.sort_by_key(|version| (snapshot.confirmations(version) == 0, version.status.rival().is_some()));
+            versions.shared_sort_by_key(|version| (snapshot.confirmations(version) == 0, version.status.rival().is_some()));
         }
-        groups.sort_by_key(|versions| {
+        groups.shared_sort_by_key(|versions| {
             let fee = versions[0].status.is_waiting().then_some(versions[0].transfer.fee);
             Reverse((versions.iter().any(|version| version.needs_attention(snapshot.clock.elapsed)), fee))
         });
@@ -199,7 +200,7 @@ pub(crate) fn draw_life(ctx: &mut RenderContext<'_>, area: Rect, payment: Option
             add(None, format!("has {}", format::plural(confirmations, "confirmation", "confirmations")), theme.text);
         }
     }
-    steps.sort_by_key(|(at, ..)| (at.is_none(), *at));
+    steps.shared_sort_by_key(|(at, ..)| (at.is_none(), *at));
     let columns = usize::from(inside.width).saturating_sub(TIME + 4).max(1);
     let lines: Vec<_> = steps
         .iter()

@@ -3,10 +3,10 @@
 use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::Recording;
 use rumormill_scenario::values::format;
 use std::cmp::Ordering;
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Narrower progress lines are left out.
@@ -51,7 +51,7 @@ pub(crate) fn draw(ctx: &mut RenderContext<'_>, area: Rect, recording: &Recordin
     if columns >= MIN_PROGRESS {
         let current = progress_column(now, recording.length, columns);
         let column_of = |at: Duration| progress_column(at, recording.length, columns);
-        let marks: BTreeSet<usize> = recording.marks.iter().map(|(at, _)| column_of(*at)).collect();
+        let marks: SmallSet<usize> = recording.marks.iter().map(|(at, _)| column_of(*at)).collect();
         let next = recording.marks.iter().find(|(at, _)| *at > now).map(|(at, _)| column_of(*at));
         // Each mark is a tick. The one that the text is about stands out.
         let [before, after, position, next_mark] = glyphs.set.choose(["━", "─", "●", "┃"], ["=", "-", "O", "!"]);

@@ -7,6 +7,7 @@ use crate::state::{Hit, RenderContext, UiState};
 use crate::widgets::frame::filter_note;
 use crate::widgets::table::{self, Cell, Column, SortKey, Table};
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{Node, NodeState, SyncPhase, SyncStatus};
 use rumormill_scenario::values::format;
 
@@ -92,7 +93,7 @@ impl Progress {
         let matches =
             |node: &&Node| nodes::matches(node, &ui.snapshot, filter) || contains(format::phase(node.sync.phase), filter);
         let mut rows: Vec<&Node> = ui.snapshot.nodes.iter().filter(matches).collect();
-        rows.sort_by_key(|node| (!is_syncing(node), !is_behind(node)));
+        rows.shared_sort_by_key(|node| (!is_syncing(node), !is_behind(node)));
         self.0.sort(&SORT_KEYS, &mut rows, |value, node| value(node));
         rows
     }

@@ -7,6 +7,7 @@ use crate::state::{Hit, RelayKey, RenderContext, UiState, relay_key};
 use crate::widgets::frame::filter_note;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::limits::MAX_SAMPLE_PAYMENT;
 use rumormill_scenario::state::model::{Node, NodeState, Payment, Relay, RelayKind, Snapshot};
 use std::borrow::Cow;
@@ -104,7 +105,7 @@ impl Relays {
         if ui.snapshot.is_single() {
             // The payments that a user waits for, or was warned of, come first.
             let now = ui.snapshot.clock.elapsed;
-            matching.sort_by_cached_key(|relay| !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now)));
+            matching.shared_sort_by_key(|relay| !feed::payment_of(ui, relay).is_some_and(|payment| payment.needs_attention(now)));
         }
         matching
     }

@@ -8,12 +8,12 @@ use crate::style::glyphs::Glyphs;
 use crate::widgets::list::{Cursor, Scroll};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::describe_payment;
 use rumormill_scenario::state::model::{
     AccountId, Branch, ChainBlock, PaymentStatus, Reorg, Snapshot, Transfer, total_blocks, total_work,
 };
 use rumormill_scenario::values::format;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -210,7 +210,7 @@ fn transactions(snapshot: &Snapshot, reorg: &Reorg) -> (String, Vec<String>) {
 }
 
 /// The transfers in blocks by payer and nonce, of which a chain has only one.
-fn transfers<'a>(blocks: impl Iterator<Item = &'a ChainBlock>) -> BTreeMap<(AccountId, u64), &'a Transfer> {
+fn transfers<'a>(blocks: impl Iterator<Item = &'a ChainBlock>) -> SmallMap<(AccountId, u64), &'a Transfer> {
     let transfers = blocks.flat_map(|block| block.transfers.as_deref().unwrap_or_default());
     transfers.map(|transfer| ((transfer.from, transfer.nonce), transfer)).collect()
 }

@@ -7,6 +7,7 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use crate::widgets::list::{self, Scroll};
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{Hop, Relay, Snapshot};
 use rumormill_scenario::values::format;
 use std::collections::BTreeSet;
@@ -36,7 +37,7 @@ struct Branch {
 /// refer to unknown nodes or to each other.
 fn tree(hops: &[Hop]) -> Vec<Branch> {
     let mut order: Vec<usize> = (0..hops.len()).collect();
-    order.sort_by_key(|&position| (hops[position].after, hops[position].node));
+    order.shared_sort_by_key(|&position| (hops[position].after, hops[position].node));
     let known: BTreeSet<u32> = hops.iter().map(|hop| hop.node).collect();
     let is_root = |hop: &Hop| hop.from.is_none_or(|from| from == hop.node || !known.contains(&from));
     let mut visited = vec![false; hops.len()];
@@ -223,7 +224,7 @@ fn draw_tree(ctx: &mut RenderContext<'_>, area: Rect, branches: &[Branch], first
 fn draw_arrivals(ctx: &mut RenderContext<'_>, area: Rect, relay: &Relay, first: usize) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let mut hops = relay.hops.clone();
-    hops.sort_by_key(|hop| (hop.after, hop.node));
+    hops.shared_sort_by_key(|hop| (hop.after, hop.node));
     let names = hops.iter().map(|hop| width(&snapshot.node_name(hop.node))).max().unwrap_or(2).clamp(4, 12) + 2;
     let mut writer = ctx.line(area);
     writer.skip(2).left(names, "node", theme.label).right(TIME + 4, "first seen", theme.label);

@@ -5,8 +5,9 @@ use crate::state::RenderContext;
 use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{Node, ProtocolValue, Snapshot};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Most columns of a value in a table.
 const MAX_WIDTH: usize = 14;
@@ -17,7 +18,7 @@ const COLORS: usize = 5;
 pub(crate) fn names(snapshot: &Snapshot) -> Vec<&str> {
     let mut names: Vec<_> = snapshot.sequence.iter().flat_map(|sequence| &sequence.value_names).map(String::as_str).collect();
     let present = snapshot.nodes.iter().flat_map(|node| node.values.keys().map(String::as_str));
-    let others: BTreeSet<_> = present.filter(|name| !names.contains(name)).collect();
+    let others: SmallSet<_> = present.filter(|name| !names.contains(name)).collect();
     names.extend(others);
     names
 }
@@ -64,8 +65,8 @@ pub(crate) struct Colors<'a> {
 
 impl<'a> Colors<'a> {
     pub(crate) fn new(nodes: &'a [Node], name: &'a str) -> Self {
-        let mut counts: BTreeMap<&ProtocolValue, usize> = BTreeMap::new();
-        nodes.iter().filter_map(|node| node.values.get(name)).for_each(|value| *counts.entry(value).or_default() += 1);
+        let mut counts: SmallMap<&ProtocolValue, usize> = SmallMap::new();
+        nodes.iter().filter_map(|node| node.values.get(name)).for_each(|value| *counts.get_or_default(value) += 1);
         let counts: Vec<_> = counts.into_iter().collect();
         let class =
             |some: &[(&'a ProtocolValue, usize)]| (some[0].0, some[some.len() - 1].0, some.iter().map(|(_, nodes)| nodes).sum());

@@ -1,9 +1,9 @@
 //! What nodes hold against each other. A node that floods its peers has nothing to report itself.
 
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Node, PeerTrouble, RunKind, Snapshot};
 use rumormill_scenario::values::format;
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 
 /// Ordered from mild to severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,7 +38,7 @@ impl Complaint {
 
 /// By the id of the node that they are about.
 #[derive(Debug, Default)]
-pub(crate) struct Complaints(BTreeMap<String, Complaint>);
+pub(crate) struct Complaints(SmallMap<String, Complaint>);
 
 impl Complaints {
     pub(super) fn new(snapshot: &Snapshot) -> Self {

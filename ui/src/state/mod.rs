@@ -29,6 +29,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use room::Room;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::model::{
     MessageCount, Node, Payment, Relay, RelayKind, Reorg, RunKind, Sequence, SequenceRow, Severity, Snapshot, Totals,
@@ -36,7 +37,7 @@ use rumormill_scenario::state::model::{
 use rumormill_scenario::values::format;
 use spread::Spread;
 use status::Status;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use time_zone::TimeZone;
@@ -121,7 +122,7 @@ pub(crate) struct Summary {
     pub reputation: Vec<Option<f64>>,
     pub status: Status,
     /// By the [key](Relay::key) of their relays.
-    pub payments: BTreeMap<u64, Arc<Payment>>,
+    pub payments: SmallMap<u64, Arc<Payment>>,
     /// Branches that the next block does not end.
     pub has_fork: bool,
     /// Nodes whose links are all cut.

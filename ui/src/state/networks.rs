@@ -1,6 +1,7 @@
 //! Chooses which of the watched networks the views show.
 
 use super::status::Status;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::Snapshot;
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -22,7 +23,7 @@ impl Networks {
     pub(super) fn update(&mut self, snapshot: &Arc<Snapshot>) -> Arc<Snapshot> {
         let mut networks: Vec<&Arc<Snapshot>> = snapshot.other_networks.iter().chain([snapshot]).collect();
         networks.retain(|network| !network.nodes.is_empty());
-        networks.sort_by_key(|network| &network.network);
+        networks.shared_sort_by_key(|network| &network.network);
 
         self.list.clear();
         if networks.len() > 1 {

@@ -1,5 +1,6 @@
 //! The rows of a node's table of peers: those that are connected, those that are missing, and its other bans.
 
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{Absence, AbsentPeer, Ban, Node, Peer, PeerTrouble, Snapshot};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -38,7 +39,7 @@ impl<'a> PeerRow<'a> {
     /// All rows of a node. Nodes of the cluster are sorted by number, and other peers by the age of their connections.
     pub(crate) fn all(node: &'a Node) -> Vec<Self> {
         let mut peers: Vec<&Peer> = node.peers.iter().collect();
-        peers.sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
+        peers.shared_sort_by_key(|peer| (peer.node.unwrap_or(u32::MAX), peer.connection));
         let mut rows: Vec<Self> = peers.into_iter().map(Self::Connected).collect();
         rows.extend(node.absent_peers.iter().map(|peer| Self::Absent(peer)));
         rows.extend(node.bans.iter().map(Self::Banned));

@@ -2,8 +2,9 @@
 
 use crate::style::palette::NODE_COLORS;
 use crate::style::theme::Tint;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{AccountId, Node, RunKind, Snapshot};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 /// In larger clusters, so many nodes would share a color that it tells nothing.
@@ -13,7 +14,7 @@ const REMEMBERED_PEERS: usize = 256;
 
 /// The colors by name, because paths and sentences have only names.
 #[derive(Debug, Default)]
-pub(crate) struct Tints(BTreeMap<String, Tint>);
+pub(crate) struct Tints(SmallMap<String, Tint>);
 
 impl Tints {
     pub(crate) fn get(&self, name: &str) -> Tint {
@@ -61,7 +62,7 @@ impl Tints {
 }
 
 /// With more nodes than colors, the colors go to their groups.
-fn of_cluster(nodes: &[Node], planned: usize) -> BTreeMap<String, Tint> {
+fn of_cluster(nodes: &[Node], planned: usize) -> SmallMap<String, Tint> {
     let groups: BTreeSet<&str> = nodes.iter().filter_map(|node| node.group.as_deref()).collect();
     let has_groups = planned > NODE_COLORS && groups.len() > 1;
     let tint = |node: &Node| match node.group.as_deref() {

@@ -127,10 +127,10 @@ fn enter(has_mouse: bool) -> io::Result<()> {
 /// If standard input or output is not a terminal, or if the terminal is closed or fails.
 pub fn run(
     options: Options,
-    latest: impl FnMut() -> Option<Arc<Snapshot>>,
+    mut latest: impl FnMut() -> Option<Arc<Snapshot>>,
     should_stop: &AtomicBool,
-    on_command: impl FnMut(UserCommand),
-    on_suspend: impl FnMut(),
+    mut on_command: impl FnMut(UserCommand),
+    mut on_suspend: impl FnMut(),
 ) -> io::Result<()> {
     if !io::stdout().is_terminal() || !io::stdin().is_terminal() {
         return Err(io::Error::new(
@@ -142,7 +142,7 @@ pub fn run(
     if options.theme != ThemeName::Mono {
         force_color_output(true);
     }
-    let result = run_until_quit(options, latest, should_stop, on_command, on_suspend);
+    let result = run_until_quit(options, &mut latest, should_stop, &mut on_command, &mut on_suspend);
     restore_terminal();
     if result.is_err() {
         // Operations on a closed terminal fail with various errors.
@@ -153,10 +153,10 @@ pub fn run(
 
 fn run_until_quit(
     options: Options,
-    mut latest: impl FnMut() -> Option<Arc<Snapshot>>,
+    latest: &mut dyn FnMut() -> Option<Arc<Snapshot>>,
     should_stop: &AtomicBool,
-    mut on_command: impl FnMut(UserCommand),
-    mut on_suspend: impl FnMut(),
+    on_command: &mut dyn FnMut(UserCommand),
+    on_suspend: &mut dyn FnMut(),
 ) -> io::Result<()> {
     let has_mouse = options.mouse;
     let frame = Duration::from_secs(1) / options.frame_rate.max(1);

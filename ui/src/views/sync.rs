@@ -15,10 +15,10 @@ use crate::view_id::{Panel, ViewId};
 use crate::widgets::list::rows;
 use crate::widgets::table::Table;
 use ratatui::layout::Rect;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::diagnosis::explain_obstacle;
 use rumormill_scenario::state::model::{self, NodeState, SyncPhase, SyncStatus};
 use rumormill_scenario::values::format;
-use std::collections::BTreeSet;
 
 /// The peers of one node, or the table of all nodes.
 const LIST: Panel = 0;
@@ -191,7 +191,7 @@ fn draw_summary(ctx: &mut RenderContext<'_>, area: Rect) {
     let with_status = |status: SyncStatus| count(&|node| node.sync_status() == status);
     let synced = with_status(SyncStatus::InSync);
     if synced == nodes.len() {
-        let branches: BTreeSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
+        let branches: SmallSet<u8> = nodes.iter().filter_map(|node| node.branch).collect();
         let (symbol, style, text, more) = match ctx.snapshot.fork() {
             Some(fork) => {
                 let heaviest =

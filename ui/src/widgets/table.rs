@@ -8,6 +8,7 @@ use crate::style::glyphs::GlyphSet;
 use crate::style::theme::Theme;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
+use rumormill_node::shared_sort::SharedSort;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
@@ -247,7 +248,7 @@ impl Table {
             return;
         }
         let value = |row: &R| value(&keys[self.sort_key].2, *row);
-        rows.sort_by(|a, b| if self.reversed { value(a).total_cmp(&value(b)) } else { value(b).total_cmp(&value(a)) });
+        rows.shared_sort_by(|a, b| if self.reversed { value(a).total_cmp(&value(b)) } else { value(b).total_cmp(&value(a)) });
     }
 }
 

@@ -4,6 +4,7 @@ use crate::canvas::layout;
 use crate::state::RenderContext;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::Peer;
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -27,7 +28,7 @@ struct Row<'a> {
 fn rows(peer: &Peer) -> Vec<Row<'_>> {
     let kinds = peer.kinds.as_deref().unwrap_or_default();
     let mut rows: Vec<Row<'_>> = kinds.iter().map(|traffic| Row { kind: &traffic.kind, bytes: traffic.bytes }).collect();
-    rows.sort_by_key(|row| Reverse(row.bytes.0.saturating_add(row.bytes.1)));
+    rows.shared_sort_by_key(|row| Reverse(row.bytes.0.saturating_add(row.bytes.1)));
 
     let rest = rows.iter().fold(peer.bytes, |rest, row| (rest.0.saturating_sub(row.bytes.0), rest.1.saturating_sub(row.bytes.1)));
     if rest != (0, 0) {

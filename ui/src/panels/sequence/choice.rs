@@ -1,10 +1,12 @@
 //! Which nodes and kinds of messages the diagram shows.
 
 use crate::input::popup::PopUp;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Sequence, Snapshot};
 use rumormill_scenario::values::parse_node_range;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 const NODES: &str = "nodes";
 const ALL: &str = "all";
@@ -57,19 +59,19 @@ impl Choice {
         self.offset = self.offset.min(chosen.len().saturating_sub(capacity));
         kept.extend(others.into_iter().skip(self.offset));
         kept.truncate(capacity);
-        kept.sort_unstable();
+        kept.shared_sort();
         kept.into_iter().map(|index| chosen[index].clone()).collect()
     }
 
     /// A pop-up with the nodes, the hidden kinds and the most frequent ones.
     pub(super) fn ask(&self, sequence: Option<&Sequence>, about_nodes: bool) -> PopUp {
-        let mut counts: BTreeMap<&String, usize> = self.hidden_kinds.iter().map(|kind| (kind, 0)).collect();
+        let mut counts: SmallMap<&String, usize> = self.hidden_kinds.iter().map(|kind| (kind, 0)).collect();
         let messages = sequence.into_iter().flat_map(|sequence| &sequence.rows).filter_map(|row| row.entry.message());
-        messages.for_each(|message| *counts.entry(&message.kind).or_default() += 1);
+        messages.for_each(|message| *counts.get_or_default(&message.kind) += 1);
         let mut kinds: Vec<_> = counts.keys().copied().collect();
-        kinds.sort_by_key(|kind| (!self.hides(kind), Reverse(counts[kind])));
+        kinds.shared_sort_by_key(|kind| (!self.hides(kind), Reverse(counts[kind])));
         kinds.truncate(MAX_KINDS);
-        kinds.sort_unstable();
+        kinds.shared_sort();
         let kinds = kinds.into_iter().map(|kind| (kind.clone(), !self.hides(kind)));
         let fields = kinds.chain([(REPEATS.to_owned(), self.shows_repeats)]);
         if sequence.is_none_or(|sequence| sequence.ends.is_some()) {

@@ -18,9 +18,9 @@ use crate::widgets::frame::filter_note;
 use choice::Choice;
 use ratatui::layout::Rect;
 use rows::Lanes;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::model::{Mark, Sequence, SequenceEntry, SequenceRow, Snapshot};
 use rumormill_scenario::values::format;
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A longer pause between two rows is an empty line, in a panel with at least so many lines.
@@ -76,8 +76,10 @@ impl Shown {
 /// The nodes of the run, and then the others that its protocols have talked to.
 fn participants(snapshot: &Snapshot) -> Vec<&String> {
     let own = || snapshot.nodes.iter().map(|node| &node.name);
-    let mut others: BTreeSet<_> = snapshot.sequence.iter().flat_map(|it| &it.rows).flat_map(|row| row.entry.nodes()).collect();
-    own().for_each(|name| _ = others.remove(name));
+    let mut others: SmallSet<_> = snapshot.sequence.iter().flat_map(|it| &it.rows).flat_map(|row| row.entry.nodes()).collect();
+    for name in own() {
+        others.remove(&name);
+    }
     own().chain(others).collect()
 }
 

@@ -10,10 +10,10 @@ use crate::state::RenderContext;
 use crate::style::glyphs::GlyphSet;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::Style;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::{Stage, StageFigure};
 use rumormill_scenario::state::model::{BlockPlace, Node};
 use rumormill_scenario::values::format;
-use std::collections::BTreeMap;
 
 /// The least width of a figure that stands beside others, and the columns between them.
 const COLUMN: u16 = 24;
@@ -165,12 +165,12 @@ fn content(ctx: &RenderContext<'_>, stage: &Stage, node: Option<&Node>, figure: 
             return Content::Text(text, payments::status_style(ctx, &payment.status));
         }
         StageFigure::Hops => {
-            let mut counts = BTreeMap::<u8, u64>::new();
+            let mut counts = SmallMap::<u8, u64>::new();
             snapshot
                 .nodes
                 .iter()
                 .filter_map(|node| ctx.ui.spread.hops(node.index))
-                .for_each(|hops| *counts.entry(hops).or_default() += 1);
+                .for_each(|hops| *counts.get_or_default(hops) += 1);
             let label = |hops: u8| format::plural(hops.into(), "hop", "hops");
             counts.into_iter().skip(1).map(|(hops, count)| bar(&label(hops), count, bars::numbered(ctx, hops.into()))).collect()
         }

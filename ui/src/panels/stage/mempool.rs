@@ -5,11 +5,13 @@ use crate::canvas::layout;
 use crate::canvas::line_writer::{EIGHTHS, width};
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::model::{AccountId, Snapshot, Transfer};
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Columns of the line behind the next block, with its margins.
 const DIVIDER: u16 = 2;
@@ -22,23 +24,23 @@ struct Queue {
     /// How many of them the next block has; `None` if no miner has told, as in old recordings.
     selected: Option<usize>,
     /// The lowest nonce of each sender among those that aren't selected, or fill the block.
-    first_nonces: BTreeMap<AccountId, u64>,
+    first_nonces: SmallMap<AccountId, u64>,
 }
 
 impl Queue {
     fn new(snapshot: &Snapshot, block_capacity: u64) -> Self {
         let next_block = snapshot.next_block.as_deref().unwrap_or_default();
-        let selection: BTreeSet<_> = next_block.iter().collect();
+        let selection: SmallSet<_> = next_block.iter().copied().collect();
         let mut waiting: Vec<_> = snapshot.payments.iter().rev().filter(|payment| payment.status.is_waiting()).collect();
-        waiting.sort_by_cached_key(|payment| (!selection.contains(&payment.id), Reverse(payment.transfer.fee)));
+        waiting.shared_sort_by_key(|payment| (!selection.contains(&payment.id), Reverse(payment.transfer.fee)));
         let count = waiting.partition_point(|payment| selection.contains(&payment.id));
 
         // The payment that takes the last place leaves no room for its sender's next one.
         let last_id = if next_block.len() as u64 >= block_capacity { next_block.last() } else { None };
         let last = waiting[..count].iter().find(|payment| Some(&payment.id) == last_id);
-        let mut first_nonces = BTreeMap::new();
+        let mut first_nonces = SmallMap::new();
         for Transfer { from, nonce, .. } in waiting[count..].iter().chain(last).map(|payment| payment.transfer) {
-            let first = first_nonces.entry(from).or_insert(nonce);
+            let first = first_nonces.get_or_insert_with(from, || nonce);
             *first = nonce.min(*first);
         }
         Self {

@@ -6,6 +6,7 @@ use crate::canvas::line_writer::width;
 use crate::panels::peer_details::reputation_style;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{Node, Peer};
 use rumormill_scenario::values::format;
 
@@ -20,7 +21,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, node: &Node) {
     let (theme, snapshot) = (ctx.theme, ctx.snapshot);
     let behind = |peer: &Peer| peer.node.and_then(|index| snapshot.node(index));
     let mut peers: Vec<_> = node.peers.iter().filter(|peer| peer.is_ready).collect();
-    peers.sort_by_key(|peer| (behind(peer).is_none_or(|node| node.adversary.is_none()), peer.node));
+    peers.shared_sort_by_key(|peer| (behind(peer).is_none_or(|node| node.adversary.is_none()), peer.node));
     let note = match snapshot.adversary_peers(node) {
         0 => format::plural(peers.len() as u64, "peer", "peers"),
         hostile => format!("{hostile} of {} hostile", node.peers.len()),

@@ -4,6 +4,7 @@ use super::{bars, frame};
 use crate::canvas::layout;
 use crate::state::RenderContext;
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use rumormill_scenario::values::{format, format_duration};
@@ -67,7 +68,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let start = blocks.iter().map(|block| block.at).min().unwrap_or_default();
     let lanes = Lanes::new(inside, stage.streams.len() as u16, start..=now);
     let mut streams: Vec<(u8, Duration)> = (0..).zip(stage.streams.iter().copied()).collect();
-    streams.sort_by_key(|(_, block_time)| Reverse(*block_time));
+    streams.shared_sort_by_key(|(_, block_time)| Reverse(*block_time));
 
     for (rank, (stream, block_time)) in (0..).zip(streams) {
         let (name, style) = bars::stream(ctx, stage, stream);

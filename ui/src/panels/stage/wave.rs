@@ -6,9 +6,10 @@ use crate::canvas::line_writer::width;
 use crate::state::RenderContext;
 use crate::widgets::dots::Dots;
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::Hop;
 use rumormill_scenario::values::format;
-use std::collections::BTreeMap;
 use std::f64::consts::TAU;
 
 /// With more, the paths would hide the nodes. Those near the miner are drawn.
@@ -50,17 +51,17 @@ impl Disk {
 
 /// Where the nodes that have a block are.
 struct Rings {
-    places: BTreeMap<u32, (u8, f64)>,
+    places: SmallMap<u32, (u8, f64)>,
     /// The number of nodes at each number of hops.
-    sizes: BTreeMap<u8, usize>,
+    sizes: SmallMap<u8, usize>,
 }
 
 impl Rings {
     fn new(hops: &[Hop]) -> Self {
         let places = places(hops);
-        let mut sizes = BTreeMap::new();
+        let mut sizes = SmallMap::new();
         for (hops, _) in places.values() {
-            *sizes.entry(*hops).or_default() += 1;
+            *sizes.get_or_default(*hops) += 1;
         }
         Self { places, sizes }
     }
@@ -153,11 +154,11 @@ fn draw_block(ctx: &mut RenderContext<'_>, area: Rect, legend: Rect, hops: &[Hop
 
 /// The hops to each node, and its place on its ring as a share of a turn. Nodes are in the order of their senders, so that paths do
 /// not cross. `hops` has each sender before its receivers.
-fn places(hops: &[Hop]) -> BTreeMap<u32, (u8, f64)> {
-    let mut places = BTreeMap::new();
+fn places(hops: &[Hop]) -> SmallMap<u32, (u8, f64)> {
+    let mut places = SmallMap::new();
     let mut ring: Vec<(f64, u32)> = hops.first().map(|miner| (0.0, miner.node)).into_iter().collect();
     for depth in 0..u8::MAX {
-        ring.sort_by(|first, second| first.0.total_cmp(&second.0));
+        ring.shared_sort_by(|first, second| first.0.total_cmp(&second.0));
         let turn = |rank: usize| (rank as f64 + 0.5) / ring.len() as f64;
         places.extend(ring.iter().enumerate().map(|(rank, (_, node))| (*node, (depth, turn(rank)))));
         let after_sender = |hop: &Hop| places.get(&hop.from?).filter(|(own, _)| *own == depth).map(|(_, turn)| (*turn, hop.node));

@@ -5,6 +5,7 @@ use crate::canvas::line_writer::width;
 use crate::state::{Condition, RenderContext};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::NodeState;
 use rumormill_scenario::values::format;
 use std::cmp::Reverse;
@@ -28,7 +29,7 @@ fn states(ctx: &RenderContext<'_>) -> Vec<Entry> {
     }
     states.retain(|(condition, ..)| *condition != Condition::State(NodeState::Ok));
     // Branches first, then the most severe, so that the least severe are cut off.
-    states.sort_by_key(|(condition, state, _)| {
+    states.shared_sort_by_key(|(condition, state, _)| {
         (!matches!(condition, Condition::Branch(_)), Reverse(*state), ctx.describe(*condition).1)
     });
     let described = states.into_iter().map(|(condition, _, count)| {

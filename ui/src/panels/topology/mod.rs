@@ -18,8 +18,8 @@ use places::{Place, Places};
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 use routes::Router;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Layout, Node, NodeState, Snapshot};
-use std::collections::BTreeMap;
 use strum::VariantArray;
 
 /// The labels of links.
@@ -203,10 +203,11 @@ fn draw_point(ctx: &mut RenderContext<'_>, area: Rect, place: &Place, symbol: (&
 
 /// Writes the name of each group above its nodes.
 fn draw_groups(ctx: &mut RenderContext<'_>, area: Rect, places: &[Place]) {
-    let mut groups: BTreeMap<&str, Rect> = BTreeMap::new();
+    let mut groups: SmallMap<&str, Rect> = SmallMap::new();
     for (group, place) in ctx.snapshot.nodes.iter().zip(places).filter_map(|(node, place)| Some((node.group.as_deref()?, place)))
     {
-        groups.entry(group).and_modify(|all| *all = all.union(place.label)).or_insert(place.label);
+        let all = groups.get_or_insert_with(group, || place.label);
+        *all = all.union(place.label);
     }
     for (name, all) in groups {
         let member = ctx.snapshot.nodes.iter().find(|node| node.group.as_deref() == Some(name));

@@ -8,6 +8,7 @@ use crate::state::RenderContext;
 use crate::view_id::ViewId;
 use crate::widgets::list::Scroll;
 use ratatui::layout::Rect;
+use rumormill_node::shared_sort::SharedSort;
 
 /// Columns of an entry, and of the keys in it.
 const ENTRY: u16 = 26;
@@ -56,7 +57,7 @@ fn entries(ctx: &RenderContext<'_>, view: ViewId, can_filter: bool) -> Vec<Entry
         }
     }
     // The keys of the stage are the ones that a presenter looks for.
-    entries.sort_by_key(|entry| entry.scope != Scope::Stage);
+    entries.shared_sort_by_key(|entry| entry.scope != Scope::Stage);
     entries
 }
 

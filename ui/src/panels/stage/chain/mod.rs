@@ -12,10 +12,10 @@ use card::Detail;
 use grid::{CAPTION, Grid, MIN_ROWS, Spacing};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::preset::Stage;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock, total_blocks, total_work};
 use rumormill_scenario::values::format;
-use std::collections::BTreeSet;
 use std::iter::successors;
 use std::ops::RangeInclusive;
 use window::Window;
@@ -49,7 +49,7 @@ pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, stage: &Stage) {
     let window = Window::new(blocks, is_important, |cards, gaps| spacing.fits(cards, gaps, width));
 
     let height = area.height.saturating_sub(size.border_rows());
-    let used = Vec::from_iter(window.shown.iter().map(|position| window.lanes[*position]).collect::<BTreeSet<_>>());
+    let used = Vec::from_iter(window.shown.iter().map(|position| window.lanes[*position]).collect::<SmallSet<_>>());
     let lanes = &used[..used.len().min((height / MIN_ROWS).max(1).into())];
     let others =
         [(used.len() - lanes.len(), "more branch", "more branches"), (window.left_out, "more stale block", "more stale blocks")];

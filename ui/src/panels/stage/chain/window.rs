@@ -1,6 +1,7 @@
 //! Chooses the heights that get a card. A fork stays in sight: where not all of its blocks fit, those in the middle are left out.
 
 use crate::panels::cards::lanes;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::{BlockPlace, ChainBlock};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -37,7 +38,7 @@ impl Window {
         let forked: Vec<_> = (0..blocks.len()).filter(is_forked).map(|position| (&blocks[position], lanes[position])).collect();
         let tip = |lane: usize| forked.iter().rfind(|(_, own)| *own == lane).map(|(block, _)| block.height);
         let mut important: Vec<_> = forked.iter().map(|(block, _)| *block).filter(|block| important(block)).collect();
-        important.sort_by_key(|block| (block.place == BlockPlace::Stale, Reverse(block.difficulty)));
+        important.shared_sort_by_key(|block| (block.place == BlockPlace::Stale, Reverse(block.difficulty)));
         let mut important = important.into_iter().map(|block| block.height);
         let wanted = ([Some(top), fork.map(|fork| fork + 1), fork, important.next()].into_iter().flatten())
             .chain((0..3).filter_map(tip))
