@@ -43,7 +43,7 @@ pub const ENTRIES: usize = 1_000;
 pub const SEARCHED_BLOCKS: u64 = 1_000;
 /// Blocks that a call mines.
 pub const MINED_BLOCKS: u32 = rumormill_scenario::limits::MAX_MINED_BLOCKS;
-/// How long a call waits for the blocks that it mines.
+/// How long a call waits for each block that it mines.
 pub const MINING_TIMEOUT: Duration = Duration::from_secs(30);
 /// The fewest hexadecimal digits that name an account or a payment: those that the dashboard shows.
 pub const SHORT_ID_DIGITS: usize = 8;

@@ -3,11 +3,11 @@
 use crate::rpc::limits::RESPONSE_BYTES;
 use crate::timer;
 use futures_util::{SinkExt, StreamExt};
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
@@ -17,7 +17,7 @@ use tokio_tungstenite::tungstenite::handshake::client::Request as Handshake;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{Bytes, Error, Message};
 
-/// Longer than any method takes.
+/// Longer than any method takes, except `mining_mine`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// A node that sends nothing within twice this time is gone.
 const PING: Duration = Duration::from_secs(5);
@@ -83,6 +83,10 @@ impl Connection {
             self.calls.send(call).await.map_err(|_| CallError::Lost)?;
             answered.await.map_err(|_| CallError::Lost)?
         };
+        // The server ends this call if a block is overdue, and the pings notice a server that hangs.
+        if method == "mining_mine" {
+            return result.await;
+        }
         timeout(REQUEST_TIMEOUT, result).await.map_err(|_| CallError::Timeout)?
     }
 
@@ -137,8 +141,8 @@ fn to_answer(result: Option<&RawValue>, error: Option<Failure>) -> Answer {
 #[derive(Default)]
 struct Waiting {
     last: u64,
-    calls: BTreeMap<u64, Call>,
-    subscriptions: BTreeMap<u64, mpsc::Sender<Answer>>,
+    calls: SmallMap<u64, Call>,
+    subscriptions: SmallMap<u64, mpsc::Sender<Answer>>,
 }
 
 impl Waiting {
@@ -215,10 +219,25 @@ async fn serve(mut socket: WebSocketStream<TcpStream>, mut calls: mpsc::Receiver
 mod tests {
     use super::*;
 
+    #[tokio::test(start_paused = true)]
+    async fn only_mining_may_take_longer_than_the_timeout() {
+        let (calls, mut queued) = mpsc::channel::<Call>(1);
+        tokio::spawn(async move {
+            while let Some(call) = queued.recv().await {
+                tokio::time::sleep(REQUEST_TIMEOUT + Duration::from_secs(1)).await;
+                let _ = call.answer.send(Ok(RawValue::NULL.to_owned()));
+            }
+        });
+
+        let connection = Connection { calls };
+        assert!(connection.call("mining_mine", Value::Null).await.is_ok());
+        assert!(matches!(connection.call("chain_tip", Value::Null).await, Err(CallError::Timeout)));
+    }
+
     #[tokio::test]
     async fn subscriber_that_falls_behind_learns_that_and_unsubscribes() {
         let (events, received) = mpsc::channel(3);
-        let mut waiting = Waiting { subscriptions: BTreeMap::from([(7, events)]), ..Waiting::default() };
+        let mut waiting = Waiting { subscriptions: SmallMap::from_iter([(7, events)]), ..Waiting::default() };
         let event = json!({ "params": { "subscription": 7, "result": 1 } }).to_string();
         let ended: Vec<_> = (0..5).filter_map(|_| waiting.on_message(event.as_bytes())).collect();
         assert_eq!(ended, [7]);

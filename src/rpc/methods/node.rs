@@ -4,7 +4,7 @@ use super::Access::{Read, Write};
 use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::limits::{MINED_BLOCKS, MINING_TIMEOUT};
 use rumormill_node::chain::AccountId;
-use rumormill_node::net::node_time;
+use rumormill_node::net::{NodeClient, node_time};
 use rumormill_node::proto::{Command, Event, Mining, State};
 use rumormill_scenario::limits::{DEFAULT_FEE, MAX_TRIES};
 use rumormill_scenario::state::diagnosis;
@@ -354,23 +354,57 @@ async fn mine(call: Call<Blocks>) -> Result<Vec<String>, RpcError> {
     for _ in 0..count {
         call.note(Command::MineBlock);
     }
+    mine_in_turn(count, || mine_one(&client)).await
+}
+
+/// Mines one block after the other. Each gets its own time limit, so a busy machine only makes the call slower.
+async fn mine_in_turn<F>(count: u32, mine_one: impl Fn() -> F) -> Result<Vec<String>, RpcError>
+where
+    F: Future<Output = Result<String, RpcError>>,
+{
+    let mut ids = Vec::new();
+    for _ in 0..count {
+        let Ok(mined) = tokio::time::timeout(MINING_TIMEOUT, mine_one()).await else {
+            return Err(RpcError::Rejected(format!(
+                "block {} of {count} was not found within {} s: see `problems` in node_status",
+                ids.len() + 1,
+                MINING_TIMEOUT.as_secs(),
+            )));
+        };
+        ids.push(mined?);
+    }
+    Ok(ids)
+}
+
+async fn mine_one(client: &NodeClient) -> Result<String, RpcError> {
     let mut events = client.events();
-    let mined = async {
-        let mut ids = Vec::new();
-        while ids.len() < count as usize {
-            client.command(Command::MineBlock);
-            let id = loop {
-                match events.next().await {
-                    Some(Event::BlockMined { id, .. }) => break id.to_string(),
-                    Some(_) => {}
-                    None => return Err(RpcError::NodeDown("the node".to_owned())),
-                }
-            };
-            ids.push(id);
+    client.command(Command::MineBlock);
+    while let Some(event) = events.next().await {
+        if let Event::BlockMined { id, .. } = event {
+            return Ok(id.to_string());
         }
-        Ok(ids)
-    };
-    let seconds = MINING_TIMEOUT.as_secs();
-    let timeout = |_| RpcError::Rejected(format!("the blocks were not found within {seconds} s: see `problems` in node_status"));
-    tokio::time::timeout(MINING_TIMEOUT, mined).await.map_err(timeout)?
+    }
+    Err(RpcError::NodeDown("the node".to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::time::Duration;
+
+    async fn block_after(time: Duration) -> Result<String, RpcError> {
+        tokio::time::sleep(time).await;
+        Ok("id".to_owned())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn mining_goes_on_as_long_as_blocks_come() {
+        let in_time = MINING_TIMEOUT - Duration::from_secs(1);
+        let ids = mine_in_turn(MINED_BLOCKS, || block_after(in_time)).await.unwrap();
+        assert_eq!(ids.len(), MINED_BLOCKS as usize);
+
+        let too_late = MINING_TIMEOUT + Duration::from_secs(1);
+        let error = mine_in_turn(3, || block_after(too_late)).await.unwrap_err().to_string();
+        assert!(error.contains("block 1 of 3 was not found within 30 s"), "{error}");
+    }
 }
