@@ -8,11 +8,11 @@ use crate::output::{write_stderr, write_stdout};
 use crate::rpc::{History, HistoryEntry, PaymentInfo};
 use crate::wallet::{TypedId, WalletFile, account, are_different, unconfirmed, warn_of_lag};
 use rumormill_node::chain::AccountId;
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::format::{self, id_prefix};
 use serde_json::json;
-use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -118,7 +118,7 @@ fn print_notes(mut payments: Vec<PaymentInfo>) {
     // Nobody relies on a payment that was neither made through this node nor ever in a block.
     payments.retain(|payment| payment.waiting || payment.kept || payment.state == "reversed");
     // Versions that have failed together are one payment.
-    let mut seen = BTreeSet::new();
+    let mut seen = SmallSet::new();
     payments.retain(|PaymentInfo { transfer, state, .. }| {
         seen.insert((transfer.from.clone(), transfer.nonce, transfer.to.clone(), transfer.amount, state.clone()))
     });

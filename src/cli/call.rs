@@ -4,6 +4,7 @@ use super::remote::{RemoteArguments, with_client};
 use crate::error::CliError;
 use crate::output::{align, write_stdout};
 use crate::rpc::{SUBSCRIBE, document};
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::util::sanitize;
 use serde_json::{Map, Value};
 use std::process::ExitCode;
@@ -74,7 +75,7 @@ fn list(methods: &[Value]) -> String {
         vec![method["name"].as_str().unwrap_or_default().to_owned(), sentence.to_owned()]
     };
     let mut rows: Vec<_> = methods.iter().map(row).collect();
-    rows.sort();
+    rows.shared_sort();
     align(&rows, |_| false).lines().map(|line| format!("{}\n", line.trim_end())).collect()
 }
 

@@ -91,7 +91,7 @@ pub(super) fn run(arguments: &StatusArguments) -> Result<ExitCode, CliError> {
             },
         };
         let status: Value = client.call("node_status", json!({})).await?;
-        let parsed = serde_json::from_value::<NodeStatus>(status.clone());
+        let parsed = serde_json::from_slice::<NodeStatus>(status.to_string().as_bytes());
         let parsed = parsed.map_err(|error| CliError::Runtime(format!("the node has another version: {error}")))?;
         // The nodes on this machine say nothing about one elsewhere.
         let is_own = Endpoint::all().iter().any(|own| own.address == client.endpoint.address);

@@ -5,10 +5,10 @@ use crate::config::{NetworkName, chain_spec, data_directories};
 use crate::error::CliError;
 use crate::output::{write_stderr, write_stdout};
 use rumormill_node::chain::Stored;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::limits::CHAIN_FILE;
 use rumormill_node::store::{DataDirectory, DiskStore, Store, StoreError};
 use rumormill_scenario::values::format::plural;
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -163,9 +163,9 @@ fn contents(stored: &Stored) -> Vec<String> {
         parts.push(format!("{payments}, which peers may still mine: check `rumormill history` before you pay again"));
     }
 
-    let mut values: BTreeMap<&str, u64> = BTreeMap::new();
+    let mut values: SmallMap<&str, u64> = SmallMap::new();
     for (protocol, _) in stored.protocols.keys() {
-        *values.entry(protocol).or_default() += 1;
+        *values.get_or_default(protocol) += 1;
     }
     for (protocol, count) in values {
         parts.push(format!("{} stored by the protocol {protocol:?}: {VOTES}", plural(count, "value", "values")));

@@ -6,6 +6,7 @@ use crate::error::CliError;
 use crate::rpc::TOKEN_VARIABLE;
 use clap::ArgMatches;
 use clap::parser::ValueSource;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::preset::renamed::rename_keys;
@@ -186,7 +187,7 @@ impl Layers {
         let mut variables: Vec<_> =
             variables.filter(|(name, _)| name.starts_with(PREFIX) && !SECRETS.contains(&&**name)).collect();
         // Errors in a stable order.
-        variables.sort();
+        variables.shared_sort();
         for (name, value) in variables {
             // It is meant for the build, and `cargo run` passes it on.
             if name == "RUMORMILL_COMMIT" {

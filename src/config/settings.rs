@@ -7,11 +7,11 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use rumormill_node::net::Transport;
 use rumormill_node::proto::{AddressScope, Bandwidth, Config, Discovery, HostPeer, Mining, NatTraversal, Timing};
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::limits::MAX_TRIES;
 use rumormill_scenario::{NetworkProfile, SharedKey};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
 
@@ -300,7 +300,7 @@ impl Settings {
     }
 
     fn slots_warning(&self) -> Option<String> {
-        let given = self.given_peers().map(|peer| (&peer.host, peer.port)).collect::<BTreeSet<_>>().len() as u64;
+        let given = self.given_peers().map(|peer| (&peer.host, peer.port)).collect::<SmallSet<_>>().len() as u64;
         let slots = self.max_outbound.0;
         (given > slots)
             .then(|| format!("--max-outbound is {slots}, which leaves no room for all given peers. Raise it to {given}"))

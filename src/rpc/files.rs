@@ -4,6 +4,7 @@ use super::limits::MIN_TOKEN;
 use super::names::NodeIdentity;
 use crate::output::is_disk_full;
 use rumormill_node::chain::Hash256;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::StoreError;
 use rumormill_node::store::directory::{self, replace_file};
 use rumormill_node::store::text_file::read_text;
@@ -275,7 +276,7 @@ impl Endpoint {
     /// The servers of this user's single nodes that have this name or id.
     pub(crate) fn called(text: &str) -> Vec<Self> {
         let read = |path: &PathBuf| {
-            let identity: NodeIdentity = serde_json::from_str(&read_line(&path.join(IDENTITY_FILE)).ok()?).ok()?;
+            let identity: NodeIdentity = serde_json::from_slice(read_line(&path.join(IDENTITY_FILE)).ok()?.as_bytes()).ok()?;
             Self::in_directory(path).filter(|server| identity.is_called(text, &server.name()))
         };
         running().iter().filter_map(read).collect()
@@ -287,7 +288,7 @@ fn running() -> Vec<PathBuf> {
     let directories = list().ok().and_then(|path| std::fs::read_dir(path).ok());
     let mut paths: Vec<_> = directories.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
     paths.retain(|path| !is_dead(path));
-    paths.sort();
+    paths.shared_sort();
     paths
 }
 

@@ -39,7 +39,7 @@ struct Content {
 
 impl Content {
     fn read(directory: &Path) -> Option<Self> {
-        serde_json::from_str(&read_text(&directory.join(FILE), MAX_FILE).ok()?).ok()
+        serde_json::from_slice(read_text(&directory.join(FILE), MAX_FILE).ok()?.as_bytes()).ok()
     }
 }
 

@@ -6,6 +6,7 @@ use super::journal;
 use crate::rpc::{Endpoint, NodeIdentity, local_name};
 use rumormill_node::chain::{Hash256, NodeId};
 use rumormill_node::proto::Time;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::directory::{create_private, default_paths, replace_file};
 use rumormill_node::store::text_file::read_text;
 use rumormill_scenario::state::{Happening, Incident, RunInfo, default_name};
@@ -140,12 +141,12 @@ pub(crate) fn crashed(now: Time) -> Vec<Stopped> {
 fn all() -> Vec<Entry> {
     let files = list().and_then(fs::read_dir).into_iter().flatten().flatten();
     let mut entries: Vec<Entry> = files.filter_map(|file| read(&file.path())).collect();
-    entries.sort_by_key(|entry| entry.address);
+    entries.shared_sort_by_key(|entry| entry.address);
     entries
 }
 
 fn read(path: &Path) -> Option<Entry> {
-    let entry: Entry = serde_json::from_str(&read_text(path, MAX_FILE).ok()?).ok()?;
+    let entry: Entry = serde_json::from_slice(read_text(path, MAX_FILE).ok()?.as_bytes()).ok()?;
     // A file that is still being written has another name.
     (path.file_name()? == entry.file_name().as_str()).then_some(entry)
 }

@@ -4,6 +4,8 @@ use crate::error::CliError;
 use crate::output::report::{seed_name, write_error};
 use crate::output::{self, align, write_stdout};
 use rumormill_node::proto::ProtocolValue;
+use rumormill_node::small_map::SmallMap;
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::sanitize;
 use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs};
@@ -11,7 +13,6 @@ use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::{RunReport, from_json_with, to_html};
 use rumormill_scenario::state::model::Verdict;
 use rumormill_scenario::values::format;
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -65,8 +66,8 @@ impl Runs {
     }
 
     /// The same by seed; `None` if a run has no seed, or two have the same.
-    fn values_by_seed(&self, figure: Read<'_>) -> Option<BTreeMap<u64, f64>> {
-        let values: BTreeMap<_, _> = self.reports.iter().filter_map(|run| run.seed.zip(figure(run))).collect();
+    fn values_by_seed(&self, figure: Read<'_>) -> Option<SmallMap<u64, f64>> {
+        let values: SmallMap<_, _> = self.reports.iter().filter_map(|run| run.seed.zip(figure(run))).collect();
         (values.len() == self.values(figure).len()).then_some(values)
     }
 
@@ -259,7 +260,7 @@ fn figures(columns: &[Runs], shown: &[Figure]) -> Vec<Row> {
 
 /// The numbers that protocols have set, each as the mean of the nodes.
 fn protocol_values(columns: &[Runs]) -> Vec<Row> {
-    let names: BTreeSet<_> =
+    let names: SmallSet<_> =
         columns.iter().flat_map(|column| &column.reports).flat_map(|run| run.figures.values.keys()).collect();
     let format: Format = |number| ProtocolValue::from(number).to_string();
     let row = |name: &String| figure_row(columns, (&sanitize(name), format), &|run| run.figures.values.get(name)?.mean);

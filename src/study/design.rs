@@ -7,6 +7,7 @@ use crate::output::write_stderr;
 use crate::program::Protocols;
 use rumormill_node::chain::Hash256;
 use rumormill_node::proto::Event;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::preset::EngineKind;
 use rumormill_scenario::preset::{AttackKind, Fault};
 use rumormill_scenario::report::Figures;
@@ -168,10 +169,10 @@ impl Study {
 
     /// A sentence for each expectation that some settings skip, because it doesn't fit their values.
     pub(crate) fn skipped_expectations(&self) -> Vec<String> {
-        let mut skipped_by = std::collections::BTreeMap::<&str, Vec<&Setting>>::new();
+        let mut skipped_by = SmallMap::<&str, Vec<&Setting>>::new();
         for setting in &self.settings {
             for expectation in &setting.preset.skipped_expectations {
-                skipped_by.entry(expectation).or_default().push(setting);
+                skipped_by.get_or_default(expectation).push(setting);
             }
         }
         skipped_by.iter().map(|(expectation, settings)| format!("Skipped for {}: {expectation}.", self.name(settings))).collect()

@@ -4,6 +4,7 @@ use super::design::Study;
 use super::figure_style::{Unit, by_importance, mean, title};
 use super::summary::{FailedRun, Group};
 use quick_xml::escape::escape;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::measure::Sample;
 use rumormill_scenario::report::NOTHING_CHECKED;
 use std::fmt::Write;
@@ -126,7 +127,7 @@ fn failures(study: &Study, groups: &[Group], failed: &[FailedRun]) -> String {
     );
 
     let mut failed: Vec<_> = failed.iter().collect();
-    failed.sort_by_key(|failed| failed.run);
+    failed.shared_sort_by_key(|failed| failed.run);
     for FailedRun { run, failure, drawn } in failed {
         let values = study.settings[study.setting(*run)].values.iter();
         let values: String = values.map(|value| format!("<td>{}</td>", escape(value))).collect();
@@ -202,7 +203,7 @@ fn chart(axis: &Axis, column: &str, lines: &[Vec<Sample>]) -> String {
     let _ = write!(svg, "<text x=\"{middle}\" y=\"{}\" text-anchor=\"middle\">{}</text>", HEIGHT - 6.0, escape(&axis.name));
     for (number, samples) in lines.iter().enumerate() {
         let mut points: Vec<_> = samples.iter().enumerate().filter(|(_, sample)| sample.count > 0).collect();
-        points.sort_by(|(a, _), (b, _)| axis.places[*a].total_cmp(&axis.places[*b]));
+        points.shared_sort_by(|(a, _), (b, _)| axis.places[*a].total_cmp(&axis.places[*b]));
         let way: Vec<_> = points.iter().map(|(index, sample)| format!("{:.1},{:.1}", axis.x(*index), y(sample.mean))).collect();
         let _ = write!(svg, "{}<polyline points=\"{}\"/>", group(number), way.join(" "));
         for (index, sample) in points {

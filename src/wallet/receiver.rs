@@ -5,10 +5,10 @@ use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::client::Client;
 use rumormill_node::chain::AccountId;
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::sanitize;
 use serde::Deserialize;
 use serde_json::json;
-use std::collections::BTreeSet;
 use std::str::FromStr;
 
 /// Names that an error suggests.
@@ -72,11 +72,11 @@ async fn find(client: &Client, wanted: &str) -> Result<AccountId, CliError> {
             || claimed.eq_ignore_ascii_case(wanted)
             || wanted.starts_with(':') && node.address.ends_with(wanted)
     };
-    let ids: BTreeSet<_> = known.iter().filter(is_wanted).map(|node| node.id.as_str()).collect();
+    let ids: SmallSet<_> = known.iter().filter(is_wanted).map(|node| node.id.as_str()).collect();
     match &Vec::from_iter(ids)[..] {
         [id] => parse_id(id),
         [] => {
-            let names: Vec<_> = known.iter().map(name).collect::<BTreeSet<_>>().into_iter().take(LISTED).collect();
+            let names: Vec<_> = known.iter().map(name).collect::<SmallSet<_>>().into_iter().take(LISTED).collect();
             Err(CliError::Usage(format!("no peer is called {wanted}: write an account, or a name such as {}", names.join(", "))))
         }
         ids => {

@@ -1,12 +1,12 @@
 //! Carries out the commands of the dashboard through the RPC servers of the watched nodes.
 
 use crate::rpc::client::Client;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::class::{Aggregator, SourceName};
 use rumormill_scenario::node_command;
 use rumormill_scenario::state::model::{Snapshot, Transfer, UserCommand};
 use rumormill_scenario::values::format::plural;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::Mutex;
 
@@ -14,7 +14,7 @@ use tokio::sync::Mutex;
 #[derive(Clone, Default)]
 pub struct NodeCommands {
     /// `None`: there is no connection at the moment.
-    clients: Arc<Mutex<BTreeMap<String, Option<Arc<Client>>>>>,
+    clients: Arc<Mutex<SmallMap<String, Option<Arc<Client>>>>>,
 }
 
 impl NodeCommands {

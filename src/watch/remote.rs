@@ -5,6 +5,7 @@ use crate::rpc::Endpoint;
 use crate::rpc::client::{Client, ClientError, Subscription};
 use crate::session::{log, roster};
 use rumormill_node::proto::Time;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::class::{Aggregator, OfflineNode, SourceName};
 use rumormill_scenario::recording::peek;
 use rumormill_scenario::state::Incident;
@@ -40,7 +41,7 @@ pub(super) fn own_nodes() -> Vec<String> {
 
     let mut nodes: Vec<_> = servers.iter().map(Endpoint::name).collect();
     nodes.extend(roster::crashed(system_time()).iter().map(|node| node.entry.source()));
-    nodes.sort_by_key(|name| (name.len(), name.clone()));
+    nodes.shared_sort_by_key(|name| (name.len(), name.clone()));
     nodes.dedup();
     nodes
 }

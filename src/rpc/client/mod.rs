@@ -193,7 +193,7 @@ impl Client {
     pub(crate) async fn try_call<R: DeserializeOwned>(&self, method: &str, parameters: Value) -> Result<R, CallError> {
         let result = self.connection.call(method, self.about_member(parameters)).await?;
         let invalid = |error| CallError::Rejected { code: None, message: format!("the node gave an invalid answer: {error}") };
-        serde_json::from_str(result.get()).map_err(invalid)
+        serde_json::from_slice(result.get().as_bytes()).map_err(invalid)
     }
 
     /// Subscribes to all events: the lines of a recording.

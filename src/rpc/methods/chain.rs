@@ -6,6 +6,7 @@ use crate::rpc::limits::{ENTRIES, SEARCHED_BLOCKS};
 use rumormill_node::chain::{AccountId, Block, BlockId, ChainSpec, Header, Payment, Signature, Tip, Transaction, Transfer, TxId};
 use rumormill_node::net::NodeClient;
 use rumormill_node::proto::State;
+use rumormill_node::shared_sort::SharedSort;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -434,7 +435,7 @@ async fn mempool(call: Call<NoParameters>) -> Result<MempoolStatus, RpcError> {
 
 async fn pending(call: Call<NoParameters>) -> Result<Vec<TransferInfo>, RpcError> {
     let mut transactions = call.any_client()?.mempool().await?;
-    transactions.sort_by_key(|transaction| std::cmp::Reverse(transaction.transfer.fee));
+    transactions.shared_sort_by_key(|transaction| std::cmp::Reverse(transaction.transfer.fee));
     Ok(transactions.iter().take(ENTRIES).map(TransferInfo::from).collect())
 }
 

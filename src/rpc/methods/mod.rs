@@ -22,6 +22,8 @@ use super::limits::SUBSCRIPTIONS;
 use super::server::access::Access;
 use positions::{AFTER_NODE, NODE, name_values};
 use rumormill_node::net::{NodeClient, RequestError};
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_map::SmallMap;
 use rumormill_scenario::state::model::{Node, Snapshot};
 use rumormill_scenario::values::toml_errors::nearest;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
@@ -30,7 +32,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -153,7 +154,7 @@ fn find_node<'a>(snapshot: &'a Snapshot, name: &str) -> Result<&'a Node, RpcErro
 
 /// Collects methods and their descriptions.
 struct Registry {
-    entries: BTreeMap<&'static str, RegisteredMethod>,
+    entries: SmallMap<&'static str, RegisteredMethod>,
     schemas: SchemaGenerator,
     methods: Vec<Value>,
 }
@@ -173,7 +174,7 @@ type MethodFuture = Pin<Box<dyn Future<Output = Result<Box<RawValue>, RpcError>>
 
 impl Registry {
     fn new(schemas: SchemaGenerator) -> Self {
-        Self { entries: BTreeMap::new(), schemas, methods: Vec::new() }
+        Self { entries: SmallMap::new(), schemas, methods: Vec::new() }
     }
 
     fn add<P, R, F>(&mut self, name: &'static str, access: Access, description: &str, method: fn(Call<P>) -> F)
@@ -254,7 +255,7 @@ impl Registry {
         // OpenRPC wants the required ones first. Arrays keep their order.
         let is_optional = |parameter: &Value| parameter["required"] != true;
         let structure = if parameters.is_sorted_by_key(is_optional) { "either" } else { "by-name" };
-        parameters.sort_by_key(is_optional);
+        parameters.shared_sort_by_key(is_optional);
         let mut method = json!({
             "name": name,
             "description": description,
@@ -323,7 +324,7 @@ fn named_error<P>(parameters: &Value, convert: fn(&Value) -> Result<P, serde_jso
 /// The methods of a server.
 pub struct Methods {
     server: Arc<Context>,
-    entries: BTreeMap<&'static str, RegisteredMethod>,
+    entries: SmallMap<&'static str, RegisteredMethod>,
 }
 
 impl Methods {
@@ -367,7 +368,7 @@ pub(crate) fn document() -> Value {
 }
 
 /// All methods, and the document that describes them.
-fn methods() -> (BTreeMap<&'static str, RegisteredMethod>, Value) {
+fn methods() -> (SmallMap<&'static str, RegisteredMethod>, Value) {
     let settings = SchemaSettings::draft07().with(|settings| settings.definitions_path = "/components/schemas".into());
     let mut registry = Registry::new(settings.into_generator());
     node::add(&mut registry);

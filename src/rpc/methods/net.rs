@@ -5,6 +5,7 @@ use super::{Call, NoParameters, Registry, RpcError};
 use crate::rpc::limits::ENTRIES;
 use rumormill_node::chain::{NodeId, decode_hex};
 use rumormill_node::proto::{BookEntry, Command, DialState, HostPeer, canonical};
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::wire::limits::MAX_DATA;
 use rumormill_scenario::state::model::{Ban, KindTraffic, KnownAddress, Peer, PeerTrouble, ReputationCause, ReputationTerm};
 use rumormill_scenario::values::format;
@@ -228,7 +229,7 @@ struct WhichAddresses {
 async fn addresses(call: Call<WhichAddresses>) -> Result<Vec<AddressInfo>, RpcError> {
     let mut entries = call.client()?.query(|state| state.address_book(system_time())).await?;
     entries.retain(|entry| call.parameters.all == Some(true) || entry.node.is_some() && entry.last_seen.is_some());
-    entries.sort_by_key(|entry| (entry.last_seen.unwrap_or(Duration::MAX), entry.address));
+    entries.shared_sort_by_key(|entry| (entry.last_seen.unwrap_or(Duration::MAX), entry.address));
     let node = call.node()?;
     let name = |start: &[u8]| {
         let has_start = |peer: &&Peer| peer.id.parse().is_ok_and(|id: NodeId| id.0.starts_with(start));

@@ -6,14 +6,14 @@
 use super::RpcError;
 use rumormill_node::chain::{AccountId, ChainId, Transfer};
 use rumormill_node::net::NodeClient;
+use rumormill_node::small_set::SmallSet;
 use rumormill_node::util::lock;
-use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 type Key = (ChainId, AccountId, u64);
 
 /// It has at most one entry for each running request. All nodes of the process share it, because they may relay to each other.
-static RESERVED: Mutex<BTreeSet<Key>> = Mutex::new(BTreeSet::new());
+static RESERVED: Mutex<SmallSet<Key>> = Mutex::new(SmallSet::new());
 
 /// Ends when it is dropped.
 pub(super) struct Reservation(Key);

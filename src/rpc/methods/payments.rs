@@ -6,12 +6,14 @@ use super::{Call, Registry, RpcError};
 use crate::rpc::limits::{ENTRIES, SHORT_ID_DIGITS};
 use rumormill_node::chain::{AccountId, Payment, PaymentStatus, Transaction, TxId};
 use rumormill_node::proto::State;
+use rumormill_node::shared_sort::SharedSort;
+use rumormill_node::small_set::SmallSet;
 use rumormill_scenario::state::describe_payment;
 use rumormill_scenario::state::model::Snapshot;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 pub(super) fn add(methods: &mut Registry) {
     methods.add_in_process("chain_payment", Read, PAYMENT, payment);
@@ -112,7 +114,7 @@ async fn payments(call: Call<AccountQuery>) -> Result<Vec<PaymentInfo>, RpcError
     };
     let (mut payments, tip) = call.any_client()?.query(list).await?;
     // Many waiting ones must not hide one that has failed.
-    payments.sort_by_key(|(_, payment, _)| {
+    payments.shared_sort_by_key(|(_, payment, _)| {
         (payment.status.is_waiting(), Reverse((payment.since, payment.transaction.transfer.nonce)))
     });
     let snapshot = call.server.run.snapshot();
@@ -149,7 +151,7 @@ async fn find(call: Call<ShortId>) -> Result<Matches, RpcError> {
     let (accounts, nodes, payments) = call.any_client()?.query(collect).await?;
     let matching = |ids: &mut dyn Iterator<Item = String>| {
         let ids = ids.filter(|id| id.starts_with(&digits) || id.trim_start_matches('0').starts_with(&digits));
-        ids.collect::<BTreeSet<_>>().into_iter().take(ENTRIES).collect()
+        ids.collect::<SmallSet<_>>().into_iter().take(ENTRIES).collect()
     };
     let accounts = accounts.iter().map(|(id, _)| id.to_string());
     Ok(Matches {

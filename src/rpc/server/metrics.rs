@@ -3,10 +3,10 @@
 //! Labels have a limited number of values: the nodes, the protocol's own kinds of messages, and reasons. Names that peers choose
 //! are counted together.
 
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::wire::MessageKind;
 use rumormill_scenario::measure::resident_memory;
 use rumormill_scenario::state::model::{Dials, Direction, MessageCount, Node, Severity, Snapshot, SyncStatus};
-use std::collections::BTreeMap;
 use std::fmt::Write;
 use strum::VariantArray;
 
@@ -174,11 +174,11 @@ fn add_discovery(text: &mut Text, snapshot: &Snapshot) {
 }
 
 /// The counts by kind, with those of custom protocols added up.
-fn message_kinds(messages: &[MessageCount]) -> BTreeMap<&str, MessageCount> {
-    let mut kinds: BTreeMap<&str, MessageCount> = BTreeMap::new();
+fn message_kinds(messages: &[MessageCount]) -> SmallMap<&str, MessageCount> {
+    let mut kinds: SmallMap<&str, MessageCount> = SmallMap::new();
     for message in messages {
         let is_known = MessageKind::ALL.iter().any(|kind| kind.name() == message.kind);
-        let total = kinds.entry(if is_known { &message.kind } else { CUSTOM }).or_default();
+        let total = kinds.get_or_default(if is_known { &message.kind } else { CUSTOM });
         total.count += message.count;
         total.bytes += message.bytes;
         total.sent += message.sent;

@@ -10,9 +10,9 @@ use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt, StreamExt};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::lock;
 use serde_json::json;
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -41,7 +41,7 @@ pub struct Session {
 struct Subscriptions {
     last: u64,
     /// By number. `None`: it starts when its number has been sent.
-    open: BTreeMap<u64, Option<AbortHandle>>,
+    open: SmallMap<u64, Option<AbortHandle>>,
 }
 
 impl Session {

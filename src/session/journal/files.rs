@@ -7,10 +7,10 @@
 //! then, or is wrong now.
 
 use rumormill_node::proto::Time;
+use rumormill_node::small_map::SmallMap;
 use rumormill_node::store::directory::replace_file;
 use rumormill_node::store::text_file::TextReader;
 use rumormill_scenario::state::{Happening, Incident};
-use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
@@ -29,13 +29,13 @@ pub(super) struct Files {
     directory: PathBuf,
     saved: Vec<Incident>,
     /// The time of each incident in the file, by its time in this run.
-    times: BTreeMap<Time, Time>,
+    times: SmallMap<Time, Time>,
     running: Option<File>,
 }
 
 impl Files {
     pub(super) fn new(directory: &Path) -> Self {
-        Self { directory: directory.to_owned(), saved: Vec::new(), times: BTreeMap::new(), running: None }
+        Self { directory: directory.to_owned(), saved: Vec::new(), times: SmallMap::new(), running: None }
     }
 
     /// The saved journal, and the crash with which it ends. All of its times are before `start`.

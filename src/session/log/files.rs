@@ -1,5 +1,6 @@
 //! The files of the log. `tracing-appender` rotates them; this adds what it does not report or repair.
 
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_node::store::directory::create_private;
 use std::error::Error;
 use std::fs;
@@ -86,7 +87,7 @@ pub(super) fn daily_files(directory: &Path) -> Vec<PathBuf> {
     };
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let mut names: Vec<_> = entries.filter_map(|entry| entry.file_name().into_string().ok()).filter(is_log).collect();
-    names.sort_unstable();
+    names.shared_sort();
     names.into_iter().map(|name| directory.join(name)).collect()
 }
 

@@ -4,6 +4,7 @@ use super::super::runs::{self, FinishedRun};
 use super::case::Case;
 use crate::error::CliError;
 use crate::program::Protocols;
+use rumormill_node::shared_sort::SharedSort;
 use rumormill_scenario::state::model::RunFailure;
 use rumormill_scenario::{Plan, Preset};
 use std::num::NonZeroUsize;
@@ -66,7 +67,7 @@ impl Search<'_> {
             let mut results = Vec::new();
             let work = |(position, preset)| (position, self.simulate(preset, duration));
             runs::for_each(batch.len(), batch.iter().enumerate(), self.cancelled, work, |result| results.extend(result))?;
-            results.sort_by_key(|(position, _)| *position);
+            results.shared_sort_by_key(|(position, _)| *position);
 
             for (position, run) in results {
                 let run = run?;
