@@ -156,15 +156,19 @@ impl<K: Ord, V> SmallMap<K, V> {
     }
 
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
-        let mut place = 0;
-        while let Some((key, value)) = self.keys.get(place).zip(self.values.get_mut(place)) {
-            if keep(key, value) {
-                place += 1;
-            } else {
-                self.keys.remove(place);
-                self.values.remove(place);
+        let mut kept = 0;
+        for place in 0..self.len() {
+            if !keep(&self.keys[place], &mut self.values[place]) {
+                continue;
             }
+            if kept < place {
+                self.keys.swap(kept, place);
+                self.values.swap(kept, place);
+            }
+            kept += 1;
         }
+        self.keys.truncate(kept);
+        self.values.truncate(kept);
     }
 }
 
@@ -278,6 +282,9 @@ mod tests {
                     None => prop_assert_eq!(map.remove(&key), expected.remove(&key)),
                 }
             }
+
+            map.retain(|_, value| *value % 3 != 0);
+            expected.retain(|_, value| *value % 3 != 0);
 
             let json = serde_json::to_string(&expected).unwrap();
             prop_assert_eq!(&serde_json::to_string(&map).unwrap(), &json);
