@@ -109,7 +109,7 @@ fn simplify_table(schema: &mut Map<String, Value>) {
     schema.extend(about.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))));
     match <[_; 1]>::try_from(variants) {
         Ok([only]) => schema.extend(only),
-        Err(variants) => drop(schema.insert("oneOf".to_owned(), json!(variants))),
+        Err(variants) => drop(schema.insert("oneOf".to_owned(), Value::from(variants))),
     }
 }
 

@@ -78,11 +78,16 @@ fn write_table(text: &mut String, path: &str, schema: &Value, table: &Map<String
 
 /// The schema of a key, in the variant that the table is.
 fn property<'s>(schema: &'s Value, table: &Map<String, Value>, key: &str) -> &'s Value {
+    let variants = Variant::all(schema);
+    if let [only] = variants.as_slice() {
+        return only.property(key).unwrap_or(&Value::Null);
+    }
+
     let is_variant =
         |variant: &Variant<'_>| variant.tag().is_none_or(|(tag, name)| table.get(tag).is_some_and(|value| value == name));
     let unknown =
         |variant: &Variant<'_>| table.iter().filter(|(key, value)| !value.is_null() && variant.property(key).is_none()).count();
-    let variants = Variant::all(schema).into_iter().filter(|variant| is_variant(variant) && variant.property(key).is_some());
+    let variants = variants.into_iter().filter(|variant| is_variant(variant) && variant.property(key).is_some());
     variants.min_by_key(unknown).and_then(|variant| variant.property(key)).unwrap_or(&Value::Null)
 }
 
