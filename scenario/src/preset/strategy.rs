@@ -165,8 +165,9 @@ mod tests {
         let mut change = f64::MAX;
         while change > 1e-7 {
             change = 0.0;
-            // The start has no value: each round between two of them is on its own.
-            for state in visits.keys().filter(|state| **state != START) {
+            // The start has no value: each round between two of them is on its own. Values flow from long branches to
+            // short ones, so this order needs few passes.
+            for state in visits.keys().rev().filter(|state| **state != START) {
                 let new = value(&values, *state, action(&table, state.0, state.1, state.2));
                 change = change.max((new - values.insert(*state, new).unwrap()).abs());
             }

@@ -94,10 +94,13 @@ impl Presenter {
     /// Skips ahead to the next note, unless the run waits at one.
     pub(super) fn hurry(&mut self) {
         while !self.app.waits_on_slide() {
+            let mut is_waiting = true;
             while !self.run.has_new_slide() {
                 // Asking again skips ahead, and goes on if a missed expectation has paused the run.
-                self.run.command(UserCommand::Slide(self.shown().slide + 1));
-                self.run.turn();
+                if is_waiting {
+                    self.run.command(UserCommand::Slide(self.shown().slide + 1));
+                }
+                is_waiting = !self.run.turn().is_zero();
             }
             self.refresh();
         }

@@ -24,9 +24,14 @@ fn watcher(names: &[&str], second: u64) -> Run {
 
 /// A second of a busy node: a block every four seconds, payments, a restless peer, and now and then a reorg and a ban.
 fn live(run: &mut Run, second: u64) {
+    live_with(run, second, 5);
+}
+
+/// The same with a number of payments, which cost most of the time.
+fn live_with(run: &mut Run, second: u64, payments: u64) {
     let (at, visitor) = (second * 1_000, 8 + (second / 10 % 2_000) as u32);
     run.traffic(at, 0, &[(1, second * 700)]);
-    for number in second * 5..second * 5 + 5 {
+    for number in second * payments..(second + 1) * payments {
         let transfer =
             Transfer { chain: ChainId(1), from: id(7).account(), to: id(0).account(), amount: 900, fee: 1, nonce: number };
         let (id, status, age) = (transaction(number), PaymentStatus::Pending, Duration::ZERO);
@@ -196,7 +201,7 @@ fn history_of_a_day_is_as_small_as_that_of_an_hour() {
     let mut node = node();
     let mut size_after = |seconds: std::ops::RangeInclusive<u64>| {
         let end = *seconds.end();
-        seconds.for_each(|second| live(&mut node, second));
+        seconds.for_each(|second| live_with(&mut node, second, 1));
         node.run_state.history(node.now(end * 1_000)).unwrap().get().len()
     };
     let (hours, day) = (size_after(1..=3 * 3_600), size_after(3 * 3_600 + 1..=86_400));
@@ -226,7 +231,7 @@ fn leaves(value: &Value, path: &str, visit: &mut dyn FnMut(&str, &Value)) {
 #[test]
 fn history_can_contain_anything() {
     let mut node = node();
-    (1..=12).for_each(|second| live(&mut node, second));
+    (1..=12).for_each(|second| live_with(&mut node, second, 1));
     let good = history(&mut node, 12);
     leaves(&good, "", &mut |path, leaf| {
         let odd: Vec<Value> =
@@ -235,7 +240,7 @@ fn history_can_contain_anything() {
             let (mut history, mut watcher) = (good.clone(), watcher(&["alice"], 12));
             *history.pointer_mut(path).unwrap() = value;
             attach(&mut watcher, 12, 0, history);
-            (13..=16).for_each(|second| live(&mut watcher, second));
+            (13..=16).for_each(|second| live_with(&mut watcher, second, 1));
             let shown = format!("{:?}", watcher.snapshot(16_000));
             assert!(!shown.contains("\\u{1b}"), "{path}");
         }
