@@ -191,7 +191,14 @@ fn modules_of_the_state_machine_have_an_order() {
 
 #[test]
 fn every_dependency_has_a_reason() {
-    for file in ["Cargo.toml", "node/Cargo.toml", "scenario/Cargo.toml", "ui/Cargo.toml"] {
+    for file in [
+        "Cargo.toml",
+        "node/Cargo.toml",
+        "node/tests/integration/Cargo.toml",
+        "scenario/Cargo.toml",
+        "tests/features/Cargo.toml",
+        "ui/Cargo.toml",
+    ] {
         assert_eq!(dependencies_without_reason(&fs::read_to_string(root().join(file)).unwrap()), [""; 0], "{file}");
     }
     let manifest =

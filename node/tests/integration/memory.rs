@@ -1,6 +1,6 @@
 //! Memory under steady load must stop growing, apart from blocks and validated headers.
 //!
-//! `cargo test --release -p rumormill-node --test integration memory -- --ignored --nocapture` simulates a day.
+//! `cargo test --release -p node-tests memory -- --ignored --nocapture` simulates a day.
 
 use allocation_counter::measure;
 use rumormill_node::chain::{Block, ChainSpec, KeyPair, Transaction, Transfer};

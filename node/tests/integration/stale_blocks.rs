@@ -2,7 +2,7 @@
 //!
 //! Of `n` equal miners, one finds a competing block while a block is on its way to it with a probability of
 //! 1 - exp(-(1 - 1/n) * delay / interval). The default test compares a few thousand blocks for each ratio of delay to interval.
-//! For longer runs: `cargo test --release -p rumormill-node --test integration stale_blocks -- --ignored --nocapture`.
+//! For longer runs: `cargo test --release -p node-tests stale_blocks -- --ignored --nocapture`.
 
 use rumormill_node::chain::{BlockId, ChainSpec, KeyPair};
 use rumormill_node::link::LinkConditions;
