@@ -1,7 +1,7 @@
 //! Stable sorts that share one copy of the algorithm.
 //!
 //! The standard library compiles its sort again for each type and each closure, about 15 kB every time. These methods sort
-//! positions instead, and compare through a `dyn` function. That takes two to three times as long, so hot paths keep `sort_unstable`.
+//! positions instead, and compare through a `dyn` function. That is slower and allocates, so hot paths keep `sort_unstable`.
 
 use std::cmp::Ordering;
 

@@ -1,4 +1,4 @@
-//! An ordered set for few items. It's to `BTreeSet` what [`SmallMap`](crate::small_map::SmallMap) is to `BTreeMap`.
+//! An ordered set for few items. Like [`SmallMap`](crate::small_map::SmallMap), it compiles to much less code than a B-tree.
 
 use crate::shared_sort::SharedSort;
 use std::ops::Deref;
