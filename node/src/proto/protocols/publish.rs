@@ -22,6 +22,7 @@ use crate::wire::limits::{MAX_DATA, MAX_IDS, MAX_TEXT};
 use bytes::Bytes;
 use rand::{Rng, RngExt};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -54,7 +55,7 @@ pub(super) struct PublishRelay {
     seen: RecentIds,
     /// The last messages, for neighbors that missed them.
     recent: RecentMap<Hash256, Message>,
-    missing: SmallMap<Hash256, Missing>,
+    missing: BTreeMap<Hash256, Missing>,
     /// When the last new message arrived.
     last_arrival: Time,
     /// Whether [`Timer::AnnouncePublished`] is set.
@@ -67,7 +68,7 @@ impl Default for PublishRelay {
             neighbors: SmallMap::new(),
             seen: RecentIds::default(),
             recent: RecentMap::new(PUBLICATIONS),
-            missing: SmallMap::new(),
+            missing: BTreeMap::new(),
             last_arrival: Time(0),
             announcing: false,
         }

@@ -17,7 +17,7 @@ use crate::small_map::SmallMap;
 use crate::small_set::SmallSet;
 use crate::wire::Message;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
 pub(super) struct Search {
@@ -49,7 +49,7 @@ impl Search {
     }
 
     fn drop_unneeded_headers(&mut self) {
-        let mut needed = SmallSet::new();
+        let mut needed = BTreeSet::new();
         for (target, _) in self.open() {
             for (id, _) in self.branch(target) {
                 // Branches share their older parts.

@@ -10,8 +10,8 @@ use crate::state::model::{
 };
 use crate::values::format;
 use rumormill_node::shared_sort::SharedSort;
-use rumormill_node::small_map::SmallMap;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 mod agreement;
@@ -337,10 +337,10 @@ fn unstored(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
 
 /// Reports each banned peer once, regardless of the number of nodes that banned it.
 fn bans(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    let mut bans: SmallMap<&str, Vec<(&Node, &Ban)>> = SmallMap::new();
+    let mut bans: BTreeMap<&str, Vec<(&Node, &Ban)>> = BTreeMap::new();
     for node in &snapshot.nodes {
         for ban in node.bans.iter().filter(|ban| ban.until > snapshot.clock.elapsed) {
-            bans.get_or_default(&ban.id).push((node, ban));
+            bans.entry(&ban.id).or_default().push((node, ban));
         }
     }
     for (id, banned_by) in bans {
@@ -365,12 +365,12 @@ fn recent_penalties(snapshot: &Snapshot, peer: &Peer) -> impl Iterator<Item = Pe
 
 /// Reports each peer with falling reputation once, regardless of the number of nodes that penalized it.
 fn reputation(snapshot: &Snapshot, problems: &mut Vec<Problem>) {
-    let mut penalized: SmallMap<&str, Vec<(&Node, &Peer, f64)>> = SmallMap::new();
+    let mut penalized: BTreeMap<&str, Vec<(&Node, &Peer, f64)>> = BTreeMap::new();
     for node in &snapshot.nodes {
         for peer in &node.peers {
             let loss: f64 = recent_penalties(snapshot, peer).map(|penalties| penalties.loss).sum();
             if loss >= REPUTATION_LOSS {
-                penalized.get_or_default(&peer.id).push((node, peer, loss));
+                penalized.entry(&peer.id).or_default().push((node, peer, loss));
             }
         }
     }

@@ -13,7 +13,6 @@ use crate::state::topics::context::Context;
 use crate::state::topics::names::Names;
 use crate::values::format::plural;
 use rumormill_node::proto::{DisconnectReason, Event, MessageCause, MessageContent, MessageStep};
-use rumormill_node::small_map::SmallMap;
 use rumormill_node::util::sanitize;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -72,7 +71,7 @@ pub(crate) struct SequenceFold {
     reports: VecDeque<Arc<SequenceRow>>,
     earlier: Arc<BTreeMap<String, NodeValues>>,
     earlier_faults: VecDeque<Arc<SequenceRow>>,
-    activities: SmallMap<String, Activity>,
+    activities: BTreeMap<String, Activity>,
     routes: BTreeMap<Route, Traffic>,
     /// The last values of the nodes that are down.
     stopped: BTreeMap<String, NodeValues>,
@@ -144,7 +143,7 @@ impl SequenceFold {
 
     /// A node has changed, which is the effect of the message that it has just received, if there is one.
     fn note_change(&mut self, at: Duration, node: &str) {
-        let activity = self.activities.get_or_default(node.to_owned());
+        let activity = self.activities.entry(node.to_owned()).or_default();
         activity.changed_before = self.next_number;
         if activity.received_at != at {
             return;
@@ -290,7 +289,7 @@ impl SequenceFold {
     }
 
     fn note_received(&mut self, at: Duration, node: String, places: Vec<Place>) {
-        let activity = self.activities.get_or_default(node);
+        let activity = self.activities.entry(node).or_default();
         activity.received_at = at;
         activity.received = places;
     }
