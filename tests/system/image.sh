@@ -7,7 +7,7 @@ if [ -z "${IS_ISOLATED:-}" ]; then
     need buildah buildah
     need ip iproute2
     need curl curl
-    [ -x "$root/dist/image/rumormill-$(uname -m)" ] || (cd "$root" && scripts/dist "$(uname -m)" >/dev/null)
+    [ -x "$root/dist/image/rumormill-native" ] || (cd "$root" && scripts/dist "$(uname -m)" >/dev/null)
     unshare --net true || skip "network namespaces cannot be made here"
     IS_ISOLATED=1 unshare --net "${BASH_SOURCE[0]}"
     exit
@@ -19,7 +19,7 @@ ip address add $outside/32 dev lo
 export BUILDAH_ISOLATION=chroot
 storage=(--storage-driver vfs --root "$work/storage" --runroot "$work/run")
 
-build() { buildah "${storage[@]}" build --quiet --network none "$@" "$root" >/dev/null || fail "the image does not build with $*"; }
+build() { buildah "${storage[@]}" build --quiet --network none "$@" "$root/dist" >/dev/null || fail "the image does not build with $*"; }
 
 # Checks an image's label, and that it has the binary for it.
 check_architecture() {
