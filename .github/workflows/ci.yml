@@ -35,7 +35,7 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --no-self-update
-      # Ubuntu's AppArmor restricts them, but Chromium's sandbox and .ci/like-macos need them.
+      # Ubuntu's AppArmor restricts them, but Chromium's sandbox, .ci/like-macos and tests/system/readme.sh need them.
       - name: Allow unprivileged user namespaces
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run | tee "$RUNNER_TEMP/checks.log"
