@@ -9,10 +9,11 @@
 //! | `json` | their data, unchanged |
 //! | `bridge` | the protocol of one node, which calls the program |
 //! | `shared`, `warnings` | what the nodes of a run share; failures and warnings |
-//! | `process` | the child process, its standard error, and its deadlines |
+//! | `process`, `input` | the child process, its standard error and its deadlines; its standard input |
 //! | `limits` | what a program may do |
 
 mod bridge;
+mod input;
 mod json;
 pub(crate) mod limits;
 mod lines;
@@ -29,6 +30,7 @@ use crate::shutdown::{Reason, Shutdown};
 use bridge::Bridge;
 use rumormill_node::proto::{Event, ProtocolFactories};
 use rumormill_node::util::FixedHasher;
+use rumormill_scenario::values::shell;
 use rumormill_scenario::{NodeFactory, Preset, SimulationBackend, What};
 use shared::{Cluster, Shared, State};
 use std::hash::{Hash, Hasher};
@@ -147,7 +149,7 @@ impl Protocols {
             Some(name) if self.is_empty() => Err(CliError::Usage(format!(
                 "PRESET: {} needs the protocol {name:?}. Name its program, as in --protocol {}",
                 preset.name,
-                shell_words::quote(&format!("python3 {name}.py"))
+                shell::quote(&format!("python3 {name}.py"))
             ))),
             _ => Ok(()),
         }
@@ -238,7 +240,7 @@ impl Protocols {
 
     /// The arguments that name the programs, for a shell. Each follows a space.
     pub(crate) fn arguments(&self) -> String {
-        self.programs.iter().map(|program| format!(" --protocol {}", shell_words::quote(&program.command))).collect()
+        self.programs.iter().map(|program| format!(" --protocol {}", shell::quote(&program.command))).collect()
     }
 
     /// Identifies the programs, with the contents of the files that their commands name; `None` without programs.

@@ -3,11 +3,12 @@
 //! The node's own thread writes and reads, which is the fastest way. A watchdog ends a program that takes too long, and so ends the read.
 //! Standard error goes to a file: unlike a pipe, that never blocks the program, and is complete when the program says that it is done.
 
+use super::input::Input;
 use super::limits::{ANSWER, EXIT, FIRST_ANSWER, MAX_LINE, MAX_STDERR};
 use rumormill_node::util::lock;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
-use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
+use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::{Duration, Instant};
@@ -25,7 +26,7 @@ pub(crate) fn end_all() {
 
 pub(super) struct Process {
     /// `None` once it is closed.
-    input: Option<ChildStdin>,
+    input: Option<Input>,
     output: BufReader<ChildStdout>,
     stderr: File,
     /// Bytes of that file that were read.
@@ -37,9 +38,6 @@ pub(super) struct Process {
     status: Option<ExitStatus>,
     /// Whether it has ended before this process could end it.
     has_ended_by_itself: bool,
-    has_finished_an_event: bool,
-    /// Whether an event couldn't be written, because it had closed its input.
-    is_deaf: bool,
 }
 
 /// What the watchdog shares with the node.
@@ -90,17 +88,6 @@ fn has_exited(child: &mut Child) -> bool {
     !matches!(child.try_wait(), Ok(None))
 }
 
-/// Only Linux tells the writer of a pipe.
-#[cfg(target_os = "linux")]
-fn has_unread_bytes(input: &ChildStdin) -> bool {
-    rustix::io::ioctl_fionread(input).is_ok_and(|bytes| bytes > 0)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn has_unread_bytes(_: &ChildStdin) -> bool {
-    false
-}
-
 fn watch(watched: &Weak<Watched>, stderr: &File) {
     while let Some(watched) = watched.upgrade() {
         let left = watched.ticks_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
@@ -126,13 +113,10 @@ impl Process {
         // Its name is removed when this function returns.
         let file = tempfile::Builder::new().append(true).tempfile().map_err(no_file)?;
         let (stderr, observed) = (file.reopen().map_err(no_file)?, file.reopen().map_err(no_file)?);
+        let (input, stdin) = Input::new().map_err(|error| format!("cannot create a pipe: {error}"))?;
 
         let mut command = Command::new(&words[0]);
-        command
-            .args(&words[1..])
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(file.as_file().try_clone().map_err(no_file)?);
+        command.args(&words[1..]).stdin(stdin).stdout(Stdio::piped()).stderr(file.as_file().try_clone().map_err(no_file)?);
         // Otherwise, Python iterates over a set of strings in another order in each run.
         command.env("PYTHONHASHSEED", "0");
         // Otherwise, it prints in the encoding of the system, which on Windows lacks most characters.
@@ -151,7 +135,7 @@ impl Process {
             )
         })?;
 
-        let (input, output) = (child.stdin.take(), child.stdout.take().ok_or("it has no standard output")?);
+        let output = child.stdout.take().ok_or("it has no standard output")?;
         let watched =
             Arc::new(Watched { child: Mutex::new(Some(child)), ticks_left: AtomicU32::new(0), verdict: OnceLock::new() });
         let weak = Arc::downgrade(&watched);
@@ -163,7 +147,7 @@ impl Process {
         }
         let limit = (!is_debugged).then_some(FIRST_ANSWER);
         Ok(Self {
-            input,
+            input: Some(input),
             output: BufReader::new(output),
             stderr,
             stderr_read: 0,
@@ -171,8 +155,6 @@ impl Process {
             watched,
             status: None,
             has_ended_by_itself: false,
-            has_finished_an_event: false,
-            is_deaf: false,
         })
     }
 
@@ -182,9 +164,11 @@ impl Process {
 
     /// Returns what the program has written to standard error during the event.
     pub(super) fn finish_event(&mut self) -> Result<String, String> {
+        if let Some(input) = &mut self.input {
+            input.note_answer();
+        }
         self.watched.allow(Duration::ZERO);
         self.limit = self.limit.and(Some(ANSWER));
-        self.has_finished_an_event = true;
         let mut new = Vec::new();
         let unreadable = |error: io::Error| format!("cannot read its standard error: {error}");
         let count = (&self.stderr).take(MAX_STDERR + 1).read_to_end(&mut new).map_err(unreadable)? as u64;
@@ -203,9 +187,8 @@ impl Process {
     pub(super) fn write(&mut self, value: &impl serde::Serialize) -> Result<(), String> {
         let mut line = serde_json::to_vec(value).map_err(|error| error.to_string())?;
         line.push(b'\n');
-        // If the program has ended, its last output says more than this failure, and the next read returns it.
-        self.is_deaf |= self.input.as_mut().is_some_and(|input| input.write_all(&line).is_err());
-        Ok(())
+        let Some(input) = &mut self.input else { return Ok(()) };
+        input.write(line).map_err(|error| format!("cannot write to it: {error}"))
     }
 
     pub(super) fn read_line(&mut self) -> Result<Vec<u8>, String> {
@@ -243,9 +226,9 @@ impl Process {
     }
 
     /// Whether it has ended without reading its first event, as an interpreter does that can't find or parse its script.
-    pub(super) fn has_never_started(&self) -> bool {
+    pub(super) fn has_never_started(&mut self) -> bool {
         let has_ended = self.status.is_some() || self.watched.verdict.get().is_some();
-        has_ended && !self.has_finished_an_event && (self.is_deaf || self.input.as_ref().is_some_and(has_unread_bytes))
+        has_ended && self.input.take().is_some_and(Input::close_unread)
     }
 
     /// Whether a signal from outside has ended it, as a scheduler or a lack of memory sends one. A crash has other signals.

@@ -37,6 +37,8 @@ trace() { grep -o 'trace [0-9a-f]*'; }
 windows=$(rumormill cluster partition-heal --engine simulation --headless | trace)
 linux=$("$(program)" cluster partition-heal --engine simulation --headless | trace)
 [ -n "$windows" ] && [ "$windows" = "$linux" ] || fail "the simulation differs: $windows, $linux"
+rumormill cluster hello --engine simulation --headless --protocol "cmd /c exit 1" >"$work/protocol" 2>&1 && fail "a run passes without its protocol"
+until_ok grep "couldn't start" "$work/protocol"
 echo "presets and the simulation work"
 
 run_processes() {

@@ -12,7 +12,9 @@ pub(crate) mod parse;
 mod path;
 mod peer_address;
 mod selection;
+pub mod shell;
 mod speed;
+mod system_files;
 pub mod toml_errors;
 pub(crate) mod units;
 
@@ -26,3 +28,4 @@ pub(crate) use selection::NameTable;
 pub(crate) use selection::connects;
 pub use selection::{Selection, parse_node_range};
 pub use speed::Speed;
+pub use system_files::is_system_file;

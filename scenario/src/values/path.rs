@@ -19,7 +19,8 @@ fn resolve(base: &Path, path: &Path, home: Option<&Path>) -> (PathBuf, Option<St
 
     let expanded = home.join(rest);
     let was_moved = expanded.exists() && !literal.exists();
-    let is_in_use = std::fs::read_dir(base.join("~")).is_ok_and(|mut entries| entries.next().is_some());
+    let mut entries = std::fs::read_dir(base.join("~")).into_iter().flatten().flatten();
+    let is_in_use = entries.any(|entry| !super::is_system_file(&entry.file_name()));
     if was_moved || !is_in_use {
         return (expanded, None);
     }
@@ -63,6 +64,8 @@ mod tests {
         assert!(warning.unwrap().ends_with(&format!("move it to {}", new.display())));
 
         std::fs::rename(old, &new).unwrap();
+        // The Finder leaves this in a folder that it has shown.
+        std::fs::write(base.path().join("~/.DS_Store"), "").unwrap();
         assert_eq!(resolve(base.path(), Path::new("~/chain"), Some(home.path())), (new, None));
         assert_eq!(resolve(base.path(), Path::new("~/other"), Some(home.path())), (home.path().join("other"), None));
     }

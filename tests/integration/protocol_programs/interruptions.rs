@@ -70,7 +70,6 @@ fn killed_seed_is_an_error_and_not_a_failure() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn program_that_cannot_start_leaves_no_results() {
     let folder = Folder::new("", "");
     let (code, _, errors) = folder.run("sweep test.toml --protocol 'sh later.sh' --seeds 1..3");

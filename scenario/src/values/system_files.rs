@@ -1,0 +1,29 @@
+//! Recognizes the files that systems and file managers put into directories by themselves.
+
+use std::ffi::OsStr;
+
+const NAMES: [&str; 14] = [
+    // macOS, in any folder and at the top of a volume.
+    ".DS_Store",
+    ".localized",
+    "Icon\r",
+    ".DocumentRevisions-V100",
+    ".fseventsd",
+    ".Spotlight-V100",
+    ".TemporaryItems",
+    ".Trashes",
+    // Windows.
+    "desktop.ini",
+    "Thumbs.db",
+    "$RECYCLE.BIN",
+    "System Volume Information",
+    // Linux.
+    ".directory",
+    "lost+found",
+];
+
+/// Whether a file with this name is the system's, so that a directory with nothing else counts as empty.
+pub fn is_system_file(name: &OsStr) -> bool {
+    // Where a volume has no place for the attributes of a file, macOS keeps them in `._` and its name.
+    name.as_encoded_bytes().starts_with(b"._") || NAMES.iter().any(|known| name.eq_ignore_ascii_case(known))
+}
