@@ -13,6 +13,7 @@ mod error;
 pub mod export;
 mod live_run;
 mod output;
+mod own_path;
 #[cfg(feature = "rpc")]
 mod page;
 mod program;

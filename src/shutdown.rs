@@ -124,7 +124,7 @@ mod tests {
     /// Runs the test below in its own process, because the hook is global and other tests panic on purpose.
     #[test]
     fn uncaught_panic_ends_the_run() {
-        let program = std::env::current_exe().unwrap();
+        let program = std::env::args_os().next().unwrap();
         let arguments = ["shutdown::tests::hook_in_own_process", "--exact", "--ignored", "--nocapture"];
         let output = std::process::Command::new(program).args(arguments).output().unwrap();
         let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));

@@ -38,9 +38,9 @@ pub use crate::error::CliError;
 
 use crate::config::paths;
 use crate::output::{check_stdout, has_lost_output, write_stderr};
-use crate::session::open_files;
 use crate::shutdown::{self, Shutdown};
 use clap::{CommandFactory, FromArgMatches, Parser};
+use rumormill_node::net::open_files;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::CHILD_COMMAND;
 use std::io::{self, Write};
@@ -48,11 +48,13 @@ use std::process::ExitCode;
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill cluster                      eight nodes in a ring
-  rumormill node 8080                    one node
-  rumormill node 8081 127.0.0.1:8080     a second node, which dials the first
-  rumormill replay run.jsonl             a recorded run
-  rumormill preset list                  the built-in clusters
+  Run eight nodes in a ring:
+    rumormill cluster
+  Run one node, and a second one that dials it:
+    rumormill node 8080
+    rumormill node 8081 127.0.0.1:8080
+  List the built-in clusters:
+    rumormill preset list
 
 Exit codes:
   0    success

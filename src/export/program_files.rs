@@ -1,6 +1,7 @@
 //! The files of protocol programs that a Job takes along: those that the commands name, and the Python modules that these import.
 
 use super::{ExportError, PYTHON_IMAGE};
+use rumormill_scenario::values::is_system_file;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
@@ -86,6 +87,9 @@ fn module_files(module: &Path) -> Vec<PathBuf> {
     let mut folders = vec![module.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+            if is_system_file(&entry.file_name()) {
+                continue;
+            }
             // This doesn't follow links, which could form a circle.
             if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 folders.push(entry.path());
@@ -111,5 +115,14 @@ mod tests {
     fn files_must_be_within_the_current_directory() {
         assert_eq!(relative_name(Path::new("./lib/a.py")).unwrap(), "lib/a.py");
         assert!(["../a.py", "/usr/bin/python3"].iter().all(|path| relative_name(Path::new(path)).is_err()));
+    }
+
+    #[test]
+    fn attributes_that_macos_keeps_beside_a_file_are_no_module() {
+        let package = tempfile::tempdir().unwrap();
+        for name in ["log.py", "._log.py"] {
+            fs::write(package.path().join(name), "").unwrap();
+        }
+        assert_eq!(module_files(package.path()), [package.path().join("log.py")]);
     }
 }

@@ -115,7 +115,12 @@ impl Place {
             Ok(_) => path.canonicalize().ok().map(Self::Path),
             Err(_) => {
                 let path = std::path::absolute(path).ok()?;
-                Some(Self::Path(path.parent()?.canonicalize().ok()?.join(path.file_name()?)))
+                let mut name = path.file_name()?.to_owned();
+                // Their usual file systems ignore case.
+                if cfg!(any(target_os = "macos", windows)) {
+                    name.make_ascii_lowercase();
+                }
+                Some(Self::Path(path.parent()?.canonicalize().ok()?.join(name)))
             }
         }
     }

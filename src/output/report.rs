@@ -60,8 +60,8 @@ impl ReportArguments {
         Ok(())
     }
 
-    /// Whether a report with charts is written.
-    pub(crate) fn has_charts(&self) -> bool {
+    /// Whether a report is written, which needs charts and the peak memory.
+    pub(crate) fn has_report(&self) -> bool {
         self.report.is_some()
     }
 

@@ -6,6 +6,7 @@
 mod files;
 
 use crate::error::CliError;
+use crate::own_path::own_path;
 use crate::rpc::limits::ACCEPT_RETRY;
 use http::header::{CONTENT_SECURITY_POLICY, HOST, HeaderValue};
 use http::{Request, StatusCode};
@@ -15,6 +16,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use qrcode::render::unicode::Dense1x2;
 use qrcode::{EcLevel, QrCode};
+use rumormill_node::net::bind_tcp;
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
@@ -49,7 +51,7 @@ impl Site {
     pub(crate) fn find(given: Option<PathBuf>) -> Result<Self, CliError> {
         let of_program = || {
             // On some systems, this is the path of a link to it, such as `pipx` makes.
-            let program = std::env::current_exe().ok()?;
+            let program = own_path().ok()?;
             let directory = program.canonicalize().unwrap_or(program).parent()?.to_owned();
             // A wheel installs the program in `bin`, and the page in `share`.
             let shared = directory.with_file_name("share").join("rumormill/web");
@@ -84,14 +86,11 @@ fn without_port(address: &str) -> &str {
 }
 
 /// Serves the page to the members of a class, whose node listens on this port. Returns the port of the page, or why there is none.
-pub(crate) async fn serve_class(node: u16, directory: Option<PathBuf>, origins: &[String]) -> Result<u16, CliError> {
+pub(crate) fn serve_class(node: u16, directory: Option<PathBuf>, origins: &[String]) -> Result<u16, CliError> {
     let site = Site { node: Some(node), origins: origins.into(), ..Site::find(directory)? };
-    let bind = |port| TcpListener::bind((Ipv4Addr::UNSPECIFIED, port));
+    let bind = |port| bind_tcp((Ipv4Addr::UNSPECIFIED, port).into()).and_then(TcpListener::from_std);
     let failed = |error| CliError::Runtime(format!("cannot serve the page for browsers: {error}"));
-    let listener = match bind(node.saturating_add(PAGE_PORT)).await {
-        Ok(listener) => listener,
-        Err(_) => bind(0).await.map_err(failed)?,
-    };
+    let listener = bind(node.saturating_add(PAGE_PORT)).or_else(|_| bind(0)).map_err(failed)?;
     let port = listener.local_addr().map_err(failed)?.port();
     tokio::spawn(serve(listener, site));
     Ok(port)

@@ -3,23 +3,23 @@
 use super::cluster_directory::{ClusterDirectory, for_later_runs};
 use super::display::DisplayArguments;
 use super::invitation::Invitation;
-use super::open_files;
 use super::rpc::{ClusterServer, start_for_cluster};
 use super::{Outputs, RunClock, Session, signals, start_runtime, thread_count};
 use crate::error::CliError;
 use crate::output::report::{self, ReportArguments};
 use crate::output::write_stderr;
+use crate::own_path::own_path;
 use crate::program::Protocols;
 use crate::rpc;
 use crate::shutdown::{Reason, Shutdown};
-use rumormill_node::net::Workers;
+use rumormill_node::net::{Workers, open_files};
 use rumormill_node::proto::Config;
 use rumormill_node::proto::Time;
 use rumormill_node::store::StoreError;
 use rumormill_scenario::preset::{EngineKind, TimelineEntry};
 use rumormill_scenario::report::Report;
 use rumormill_scenario::state::model::{LogLevel, UserCommand, Verdict};
-use rumormill_scenario::state::{RunEvent, RunInfo};
+use rumormill_scenario::state::{Format, RunEvent, RunInfo};
 use rumormill_scenario::values::format_duration;
 use rumormill_scenario::{
     Backend, Outcome, Plan, Preset, Readers, RunDirectory, RunListener, RunSettings, SavedNetwork, ScenarioRunner, SocketBackend,
@@ -87,7 +87,7 @@ impl Cluster<'_> {
         let readers = Readers {
             observers: session.reads_traffic() || self.display.line_level() > LogLevel::Info,
             lines: format.is_some(),
-            charts: self.reports.has_charts(),
+            charts: self.reports.has_report(),
         };
         let settings = self.run_settings(preset, &plan, format.is_some(), readers);
 
@@ -184,7 +184,7 @@ impl Cluster<'_> {
         let stored = self.directory.as_ref().map(|directory| (directory.path.clone(), directory.description().start_ms));
         if self.processes {
             let failed = |error| CliError::Runtime(format!("--processes: cannot find the path of this program: {error}"));
-            let program = std::env::current_exe().map_err(failed)?;
+            let program = own_path().map_err(failed)?;
             return Ok(match stored {
                 Some((path, start_ms)) => SocketBackend::processes_at(path, start_ms, preset, program),
                 None => SocketBackend::processes(preset, program, temporary_directory()?),
@@ -222,6 +222,7 @@ impl Cluster<'_> {
             readers,
             pauses: !headless,
             story_sets_speed: !headless && self.speed.is_none(),
+            reports_memory: self.reports.has_report() || self.display.format() == Some(Format::Json),
             is_inspectable: !headless || self.rpc.is_some(),
             allows_play: !headless && self.duration.is_none() && !self.reports.has_junit(),
         }

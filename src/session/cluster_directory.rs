@@ -10,6 +10,7 @@ use rumormill_node::store::limits::LOCK_FILE;
 use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::lock;
 use rumormill_scenario::limits::MAX_FILE;
+use rumormill_scenario::values::is_system_file;
 use rumormill_scenario::{Preset, SavedNetwork};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -128,11 +129,11 @@ impl ClusterDirectory {
     }
 }
 
-/// Accepts only what an interrupted [`create`] leaves behind.
+/// Accepts only what the system or an interrupted [`create`] leaves behind.
 fn check_is_empty(path: &Path) -> Result<(), CliError> {
     let own = [LOCK_FILE.to_owned(), NETWORK_FILE.to_owned(), format!("{NETWORK_FILE}.new"), format!("{FILE}.new")];
     let names = std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.file_name());
-    match names.filter(|name| !own.iter().any(|own| name == own.as_str())).min() {
+    match names.filter(|name| !is_system_file(name) && !own.iter().any(|own| name == own.as_str())).min() {
         None => Ok(()),
         Some(name) => Err(CliError::Usage(format!(
             "--data-dir {}: it isn't the directory of a cluster, and has other files, such as {name:?}. Choose a new or empty directory",

@@ -13,6 +13,7 @@ use rumormill_node::store::text_file::read_text;
 use rumormill_node::util::lock;
 use rumormill_node::wire::ErrorCode;
 use rumormill_scenario::limits::MAX_FILE;
+use rumormill_scenario::values::shell;
 use rumormill_scenario::{NodeFactory, Preset, RunDirectory, system_time};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -55,7 +56,7 @@ impl Invitation {
         let directory = RunDirectory::create(&std::env::temp_dir()).ok()?;
         directory.remove_abandoned();
         let argument = match data_directory {
-            Some(path) => shell_words::quote(&path.to_string_lossy()).into_owned(),
+            Some(path) => shell::quote(&path.to_string_lossy()).into_owned(),
             None => std::process::id().to_string(),
         };
         Some(Self {
@@ -127,9 +128,10 @@ fn of_process(process: u32) -> Result<Cluster, CliError> {
 /// The cluster need not run at the moment, because it returns to its ports.
 fn in_directory(path: &Path) -> Result<Cluster, CliError> {
     let missing = || {
-        let path = path.display();
+        let path = path.to_string_lossy();
         CliError::Usage(format!(
-            "--cluster {path}: no cluster has run in this directory. Start one with `rumormill cluster --data-dir {path}`"
+            "--cluster {path}: no cluster has run in this directory. Start one with `rumormill cluster --data-dir {}`",
+            shell::quote(&path)
         ))
     };
     let description = Description::read(path)?.ok_or_else(missing)?;

@@ -11,7 +11,6 @@ mod journal;
 pub(crate) mod lesson;
 pub mod log;
 pub(crate) mod node;
-pub(crate) mod open_files;
 pub(crate) mod replay;
 #[cfg_attr(not(feature = "rpc"), allow(dead_code, reason = "for `watch` and `status`"))]
 pub(crate) mod roster;

@@ -5,11 +5,12 @@ use crate::error::CliError;
 use crate::output::write_stderr;
 use crate::rpc::{self, Endpoint, ListenAddress, NodeIdentity, PORT_OFFSET, RpcDirectory, RpcServer};
 use rumormill_node::Node;
+use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::{Command, Time};
 use rumormill_scenario::state::RunEvent;
 use rumormill_scenario::state::model::LogLevel;
 use std::io::ErrorKind;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 
 /// Starts the server of a single node. If that is impossible, as in a build without it, the node reports that and runs without it.
@@ -96,7 +97,7 @@ pub(crate) fn start_for_cluster(
 /// it is there only by default. Otherwise the node listens on any free port, for the returned reason.
 pub(crate) async fn free_address(wanted: SocketAddr) -> (SocketAddr, Option<String>) {
     let port = wanted.port();
-    let is_in_use = || TcpListener::bind(wanted).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
+    let is_in_use = || bind_tcp(wanted).is_err_and(|error| error.kind() == ErrorKind::AddrInUse);
     if port == 0 || !is_in_use() {
         return (wanted, None);
     }

@@ -50,7 +50,8 @@ pub(super) fn simulate_for(
     cancelled: &AtomicBool,
 ) -> FinishedRun {
     let plan = Plan::new(preset);
-    let settings = RunSettings { duration: duration.or(Some(plan.default_duration())), ..RunSettings::default() };
+    let duration = duration.or(Some(plan.default_duration()));
+    let settings = RunSettings { duration, reports_memory: false, ..RunSettings::default() };
     let protocols = protocols.for_one_of_many();
     let mut backend = protocols.simulation(preset);
     // Others run at the same time.

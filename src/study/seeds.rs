@@ -74,7 +74,7 @@ fn run_seed(
 
     let mut plan = Plan::new(preset);
     own.reports.prepare(&mut plan, !protocols.is_empty());
-    let readers = Readers { charts: own.reports.has_charts(), ..Readers::default() };
+    let readers = Readers { charts: own.reports.has_report(), ..Readers::default() };
     let settings = own.run_settings(preset, &plan, true, readers);
     let mut backend = own.create_backend(preset)?;
 

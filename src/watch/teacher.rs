@@ -104,7 +104,7 @@ impl Teacher {
         let members = Members::default();
         let collector = Collector::new(aggregator.clone(), members.clone(), watch.name.to_owned());
         let node = start_node(port, watch.origins, events, collector).await?;
-        invite(watch, node.address().map_or(port, |address| address.port()), session).await?;
+        invite(watch, node.address().map_or(port, |address| address.port()), session)?;
         outputs.control(RunEvent::Ranking { places: Vec::new() });
 
         let remote = RemoteNodes::new(watch.nodes.to_vec(), watch.token.clone(), aggregator);
@@ -166,7 +166,7 @@ fn aggregate(events: EventSink, outputs: Arc<Outputs>, report: Option<Arc<ClassR
 }
 
 /// Serves the page, and tells people how to join.
-async fn invite(watch: &Watch<'_>, port: u16, session: &mut Session) -> Result<(), CliError> {
+fn invite(watch: &Watch<'_>, port: u16, session: &mut Session) -> Result<(), CliError> {
     let address = own_address();
     let joined = address.map_or_else(|| format!("HOST:{port}"), |address| SocketAddr::new(address, port).to_string());
     // After the name of the program, the header shows the whole command all the time.
@@ -174,7 +174,7 @@ async fn invite(watch: &Watch<'_>, port: u16, session: &mut Session) -> Result<(
     let hint = if address.is_some() { "" } else { ", with the address of this machine as HOST" };
     let mut text = format!("To join, run: rumormill {}{hint}", session.info.title);
 
-    match page::serve_class(port, watch.page.map(Path::to_owned), watch.origins).await {
+    match page::serve_class(port, watch.page.map(Path::to_owned), watch.origins) {
         Ok(page) => {
             let host = address.map_or_else(|| "HOST".to_owned(), |address| address.to_string());
             let link = format!("http://{host}:{page}/#join={port}");

@@ -227,7 +227,7 @@ fn limit_on_open_files_is_raised_or_explained() {
     start("-n 300").stderr(contains("1008 connections").and(contains("allows 300")).and(contains("ulimit -n 1392")));
 }
 
-#[cfg(not(feature = "upnp"))]
+#[cfg(all(unix, not(feature = "upnp")))]
 #[test]
 fn upnp_without_its_cargo_feature_is_a_warning() {
     let mut node = TestNodes::new();

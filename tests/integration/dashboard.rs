@@ -4,13 +4,13 @@
 
 use crate::common::background::result_when;
 use crate::common::terminal::{PROGRAM, Terminal};
-use crate::common::{TIMEOUT, TestNodes};
+use crate::common::{EXIT_TIMEOUT, TIMEOUT, TestNodes};
 use portable_pty::CommandBuilder;
 use rumormill_node::chain::NodeId;
 use rustix::fs::{Mode, OFlags};
-use rustix::process::Signal;
+use rustix::process::{Pid, Signal, kill_process};
 use rustix::termios::{Action, tcflow};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Time from the start to the first block on the screen: the promised 5 s, doubled for a busy test machine.
 const FIRST_BLOCK: Duration = Duration::from_secs(10);
@@ -165,13 +165,29 @@ fn signals_restore_the_terminal() {
 
 #[test]
 fn signal_ends_a_node_whose_terminal_takes_no_output() {
-    let mut terminal = Terminal::run(&["node", "0", "--ephemeral", "--no-rpc"]);
+    // The node runs under a shell, as it does for users. On macOS, the leader of a session can't exit while its output is stopped.
+    let folder = tempfile::tempdir().unwrap();
+    let mut shell = CommandBuilder::new("sh");
+    let node = format!("sh -c 'echo $$ >id; exec {PROGRAM} node 0 --ephemeral --no-rpc'");
+    shell.args(["-c", &format!("{node}; echo $? >status")]);
+    shell.cwd(folder.path());
+    shell.env("XDG_CONFIG_HOME", folder.path());
+    let mut terminal = Terminal::start(shell);
     terminal.wait(TIMEOUT, "the dashboard", |screen| screen.contains("Peers"));
+    let number = |file| std::fs::read_to_string(folder.path().join(file)).ok()?.trim().parse::<i32>().ok();
+
     let path = terminal.pty.as_ref().unwrap().master.tty_name().unwrap();
     let device = rustix::fs::open(path, OFlags::WRONLY | OFlags::NOCTTY, Mode::empty()).unwrap();
     tcflow(&device, Action::OOff).unwrap();
-    terminal.signal(Signal::TERM);
-    assert_eq!(terminal.end().exit_code(), 0);
+    kill_process(number("id").and_then(Pid::from_raw).unwrap(), Signal::TERM).unwrap();
+
+    let deadline = Instant::now() + EXIT_TIMEOUT;
+    while number("status").is_none() && Instant::now() < deadline {
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    let status = number("status");
+    tcflow(&device, Action::OOn).unwrap();
+    assert_eq!(status, Some(0));
 }
 
 #[test]
@@ -205,8 +221,8 @@ fn ctrl_z_without_a_shell_is_ignored() {
 #[test]
 fn terminal_does_not_stop_a_background_job() {
     let mut command = CommandBuilder::new("sh");
-    // With `-m`, as in an interactive shell, a job has its own process group.
-    command.args(["-mc", &format!("{PROGRAM} cluster hello --duration 2s & wait")]);
+    // With `set -m`, as in an interactive shell, a job has its own process group. The shell of macOS ignores it as an argument.
+    command.args(["-c", &format!("set -m; {PROGRAM} cluster hello --duration 2s & wait")]);
     let mut terminal = Terminal::start(command);
     terminal.wait(TIMEOUT, "the result", |screen| screen.contains("with 3 nodes ran for 2s"));
     terminal.end();
@@ -217,7 +233,7 @@ fn node_runs_on_after_ctrl_z_and_bg() {
     let home = tempfile::tempdir().unwrap();
     let mut shell = CommandBuilder::new("sh");
     // The shell goes on when the job stops, and then waits for a line.
-    shell.args(["-mc", &format!("{PROGRAM} node 0 --ephemeral --no-mine; bg; echo resumed; read line; fg")]);
+    shell.args(["-c", &format!("set -m; {PROGRAM} node 0 --ephemeral --no-mine; bg; echo resumed; read line; fg")]);
     shell.env("XDG_DATA_HOME", home.path());
     shell.env("XDG_CONFIG_HOME", home.path());
     let mut terminal = Terminal::start(shell);

@@ -191,6 +191,12 @@ fn outputs_can_be_named_pipes_and_devices() {
 #[test]
 #[cfg(unix)]
 fn output_to_a_redirected_descriptor_keeps_what_its_file_has() {
+    // Unlike macOS, Linux has this name only through /proc.
+    if fs::metadata("/dev/stderr").is_err() {
+        println!("skipped part: there is no /dev/stderr");
+        return;
+    }
+
     let directory = Directory::new();
     directory.succeeds("cluster p.toml --report a.json --record run.jsonl");
     for (line, text, count) in OUTPUTS {

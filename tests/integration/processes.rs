@@ -58,11 +58,9 @@ fn killed_node_resumes_from_its_stored_chain() {
     nodes_under_test.wait("it catches up", |known| known[again].height() > before && known[again].tip == known[1].tip);
 }
 
-/// Whether this process was started with SIGHUP ignored, which only Linux reports.
+/// Whether this process was started with SIGHUP ignored, which a child inherits.
 fn ignores_hang_up() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
+    std::process::Command::new("sh").args(["-c", "kill -HUP $$"]).status().unwrap().success()
 }
 
 #[test]

@@ -4,6 +4,7 @@ use crate::common::background::{start, wait_for, with_client};
 use crate::common::released::since;
 use crate::common::{TIMEOUT, TestNodes};
 use rumormill::rpc::Endpoint;
+use rumormill_scenario::measure::resident_memory;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::io::{Read, Write};
@@ -37,7 +38,11 @@ impl Server {
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": parameters });
         self.socket.send(request.to_string().into()).unwrap();
         // Pings and the events of subscriptions arrive in between.
-        let messages = std::iter::repeat_with(|| self.socket.read().unwrap().into_data());
+        let messages = std::iter::repeat_with(|| self.socket.read()).filter_map(|message| match message {
+            // A child of another test has ended.
+            Err(tungstenite::Error::Io(error)) if error.kind() == std::io::ErrorKind::Interrupted => None,
+            message => Some(message.unwrap().into_data()),
+        });
         messages.filter_map(|data| serde_json::from_slice::<Value>(&data).ok()).find(|answer| answer["id"] == 1).unwrap()
     }
 
@@ -167,7 +172,7 @@ fn metrics_keep_their_names_types_and_labels() {
     let address = with_client(home.path(), async |client| client.endpoint.address);
     let fixtures = since("4b1b7f4a", "metrics.txt");
     let mut missing: Vec<_> = fixtures.iter().flat_map(|(release, text)| text.lines().map(move |line| (release, line))).collect();
-    missing.retain(|(_, line)| cfg!(target_os = "linux") || !line.contains("process_resident_memory_bytes"));
+    missing.retain(|(_, line)| resident_memory("self").is_some() || !line.contains("process_resident_memory_bytes"));
     let deadline = Instant::now() + TIMEOUT;
     while !missing.is_empty() {
         assert!(Instant::now() < deadline, "these are gone: {missing:?}");

@@ -36,6 +36,10 @@ fn networks_stay_apart() {
 fn port_without_rpc() -> (u16, TcpListener) {
     loop {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        // macOS hands out ports up to the last one, which leaves no room for the server's.
+        if port > 63_000 {
+            continue;
+        }
         if let Ok(other) = TcpListener::bind(("127.0.0.1", port + rumormill::rpc::PORT_OFFSET)) {
             return (port, other);
         }

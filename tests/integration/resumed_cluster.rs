@@ -134,6 +134,21 @@ fn twenty_kills_lose_no_accepted_payment() {
 }
 
 #[test]
+fn directory_with_only_files_of_the_system_counts_as_empty() {
+    let home = home_with_preset();
+    let home = home.path();
+    fs::create_dir_all(home.join("lab/lost+found")).unwrap();
+    for name in [".DS_Store", "._cluster.json", "Thumbs.db", "Desktop.ini"] {
+        fs::write(home.join("lab").join(name), "").unwrap();
+    }
+
+    for preset in ["quiet.toml", ""] {
+        output_of(home, &format!("cluster {preset} --data-dir lab --headless --duration 1s"));
+        assert!(home.join("lab/cluster.json").exists());
+    }
+}
+
+#[test]
 fn wrong_directories_and_presets_are_refused_and_nothing_is_overwritten() {
     let home = home_with_preset();
     let home = home.path();

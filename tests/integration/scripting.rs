@@ -1,7 +1,9 @@
 //! Scripts find nodes and clusters, wait for them, and call their methods.
 
 use crate::common::background::{Background, output_of, program, result_when, run_in, start_in};
-use crate::common::{EXIT_TIMEOUT, TestNodes, run};
+use crate::common::run;
+#[cfg(unix)]
+use crate::common::{EXIT_TIMEOUT, TestNodes};
 use serde_json::Value;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -127,6 +129,7 @@ fn status_waits_for_the_end_of_a_download() {
     assert_eq!(status["height"], 300);
 }
 
+#[cfg(unix)]
 #[test]
 fn fixed_peers_stay_a_line_although_the_address_book_knows_more() {
     let home = tempfile::tempdir().unwrap();

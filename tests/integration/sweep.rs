@@ -226,7 +226,8 @@ fn full_disk_ends_the_study_without_lost_rows() {
     let directory = tempfile::tempdir().unwrap();
     let directory = directory.path();
     fs::write(directory.join("pair.toml"), PRESET).unwrap();
-    let script = format!("trap '' XFSZ; ulimit -f 16; exec {} sweep pair.toml --seeds 1..40", env!("CARGO_BIN_EXE_rumormill"));
+    // The blocks have 512 or 1,024 bytes, depending on the shell.
+    let script = format!("trap '' XFSZ; ulimit -f 10; exec {} sweep pair.toml --seeds 1..40", env!("CARGO_BIN_EXE_rumormill"));
     let mut command = std::process::Command::new("sh");
     command.current_dir(directory).args(["-c", &script]);
     let (code, _, errors) = run(command);

@@ -98,7 +98,7 @@ impl Session {
     fn start(columns: u16, rows: u16, flags: &str) -> Self {
         let size = PtySize { rows, cols: columns, ..PtySize::default() };
         let pair = native_pty_system().openpty(size).expect("a pseudo-terminal");
-        let own = std::env::current_exe().expect("this test's own path");
+        let own = std::env::args_os().next().expect("this test's own path");
         let mut command = if flags.contains("hang-up") {
             // Ignores SIGHUP like nohup, which would end the process before the dashboard notices the closed terminal.
             let mut command = CommandBuilder::new("sh");
@@ -259,7 +259,7 @@ fn keys_around_the_answer_are_kept() {
 
 #[test]
 fn missing_terminal_is_an_error() {
-    let output = std::process::Command::new(std::env::current_exe().expect("this test's own path"))
+    let output = std::process::Command::new(std::env::args_os().next().expect("this test's own path"))
         .args(CHILD)
         .env(FLAGS, "")
         .stdin(std::process::Stdio::null())
@@ -329,7 +329,7 @@ fn resume_sets_up_the_terminal_again() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
+#[cfg_attr(not(target_os = "linux"), ignore = "other systems report a closed terminal in their own ways")]
 fn closed_terminal_ends_the_dashboard() {
     let mut session = Session::start(80, 24, "hang-up");
     session.wait_for_text("Events");

@@ -113,8 +113,9 @@ impl Carrier {
             None if from_port == Some(Direction::Inbound) => return Err(io::ErrorKind::AddrInUse.into()),
             None => TcpStream::connect(address).await?,
         };
-        // Connections gather frames into large writes, so the system must not delay them.
-        stream.set_nodelay(true)?;
+        // Connections gather frames into large writes, so the system must not delay them. On macOS, this fails if the peer has
+        // reset the connection already, which the handshake reports more clearly.
+        let _ = stream.set_nodelay(true);
         Ok(stream)
     }
 

@@ -107,8 +107,8 @@ pub(super) async fn accept_connections<S: Source>(
                     return;
                 }
             }
-            // The peer closed the connection before it was accepted.
-            Err(error) if error.kind() == io::ErrorKind::ConnectionAborted => {}
+            // The peer closed the connection before it was accepted. On macOS, it may then have no valid address.
+            Err(error) if matches!(error.kind(), io::ErrorKind::ConnectionAborted | io::ErrorKind::InvalidInput) => {}
             Err(error) => {
                 // Most likely there are no free file descriptors. They are freed as connections end.
                 if recovers.replace(Instant::now() + ACCEPT_RECOVERY).is_none() {

@@ -17,6 +17,7 @@
 //! | `pause_control` | pausing and killing a node |
 //! | `workers`, `miner`, `store_thread` | threads for validation, mining and storage |
 //! | `dns`, `port_mapping` | host names; port forwarding by UPnP |
+//! | `open_files` | raises the limit on open files |
 //! | [`limits`] | every limit with its reason |
 
 mod builder;
@@ -35,6 +36,8 @@ mod links;
 mod listener;
 mod miner;
 mod node;
+#[doc(hidden)] // For the program and for tests.
+pub mod open_files;
 mod pause_control;
 mod pending_inbound;
 mod port_mapping;

@@ -170,8 +170,9 @@ pub(super) fn is_unsupported(error: &std::io::Error) -> bool {
     #[cfg(unix)]
     {
         use rustix::io::Errno;
-        Errno::from_io_error(error)
-            .is_some_and(|code| [Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY, Errno::INVAL].contains(&code))
+        // macOS answers `BADF` for a file that isn't on a disk, such as a pipe.
+        let codes = [Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY, Errno::INVAL, Errno::BADF];
+        Errno::from_io_error(error).is_some_and(|code| codes.contains(&code))
     }
     #[cfg(not(unix))]
     {

@@ -2,6 +2,7 @@
 
 use crate::Node;
 use crate::chain::{BlockId, ChainSpec, KeyPair};
+use crate::net::open_files;
 use crate::net::{NodeBuilder, Workers};
 use crate::proto::{
     Admission, BehaviorWrapper, Config, Event, EventSink, Input, Mining, NodeBehavior, NodeEvent, Output, State, Time, Timing,
@@ -66,6 +67,7 @@ impl Lab {
     }
 
     pub fn on(spec: ChainSpec, threads: usize) -> Self {
+        open_files::raise(open_files::USUAL);
         Self { spec: Arc::new(spec), workers: Workers::new(threads) }
     }
 

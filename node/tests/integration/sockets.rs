@@ -5,6 +5,7 @@
 use rumormill_node::Node;
 use rumormill_node::chain::{AccountId, ChainSpec, Transfer};
 use rumormill_node::link::LinkConditions;
+use rumormill_node::net::limits::PENDING_INBOUND;
 use rumormill_node::net::secure::{Credentials, secure};
 use rumormill_node::net::{StartError, Transport};
 use rumormill_node::proto::{
@@ -119,7 +120,7 @@ async fn silent_connections_are_closed_and_do_not_block_others() {
     let lab = Lab::new();
     let (node, events) = lab.start(1, &[], false).await;
     let mut silent = Vec::new();
-    for _ in 0..100 {
+    for _ in 0..PENDING_INBOUND + 64 {
         silent.push(TcpStream::connect(address(&node)).await.unwrap());
     }
     let (honest, honest_events) = lab.start(2, &[address(&node)], false).await;

@@ -33,6 +33,8 @@ pub use payments::{DoubleSpends, FeeBand, FeeWaits};
 pub use propagation::Propagation;
 pub use protocol_values::{ProtocolValues, ValueTotals};
 pub use protocol_verdicts::ProtocolVerdicts;
+#[cfg(feature = "tcp")]
+pub(crate) use resources::total_resident_memory;
 pub use resources::{LoadMeter, SpeedMeter, resident_memory};
 pub use run_facts::{PastFault, PlannedTransfers, RunFacts, Traffic};
 pub use series::{Charts, Diagram, Spread};

@@ -84,17 +84,37 @@ fn cpu_time() -> Option<Duration> {
 
 /// Resident memory of a process in bytes. `process` is its id, or `self`.
 pub fn resident_memory(process: impl fmt::Display) -> Option<u64> {
-    if Path::new("/proc/self").exists() {
+    let process = process.to_string();
+    if has_proc() {
         return parse_memory(&std::fs::read_to_string(format!("/proc/{process}/status")).ok()?);
     }
-    if cfg!(unix) { memory_from_ps(&process.to_string()) } else { None }
+    if cfg!(not(unix)) {
+        return None;
+    }
+    let id = if process == "self" { std::process::id() } else { process.parse().ok()? };
+    memory_from_ps(&[id])
 }
 
-/// The way on macOS and the BSDs. It starts a process, so it is slower.
-fn memory_from_ps(process: &str) -> Option<u64> {
-    let id = if process == "self" { std::process::id().to_string() } else { process.to_owned() };
-    let output = Command::new("ps").args(["-o", "rss=", "-p", &id]).output().ok()?;
-    std::str::from_utf8(&output.stdout).ok()?.trim().parse::<u64>().ok()?.checked_mul(1_024)
+/// Resident memory of all these processes together, in bytes. Those that have ended count for nothing.
+#[cfg(feature = "tcp")]
+pub(crate) fn total_resident_memory(processes: &[u32]) -> u64 {
+    if has_proc() || cfg!(not(unix)) || processes.is_empty() {
+        return processes.iter().filter_map(resident_memory).sum();
+    }
+    memory_from_ps(processes).unwrap_or_default()
+}
+
+fn has_proc() -> bool {
+    Path::new("/proc/self").exists()
+}
+
+/// The way on macOS and the BSDs. Starting `ps` is slow, so it runs once for all processes.
+fn memory_from_ps(processes: &[u32]) -> Option<u64> {
+    let ids: Vec<_> = processes.iter().map(u32::to_string).collect();
+    let output = Command::new("ps").args(["-o", "rss=", "-p", &ids.join(",")]).output().ok()?;
+    let lines = std::str::from_utf8(&output.stdout).ok()?.lines();
+    let kibibytes = lines.filter_map(|line| line.trim().parse::<u64>().ok()).reduce(u64::saturating_add)?;
+    kibibytes.checked_mul(1_024)
 }
 
 fn parse_memory(status: &str) -> Option<u64> {
@@ -110,10 +130,19 @@ mod tests {
     #[test]
     #[cfg(unix)]
     fn ps_tells_the_memory_too() {
-        match Command::new("ps").output() {
-            Ok(_) => assert!(memory_from_ps("self").is_some_and(|bytes| bytes > 100_000)),
-            Err(error) => println!("skipped part: ps: {error}"),
+        // On Linux, it needs /proc itself.
+        if !Command::new("ps").output().is_ok_and(|output| output.status.success()) {
+            println!("skipped part: ps doesn't work here");
+            return;
         }
+        let mut child = Command::new("sleep").arg("600").spawn().unwrap();
+        let both = memory_from_ps(&[std::process::id(), child.id()]);
+        let alone = memory_from_ps(&[child.id()]);
+        child.kill().unwrap();
+        child.wait().unwrap();
+
+        assert!(alone.is_some() && both > alone, "{both:?}, {alone:?}");
+        assert_eq!(memory_from_ps(&[child.id()]), None);
     }
 
     #[test]
@@ -137,12 +166,12 @@ mod tests {
     }
 
     #[test]
-    #[cfg(target_os = "linux")]
+    #[cfg(unix)]
     fn own_process_is_measured() {
         let mut meter = LoadMeter::default();
         let first = meter.read(Duration::from_millis(3));
         assert_eq!((first.cpu_percent, first.lag), (None, Duration::from_millis(3)));
-        assert!(resident_memory(std::process::id()).is_some_and(|bytes| bytes > 100_000));
+        assert!(!has_proc() || resident_memory(std::process::id()).is_some_and(|bytes| bytes > 100_000));
         let start = Instant::now();
         while start.elapsed() < MIN_INTERVAL + Duration::from_millis(50) {
             std::hint::black_box(0);

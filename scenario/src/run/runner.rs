@@ -16,7 +16,7 @@ use super::saved_network::Keeper;
 use super::settings::{Readers, RunSettings};
 use super::story::{RunView, Story};
 use crate::measure::{ExpectationChecker, Outcome, resident_memory};
-use crate::preset::{EngineKind, Plan, TimelineEntry};
+use crate::preset::{EngineKind, Plan, TimelineEntry, What};
 use crate::state::{RunEvent, tee};
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{Command, Counters, Event, EventSink, NodeEvent, Time};
@@ -113,6 +113,8 @@ pub struct ScenarioRunner<'a> {
     pub(super) count: u32,
     /// Whether an expectation depends on traffic.
     counts_traffic: bool,
+    /// Whether a report or an expectation needs the memory.
+    measures_memory: bool,
     last_progress: Instant,
     last_memory: Instant,
     /// Whether nodes have connected that were not linked at the last report.
@@ -165,7 +167,9 @@ impl<'a> ScenarioRunner<'a> {
         let sparse = settings.duration.unwrap_or_default() / (STATISTICS_LINES / plan.count.max(1)).clamp(1, CHART_SAMPLES);
         let statistics = if can_be_sparse { STATISTICS_INTERVAL.max(sparse) } else { STATISTICS_INTERVAL };
         let statistics = (observers || lines).then_some(statistics);
+        let expects_memory = plan.expectations.iter().any(|expectation| expectation.what == What::Memory);
         Self {
+            measures_memory: settings.reports_memory || expects_memory,
             faults: FaultScheduler::new(plan),
             story: Story::new(plan),
             presentation: Presentation::default(),
@@ -559,7 +563,9 @@ impl<'a> ScenarioRunner<'a> {
 
     /// Measures the memory of this process and of all that run nodes.
     pub(super) fn measure_memory(&mut self) {
-        if let Some(memory) = resident_memory("self") {
+        if self.measures_memory
+            && let Some(memory) = resident_memory("self")
+        {
             self.checker.set_memory(memory.saturating_add(self.backend.memory()));
         }
     }

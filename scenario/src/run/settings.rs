@@ -25,6 +25,8 @@ pub struct RunSettings {
     pub story_sets_speed: bool,
     /// A dashboard or an RPC server can ask for the messages on a link, so the nodes capture them.
     pub is_inspectable: bool,
+    /// A report shows the peak memory. Otherwise it's measured only for an expectation, because some systems start a process for it.
+    pub reports_memory: bool,
 }
 
 /// Runs as fast as it can, until the verdict.
@@ -41,6 +43,7 @@ impl Default for RunSettings {
             allows_play: false,
             story_sets_speed: false,
             is_inspectable: false,
+            reports_memory: true,
         }
     }
 }

@@ -13,6 +13,7 @@ pub(crate) use connection::Subscription;
 use http::StatusCode;
 use http::header::{AUTHORIZATION, HeaderValue};
 use rumormill_scenario::PeerAddress;
+use rumormill_scenario::values::shell;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::io;
@@ -34,7 +35,11 @@ pub enum ClientError {
         "no running node was found: start one with `rumormill node`, or name one of another user as PORT, or on another machine as HOST:PORT"
     )]
     NoNode,
-    #[error("several nodes are running: {}. Name one, as in `rumormill status {}` or `--node {}`", .0.join(", "), .0[0], .0[0])]
+    #[error(
+        "several nodes are running: {all}. Name one, as in `rumormill status {first}` or `--node {first}`",
+        all = .0.join(", "),
+        first = shell::quote(&.0[0])
+    )]
     SeveralNodes(Vec<String>),
     #[error("{node:?} is not a node: write its port, HOST:PORT, its data directory, or the name of a running one")]
     NotANode { node: String },

@@ -31,6 +31,7 @@ use rumormill_node::net::limits::ACCEPT_RECOVERY;
 use rumormill_node::util::lock;
 use std::convert::Infallible;
 use std::io;
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
@@ -141,6 +142,8 @@ async fn serve(mut listener: TcpListener, service: Arc<Service>) {
         };
         let stream = match accepted {
             Ok((stream, _)) => stream,
+            // The client closed the connection before it was accepted, as macOS reports it.
+            Err(error) if matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::InvalidInput) => continue,
             Err(error) => {
                 // Most likely there are no free file descriptors. They are freed as connections end.
                 failure.begin(format!("the RPC server cannot accept connections: {error}"));

@@ -4,6 +4,7 @@ use crate::session::{LiveRun, RunClock};
 use rumormill_node::Node;
 use rumormill_node::chain::ChainSpec;
 use rumormill_node::net::NodeClient;
+use rumormill_node::net::open_files;
 use rumormill_node::proto::{Command, Config, Event, Failure, Sync};
 use rumormill_scenario::state::RunInfo;
 use rumormill_scenario::system_time;
@@ -35,6 +36,7 @@ impl Server {
     }
 
     async fn start_on(spec: ChainSpec, config: Config) -> Self {
+        open_files::raise(open_files::USUAL);
         let run = RunInfo { nodes: vec!["alice".to_owned()], start: system_time(), speed_percent: 100, ..RunInfo::default() };
         let run = LiveRun::start(run, RunClock::default(), true).unwrap();
         let spec = ChainSpec { initial_difficulty: 10, ..spec };
@@ -63,9 +65,11 @@ impl Server {
             request += &format!("Host: {host}\r\n");
         }
         headers.iter().for_each(|(name, value)| request += &format!("{name}: {value}\r\n"));
-        stream.write_all(format!("{request}Content-Type: application/json\r\n\r\n{body}").as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        tokio::time::timeout(TIMEOUT, stream.read_to_string(&mut answer)).await.unwrap().unwrap();
+        // A server that refuses a long body closes early. On macOS, both calls can then fail although the answer arrives.
+        let _ = stream.write_all(format!("{request}Content-Type: application/json\r\n\r\n{body}").as_bytes()).await;
+        let mut answer = Vec::new();
+        let _ = tokio::time::timeout(TIMEOUT, stream.read_to_end(&mut answer)).await.unwrap();
+        let answer = String::from_utf8(answer).unwrap();
         let (head, body) = answer.split_once("\r\n\r\n").unwrap();
         (head.split(' ').nth(1).unwrap().parse().unwrap(), body.to_owned())
     }

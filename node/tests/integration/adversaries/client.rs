@@ -28,9 +28,9 @@ pub(crate) async fn connect_with(to: SocketAddr, number: u32, receive_buffer: Op
     if let Some(bytes) = receive_buffer {
         socket.set_recv_buffer_size(bytes).unwrap();
     }
-    let stream = timeout(TIMEOUT, socket.connect(to)).await.expect("the connection is not accepted").unwrap();
-    stream.set_nodelay(true).unwrap();
-    stream
+    // macOS refuses this once the node has reset the connection.
+    socket.set_nodelay(true).unwrap();
+    timeout(TIMEOUT, socket.connect(to)).await.expect("the connection is not accepted").unwrap()
 }
 
 /// Adds the length prefix of a handshake message or record.

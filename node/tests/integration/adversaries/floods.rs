@@ -4,6 +4,7 @@ use super::client::{Session, closed, connect, connect_with, prefixed, unique};
 use super::fixture::Fixture;
 use super::noise::{Handshake, Identity};
 use rumormill_node::chain::{ChainSpec, Transaction, Transfer, TxId};
+use rumormill_node::net::limits::PENDING_INBOUND;
 use rumormill_node::proto::limits::{OUTBOX_BYTES, OUTBOX_MESSAGES, TRANSACTIONS_IN_FLIGHT};
 use rumormill_node::proto::{Config, DisconnectReason, Event};
 use rumormill_node::testing::nodes::TIMEOUT;
@@ -14,8 +15,9 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
-/// More than there are slots for pending connections.
-const FLOOD: u32 = 200;
+/// The connections of a flood that find no free slot. They fit into the queue of a listener, which has room for 128 on macOS.
+const EXCESS: u32 = 64;
+const FLOOD: u32 = PENDING_INBOUND as u32 + EXCESS;
 
 /// Stops after this step of both handshakes. Returns the open connection.
 async fn stop_after(step: u32, mut stream: TcpStream, number: u32, spec: Arc<ChainSpec>) -> Option<TcpStream> {
@@ -52,7 +54,20 @@ async fn flood(fixture: &Fixture, addresses: u32) -> JoinSet<Option<TcpStream>> 
 /// The connections of the flood never time out, so the honest clients cannot have waited for that.
 async fn check_flood(addresses: u32) {
     let fixture = Fixture::patient().await;
-    let _flood = flood(&fixture, addresses).await;
+    let mut ends = JoinSet::new();
+    for stream in flood(&fixture, addresses).await.join_all().await {
+        ends.spawn(async move {
+            if let Some(mut stream) = stream {
+                closed(&mut stream).await;
+            }
+        });
+    }
+    // The victim evicts a connection only when all slots are taken.
+    for _ in 0..EXCESS {
+        ends.join_next().await.unwrap().unwrap();
+    }
+    assert!(ends.try_join_next().is_none(), "the flood has left a slot free");
+
     for number in 0..5 {
         fixture.connect_peer(number).await.ping().await;
     }

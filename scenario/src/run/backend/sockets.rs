@@ -5,6 +5,7 @@ use super::in_process::AllStorage;
 use super::processes::{self, RunDirectory};
 use super::{Backend, NodeAction, NodeClients, clock_time, in_process, system_time};
 use crate::limits::STOP;
+use crate::measure::total_resident_memory;
 use crate::preset::{EngineKind, Preset};
 use crate::run::node_factory::NodeFactory;
 use rumormill_node::capture::{Entry, Query, Scope};
@@ -48,9 +49,9 @@ pub(super) trait RunningNode {
     fn exit_reason(&mut self) -> Option<String> {
         None
     }
-    /// Resident memory of the node's own process, in bytes.
-    fn memory(&self) -> u64 {
-        0
+    /// The id of the node's own process, if it has one.
+    fn process_id(&self) -> Option<u32> {
+        None
     }
     fn kill(self: Box<Self>);
     /// Waits until a node that was shut down has ended; ends it at `deadline`.
@@ -277,7 +278,8 @@ impl Backend for SocketBackend {
     }
 
     fn memory(&self) -> u64 {
-        self.nodes.iter().filter_map(|slot| slot.running.as_ref()).map(|running| running.memory()).sum()
+        let processes: Vec<_> = self.nodes.iter().filter_map(|slot| slot.running.as_ref()?.process_id()).collect();
+        total_resident_memory(&processes)
     }
 
     fn stores(&self) -> &[SharedStore] {

@@ -292,8 +292,11 @@ fault = { leave = "n2" }
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn memory_is_measured_in_a_short_run() {
+    if crate::measure::resident_memory("self").is_none() {
+        println!("skipped part: this system doesn't tell the memory");
+        return;
+    }
     let text = r#"
 title = "Short"
 about = "For tests."

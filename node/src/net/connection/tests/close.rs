@@ -2,7 +2,7 @@
 
 use super::*;
 use std::io::ErrorKind;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::timeout;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -10,7 +10,10 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// Returns a socket whose peer has not read yet, the peer, and how many bytes the system's buffers took.
 async fn filled() -> (TcpStream, TcpStream, usize) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let peer = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+    // With the default of macOS, the peer would have room for all that the first write takes.
+    let peer = TcpSocket::new_v4().unwrap();
+    peer.set_recv_buffer_size(32 << 10).unwrap();
+    let peer = peer.connect(listener.local_addr().unwrap()).await.unwrap();
     let (mut socket, _) = listener.accept().await.unwrap();
     let mut written = 0;
     let bytes = vec![7; 1 << 20];
@@ -63,9 +66,12 @@ async fn orderly_close_delivers_the_send_buffer() {
     assert_eq!((read, ended.unwrap()), (written, written));
 }
 
-#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn orderly_close_becomes_a_reset_when_the_peer_never_reads() {
+    if !std::path::Path::new("/proc/net/tcp").exists() {
+        println!("skipped part: only /proc lists the sockets");
+        return;
+    }
     let (socket, peer, written) = filled().await;
     let ends = [peer.peer_addr(), peer.local_addr()].map(|end| format!(":{:04X}", end.unwrap().port()));
     close(socket, DisconnectReason::UserRequest, Duration::from_millis(100)).await;

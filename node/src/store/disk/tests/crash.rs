@@ -158,7 +158,7 @@ fn killed_process_loses_no_committed_batch() {
     let mut last_height = 0;
     // Kills the child alternately after and during a commit.
     for last_line in [2, 5, 8, 11, 14, 17] {
-        let mut child = Command::new(std::env::current_exe().unwrap())
+        let mut child = Command::new(std::env::args_os().next().unwrap())
             .args(["--exact", "store::disk::tests::crash::child", "--nocapture"])
             .env(CHILD_DIRECTORY, directory.path())
             .stdout(Stdio::piped())

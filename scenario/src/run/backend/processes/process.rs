@@ -2,7 +2,6 @@
 
 use super::{CHILD_COMMAND, ChildSetup, Request, Response, read_line, to_line};
 use crate::limits::{CHILD_REQUESTS, CHILD_START_TIMEOUT, CHILD_STDERR_TAIL};
-use crate::measure::resident_memory;
 use crate::run::backend::NodeAction;
 use crate::run::backend::sockets::RunningNode;
 use rumormill_node::capture::{Entry, Query};
@@ -137,8 +136,8 @@ impl RunningNode for Process {
         has_exited.then(|| self.reap().unwrap_or_default())
     }
 
-    fn memory(&self) -> u64 {
-        resident_memory(lock(&self.shared.child).id()).unwrap_or_default()
+    fn process_id(&self) -> Option<u32> {
+        Some(lock(&self.shared.child).id())
     }
 
     /// Once this returns the process is gone, and all its events have been received.

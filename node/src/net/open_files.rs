@@ -1,13 +1,13 @@
 //! The limit on open files. A shell on macOS allows 256, although the system permits far more.
 
-/// What every command asks for, because the connections of a server cannot be foreseen. macOS refuses more with its default settings.
-pub(crate) const USUAL: u64 = 10_240;
+/// What the program and the tests ask for, because the connections of a server cannot be foreseen. macOS refuses more with its default settings.
+pub const USUAL: u64 = 10_240;
 /// Database, lock, log, terminal, DNS lookups, query connections and the runtime.
-pub(crate) const BESIDE_CONNECTIONS: u64 = 64;
+pub const BESIDE_CONNECTIONS: u64 = 64;
 
 /// Raises the limit as far toward `needed` as the system allows. Returns the limit if that is not enough.
 #[cfg(unix)]
-pub(crate) fn raise(needed: u64) -> Option<u64> {
+pub fn raise(needed: u64) -> Option<u64> {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let current = current.filter(|current| *current < needed)?;
@@ -19,6 +19,6 @@ pub(crate) fn raise(needed: u64) -> Option<u64> {
 
 /// Sockets have no such limit on Windows.
 #[cfg(not(unix))]
-pub(crate) const fn raise(_needed: u64) -> Option<u64> {
+pub const fn raise(_needed: u64) -> Option<u64> {
     None
 }
