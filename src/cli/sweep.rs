@@ -71,11 +71,16 @@ enum Target {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill sweep mesh-16 --vary relay.fan_out=0,4 --seeds 1..20        40 runs, with a row each
-  rumormill sweep mine.toml --vary links.latency=50ms..200ms/4          four values
-  rumormill sweep mine.toml --seeds 1..100 --report sweep.html          a report with curves
-  rumormill sweep mine.toml --seeds 1..100 --shard 3/16 --out 3.csv     the third of 16 parts
-  rumormill sweep mine.toml --seeds 1..100 --to kubernetes > job.yaml   a Job with a pod for each part
+  Do 40 runs, and write a row for each:
+    rumormill sweep mesh-16 --vary relay.fan_out=0,4 --seeds 1..20
+  Try four values in a range:
+    rumormill sweep mine.toml --vary links.latency=50ms..200ms/4
+  Write a report with curves:
+    rumormill sweep mine.toml --seeds 1..100 --report sweep.html
+  Do the third of 16 parts:
+    rumormill sweep mine.toml --seeds 1..100 --shard 3/16 --out 3.csv
+  Make a Job with a pod for each part:
+    rumormill sweep mine.toml --seeds 1..100 --to kubernetes > job.yaml
 
 To continue after an interruption, run the same command again. For a tutorial, see docs/guide/experiments.md.
 
@@ -155,5 +160,9 @@ fn print_job(arguments: &SweepArguments, study: &Study) -> Result<ExitCode, CliE
     if manifests.is_large {
         crate::output::write_stderr(format_args!("the Job is too large for a plain `kubectl apply`: add --server-side"));
     }
+    let pod = manifests.results_pod;
+    write_stderr(format_args!(
+        "once the Job has ended, get its results with\n  kubectl exec {pod} -- sh -c 'cat runs-*.csv' > sweep.csv"
+    ));
     Ok(ExitCode::SUCCESS)
 }

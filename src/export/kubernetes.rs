@@ -5,6 +5,7 @@ use super::{ExportError, IMAGE, PORT, PYTHON_IMAGE, ProgramFiles, RPC_PORT, USER
 use crate::rpc::TOKEN_VARIABLE;
 use rumormill_scenario::{NetworkFile, Preset};
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -20,7 +21,14 @@ const MAX_PRESET: usize = 1_000_000;
 /// Largest content of a `ConfigMap` for `kubectl apply`, which copies each object as JSON into an annotation of at most 256 KiB.
 const MAX_APPLIED: usize = 250_000;
 
-/// The first line of manifests with more than that.
+/// The probes that a starting node may miss, which take an hour. It answers none until it has read its chain. The longest one that
+/// fits into its memory takes ten minutes with only the CPU that the pod requests, and a volume can be slower than that.
+const STARTUP_PROBES: u32 = 360;
+
+/// Longest part of a sweep's name that comes from its preset. With what is added to it, a name fits into a label's 63 characters.
+const MAX_SWEEP_PREFIX: usize = 40;
+
+/// The first line of manifests that are too large for `kubectl apply`.
 pub const SERVER_SIDE: &str = "# Too large for a plain `kubectl apply`: use `kubectl apply --server-side --filename FILE`.\n";
 
 fn labels(instance: &str) -> Value {
@@ -103,6 +111,8 @@ fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity)
         _ => json!({ "name": "config", "projected": { "sources": sources } }),
     };
     let probe = |path| json!({ "httpGet": { "path": path, "port": "rpc" }, "periodSeconds": 10, "timeoutSeconds": 3 });
+    let mut startup_probe = probe("/health");
+    startup_probe["failureThreshold"] = STARTUP_PROBES.into();
     let container = json!({
         "name": "node",
         "image": IMAGE,
@@ -112,6 +122,7 @@ fn stateful_set(replicas: u32, name: &str, maps: &[String], capacity: &Capacity)
             { "name": TOKEN_VARIABLE, "valueFrom": { "secretKeyRef": { "key": TOKEN_VARIABLE, "name": name } } },
         ],
         "ports": [{ "name": "p2p", "containerPort": PORT }, { "name": "rpc", "containerPort": RPC_PORT }],
+        "startupProbe": startup_probe,
         "livenessProbe": probe("/health"),
         "readinessProbe": probe("/ready"),
         "resources": {
@@ -172,6 +183,8 @@ pub(crate) struct JobManifests {
     pub(crate) text: String,
     /// Whether they are too large for a plain `kubectl apply`.
     pub(crate) is_large: bool,
+    /// The name of the pod that reads the results.
+    pub(crate) results_pod: String,
 }
 
 /// `programs` are the files of the protocols, if the sweep has any.
@@ -187,7 +200,6 @@ pub(crate) fn job_manifests(
         let subject = if programs.is_some() { "the preset and the programs have" } else { "the preset has" };
         return Err(ExportError::Format(format!("{subject} {bytes} bytes, and a ConfigMap can have {MAX_PRESET}")));
     }
-    let name = format!("{}-sweep", project_name(preset));
     let file = format!("{}.toml", preset.name);
     let (mut data, mut files, mut network) = (json!({ "preset": text }), vec![json!({ "key": "preset", "path": file })], None);
     if let Some(path) = preset.topology.file().map(NetworkFile::path) {
@@ -213,6 +225,7 @@ pub(crate) fn job_manifests(
         .chain(options)
         .chain([format!("--shard=$(PART)/{pods}"), "--out=/results/runs-$(PART).csv".to_owned()])
         .collect();
+    let name = sweep_name(preset, &json!([IMAGE, data, files, arguments]));
     let results = json!({ "name": "results", "persistentVolumeClaim": { "claimName": name } });
     let claim = json!({ "accessModes": ["ReadWriteMany"], "resources": { "requests": { "storage": "1Gi" } } });
     let mut job = json!({
@@ -276,7 +289,17 @@ pub(crate) fn job_manifests(
         object("v1", "Pod", &pod, &pod, ("spec", reader)),
     ];
     let texts = manifests.iter().map(yaml).collect::<Result<Vec<_>, _>>()?;
-    Ok(JobManifests { text: advice.to_owned() + &texts.join("---\n"), is_large })
+    Ok(JobManifests { text: advice.to_owned() + &texts.join("---\n"), is_large, results_pod: pod })
+}
+
+/// The name of a sweep's objects, which ends with a hash of what it runs. So another sweep of the preset gets its own objects, while
+/// the same one finds its results again.
+fn sweep_name(preset: &Preset, content: &Value) -> String {
+    let mut prefix = project_name(preset);
+    prefix.truncate(MAX_SWEEP_PREFIX);
+    let hash = Sha256::digest(content.to_string());
+    let hash = u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]);
+    format!("{}-sweep-{hash:08x}", prefix.trim_end_matches('-'))
 }
 
 /// Gives a pod Python, the directory with the programs, and room for what they write to standard error.
@@ -318,7 +341,7 @@ mod tests {
         let kinds: Vec<_> = text.lines().filter_map(|line| line.strip_prefix("kind: ")).collect();
         assert_eq!(kinds, ["ConfigMap", "PersistentVolumeClaim", "Job", "Pod"], "{text}");
         for part in [
-            "name: rumormill-my-study-sweep\n",
+            "name: rumormill-my-study-sweep-",
             "completions: 16\n",
             "/study/My study.toml\n",
             "title=$$(HOME),b\n",
@@ -338,5 +361,33 @@ mod tests {
             assert!(text.contains(part), "{part}: {text}");
         }
         assert!(sweep_job(&preset, &"#".repeat(MAX_PRESET + 1), Vec::new(), 1).unwrap_err().to_string().contains("ConfigMap"));
+    }
+
+    #[test]
+    fn sweeps_share_their_objects_only_if_they_are_the_same() {
+        let preset = Preset { name: "x".repeat(100), ..Preset::find("hello").unwrap() };
+        let names = |text: &str, seeds: &str, pods: u32| {
+            let job = sweep_job(&preset, text, vec!["--seeds".to_owned(), seeds.to_owned()], pods).unwrap();
+            let names = job.lines().filter_map(|line| line.strip_prefix("  name: "));
+            names.map(str::to_owned).collect::<Vec<_>>()
+        };
+
+        let first = names("seed = 1", "1..10", 2);
+        assert!(first.len() == 4 && first.iter().all(|name| name.len() <= 63), "{first:?}");
+        assert_eq!(names("seed = 1", "1..10", 2), first);
+        for other in [names("seed = 2", "1..10", 2), names("seed = 1", "1..20", 2), names("seed = 1", "1..10", 3)] {
+            assert!(other.iter().all(|name| !first.contains(name)), "{other:?}");
+        }
+    }
+
+    #[test]
+    fn pod_has_an_hour_to_read_its_chain() {
+        let capacity = Capacity::of(&rumormill_node::chain::ChainSpec::lab());
+        let set = stateful_set(1, "name", &["name".to_owned()], &capacity);
+        let container = &set["template"]["spec"]["containers"][0];
+        let probe = &container["startupProbe"];
+
+        assert_eq!(probe["httpGet"], container["livenessProbe"]["httpGet"]);
+        assert_eq!(probe["periodSeconds"].as_u64().unwrap() * probe["failureThreshold"].as_u64().unwrap(), 3_600);
     }
 }
