@@ -24,10 +24,13 @@ pub(super) struct CallArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill rpc                                    lists the methods
-  rumormill rpc chain_tip --node 8081
-  rumormill rpc mining_mine blocks=3 --node n2     on a node of a cluster
-  rumormill rpc lab_partition 'nodes=[\"n0\",\"n1\"]' seconds=30
+  List the methods:
+    rumormill rpc
+  Call one on a single node, or on a node of a cluster:
+    rumormill rpc chain_tip --node 8081
+    rumormill rpc mining_mine blocks=3 --node n2
+  Pass a list:
+    rumormill rpc lab_partition 'nodes=[\"n0\",\"n1\"]' seconds=30
 
 The result is printed as JSON. The exit code is 1 if the call fails.";
 

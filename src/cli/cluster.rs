@@ -18,6 +18,7 @@ use crate::study::shrink::Shrink;
 use rumormill_node::net::bind_tcp;
 use rumormill_node::proto::ProtocolFactories;
 use rumormill_scenario::preset::{EngineKind, TransportKind};
+use rumormill_scenario::values::shell;
 use rumormill_scenario::{DEFAULT, Preset, Speed, preset_change};
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::num::NonZeroUsize;
@@ -99,20 +100,31 @@ pub(super) struct ClusterArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill cluster                                      eight nodes in a ring
-  rumormill cluster partition-heal                       a demo
-  rumormill cluster hello --data-dir lab --port 9000     a cluster that you can stop and resume
-  rumormill cluster hello --headless --duration 30s      log lines and a verdict
+  Run eight nodes in a ring:
+    rumormill cluster
+  Play a demo:
+    rumormill cluster partition-heal
+  Run a cluster that you can stop and resume:
+    rumormill cluster hello --data-dir lab --port 9000
+  Print log lines and a verdict:
+    rumormill cluster hello --headless --duration 30s
 
 More examples:
-  rumormill cluster churn --engine simulation            virtual time: P pauses, + speeds up
-  rumormill cluster churn --processes                    one process per node
-  rumormill cluster churn --record run.jsonl             a recording for `rumormill replay`
-  rumormill cluster ring-8 --transport quic              QUIC instead of TCP
-  rumormill cluster mesh-16 --set relay.fan_out=0        a different value in the preset
-  rumormill cluster mesh-16 --seeds 1..5 --report runs.json
-  rumormill cluster chaos --protocol \"python3 raft.py\" --seeds 1..200 --shrink
-  rumormill cluster my-preset.toml --seed 7 --report report.json --junit report.xml";
+  Run in virtual time, where P pauses and + speeds up:
+    rumormill cluster churn --engine simulation
+  Give each node its own process:
+    rumormill cluster churn --processes
+  Make a recording for `rumormill replay`:
+    rumormill cluster churn --record run.jsonl
+  Use QUIC instead of TCP:
+    rumormill cluster ring-8 --transport quic
+  Change a value of the preset:
+    rumormill cluster mesh-16 --set relay.fan_out=0
+  Write reports:
+    rumormill cluster mesh-16 --seeds 1..5 --report runs.json
+    rumormill cluster mine.toml --seed 7 --report run.json --junit run.xml
+  Search for a bug in a protocol:
+    rumormill cluster chaos --protocol \"node app.js\" --seeds 1..200 --shrink";
 
 fn engine(text: &str) -> Result<EngineKind, String> {
     text.parse().map_err(|_| "choose simulation or sockets".to_owned())
@@ -212,9 +224,10 @@ impl ClusterArguments {
 
     /// The user's command, as one that only runs its seeds.
     fn without_shrink(&self) -> String {
-        let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).filter(|word| word != "--shrink");
+        let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+        let words: Vec<_> = words.filter(|word| word != "--shrink").collect();
         let headless = if self.seeds.is_none() && self.display.format().is_none() { " --headless" } else { "" };
-        format!("rumormill {}{headless}", shell_words::join(words))
+        format!("rumormill {}{headless}", shell::join(&words))
     }
 
     /// Opens the data directory, if there is one. Also returns the port of the first node, which the directory remembers.

@@ -11,8 +11,11 @@ use std::process::ExitCode;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
-  rumormill completions bash > ~/.local/share/bash-completion/completions/rumormill
-  rumormill completions fish > ~/.config/fish/completions/rumormill.fish")]
+  Add one of these lines to ~/.bashrc, or to ~/.zshrc after compinit:
+    eval \"$(rumormill completions bash)\"
+    eval \"$(rumormill completions zsh)\"
+  Install them for fish:
+    rumormill completions fish > ~/.config/fish/completions/rumormill.fish")]
 pub(super) struct CompletionArguments {
     /// The shell
     #[arg(value_enum, value_name = "SHELL")]

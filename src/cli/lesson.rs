@@ -2,11 +2,13 @@
 
 use crate::error::CliError;
 use crate::output::write_stdout;
+use crate::own_path::own_path;
 use crate::session::{self, signals, start_runtime};
 use crate::shutdown::{Reason, Shutdown};
 use crate::study::compare::{Runs, figures_side_by_side};
 use rumormill_scenario::preset::lessons::{self, Lesson, plain};
 use rumormill_scenario::preset_change;
+use rumormill_scenario::values::shell;
 use rumormill_ui::ThemeName;
 use std::io::{self, IsTerminal, Write as _};
 use std::path::Path;
@@ -41,9 +43,12 @@ const COLUMNS: usize = 100;
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill lesson                                lists the lessons
-  rumormill lesson 6                              asks for a prediction, shows both runs, and gives the answer
-  rumormill lesson 2 --set links.latency=200ms    the same experiment with a setting of your own
+  List the lessons:
+    rumormill lesson
+  Make a prediction, watch both runs, and get the answer:
+    rumormill lesson 6
+  Repeat an experiment with a setting of your own:
+    rumormill lesson 2 --set links.latency=200ms
 
 A lesson takes a few minutes. Lesson 0 explains what a block is.";
 
@@ -51,7 +56,7 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     let Some(number) = arguments.lesson else {
         let lessons = lessons::numbered().filter_map(|(number, page)| Some((number, Lesson::parse(page)?)));
         let lines = lessons.map(|(number, lesson)| format!("{number:>2}  {}\n{}\n", lesson.title, text(lesson.question, "    ")));
-        write_stdout(&format!("{}\nrumormill lesson 0 plays the first one.\n", lines.collect::<Vec<_>>().join("\n")));
+        write_stdout(&format!("{}\n`rumormill lesson 0` plays the first one.\n", lines.collect::<Vec<_>>().join("\n")));
         return Ok(ExitCode::SUCCESS);
     };
     let unknown = || CliError::Usage(format!("there is no lesson {number}: choose 0 to {}", lessons::ALL.len()));
@@ -84,8 +89,11 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     let directory = tempfile::tempdir().map_err(failed)?;
     let changed = lesson.commands.iter().rposition(|command| command.starts_with("cluster "));
     for (position, command) in lesson.commands.iter().enumerate() {
-        let words: Vec<&str> = command.split(' ').chain(tried.iter().copied().filter(|_| Some(position) == changed)).collect();
-        write_stdout(&format!("$ rumormill {}\n", words.join(" ")));
+        let mut words: Vec<&str> = lessons::words(command).collect();
+        if Some(position) == changed {
+            words.extend(&tried);
+        }
+        write_stdout(&format!("$ rumormill {}\n", shell::join(&words)));
         match &words[..] {
             ["compare", reports @ ..] => {
                 let reports = reports.iter().map(|report| Runs::read(&directory.path().join(report)));
@@ -100,19 +108,20 @@ pub(super) fn run(arguments: &LessonArguments, shutdown: Shutdown) -> Result<Exi
     write_stdout(&format!("\n{prediction}"));
     // The answer is about the setting of the lesson.
     if tried.is_empty() {
-        let command = lesson.setting_to_try().map(|setting| format!("\n    rumormill lesson {number} --set {setting}\n"));
+        let setting = lesson.setting_to_try().map(shell::quote);
+        let command = setting.map(|setting| format!("\n    rumormill lesson {number} --set {setting}\n"));
         write_stdout(&format!("{}\n\n{}\n{}", text(lesson.answer, ""), text(lesson.next, ""), command.unwrap_or_default()));
     }
     Ok(ExitCode::SUCCESS)
 }
 
 fn this_program() -> io::Result<Command> {
-    std::env::current_exe().map(Command::new)
+    own_path().map(Command::new)
 }
 
 /// Runs a command of a lesson.
 fn execute(words: &[&str], directory: &Path) -> Result<(), CliError> {
-    let command = words.join(" ");
+    let command = shell::join(words);
     let output = this_program().and_then(|mut program| program.args(words).current_dir(directory).stdin(Stdio::null()).output());
     let output = output.map_err(|error| CliError::Runtime(format!("cannot run `rumormill {command}`: {error}")))?;
 

@@ -32,10 +32,10 @@ pub(super) struct NodeArguments {
 }
 
 const EXAMPLES: &str = "\
-Examples, each in its own terminal:
-  rumormill node 8080 --name alice       the first node
-  rumormill node 8081 127.0.0.1:8080     a second node, which dials the first
-  rumormill node 8082 8080 --headless    a third, which prints log lines";
+Examples, each in its own terminal (the later nodes dial the first):
+  rumormill node 8080 --name alice
+  rumormill node 8081 127.0.0.1:8080
+  rumormill node 8082 8080 --headless";
 
 /// The arguments that `-h` shows, so that it fits on a screen of 80x24.
 const SHORT_HELP: [(&str, &str); 8] = [
@@ -51,14 +51,19 @@ const SHORT_HELP: [(&str, &str); 8] = [
 
 const DETAILS: &str = "\
 More examples:
-  rumormill node 8082 127.0.0.1:8080 --no-mine
-  rumormill node 8082 8081 --fixed-peers    dials only 8081, to build a line or a ring
-  rumormill node 8080 --listen 0.0.0.0      accepts connections from other machines
-  rumormill node 9090 --network monday      an experiment that stays apart from the others
-  rumormill node 8083 localhost:8080 --ephemeral --json | jq .event
-  rumormill node 8080 --profile public --listen 0.0.0.0 --dns-seed seed.example.org
-  RUMORMILL_MAX_INBOUND=64 rumormill node 8080 --print-config > node.toml
-  rumormill node --config node.toml
+  Dial only 8081, to build a line or a ring:
+    rumormill node 8082 8081 --fixed-peers
+  Accept connections from other machines:
+    rumormill node 8080 --listen 0.0.0.0
+  Keep an experiment apart from the others:
+    rumormill node 9090 --network monday
+  Follow the events of a node that doesn't mine:
+    rumormill node 8083 localhost:8080 --no-mine --json | jq .event
+  Join a public network:
+    rumormill node --profile public --listen :: --dns-seed seed.example.org
+  Save the settings in a file, and use it:
+    RUMORMILL_MAX_INBOUND=64 rumormill node 8080 --print-config > node.toml
+    rumormill node --config node.toml
 
 Configuration:
   Arguments override environment variables (RUMORMILL_PORT, RUMORMILL_MAX_INBOUND,

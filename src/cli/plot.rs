@@ -15,8 +15,9 @@ use std::time::Duration;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
-  rumormill plot 8080 --size 100MB
-  rumormill node 8080 --chain space        mines with this plot
+  Make a plot, and mine with it:
+    rumormill plot 8080 --size 100MB
+    rumormill node 8080 --chain space
 
 The plot belongs to the account of the node. To continue after an interruption, run the same command again.")]
 pub(super) struct PlotArguments {

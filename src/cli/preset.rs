@@ -33,10 +33,14 @@ pub(super) enum PresetCommand {
     #[cfg(feature = "export")]
     #[command(after_help = "\
 Examples:
-  rumormill preset export ring-8 --to compose --out ring     then: cd ring && docker compose up
-  rumormill preset export ring-8 --to kubernetes --out k8s   then: kubectl apply -f k8s
-  rumormill preset export ring-8 --to kubernetes             prints the manifests
-  rumormill preset export world --to graphml > world.graphml  nodes, links and their conditions; also --to csv
+  Run the nodes with Docker Compose:
+    rumormill preset export ring-8 --to compose --out ring
+    cd ring && docker compose up
+  Run them on Kubernetes; without --out, the manifests are printed:
+    rumormill preset export ring-8 --to kubernetes --out k8s
+    kubectl apply -f k8s
+  Save the nodes, the links and their conditions; --to csv works too:
+    rumormill preset export world --to graphml > world.graphml
 
 docs/reference/deploy.md describes how to build the image, and docs/reference/network-files.md the networks.")]
     Export {
@@ -60,10 +64,14 @@ docs/reference/deploy.md describes how to build the image, and docs/reference/ne
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
-  rumormill preset list                                  the built-in presets
-  rumormill preset show partition-heal > mine.toml       a template for your own
-  rumormill preset check mine.toml                       all errors, with line and column
-  rumormill preset schema > preset.schema.json           for completion and checks in an editor";
+  List the built-in presets:
+    rumormill preset list
+  Start your own from one of them:
+    rumormill preset show partition-heal > mine.toml
+  Find all its errors, with line and column:
+    rumormill preset check mine.toml
+  Get completion and checks in an editor:
+    rumormill preset schema > preset.schema.json";
 
 pub(super) fn run(command: &PresetCommand) -> Result<ExitCode, CliError> {
     match command {

@@ -22,9 +22,11 @@ pub(super) enum ProtocolCommand {
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
-  rumormill protocol new chat                               chat.py, chat.toml and rumormill.py
-  rumormill cluster chat.toml --protocol \"python3 chat.py\"  runs it on a cluster
-  rumormill protocol new raft --from raft                   a larger example
+  Write chat.py, chat.toml and rumormill.py, and run them on a cluster:
+    rumormill protocol new chat
+    rumormill cluster chat.toml --protocol \"python3 chat.py\"
+  Start from a larger example:
+    rumormill protocol new raft --from raft
 
 For a tutorial, see docs/guide/protocols.md.";
 

@@ -32,13 +32,16 @@ pub(super) struct ReplayArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill replay run.jsonl                             on the dashboard
-  rumormill replay run.jsonl --speed 10x
-  rumormill replay run.jsonl --at 1:10
-  rumormill replay run.jsonl --headless                  all lines immediately
-  rumormill replay run.jsonl --json | jq .event
-  rumormill replay run.jsonl.gz --shiviz run.log         for https://bestchai.bitbucket.io/shiviz/
-  ssh host cat run.jsonl | rumormill replay -";
+  Play a recording on the dashboard:
+    rumormill replay run.jsonl
+    rumormill replay run.jsonl --speed 10x
+    rumormill replay run.jsonl --at 1:10
+    ssh host cat run.jsonl | rumormill replay -
+  Print all its lines at once:
+    rumormill replay run.jsonl --headless
+    rumormill replay run.jsonl --json | jq .event
+  Convert it for https://bestchai.bitbucket.io/shiviz/:
+    rumormill replay run.jsonl.gz --shiviz run.log";
 
 pub(super) fn run(arguments: &ReplayArguments, shutdown: Shutdown) -> Result<ExitCode, CliError> {
     let ReplayArguments { file, shiviz, speed, at, display } = arguments;

@@ -45,11 +45,15 @@ pub(super) struct StatusArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill status                         the only node running on this machine
-  rumormill status 8081                    the node on port 8081
-  rumormill status 192.168.1.7:8080 --token-file token
-  rumormill status lab --wait=30s          waits for the cluster in the directory lab
-  rumormill status --json | jq .connections
+  Ask the only node on this machine, or the one on port 8081:
+    rumormill status
+    rumormill status 8081
+  Ask a node on another machine:
+    rumormill status 192.168.1.7:8080 --token-file token
+  Wait for the cluster in the directory lab:
+    rumormill status lab --wait=30s
+  List the connections:
+    rumormill status --json | jq .connections
 
 The exit code is 0 if the node and the network around it are healthy, and otherwise 1. With --wait, it is 1 only if the time runs out.";
 

@@ -8,6 +8,7 @@ use crate::session::roster::{self, Stopped};
 use rumormill_node::util::sanitize;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
+use rumormill_scenario::values::shell;
 use serde_json::{Value, json};
 use std::process::ExitCode;
 
@@ -80,8 +81,8 @@ fn describe(node: &Stopped) -> String {
         lines.push(format!("  {}  {text}", time_zone::LOCAL.date_and_time(*at, system_time())));
     }
     if !is_clean {
-        lines
-            .extend([String::new(), format!("Start it again, or hide it with `rumormill status {} --dismiss`.", entry.source())]);
+        let dismiss = shell::join(&["rumormill", "status", &entry.source(), "--dismiss"]);
+        lines.extend([String::new(), format!("Start it again, or hide it with `{dismiss}`.")]);
     }
     lines.iter().map(|line| sanitize(line) + "\n").collect()
 }

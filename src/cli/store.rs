@@ -17,8 +17,9 @@ pub(super) enum StoreCommand {
     /// Verify everything that is stored
     #[command(after_help = "\
 Examples:
-  rumormill store check                     the node on port 8080
-  rumormill store check ~/nodes/a           the node with this data directory")]
+  Check the node on port 8080, or the one with this data directory:
+    rumormill store check
+    rumormill store check ~/nodes/a")]
     Check(Target),
     /// Return the database's unused space to the file system
     Compact(Target),

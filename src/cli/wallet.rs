@@ -18,9 +18,11 @@ use std::process::ExitCode;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
-  rumormill wallet              creates a key, and asks for a passphrase
-  rumormill wallet --plain      creates a key that any program of this user can read
-  RUMORMILL_PASSPHRASE=... rumormill wallet")]
+  Create a key with a passphrase, which you type or set in a variable:
+    rumormill wallet
+    RUMORMILL_PASSPHRASE=... rumormill wallet
+  Create a key that any program of this user can read:
+    rumormill wallet --plain")]
 pub(super) struct WalletArguments {
     /// Store the new key without encryption
     #[arg(long)]
@@ -32,10 +34,13 @@ pub(super) struct WalletArguments {
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
-  rumormill pay 8f3ac21e 12.50
-  rumormill pay 8f3ac21e 12.50 --fee 0.05 --wait --node 8081
-  rumormill pay 8f3ac21e 12.50 --wait=6     waits for six confirmations
-  rumormill pay bob 12.50                   the peer with this name, after you confirm its account
+  Pay an account:
+    rumormill pay 8f3ac21e 12.50
+    rumormill pay 8f3ac21e 12.50 --fee 0.05 --wait --node 8081
+  Wait for six confirmations:
+    rumormill pay 8f3ac21e 12.50 --wait=6
+  Pay the peer with this name, after you confirm its account:
+    rumormill pay bob 12.50
 
 TO is an account: 64 hexadecimal digits, or the first 8 if the node knows it. The id of a node is also its account. On a terminal, TO \
 can also be what the dashboard calls a peer, such as bob or :8081. Hexadecimal digits always mean an account.")]
@@ -79,9 +84,11 @@ pub(super) struct FaucetArguments {
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
-  rumormill bump 4ab6c1d0                  the lowest fee that replaces the payment
-  rumormill bump 4ab6c1d0 --fee 0.50
-  rumormill cancel 4ab6c1d0 --wait
+  Raise the fee just enough to replace the payment, or to a given amount:
+    rumormill bump 4ab6c1d0
+    rumormill bump 4ab6c1d0 --fee 0.50
+  Take the payment back:
+    rumormill cancel 4ab6c1d0 --wait
 
 Both commands replace the payment with one that has the same nonce and a higher fee. An earlier version can still win if a miner has it already. With \
 --wait, bump succeeds if any version that pays the receiver is confirmed, and cancel if a cancellation is.

@@ -54,11 +54,15 @@ pub(super) struct WatchArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill watch                                 all of your nodes on this machine
-  rumormill watch 8081                            what the dashboard of this node would show
-  rumormill watch 10.0.0.5:8080 10.0.0.6:8080 --token-file token
-  rumormill watch --listen                        prints how others can join
-  rumormill watch --listen --topology ring --record class.jsonl";
+  Watch all of your nodes on this machine:
+    rumormill watch
+  See what the dashboard of one node would show:
+    rumormill watch 8081
+  Watch nodes on other machines:
+    rumormill watch 10.0.0.5:8080 10.0.0.6:8080 --token-file token
+  Start a class, and print how others can join:
+    rumormill watch --listen
+    rumormill watch --listen --topology ring --record class.jsonl";
 
 fn topology(text: &str) -> Result<ClassTopology, String> {
     text.parse().map_err(|_| format!("choose one of {}", ClassTopology::NAMES.join(", ")))

@@ -24,9 +24,12 @@ pub(super) struct WebArguments {
 
 const EXAMPLES: &str = "\
 Examples:
-  rumormill web                          then open http://127.0.0.1:8000
-  rumormill web --listen 0.0.0.0:8000    for everyone on your network
-  rumormill web --directory dist/web     after scripts/web, in a checkout
+  Serve the page at http://127.0.0.1:8000:
+    rumormill web
+  Serve it to everyone on your network:
+    rumormill web --listen 0.0.0.0:8000
+  Serve the page that scripts/web has built in a checkout:
+    rumormill web --directory dist/web
 
 The page simulates a network in the browser. This program only sends it the files.";
 

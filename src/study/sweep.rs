@@ -14,6 +14,7 @@ use rumormill_node::util::catch_panic;
 use rumormill_scenario::Preset;
 use rumormill_scenario::recording::destination::is_stream;
 use rumormill_scenario::report::NOTHING_CHECKED;
+use rumormill_scenario::values::shell;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -209,8 +210,8 @@ impl Sweep<'_> {
     /// The command that repeats a run.
     fn command(&self, run: usize, protocols: &Protocols) -> String {
         let Preset { changes, .. } = &self.study.settings[self.study.setting(run)].preset;
-        let changes: String = changes.iter().map(|change| format!(" --set {}", shell_words::quote(change))).collect();
-        let preset = shell_words::quote(self.preset);
+        let changes: String = changes.iter().map(|change| format!(" --set {}", shell::quote(change))).collect();
+        let preset = shell::quote(self.preset);
         format!("rumormill cluster {preset} --headless --seed {}{changes}{}", self.study.seed(run), protocols.arguments())
     }
 }
@@ -240,7 +241,8 @@ fn with_out(command_line: &[String], out: &Path) -> String {
     options.retain(|word| !word.starts_with("--out="));
     let start = options.iter().take_while(|word| *word != "--out").count();
     options.splice(start..options.len().min(start + 2), ["--out".to_owned(), out.display().to_string()]);
-    shell_words::join(options.iter().chain(rest))
+    options.extend_from_slice(rest);
+    shell::join(&options)
 }
 
 /// `60 of 180 runs, 2.5 per second`

@@ -100,7 +100,7 @@ fn numbers_are_those_of_the_code() {
             format!("{} times, {} apart", proto::RECEIPT_TRIES, seconds(proto::RECEIPT_TIMEOUT)),
         ),
         ("docs/reference/deploy.md", format!("at least {} characters", rumormill::rpc::limits::MIN_TOKEN)),
-        ("docs/reference/deploy.md", format!("--tag rumormill:{version} .  ")),
+        ("docs/reference/deploy.md", format!("--tag rumormill:{version} .")),
         ("docs/reference/deploy.md", format!("--tag rumormill:{version} --platform")),
         ("docs/reference/presets.md", format!("A file can have up to {}", mib(scenario::MAX_FILE as usize))),
         ("docs/reference/presets.md", format!("up to {} links", exact(scenario::MAX_LINKS))),
@@ -133,14 +133,14 @@ fn numbers_are_those_of_the_code() {
     }
 }
 
-/// Only the quick start of README builds the program. All others are for the installed one, except examples.
+/// Only the first screen of README builds the program. All others are for the installed one, except examples.
 #[test]
 fn commands_start_with_the_name_of_the_program() {
     for (path, text) in pages() {
         let is_readme = path == self::path("README.md");
         let cargo = text.lines().filter(|line| line.contains("cargo run"));
         let wrong: Vec<_> = cargo.filter(|line| !line.contains("--example") && !line.contains("--manifest-path")).collect();
-        let quick_start = text.split("```sh").nth(1).and_then(|block| block.split("```").next()).filter(|_| is_readme);
+        let quick_start = text.split("\n## ").next().filter(|_| is_readme);
         let is_allowed = |line: &&str| quick_start.is_some_and(|block| block.contains(line));
         assert!(wrong.iter().all(is_allowed), "{}: write `rumormill` instead of `cargo run --`: {wrong:#?}", path.display());
         assert!(quick_start.is_none_or(|block| block.contains("cargo run -- node 8081 127.0.0.1:8080")));

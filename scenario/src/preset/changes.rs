@@ -54,7 +54,7 @@ fn apply_to_list<'i>(
     let (span, name) = (name.span(), name.get_ref());
     let entries = list.iter_mut().map(|entry| if let DeValue::Table(entry) = entry.get_mut() { Some(entry) } else { None });
     let Some(mut entries) = entries.collect::<Option<Vec<_>>>() else {
-        let label = format!("set the whole array, as in {name}=[...]");
+        let label = format!("set the whole array, as in '{name}=[...]'");
         return report.add(Diagnostic::new(span, format!("`{name}` is not an array of tables")).label(label));
     };
     let number = |key: &str| key.parse::<usize>().ok();
@@ -84,7 +84,7 @@ fn apply_to_list<'i>(
             (None, _) => {
                 let label = last.map_or("the list is empty".to_owned(), |last| format!("its entries are numbered 0 to {last}"));
                 let missing = Diagnostic::new(key.span(), format!("`{name}` has no entry {number}")).label(label);
-                report.add(missing.note(format!("to add an entry, set the whole array, as in {name}=[{{ ... }}]")));
+                report.add(missing.note(format!("to add an entry, set the whole array, as in '{name}=[{{ ... }}]'")));
             }
         }
     }

@@ -156,7 +156,7 @@ impl Lesson {
     pub fn differences<'a>(&self, tried: &'a [String]) -> Vec<&'a str> {
         let settings = |command: Option<&'static str>| {
             let options = command.into_iter().flat_map(|command| command.split("--set ").skip(1));
-            options.filter_map(|rest| rest.split(' ').next()).collect::<Vec<_>>()
+            options.filter_map(|rest| words(rest).next()).collect::<Vec<_>>()
         };
         let first = settings(self.run_commands().next());
         let second = settings(self.run_commands().next_back());
@@ -202,7 +202,7 @@ impl Lesson {
 
     /// Turns a command that measures several seeds into one that shows the first of them.
     fn arguments(&self, command: Option<&'static str>) -> Vec<String> {
-        let mut words = command.into_iter().flat_map(|command| command.split(' '));
+        let mut words = command.into_iter().flat_map(words);
         let mut arguments: Vec<_> = words.by_ref().take(2).collect();
         // The setting of the lesson comes later, and also changes what the page has.
         arguments.extend(self.changes.into_iter().flat_map(|changes| ["--set", changes]));
@@ -223,6 +223,11 @@ impl Lesson {
         arguments.extend(["--engine", "simulation", "--set", &speed, "--set", &about]);
         arguments.into_iter().map(|argument| argument.replace('\r', "")).collect()
     }
+}
+
+/// The words of one of [`Lesson::commands`], without their quotes. No word of a lesson contains a space.
+pub fn words(command: &str) -> impl Iterator<Item = &str> {
+    command.split(' ').map(|word| word.trim_matches('\''))
 }
 
 /// The preset that these arguments of `rumormill` run, with `more` changes.

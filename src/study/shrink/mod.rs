@@ -16,6 +16,7 @@ use rumormill_scenario::report::NOTHING_CHECKED;
 use rumormill_scenario::run::{save_as_new, shrink};
 use rumormill_scenario::values::format::plural;
 use rumormill_scenario::values::format_duration;
+use rumormill_scenario::values::shell;
 use rumormill_scenario::{Plan, Preset};
 use search::{Replay, Search};
 use std::num::NonZeroUsize;
@@ -118,7 +119,7 @@ impl Shrink<'_> {
             self.search_command
         ));
         let path = saved.to_string_lossy();
-        write_stdout(&format!("To play it:\n  rumormill cluster {}{}\n", shell_words::quote(&path), self.protocols.arguments()));
+        write_stdout(&format!("To play it:\n  rumormill cluster {}{}\n", shell::quote(&path), self.protocols.arguments()));
     }
 }
 

@@ -10,6 +10,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rumormill_scenario::state::model::{Absence, Node, NodeState, RunKind};
 use rumormill_scenario::values::format;
+use rumormill_scenario::values::shell;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
@@ -43,7 +44,8 @@ fn advice(ctx: &RenderContext<'_>, node: &Node) -> Vec<(&'static str, String)> {
     let command = node.address.parse().ok().map(|address: SocketAddr| {
         let ip = if address.ip().is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { address.ip() };
         let port = address.port().checked_add(1).unwrap_or(u16::MAX - 1);
-        ("Start a peer in another terminal:  ", format!("rumormill node {port} {}", SocketAddr::new(ip, address.port())))
+        let own = SocketAddr::new(ip, address.port()).to_string();
+        ("Start a peer in another terminal:  ", format!("rumormill node {port} {}", shell::quote(&own)))
     });
     let key = ctx.key_label(Action::Connect).map(|key| ("Or connect to a running node:      ", format!("press {key}")));
     command.into_iter().chain(key).collect()
