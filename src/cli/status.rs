@@ -12,7 +12,7 @@ use crate::session::start_runtime;
 use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
-use rumormill_scenario::state::model::RecentEvent;
+use rumormill_scenario::state::model::EndedBy;
 use rumormill_scenario::system_time;
 use rumormill_scenario::values::format;
 use serde::Deserialize;
@@ -138,9 +138,7 @@ async fn report(status: &NodeStatus, client: &Client, crashed: &[Stopped]) -> St
         }
         section("missing peers", align(&missing, |_| false));
         let time = |millis| time_zone::LOCAL.date_and_time(Time::from_millis(millis), system_time());
-        let all = events.iter().map(|event| (Time::from_millis(event.time), event.severity.is_some()));
-        let chosen = RecentEvent::choose(all, EVENTS, system_time()).into_iter().rev().map(|position| &events[position]);
-        let events: Vec<_> = chosen.map(|event| vec![time(event.time), sanitize(&event.text)]).collect();
+        let events: Vec<_> = events.iter().take(EVENTS).map(|event| vec![time(event.time), sanitize(&event.text)]).collect();
         section("last events", align(&events, |column| column == 0));
     }
     section("problems", status.problems.iter().map(|problem| sanitize(problem) + "\n").collect());
@@ -172,7 +170,7 @@ fn peer_table(peers: &[Peer]) -> String {
 /// Why a peer is missing, and when it is dialed again.
 async fn absence(peer: &MissingPeer, own: &Overview, client: &Client) -> String {
     let state = match peer.state.as_str() {
-        "left" => format!("left {} ago", seconds(peer.age)),
+        "left" => format!("{} {} ago", peer.ended_by.unwrap_or(EndedBy::Network).verb(), seconds(peer.age)),
         "refused" => "not reached".to_owned(),
         state => state.to_owned(),
     };

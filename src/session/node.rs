@@ -2,7 +2,7 @@
 
 use super::display::DisplayArguments;
 use super::journal::Keeper;
-use super::log::{EventLog, LogGuard};
+use super::log::{self, EventLog, LogGuard};
 use super::rpc::{free_address, public_address, start_for_node};
 use super::situation::SituationArguments;
 use super::traffic::{Traffic, parse_rate};
@@ -249,6 +249,8 @@ async fn start(
         Some(directory) => identity::load_or_create(&directory.key_file())?,
         None => identity::generate()?,
     };
+    // Before this run adds to the log.
+    let last_lines = directory.as_ref().map(|directory| log::last_lines(directory.path())).unwrap_or_default();
     let log = arguments.display.open_log(directory.as_ref().map(DataDirectory::path));
     failures.extend(LOG, log.as_ref().err().map(|error| format!("the node runs without a log file: {error}")));
     let log = log.ok().flatten();
@@ -283,8 +285,10 @@ async fn start(
     session.survives_lost_lines = true;
     if let Some(run) = session.outputs.state.clone() {
         let outputs = Arc::clone(&session.outputs);
-        let keeper = Keeper::start(run, directory.as_ref().map(DataDirectory::path), move |control| outputs.control(control));
+        let keeper =
+            Keeper::start(Arc::clone(&run), directory.as_ref().map(DataDirectory::path), move |control| outputs.control(control));
         *journal = Some(keeper.map_err(CliError::thread)?);
+        super::journal::show_last_lines(&run, last_lines);
     }
     if let Some(cluster) = &cluster {
         names.set_peers(&cluster.names);

@@ -8,6 +8,8 @@ use crate::common::terminal::Terminal;
 use portable_pty::CommandBuilder;
 use rustix::process::{Pid, Signal, kill_process};
 use std::path::Path;
+use std::time::{Duration, Instant};
+use std::{fs, io, thread};
 
 /// Starts a node on any port. Returns its data directory too.
 fn node(home: &Path, name: &str, more: &[&str]) -> (Background, String) {
@@ -27,9 +29,23 @@ fn signal(node: &Background, signal: Signal) {
     kill_process(Pid::from_child(&node.0), signal).unwrap();
 }
 
+/// A thread of its own writes a node's log.
+fn wait_until_logged(directory: &str, text: &str) {
+    let deadline = Instant::now() + TIMEOUT;
+    let has_text = |file: io::Result<fs::DirEntry>| fs::read_to_string(file.unwrap().path()).unwrap().contains(text);
+    while !fs::read_dir(Path::new(directory).join("logs")).unwrap().any(has_text) {
+        assert!(Instant::now() < deadline, "{text} is not in the log");
+        thread::sleep(Duration::from_millis(20));
+    }
+}
+
 fn watch(home: &Path, nodes: &[&str]) -> Terminal {
+    in_terminal(home, &[&["watch"], nodes].concat())
+}
+
+fn in_terminal(home: &Path, arguments: &[&str]) -> Terminal {
     let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_rumormill"));
-    command.args([&["watch"], nodes].concat());
+    command.args(arguments);
     command.env("XDG_DATA_HOME", home);
     command.env("XDG_CONFIG_HOME", "/nonexistent");
     Terminal::start(command)
@@ -53,7 +69,24 @@ fn node_tells_a_crash_from_a_clean_stop() {
     drop(second);
     let _third = node(home, "alice", &[]);
     let status = wait_for(home, &["status", &directory, "--wait"], "crashed or was killed");
-    assert_eq!(status.matches("started again after").count(), 2, "{status}");
+    let rows = ["started again (2 times in", "crashed or was killed", "  stopped\n"].map(|row| status.find(row));
+    assert!(rows[0].is_some() && rows.is_sorted(), "the newest is first: {status}");
+}
+
+#[test]
+fn own_crash_opens_the_last_lines_before_it() {
+    let home = tempfile::tempdir().unwrap();
+    let home = home.path();
+    let (crashing, directory) = node(home, "alice", &[]);
+    wait_for(home, &["status", &directory], "started");
+    let address = status_line(home, &directory, "address");
+    wait_until_logged(&directory, &address);
+    drop(crashing);
+
+    let mut terminal = in_terminal(home, &["node", "0", "--data-dir", &directory, "--no-mine", "--listen", "127.0.0.1"]);
+    terminal.expect("", "started again");
+    terminal.press("wwj\r");
+    wait_for_row(&mut terminal, &["last run", "listening on", &address]);
 }
 
 #[test]

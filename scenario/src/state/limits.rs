@@ -58,6 +58,10 @@ pub(super) const HISTORY_LOG_BYTES: usize = 512 << 10;
 pub(super) const HISTORY_BYTES: usize = 8 << 20;
 /// Time within which the links that a cluster opens or closes are one event, and so is what several nodes do alike.
 pub(super) const SAME_MOMENT: Duration = Duration::from_secs(3);
+/// What happens again within this time is counted in one event. After a longer calm, it is news.
+pub(super) const REPEAT_GAP: Duration = Duration::from_secs(30 * 60);
+/// Time in which a peer's other connection must work, after one was closed as a duplicate: a handshake on a slow, lossy link.
+pub(super) const HANDOVER: Duration = Duration::from_secs(5);
 /// A node that is back within this time was restarted. On sockets, a restart takes some milliseconds.
 pub(super) const RESTART_GAP: Duration = Duration::from_millis(500);
 /// Time within which all peers of a frozen node give up on it.

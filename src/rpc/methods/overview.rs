@@ -3,7 +3,7 @@
 use super::Access::Read;
 use super::{Call, NoParameters, Registry, RpcError};
 use rumormill_node::proto::Time;
-use rumormill_scenario::state::model::{Absence, AbsentPeer, RecentEvent, Severity};
+use rumormill_scenario::state::model::{Absence, AbsentPeer, EndedBy, RecentEvent, Severity};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -44,12 +44,15 @@ pub(crate) struct MissingPeer {
     pub next_attempt: Option<u64>,
     /// Whether it was refused because it is on another chain.
     pub has_other_chain: bool,
+    /// Who ended its last connection: this `node`, the `peer`, or the `network`; `null` if it had none.
+    #[schemars(with = "Option<String>")]
+    pub ended_by: Option<EndedBy>,
 }
 
 /// A start, a crash, a lost peer, a ban or the like.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct PastEvent {
-    /// Unix time in milliseconds.
+    /// Unix time in milliseconds; for repeats, of the last one.
     pub time: u64,
     /// `notice`, `warning` or `critical`; `null` if it belongs to the normal life of a network.
     pub severity: Option<String>,
@@ -74,6 +77,7 @@ async fn overview(call: Call<NoParameters>) -> Result<Overview, RpcError> {
             age: now.saturating_sub(peer.since).as_secs(),
             next_attempt: peer.next_attempt.and_then(|at| at.checked_sub(now)).map(|left| left.as_secs()),
             has_other_chain: peer.has_other_chain,
+            ended_by: peer.ended_by,
         }
     };
     let word = |severity| match severity {

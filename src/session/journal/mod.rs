@@ -9,6 +9,8 @@ pub(super) use files::inspect;
 use super::LiveRun;
 use files::Files;
 use rumormill_node::proto::Time;
+use rumormill_node::util::sanitize;
+use rumormill_scenario::state::model::LogLevel;
 use rumormill_scenario::state::{Happening, Incident, RunEvent};
 use rumormill_scenario::system_time;
 use std::io;
@@ -84,6 +86,19 @@ impl Drop for Keeper {
         // These fail if the thread has got its answer already, or has panicked.
         let _ = self.end.send(None);
         let _ = self.thread.take().map(JoinHandle::join);
+    }
+}
+
+/// Puts the last lines of the previous run into the dashboard's log, if that run didn't end cleanly.
+pub(super) fn show_last_lines(run: &LiveRun, lines: Vec<(Time, LogLevel, String)>) {
+    let end = run.journal().into_iter().rfind(|incident| incident.what.ending().is_some());
+    if end.is_none_or(|end| end.what == Happening::Stopped) {
+        return;
+    }
+
+    // Later lines were written by a clock that has been set back since.
+    for (at, level, text) in lines.into_iter().filter(|(at, ..)| *at < run.info().start) {
+        run.control(at, RunEvent::Log { level, node: Some(0), target: "last run".to_owned(), text: sanitize(&text) });
     }
 }
 

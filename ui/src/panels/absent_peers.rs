@@ -8,7 +8,7 @@ use crate::state::peer_rows::{PeerRow, Standing};
 use crate::widgets::list::rows;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use rumormill_scenario::state::model::{Absence, Node, NodeState, RunKind};
+use rumormill_scenario::state::model::{Absence, EndedBy, Node, NodeState, RunKind};
 use rumormill_scenario::values::format;
 use rumormill_scenario::values::shell;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -62,7 +62,7 @@ pub(super) fn absence<'a>(ctx: &RenderContext<'_>, node: &'a Node, row: PeerRow<
         Absence::Dialing => ("dialing".to_owned(), None),
         Absence::Refused(reason) => ("not reached".to_owned(), Some(reason)),
         Absence::Left(reason) => {
-            let verb = if peer.was_lost { "lost" } else { "left" };
+            let verb = peer.ended_by.unwrap_or(EndedBy::Network).verb();
             (format!("{verb} {} ago", format::duration(now.saturating_sub(peer.since))), Some(reason))
         }
     }

@@ -1,17 +1,21 @@
 //! What has happened apart from traffic: peers that joined and left, bans, reorgs and faults.
 
 use crate::canvas::layout::{self, Size};
-use crate::canvas::line_writer::{width, wrap};
+use crate::canvas::line_writer::wrap;
 use crate::input::fault_keys::Outcome;
 use crate::state::{Hit, RenderContext, UiState};
 use crate::view_id::ViewId;
 use crate::widgets::list::Cursor;
 use ratatui::layout::Rect;
 use rumormill_scenario::state::model::{RecentEvent, Time};
+use std::time::Duration;
 
-/// The text of an event changes while others join it.
+/// A crash has the time of the node's last sign of life, which can be this much older than its last lines.
+const LAST_SIGN_OF_LIFE: Duration = Duration::from_secs(2);
+
+/// The text and the time of an event change when it is repeated.
 fn key(event: &&RecentEvent) -> Time {
-    event.time
+    event.since
 }
 
 /// The events of the run, or those that the shown node takes part in.
@@ -25,12 +29,11 @@ fn matching(ui: &UiState) -> Vec<&RecentEvent> {
     ui.snapshot.events.iter().map(|event| &**event).filter(is_shown).collect()
 }
 
-/// The positions of the most notable events that fit, each with a second row if it needs one, but of at least three.
-fn notable(events: &[&RecentEvent], rows: usize, columns: usize, now: Time) -> Vec<usize> {
-    let choose = |count| RecentEvent::choose(events.iter().map(|event| (event.time, event.severity.is_some())), count, now);
-    let height = |position: &usize| 1 + usize::from(width(&events[*position].text) > columns);
-    let fitting = (3..=rows.min(events.len())).rev().map(choose).find(|chosen| chosen.iter().map(height).sum::<usize>() <= rows);
-    fitting.unwrap_or_else(|| choose(rows.min(3)))
+/// Whether the log reaches back to an event. Of earlier runs, it has only the last lines before a crash.
+fn is_logged(ui: &UiState, event: &RecentEvent) -> bool {
+    let Some(origin) = ui.snapshot.clock.origin else { return true };
+    let reach = ui.snapshot.logs.first().and_then(|line| line.before_start);
+    event.time >= origin || reach.is_some_and(|reach| origin.since(event.time) <= reach.saturating_add(LAST_SIGN_OF_LIFE))
 }
 
 #[derive(Default)]
@@ -57,33 +60,31 @@ impl Events {
             ui.reorg = event.reorg;
             return Outcome::Open(ViewId::Chain);
         }
-        if ui.snapshot.clock.origin.is_some_and(|origin| event.time < origin) {
+        if !is_logged(ui, &event) {
             return Outcome::Rejected("that was in an earlier run: see the logs in the node's data directory".to_owned());
         }
         Outcome::Open(ui.open_log(event.reporter, event.at))
     }
 
-    /// The newest events get a second row if they need it, as long as three events remain visible. Whoever looks at real nodes may
-    /// have been away, so their routine events give way to the others until the list has the focus.
+    /// The newest events get a second row if they need it, as long as three events remain visible.
     pub(crate) fn draw(&mut self, ctx: &mut RenderContext<'_>, area: Rect) {
-        let (theme, events, clock) = (ctx.theme, matching(ctx.ui), ctx.snapshot.clock);
+        let theme = ctx.theme;
+        let events = matching(ctx.ui);
         let size = Size::of(ctx.buf.area);
         let rows = usize::from(area.height.saturating_sub(size.border_rows()));
         let (selected, visible) = self.0.visible(rows, &events, key);
         let time = events[visible.clone()].last().map_or(0, |oldest| ctx.ui.event_time(oldest).len()).max(ctx.time_columns());
         let columns = usize::from(area.width).saturating_sub(time + if size == Size::Full { 6 } else { 4 });
-        let now = clock.origin.map(|origin| origin + clock.elapsed).filter(|_| !ctx.active);
-        let visible = now.map_or_else(|| visible.collect(), |now| notable(&events, rows, columns, now));
-        let needed =
-            if now.is_some() { visible.len() } else { (selected + 1 - visible.first().unwrap_or(&0)).max(events.len().min(3)) };
+        let needed = (selected + 1).saturating_sub(visible.start).max(events.len().min(3));
         let mut spare_rows = rows.saturating_sub(needed);
-        let part = (now.is_some() && visible.len() < events.len()).then(|| format!("{} of {}", visible.len(), events.len()));
+
         let is_incomplete = ctx.snapshot.nodes.iter().any(|node| node.lacks_history);
-        let mut rest = ctx.frame(area, "Events", &ctx.join([part, is_incomplete.then(|| "earlier ones unknown".to_owned())]));
+        let mut rest = ctx.frame(area, "Events", if is_incomplete { "earlier ones unknown" } else { "" });
         if events.is_empty() {
             return ctx.placeholder(rest, "none yet");
         }
-        let first = visible.first().copied().unwrap_or(0);
+
+        let first = visible.start;
         let mut end = first;
         for position in visible {
             if rest.is_empty() {
@@ -112,9 +113,6 @@ impl Events {
             }
             ctx.finish_row(at, ctx.active && position == selected, Hit::Row(position));
         }
-        // The note counts a selection of events.
-        if now.is_none() {
-            ctx.mark_cut(&(first..end), events.len());
-        }
+        ctx.mark_cut(&(first..end), events.len());
     }
 }

@@ -1,7 +1,7 @@
 //! Times as the dashboard shows them: the time of day for real nodes, and run times in an experiment.
 
 use super::UiState;
-use rumormill_scenario::state::model::{RecentEvent, Time};
+use rumormill_scenario::state::model::{LogLine, RecentEvent, Time};
 use rumormill_scenario::values::format;
 use std::time::Duration;
 
@@ -54,6 +54,12 @@ impl UiState {
         clock
             .origin
             .map_or_else(|| format::minutes(at), |origin| self.time_zone.date_and_time(origin + at, origin + clock.elapsed))
+    }
+
+    /// A line of the log can be from the previous run.
+    pub(crate) fn log_time(&self, line: &LogLine) -> String {
+        let Some((before, origin)) = line.before_start.zip(self.snapshot.clock.origin) else { return self.moment(line.at) };
+        format::time_of_day(self.time_zone.local(Time(0) + origin.since(Time(0) + before)))
     }
 
     /// Events can be days old.

@@ -80,7 +80,7 @@ impl Logs {
         let moment = self.moment?;
         (0..matching.len()).min_by_key(|position| {
             let line = matching[*position];
-            (line.at.abs_diff(moment), line.level, Reverse(*position))
+            (line.at.abs_diff(moment), line.before_start, line.level, Reverse(*position))
         })
     }
 
@@ -229,7 +229,7 @@ impl View for Logs {
 
 fn copied_text(line: &LogLine, ui: &UiState) -> String {
     let node = line.node.map_or("-".into(), |index| ui.snapshot.node_name(index));
-    format!("{} {} {node} {} {}", ui.moment(line.at), line.level.into_str().to_uppercase(), line.target, line.text)
+    format!("{} {} {node} {} {}", ui.log_time(line), line.level.into_str().to_uppercase(), line.target, line.text)
 }
 
 /// Draws a line whose text is wrapped into `texts`. `names` is the width of the column for the node.
@@ -242,7 +242,7 @@ fn draw_line(ctx: &mut RenderContext<'_>, area: Rect, line: &LogLine, texts: &[&
         LogLevel::Debug | LogLevel::Trace => (theme.label, theme.label),
     };
     let node = line.node.map_or("-".into(), |index| snapshot.node_name(index));
-    let (color, time) = (ctx.name_style(&node), ctx.ui.moment(line.at));
+    let (color, time) = (ctx.name_style(&node), ctx.ui.log_time(line));
     let mut writer = ctx.line(area);
     writer.skip(1).right(8, &time, theme.label).skip(1).left(6, &line.level.into_str().to_uppercase(), level);
     if names > 0 {

@@ -22,7 +22,6 @@ use crate::state::topics::log::LogBuffer;
 use crate::state::topics::messages::{Relays, SequenceFold, TrafficTotals, sum_traffic};
 use crate::state::topics::names::Names;
 use crate::state::topics::payments::{PaymentCount, RecentPayments};
-use crate::state::topics::peers::Connection;
 use crate::state::topics::time::RunTime;
 use links::Links;
 use rumormill_node::chain::NodeId;
@@ -130,6 +129,7 @@ impl Fold {
         match event {
             Event::Started { id, .. } => {
                 self.recognize_run(at, index, *id);
+                self.recognize_identity(at, index, *id);
                 self.learn_id(index, *id);
             }
             Event::Listening { address } => self.learn_address(index, *address, can_others_join),
@@ -162,6 +162,17 @@ impl Fold {
         let difference = node.lifecycle.started_at().output().abs_diff(at.output());
         *novelty =
             if node.lifecycle.id() == Some(id) && difference < CLOCK_TOLERANCE { Novelty::Repeated } else { Novelty::Past };
+    }
+
+    /// Notes whether another node has started in the place of a watched one.
+    fn recognize_identity(&mut self, at: RunTime, index: u32, id: NodeId) {
+        let time = self.start + at.output();
+        let known = self.nodes.get(&index).and_then(|node| node.lifecycle.id());
+        if known.is_some_and(|known| known != id)
+            && let Some(journal) = self.journal_mut(index)
+        {
+            journal.note_new_identity(time);
+        }
     }
 
     pub(crate) fn set_name(&mut self, index: u32, name: &str) {
@@ -233,12 +244,6 @@ impl Fold {
         for node in self.nodes.values_mut() {
             node.condition.warn(at, warning);
         }
-    }
-
-    /// Both ends report the end of a connection. It is news when the first one does.
-    pub(crate) fn is_first_to_disconnect(&self, index: u32, closed: &Connection) -> bool {
-        let Some(other) = closed.node().and_then(|other| self.nodes.get(&other)) else { return true };
-        !other.lifecycle.is_running() || other.connections.iter().any(|(_, open)| open.node() == Some(index))
     }
 
     pub(crate) fn has_journals(&self) -> bool {

@@ -22,6 +22,9 @@ pub struct AbsentPeer {
     /// The connection broke, timed out, or ended with a complaint.
     #[serde(default)]
     pub was_lost: bool,
+    /// Who ended the connection; `None` if there was none, or if a node of an earlier version doesn't tell.
+    #[serde(default)]
+    pub ended_by: Option<EndedBy>,
     /// The peer at the moment when it left.
     #[serde(default)]
     pub last_seen: Option<Box<Peer>>,
@@ -39,4 +42,28 @@ pub enum Absence {
     Refused(String),
     /// The connection ended for this reason.
     Left(String),
+}
+
+/// Who has ended a connection, as one of its ends sees it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum EndedBy {
+    /// This node, for example because the peer didn't answer.
+    Node,
+    Peer,
+    /// Neither: the connection broke.
+    #[serde(other)]
+    Network,
+}
+
+impl EndedBy {
+    /// `dropped`, `left` or `lost`.
+    pub const fn verb(self) -> &'static str {
+        match self {
+            Self::Node => "dropped",
+            Self::Peer => "left",
+            Self::Network => "lost",
+        }
+    }
 }

@@ -33,7 +33,7 @@ mod sequence;
 mod sync_status;
 
 pub use crate::topology::Layout;
-pub use absent_peer::{Absence, AbsentPeer};
+pub use absent_peer::{Absence, AbsentPeer, EndedBy};
 pub use blocks::{BlockLine, BlockPlace, Branch, ChainBlock, EarlierBlocks, RefusedCopy, Reorg, branch_letter};
 pub use class::{ClassTopology, Standing};
 pub use command::{Abilities, UserCommand};
@@ -553,6 +553,9 @@ pub struct LogLine {
     /// `sync`, `peers`, `mining`…
     pub target: String,
     pub text: String,
+    /// For a line of the node's previous run, how long before this run it was written. [`at`](Self::at) is then zero.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before_start: Option<Duration>,
 }
 
 /// Resource usage of this process.

@@ -7,10 +7,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A peer that joined or left, a ban, a reorg, a fault, or the like. Several of the same kind in quick succession are one.
+/// A peer that joined or left, a ban, a reorg, a fault, or the like. Repeats are one event, and so is what several nodes do
+/// at the same moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecentEvent {
-    /// When it happened; of several, the first one.
+    /// When it last happened; for several nodes, to the first of them.
     pub at: Duration,
     /// `None` if it belongs to the normal life of a network.
     pub severity: Option<Severity>,
@@ -22,6 +23,8 @@ pub struct RecentEvent {
     pub reorg: Option<Arc<Reorg>>,
     /// The time of day of [`at`](Self::at), which is zero for what happened in earlier runs of a node.
     pub time: Time,
+    /// When the first of its repeats happened, by the same clock; equal to [`time`](Self::time) if there are none.
+    pub since: Time,
     /// The node that has reported it, whose log has the details; of several, the first one.
     pub reporter: Option<u32>,
 }
@@ -29,6 +32,7 @@ pub struct RecentEvent {
 impl RecentEvent {
     /// Chooses the events for a list with few rows, from all with their times and whether they have a severity, newest first. Those of
     /// the last [`TrackRecord::LENGTH`] that have one come before the others. Returns their positions in order.
+    #[deprecated(note = "lists show the newest events: take the first ones")]
     pub fn choose(events: impl Iterator<Item = (Time, bool)>, rows: usize, now: Time) -> Vec<usize> {
         let mut events: Vec<_> = events.enumerate().collect();
         events.shared_sort_by_key(|(_, (time, has_severity))| !(*has_severity && now.since(*time) < TrackRecord::LENGTH));
@@ -73,6 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[allow(deprecated, reason = "it was released")]
     fn routine_does_not_displace_recent_trouble() {
         let now = Time::from_millis(100 * 60_000);
         let events = [(99, false), (98, false), (97, false), (90, true), (20, true)];

@@ -1,5 +1,6 @@
 //! The entries of a journal.
 
+use crate::state::model::EndedBy;
 use rumormill_node::chain::{NodeId, TxId};
 use rumormill_node::proto::Time;
 use rumormill_node::util::sanitize;
@@ -55,9 +56,13 @@ pub enum Happening {
     Joined {
         peer: NamedPeer,
     },
+    /// The last connection with a peer has ended.
     Left {
         peer: NamedPeer,
         reason: String,
+        /// `None` in the journals of earlier versions.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        ended_by: Option<EndedBy>,
     },
     Penalized {
         peer: NamedPeer,
@@ -103,6 +108,30 @@ pub enum Happening {
 }
 
 impl Happening {
+    /// The peer that it is about.
+    pub(crate) const fn peer(&self) -> Option<&NamedPeer> {
+        match self {
+            Self::Joined { peer }
+            | Self::Left { peer, .. }
+            | Self::Penalized { peer, .. }
+            | Self::Banned { peer, .. }
+            | Self::Unbanned { peer } => Some(peer),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn reason(&self) -> Option<&str> {
+        match self {
+            Self::Down { reason }
+            | Self::Failed { reason }
+            | Self::Left { reason, .. }
+            | Self::Penalized { reason, .. }
+            | Self::Banned { reason, .. }
+            | Self::AddressBanned { reason, .. } => Some(reason),
+            _ => None,
+        }
+    }
+
     /// How a run has ended, if this is the end that its own journal gives: `crashed or was killed`
     pub fn ending(&self) -> Option<String> {
         match self {

@@ -73,7 +73,7 @@ impl RunState {
 
             RunEvent::Log { level, node, target, text } => {
                 if target == FAULTS {
-                    self.events.add_fault(at, now, text);
+                    self.events.add_fault(now, text);
                     self.fold.sequence.add_fault(at.output(), text);
                 }
                 self.log(now, *level, *node, target, text);
@@ -133,6 +133,7 @@ impl RunState {
 
         let at = self.fold.run_time(now);
         self.fold.advance(at);
+        self.fail_handovers(at, index);
         self.fold.stop(at, index, reason);
         self.add_incident(index, Incident { at: now, what: Happening::Down { reason: reason.to_owned() } });
         self.log(now, LogLevel::Warn, Some(index), "node", &format!("down: {reason}"));

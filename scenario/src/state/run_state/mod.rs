@@ -15,7 +15,7 @@ use crate::state::records::{Incident, Record, RunInfo};
 use crate::state::topics::journal::Journal;
 use crate::state::topics::log::{LogEntry, is_users_payment};
 use crate::state::topics::time::RunTime;
-use crate::state::wording::{self, RecentEvents, Setting, feed, incidents};
+use crate::state::wording::{self, Echoes, RecentEvents, Setting, feed, incidents};
 use networks::Networks;
 use rumormill_node::proto::{Event, NodeEvent, Time};
 use serde_json::value::RawValue;
@@ -32,6 +32,7 @@ pub struct RunState {
     pub log_level: LogLevel,
     pub(super) fold: Fold,
     events: RecentEvents,
+    echoes: Echoes,
     networks: Networks,
 }
 
@@ -55,7 +56,7 @@ impl RunState {
             stage: run.stage.as_ref().and_then(opened),
             ..Snapshot::default()
         };
-        Self { base, log_level: LogLevel::Debug, fold, events: RecentEvents::default(), networks: Networks::default() }
+        Self { base, log_level: LogLevel::Debug, fold, ..Self::default() }
     }
 
     /// Handles an event or a control.
@@ -88,16 +89,26 @@ impl RunState {
             return;
         }
 
+        self.fail_handovers(at, index);
         // An event is described before it is applied, while the connection that it closes still has a name.
-        if let Some(what) = incidents::happening(setting(&self.base, &self.fold), at, index, event) {
+        let happening = incidents::happening(setting(&self.base, &self.fold), at, index, event);
+        self.fold.apply_event(at, index, event);
+
+        if let Some(what) = happening {
             self.add_incident(index, Incident { at: time, what });
         }
         if novelty == Novelty::Live
-            && let Some(note) = feed::note(&self.fold, at, index, event)
+            && let Some(note) = feed::addresses_note(&self.fold, at, index, event)
         {
             self.fold.relays.add_note(note);
         }
-        self.fold.apply_event(at, index, event);
+    }
+
+    /// Reports the peers whose connection was closed as a duplicate, and whose other one has not taken over in time.
+    fn fail_handovers(&mut self, now: RunTime, index: u32) {
+        while let Some((at, what)) = self.fold.nodes.get_mut(&index).and_then(|node| node.absent_peers.fail_handover(now)) {
+            self.add_incident(index, Incident { at: self.fold.start() + at.output(), what });
+        }
     }
 
     fn log_event(&mut self, at: RunTime, index: u32, event: &Event) {
@@ -113,7 +124,15 @@ impl RunState {
         });
         let generated = if setting(&self.base, &self.fold).is_cluster { MAX_PAYMENT } else { MAX_SAMPLE_PAYMENT };
         let is_users_payment = is_users_payment(event, generated);
-        self.fold.log.add(LogEntry { at, level, node: Some(index), target: target.to_owned(), text, is_users_payment });
+        self.fold.log.add(LogEntry {
+            at,
+            level,
+            node: Some(index),
+            target: target.to_owned(),
+            text,
+            is_users_payment,
+            before_start: None,
+        });
     }
 
     /// Adds a log line that does not come from an event.
@@ -127,15 +146,21 @@ impl RunState {
                 target: target.to_owned(),
                 text: text.to_owned(),
                 is_users_payment: false,
+                before_start: (now < self.fold.start()).then(|| self.fold.start().since(now)),
             });
         }
     }
 
     fn add_incident(&mut self, index: u32, incident: Incident) {
+        let is_news = self.fold.novelty(index) == Novelty::Live && !self.echoes.is_echo(&self.fold.names, index, &incident.what);
+        if is_news && let Some(note) = feed::incident_note(&self.fold, index, &incident) {
+            self.fold.relays.add_note(note);
+        }
+
         if self.fold.has_journals() {
             self.fold.add_to_journal(index, incident);
-        } else {
-            self.events.add_incident(setting(&self.base, &self.fold), index, &incident, None);
+        } else if is_news {
+            self.events.add_incident(setting(&self.base, &self.fold), index, incident);
         }
     }
 
@@ -165,6 +190,9 @@ impl RunState {
     pub fn snapshot(&mut self, now: Time) -> Arc<Snapshot> {
         let at = self.fold.run_time(now);
         self.fold.advance(at);
+        for index in self.fold.nodes.keys().copied().collect::<Vec<_>>() {
+            self.fail_handovers(at, index);
+        }
         self.base.generation += 1;
         self.base.clock.elapsed = at.output();
         self.fold.fill_base(&mut self.base);
@@ -176,8 +204,7 @@ impl RunState {
         let with_miners = !self.is_single();
         let relays = self.fold.relays.output(&self.fold.names, with_miners);
         snapshot.relays = feed::with_reorgs(relays, &snapshot.reorgs, &self.fold.names);
-        snapshot.events = self.events.output(setting(&self.base, &self.fold), &snapshot.reorgs);
-        self.events.fill_nodes(&mut snapshot.nodes);
+        self.events.fill(setting(&self.base, &self.fold), &mut snapshot);
         snapshot.problems = diagnose(&snapshot);
         self.fill_networks(&mut snapshot, now);
         Arc::new(snapshot)

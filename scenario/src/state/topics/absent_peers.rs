@@ -1,12 +1,16 @@
 //! The peers that a node isn't connected to: those that it dials, and those that left.
+//!
+//! If two nodes have two connections, one is closed, often before the handshake of the other is complete. Such a *handover* is no
+//! departure, unless the peer is still missing after [`HANDOVER`].
 
-use crate::state::limits::{FORMER_PEERS, UNREACHED_PEERS};
-use crate::state::model::{self, Absence, Node, Peer};
+use crate::state::limits::{FORMER_PEERS, HANDOVER, UNREACHED_PEERS};
+use crate::state::model::{self, Absence, EndedBy, Node, Peer};
+use crate::state::records::Happening;
 use crate::state::topics::context::Context;
 use crate::state::topics::messages::{LinkTraffic, Traffic};
 use crate::state::topics::names::address_name;
 use crate::state::topics::output::Shared;
-use crate::state::topics::peers::{Connection, Connections, is_orderly, is_other_chain, why_left};
+use crate::state::topics::peers::{Connection, Connections, ended_by, is_handover, is_orderly, is_other_chain, why_left};
 use crate::state::topics::time::RunTime;
 use rumormill_node::chain::NodeId;
 use rumormill_node::proto::{ConnectionId, DialError, DisconnectReason, Event};
@@ -28,6 +32,9 @@ struct AbsentPeer {
     has_other_chain: bool,
     last_seen: Option<Box<LastSeen>>,
     was_lost: Option<bool>,
+    ended_by: Option<EndedBy>,
+    /// Its other connection may yet take over.
+    is_in_handover: Option<bool>,
 }
 
 /// A connection at the moment when it ended.
@@ -85,8 +92,24 @@ impl AbsentPeers {
         closed.name().clone_into(&mut peer.name);
         peer.id = Some(closed.id());
         peer.was_lost = Some(!is_orderly(reason));
+        peer.ended_by = Some(ended_by(reason));
+        peer.is_in_handover = Some(is_handover(reason));
         peer.last_seen = Some(Box::new(last_seen));
         self.insert(peer);
+    }
+
+    pub(crate) fn awaits_handover(&self, id: NodeId) -> bool {
+        self.0.iter().any(|known| known.id == Some(id) && known.is_in_handover())
+    }
+
+    /// Gives up on a handover that has taken too long. Returns the departure, with the time at which the connection ended.
+    pub(crate) fn fail_handover(&mut self, now: RunTime) -> Option<(RunTime, Happening)> {
+        let peer = self.0.iter_mut().rfind(|known| known.is_in_handover() && now.since(known.since) >= HANDOVER)?.edit();
+        peer.is_in_handover = Some(false);
+
+        let (Absence::Left(reason) | Absence::Refused(reason)) = &peer.absence else { return None };
+        let named = peer.last_seen.as_ref()?.connection.named();
+        Some((peer.since, Happening::Left { peer: named, reason: reason.clone(), ended_by: peer.ended_by }))
     }
 
     fn note_failed_handshake(&mut self, at: RunTime, address: SocketAddr, reason: &DisconnectReason) {
@@ -134,7 +157,8 @@ impl AbsentPeers {
     }
 
     pub(crate) fn fill(&self, node: &mut Node) {
-        node.absent_peers = self.0.iter().map(|peer| peer.share(AbsentPeer::output)).collect();
+        let absent = self.0.iter().filter(|peer| !peer.is_in_handover());
+        node.absent_peers = absent.map(|peer| peer.share(AbsentPeer::output)).collect();
     }
 }
 
@@ -150,7 +174,13 @@ impl AbsentPeer {
             has_other_chain: false,
             last_seen: None,
             was_lost: None,
+            ended_by: None,
+            is_in_handover: None,
         }
+    }
+
+    fn is_in_handover(&self) -> bool {
+        self.is_in_handover == Some(true)
     }
 
     fn output(&self) -> model::AbsentPeer {
@@ -163,6 +193,7 @@ impl AbsentPeer {
             next_attempt: self.next_attempt.map(RunTime::output),
             has_other_chain: self.has_other_chain,
             was_lost: self.was_lost == Some(true),
+            ended_by: self.ended_by,
             last_seen: self.last_seen.as_ref().map(|last_seen| Box::new(last_seen.output(self.since))),
         }
     }
@@ -172,7 +203,8 @@ impl LastSeen {
     fn output(&self, at: RunTime) -> Peer {
         let mut peer = self.connection.output(self.number, at);
         self.traffic.fill(&mut peer);
-        peer
+        // These say how the node treats the peer now, which it no longer does.
+        Peer { health: None, rate_used: 0, ..peer }
     }
 }
 

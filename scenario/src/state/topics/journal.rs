@@ -3,6 +3,8 @@
 use crate::state::limits::{CLOCK_TOLERANCE, JOURNAL, NOTICED_WITHIN, SAME_MISBEHAVIOR};
 use crate::state::model::{Severity, TrackRecord, Trouble};
 use crate::state::records::{Happening, Incident};
+use crate::state::topics::bounded::push_bounded;
+use rumormill_node::chain::NodeId;
 use rumormill_node::proto::Time;
 use std::time::Duration;
 
@@ -28,6 +30,16 @@ fn starts(incidents: &[Incident]) -> impl DoubleEndedIterator<Item = Time> {
     incidents.iter().filter(|incident| incident.what == Happening::Started).map(|incident| incident.at)
 }
 
+/// What came before the start of a node, or before the arrival of a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Comeback {
+    /// No absence that is known.
+    None,
+    After(Duration),
+    /// Another node ran in its place, for example because its data has been deleted since.
+    NewIdentity,
+}
+
 #[derive(Clone, Default)]
 pub(crate) struct Journal {
     /// The latest ones, oldest first.
@@ -36,6 +48,8 @@ pub(crate) struct Journal {
     counted_restarts: u64,
     /// The start of the node's own journal, if that was full when the watcher got it. Earlier restarts are unknown.
     cut_at: Option<Time>,
+    /// When the watcher saw it start with another id. The node cannot know that, so its own journal must not replace these.
+    new_identities: Vec<Time>,
 }
 
 impl Journal {
@@ -138,19 +152,37 @@ impl Journal {
         since_then(own).saturating_sub(since_then(&self.incidents)) as u64
     }
 
-    /// All incidents, each start and each new peer with the time that the node or the peer was away.
-    pub(crate) fn with_absences(&self) -> impl Iterator<Item = (&Incident, Option<Duration>)> {
+    /// The start that is observed next is that of another node in the same place.
+    pub(crate) fn note_new_identity(&mut self, at: Time) {
+        push_bounded(&mut self.new_identities, at, JOURNAL[RUNS]);
+    }
+
+    /// The node's own journal may give a start a slightly different time than its watcher did.
+    fn has_new_identity(&self, start: Time) -> bool {
+        self.new_identities.iter().any(|seen| {
+            let distance = |at: &Time| Duration::from_micros(at.0.abs_diff(seen.0));
+            distance(&start) < CLOCK_TOLERANCE && starts(&self.incidents).min_by_key(distance) == Some(start)
+        })
+    }
+
+    pub(crate) fn with_comebacks(&self) -> impl Iterator<Item = (&Incident, Comeback)> {
         self.incidents.iter().enumerate().map(|(position, incident)| {
-            let mut before = self.incidents[..position].iter().rev();
-            let left = match &incident.what {
+            let end = match &incident.what {
+                Happening::Started if self.has_new_identity(incident.at) => return (incident, Comeback::NewIdentity),
                 Happening::Started => self.end_before(position),
-                Happening::Joined { peer } => before
-                    .find(|known| matches!(&known.what, Happening::Left { peer: other, .. } | Happening::Joined { peer: other } if other.id == peer.id))
-                    .filter(|known| matches!(known.what, Happening::Left { .. })),
+                Happening::Joined { peer } => self.departure_before(position, peer.id),
                 _ => None,
             };
-            (incident, left.map(|left| incident.at.since(left.at)))
+            (incident, end.map_or(Comeback::None, |end| Comeback::After(incident.at.since(end.at))))
         })
+    }
+
+    /// The departure of a peer that joins at a position, unless it has joined in between.
+    fn departure_before(&self, position: usize, id: NodeId) -> Option<&Incident> {
+        let last = self.incidents[..position]
+            .iter()
+            .rfind(|known| matches!(&known.what, Happening::Left { peer, .. } | Happening::Joined { peer } if peer.id == id))?;
+        matches!(last.what, Happening::Left { .. }).then_some(last)
     }
 
     /// The end of the run before the start at a position. A node that was down when its watcher began may never have run.
@@ -166,17 +198,19 @@ impl Journal {
     pub(crate) fn observe(&mut self, incident: Incident, began: Duration) {
         // Before the list is full, since a node's own journal can add several entries at once.
         if self.incidents.iter().filter(|known| class(&known.what) == RUNS).count() > JOURNAL[RUNS] / 2 {
-            self.counted_restarts = self.restarts(began) + u64::from(incident.what == Happening::Started);
+            let is_restart = incident.what == Happening::Started && self.new_identities.last() != Some(&incident.at);
+            self.counted_restarts = self.restarts(began) + u64::from(is_restart);
         }
         self.add(incident);
     }
 
-    /// The starts after an earlier run, from [`TrackRecord::LENGTH`] before `began`.
+    /// The starts after an earlier run of the same node, from [`TrackRecord::LENGTH`] before `began`.
     fn restarts(&self, began: Duration) -> u64 {
         let mut has_run = false;
         let mut listed = 0;
         for Incident { at, what } in &self.incidents {
-            if *what == Happening::Started && has_run && *at + TrackRecord::LENGTH >= Time(0) + began {
+            let is_restart = *what == Happening::Started && has_run && !self.has_new_identity(*at);
+            if is_restart && *at + TrackRecord::LENGTH >= Time(0) + began {
                 listed += 1;
             }
             has_run |= matches!(what, Happening::Started | Happening::Stopped | Happening::Crashed);
@@ -223,7 +257,6 @@ mod tests {
     use super::*;
     use crate::state::NamedPeer;
     use Happening::{Crashed, Frozen, Silent, Started, Stopped};
-    use rumormill_node::chain::NodeId;
 
     const fn seconds(count: u64) -> Duration {
         Duration::from_secs(count)
@@ -279,8 +312,8 @@ mod tests {
     #[test]
     fn first_start_is_no_restart() {
         let journal = journal([(10, down()), (20, Started), (30, Stopped), (35, Started)]);
-        let absences: Vec<_> = journal.with_absences().map(|(_, away)| away).collect();
-        assert_eq!(absences, [None, None, None, Some(seconds(5))]);
+        let absences: Vec<_> = journal.with_comebacks().map(|(_, away)| away).collect();
+        assert_eq!(absences, [Comeback::None, Comeback::None, Comeback::None, Comeback::After(seconds(5))]);
         assert_eq!(journal.record(seconds(10), seconds(40)).restarts, 1);
     }
 

@@ -9,6 +9,7 @@ use rumormill_node::shared_sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 use strum::VariantArray;
 
 /// Whether an event is about a payment that a user has submitted to the node, or about one to the node that is too large to be
@@ -25,6 +26,7 @@ pub(crate) struct LogEntry {
     pub target: String,
     pub text: String,
     pub is_users_payment: bool,
+    pub before_start: Option<Duration>,
 }
 
 /// Which limit a line counts against.
@@ -41,6 +43,7 @@ enum Kind {
 impl Kind {
     const fn of(entry: &LogEntry) -> Self {
         match entry.level {
+            _ if entry.before_start.is_some() => Self::Last,
             LogLevel::Debug | LogLevel::Trace => Self::Debug,
             _ if entry.is_users_payment => Self::Payment,
             LogLevel::Error | LogLevel::Warn => Self::Warning,
@@ -64,8 +67,8 @@ impl LogBuffer {
         self.add_as(Kind::of(&entry), entry);
     }
 
-    fn add_as(&mut self, kind: Kind, LogEntry { at, level, node, target, text, .. }: LogEntry) {
-        self.push(kind, Arc::new(LogLine { number: self.next, at: at.output(), level, node, target, text }));
+    fn add_as(&mut self, kind: Kind, LogEntry { at, level, node, target, text, before_start, .. }: LogEntry) {
+        self.push(kind, Arc::new(LogLine { number: self.next, at: at.output(), level, node, target, text, before_start }));
         self.next += 1;
     }
 
@@ -116,8 +119,19 @@ impl LogBuffer {
         lines.shared_sort_by_key(|(_, line)| line.number);
 
         let entries = lines.into_iter().map(|(kind, line)| {
-            let LogLine { at, level, node, target, text, .. } = LogLine::clone(line);
-            (kind, LogEntry { at: RunTime::new(at), level, node, target, text, is_users_payment: kind == Kind::Payment })
+            let LogLine { at, level, node, target, text, before_start, .. } = LogLine::clone(line);
+            (
+                kind,
+                LogEntry {
+                    at: RunTime::new(at),
+                    level,
+                    node,
+                    target,
+                    text,
+                    is_users_payment: kind == Kind::Payment,
+                    before_start,
+                },
+            )
         });
         entries.collect()
     }
@@ -141,7 +155,16 @@ impl LogBuffer {
     pub(crate) fn restore(&mut self, saved: Vec<LogEntry>, node: u32, started_at: RunTime) {
         let mut entries = self.entries();
         entries.retain(|(_, entry)| entry.node != Some(node) || entry.at < started_at);
-        entries.extend(saved.into_iter().map(|entry| (Kind::of(&entry), LogEntry { node: Some(node), ..entry })));
+        let has_seen_earlier_run = entries.iter().any(|(_, entry)| entry.node == Some(node));
+
+        for entry in saved {
+            if entry.before_start.is_some() && has_seen_earlier_run {
+                continue;
+            }
+            // A watcher's clock reaches back to before the start of the node.
+            let at = entry.at - entry.before_start.unwrap_or_default();
+            entries.push((Kind::of(&entry), LogEntry { at, node: Some(node), before_start: None, ..entry }));
+        }
         self.replace(entries);
     }
 
@@ -175,6 +198,7 @@ mod tests {
             let text = line.to_string();
             let level = LogLevel::Info;
             log.add(LogEntry {
+                before_start: None,
                 at: RunTime::default(),
                 level,
                 node: Some(node),

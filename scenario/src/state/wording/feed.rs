@@ -1,61 +1,59 @@
-//! The rows of the feed that aren't relayed messages: connections, bans, attacks and reorgs.
+//! The rows of the feed that aren't relayed messages: incidents, addresses and reorgs.
 
-use super::labels::{describe, duration, hundredths};
+use super::labels::{duration, hundredths};
 use crate::state::fold::Fold;
 use crate::state::model::{Relay, RelayKind, Reorg};
+use crate::state::records::{Happening, Incident};
 use crate::state::topics::messages::Note;
-use crate::state::topics::names::{Names, split_agent};
+use crate::state::topics::names::Names;
 use crate::state::topics::peers::Connection;
 use crate::state::topics::time::RunTime;
 use crate::values::format::plural;
-use rumormill_node::proto::{BanReason, Event, host_name};
+use rumormill_node::proto::Event;
 use rumormill_node::shared_sort::SharedSort;
 use std::sync::Arc;
 
-/// The note about an event, before it changes the fold.
-pub(crate) fn note(fold: &Fold, at: RunTime, index: u32, event: &Event) -> Option<Note> {
-    let connections = &fold.nodes.get(&index)?.connections;
+/// The row for an incident. The fold already has its effect, and adds the details that a journal doesn't keep.
+pub(crate) fn incident_note(fold: &Fold, index: u32, incident: &Incident) -> Option<Note> {
+    let node = fold.nodes.get(&index)?;
     let own = &*fold.names.node(index);
-    let note = |kind, path: &[&str], text| Note { at, kind, path: path.iter().map(|name| (*name).to_owned()).collect(), text };
+    let at = fold.run_time(incident.at);
 
-    match event {
-        Event::NewPeer { connection, agent, .. } => {
-            let open = connections.get(*connection)?;
-            // Both ends of a link between observed nodes report it. The dialing end is listed.
-            if !open.is_outbound() && open.node().is_some() {
-                return None;
-            }
-            let path = if open.is_outbound() { [own, open.name()] } else { [open.name(), own] };
-            let text = if open.is_punched() { "by hole punching" } else { split_agent(agent).0 };
-            Some(note(RelayKind::Connect, &path, text.to_owned()))
+    Some(match &incident.what {
+        Happening::Joined { peer } => {
+            let open = node.connections.ready_with(peer.id)?;
+            let path = if open.is_outbound() { [own, &peer.name] } else { [&peer.name, own] };
+            note(at, RelayKind::Connect, &path, if open.is_punched() { "by hole punching" } else { open.agent() })
         }
-        Event::Disconnected { connection, reason, .. } => {
-            let closed = connections.get(*connection)?;
-            let is_news = closed.is_ready() && fold.is_first_to_disconnect(index, closed);
-            is_news.then(|| note(RelayKind::Disconnect, &[own, closed.name()], reason.to_string()))
+        Happening::Left { peer, reason, .. } => note(at, RelayKind::Disconnect, &[own, &peer.name], reason),
+        Happening::Banned { peer, reason, is_by_user } => {
+            let time = duration(node.bans.end_of_latest()?.since(at));
+            let penalty = if *is_by_user { None } else { node.connections.with_peer(peer.id).and_then(last_penalty) };
+            note(at, RelayKind::Ban, &[own, &peer.name], &format!("{reason}, {time}{}", penalty.unwrap_or_default()))
         }
-        Event::AddressesReceived { connection, count, .. } => {
-            let sender = connections.get(*connection)?.name();
-            Some(note(RelayKind::Peers, &[sender, own], plural(*count as u64, "address", "addresses")))
+        Happening::AddressBanned { address, reason, .. } => {
+            let time = duration(node.bans.end_of_latest()?.since(at));
+            note(at, RelayKind::Ban, &[own, address], &format!("{reason}, {time}"))
         }
-        Event::Banned { peer, reason, time } => {
-            let penalty = connections.with_peer(*peer).and_then(|open| last_penalty(open, reason)).unwrap_or_default();
-            Some(note(RelayKind::Ban, &[own, &fold.names.peer(peer)], format!("{reason}, {}{penalty}", duration(*time))))
-        }
-        Event::AddressBanned { address, reason, time } => {
-            Some(note(RelayKind::Ban, &[own, &host_name(*address)], format!("{reason}, {}", duration(*time))))
-        }
-        Event::DoubleSpend { .. } => Some(note(RelayKind::Attack, &[own], describe(event, &fold.names, &|_| String::new()))),
-        _ => None,
-    }
+        Happening::Attacked { text } => note(at, RelayKind::Attack, &[own], text),
+        _ => return None,
+    })
 }
 
-/// The last change of a reputation, if it is the penalty that led to the ban.
-fn last_penalty(open: &Connection, reason: &BanReason) -> Option<String> {
-    let change = open.last_reputation_change()?;
-    if change.delta >= 0 || !matches!(reason, BanReason::Misbehavior(_)) {
-        return None;
-    }
+/// The row for addresses that a peer has sent, which are too frequent to be an incident.
+pub(crate) fn addresses_note(fold: &Fold, at: RunTime, index: u32, event: &Event) -> Option<Note> {
+    let Event::AddressesReceived { connection, count, .. } = event else { return None };
+    let sender = fold.nodes.get(&index)?.connections.get(*connection)?.name();
+    Some(note(at, RelayKind::Peers, &[sender, &fold.names.node(index)], &plural(*count as u64, "address", "addresses")))
+}
+
+fn note(at: RunTime, kind: RelayKind, path: &[&str], text: &str) -> Note {
+    Note { at, kind, path: path.iter().map(|name| (*name).to_owned()).collect(), text: text.to_owned() }
+}
+
+/// The last change of a reputation, if it is a penalty.
+fn last_penalty(open: &Connection) -> Option<String> {
+    let change = open.last_reputation_change().filter(|change| change.delta < 0)?;
     Some(format!(", reputation {} -> {}", hundredths(change.value.saturating_sub(change.delta)), hundredths(change.value)))
 }
 

@@ -5,17 +5,17 @@ use super::labels::describe;
 use crate::state::limits::{HISTORY_BLOCKS, SAME_MOMENT};
 use crate::state::model::{PaymentStatus, SyncPhase};
 use crate::state::records::Happening;
-use crate::state::topics::peers::why_left;
+use crate::state::topics::peers::{ended_by, is_handover, why_left};
 use crate::state::topics::time::RunTime;
 use crate::values::format::coins;
 use rumormill_node::proto::{BanReason, DisconnectReason, Event, host_name};
 
 /// What an event of a node means, before it changes the fold.
 pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &Event) -> Option<Happening> {
-    let Setting { fold, is_single, is_cluster } = setting;
+    let Setting { fold, is_cluster, .. } = setting;
     let node = fold.nodes.get(&index)?;
     let names = &fold.names;
-    // Each node has its journal, but a cluster lists a link once, and its reorgs with all nodes that take part.
+    // Each node has its journal, but a cluster lists its reorgs with all nodes that take part.
     let has_journal = fold.has_journals();
 
     match event {
@@ -30,17 +30,14 @@ pub(crate) fn happening(setting: Setting<'_>, at: RunTime, index: u32, event: &E
         {
             None
         }
-        Event::NewPeer { connection, peer, .. } => {
-            let open = node.connections.get(*connection)?;
-            let is_news = has_journal || open.is_outbound() || open.node().is_none();
-            is_news.then(|| Happening::Joined { peer: names.named(*peer) })
-        }
-        Event::Disconnected { reason: DisconnectReason::ShuttingDown, .. } if has_journal => None,
-        Event::Disconnected { connection, peer, reason, .. } => {
-            let closed = node.connections.get(*connection).filter(|closed| closed.is_ready())?;
-            let is_news =
-                if has_journal || is_single { !node.bans.lists(closed.id()) } else { fold.is_first_to_disconnect(index, closed) };
-            is_news.then(|| Happening::Left { peer: names.named(*peer), reason: why_left(reason) })
+        Event::NewPeer { peer, .. } if node.absent_peers.awaits_handover(*peer) => None,
+        Event::NewPeer { peer, .. } => Some(Happening::Joined { peer: names.named(*peer) }),
+        // A handover becomes a departure only if it fails, which `AbsentPeers` finds out.
+        Event::Disconnected { reason, .. } if is_handover(reason) => None,
+        // The node's stop and its ban of the peer are incidents of their own.
+        Event::Disconnected { reason: DisconnectReason::ShuttingDown | DisconnectReason::Banned(_), .. } => None,
+        Event::Disconnected { connection, peer, reason, .. } if node.connections.get(*connection)?.is_ready() => {
+            Some(Happening::Left { peer: names.named(*peer), reason: why_left(reason), ended_by: Some(ended_by(reason)) })
         }
         // A good peer can afford a mistake.
         Event::Reputation { connection, delta: ..0, value: ..0, reason, .. } => {

@@ -2,7 +2,7 @@
 //!
 //! It reads the fold, and never changes it. What it writes is for people, and no code parses it back.
 
-mod alike;
+mod echoes;
 mod event_lines;
 pub(super) mod feed;
 pub(super) mod incidents;
@@ -10,6 +10,7 @@ mod labels;
 mod recent_events;
 mod sync_line;
 
+pub(super) use echoes::Echoes;
 pub use event_lines::{Format, LineTime, Lines, affects_lines};
 pub use labels::{describe, level};
 pub(super) use recent_events::RecentEvents;

@@ -494,6 +494,7 @@ fn events(tick: u64) -> Vec<Arc<RecentEvent>> {
             text: text.into(),
             reorg: None,
             time: rumormill_node::proto::Time(0) + at,
+            since: rumormill_node::proto::Time(0) + at,
         })
     };
     let events = [
@@ -628,6 +629,7 @@ fn logs(tick: u64) -> Vec<Arc<LogLine>> {
                 _ => (LogLevel::Debug, "net", format!("ping answered in {} ms", 8 + at % 20)),
             };
             Arc::new(LogLine {
+                before_start: None,
                 number: at,
                 at: Duration::from_millis(at * 1000 + 120),
                 level,

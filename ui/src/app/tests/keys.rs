@@ -419,6 +419,7 @@ fn check_run_key(app: &mut App, action: Action) {
                 has_other_chain: false,
                 last_seen: None,
                 was_lost: false,
+                ended_by: None,
             })];
             app.set_snapshot(Arc::new(snapshot));
             act(app, Action::Show(ViewId::Peers));

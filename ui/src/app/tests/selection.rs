@@ -115,6 +115,7 @@ fn disconnect_does_not_apply_to_another_peer() {
             next_attempt: None,
             has_other_chain: false,
             was_lost: false,
+            ended_by: Some(rumormill_scenario::state::model::EndedBy::Peer),
             last_seen: None,
         }));
     });

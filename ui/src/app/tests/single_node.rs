@@ -44,6 +44,7 @@ fn peer_that_left_says_why() {
         has_other_chain: false,
         last_seen: None,
         was_lost: false,
+        ended_by: Some(rumormill_scenario::state::model::EndedBy::Peer),
         since: now - Duration::from_secs(12),
         next_attempt: Some(now + Duration::from_secs(3)),
     }));

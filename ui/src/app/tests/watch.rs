@@ -31,13 +31,10 @@ fn first_view() {
 }
 
 #[test]
-fn visitors_do_not_displace_a_crash_on_a_small_screen() {
+fn small_screen_has_the_newest_events() {
     let page = text(&drawn(&mut app_with(ThemeName::Default, GlyphSet::Unicode, watched()), 80, 24));
-    for line in
-        ["22:18:20  carol crashed or was killed", "22:23:20  mallory was banned by alice", "22:33:08  bob stopped answering"]
-    {
-        assert!(page.contains(line), "{line}\n{page}");
-    }
+    let rows = ["22:33:08  bob stopped answering", "22:32:29  :8019 left alice"].map(|row| page.find(row));
+    assert!(rows[0].is_some() && rows.is_sorted() && !page.contains("carol crashed"), "{page}");
 }
 
 #[test]

@@ -148,10 +148,10 @@ fn events_of_several_nodes_are_listed_in_the_order_in_which_they_happened() {
     }
     let snapshot = watcher.snapshot(300_000);
     let expected = [
-        "3 nodes started",
+        "alice, bob and carol started",
         "carol connected to 2 peers",
         "carol crashed or was killed",
-        "alice and bob lost carol: closed by the peer",
+        "carol left alice and bob: closed by the peer",
         "carol started again after 1m 25s",
     ];
     assert_eq!(texts(&snapshot), expected);

@@ -71,8 +71,8 @@ impl Bans {
         self.unlisted.expire(now);
     }
 
-    pub(crate) fn lists(&self, peer: NodeId) -> bool {
-        self.listed.iter().any(|ban| ban.id == Target::Peer(peer))
+    pub(crate) fn end_of_latest(&self) -> Option<RunTime> {
+        self.listed.last().map(|ban| ban.until)
     }
 
     pub(crate) fn fill(&self, node: &mut Node, now: RunTime) {

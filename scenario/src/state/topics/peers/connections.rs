@@ -214,7 +214,11 @@ impl Connections {
     }
 
     pub(crate) fn has_peer(&self, id: NodeId) -> bool {
-        self.open.values().any(|open| open.is_ready() && open.id() == id)
+        self.ready_with(id).is_some()
+    }
+
+    pub(crate) fn ready_with(&self, id: NodeId) -> Option<&Connection> {
+        self.open.values().find(|open| open.is_ready() && open.id() == id)
     }
 
     pub(crate) fn has_peer_at(&self, address: SocketAddr) -> bool {
@@ -328,6 +332,10 @@ impl Connection {
         self.facts.is_ready
     }
 
+    pub(crate) fn agent(&self) -> &str {
+        &self.facts.agent
+    }
+
     pub(crate) const fn is_punched(&self) -> bool {
         self.facts.is_punched
     }
@@ -373,7 +381,8 @@ impl Connection {
             obstacle: facts.obstacle,
             rtt: self.rtt(),
             rtt_history: facts.rtt_history.clone(),
-            health: facts.health,
+            // The score is from the time when the peer still answered.
+            health: if self.is_silent() { None } else { facts.health },
             last_request: facts.last_request.clone(),
             last_received: facts.last_received.clone(),
             drops: facts.drops.output(),

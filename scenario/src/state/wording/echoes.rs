@@ -1,0 +1,36 @@
+//! Both ends of a link report that it came up or went down. If both are observed, only the first report is news.
+
+use crate::state::records::Happening;
+use crate::state::topics::names::Names;
+use std::collections::BTreeMap;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Change {
+    Up,
+    Down,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Echoes {
+    /// By node and peer: what the peer has reported about their link, and the node hasn't yet.
+    expected: BTreeMap<(u32, u32), Change>,
+}
+
+impl Echoes {
+    /// Whether a node only confirms what its peer has reported. Call it for each incident, in their order.
+    pub(crate) fn is_echo(&mut self, names: &Names, node: u32, what: &Happening) -> bool {
+        let (peer, change) = match what {
+            Happening::Joined { peer } => (peer, Change::Up),
+            Happening::Left { peer, .. } | Happening::Banned { peer, .. } => (peer, Change::Down),
+            _ => return false,
+        };
+        let Some(peer) = names.index_of(&peer.id) else { return false };
+
+        let is_expected = self.expected.remove(&(node, peer)) == Some(change);
+        if !is_expected {
+            self.expected.insert((peer, node), change);
+        }
+        // A ban ends the link, but it says more than that.
+        is_expected && !matches!(what, Happening::Banned { .. })
+    }
+}

@@ -1,0 +1,133 @@
+//! Puts the rows about links into words. The subject of a departure is whoever ended the connection.
+//!
+//! | Ended by | A single node | Several nodes |
+//! |---|---|---|
+//! | The reporting node | `dropped bob` | `alice dropped bob` |
+//! | Its peer | `bob left` | `bob left alice` |
+//! | Neither, or it is unknown | `lost bob` | `alice lost bob` |
+
+use super::rows::{Kind, Row, Subject};
+use super::sentences::{called, common_reason, enumerate};
+use crate::state::model::EndedBy;
+use crate::state::topics::journal::Comeback;
+use crate::state::wording::Setting;
+use crate::values::format;
+use rumormill_node::shared_sort::SharedSort;
+use std::time::Duration;
+
+/// The names at the two ends of a link.
+struct Ends {
+    reporter: String,
+    peer: String,
+}
+
+impl Ends {
+    fn has(&self, name: &str) -> bool {
+        self.reporter == name || self.peer == name
+    }
+}
+
+pub(super) fn sentence(setting: Setting<'_>, row: &Row, repeats: Option<&str>) -> String {
+    let mut links = Vec::new();
+    for item in row.items.values() {
+        let reporter = setting.fold.names.node(item.report.node).into_owned();
+        links.extend(item.report.incident.what.peer().map(|peer| Ends { reporter, peer: called(setting, peer) }));
+    }
+
+    let (Kind::Departure(ended_by) | Kind::Recovery(ended_by)) = row.kind else {
+        return match repeats {
+            Some(repeats) => format!("{} ({repeats})", arrival(setting, row, &links)),
+            None => arrival(setting, row, &links),
+        };
+    };
+
+    let mut last = departure(setting, &links, ended_by.unwrap_or(EndedBy::Network));
+    if let Some(reason) = common_reason(row) {
+        last = format!("{last}: {reason}");
+    }
+    let Some(repeats) = repeats else { return last };
+
+    let who = match links.len() {
+        _ if setting.is_single => peers(&links),
+        1 => pair(row, &links[0]),
+        count => format!("{count} links"),
+    };
+    let state = match row.kind {
+        Kind::Recovery(_) if setting.is_single && links.len() == 1 => " and is back",
+        Kind::Recovery(_) => " and are back",
+        _ => "",
+    };
+    format!("{who} disconnected {repeats}{state}; last: {last}")
+}
+
+fn arrival(setting: Setting<'_>, row: &Row, links: &[Ends]) -> String {
+    let comeback = match row.items.values().next() {
+        Some(item) if item.count == 1 && links.len() == 1 => item.report.comeback,
+        _ => Comeback::None,
+    };
+
+    if setting.is_single {
+        let predicate = match comeback {
+            _ if row.kind == (Kind::Arrival { is_return: false }) => "joined".to_owned(),
+            Comeback::After(away) if away >= Duration::from_secs(1) => format!("is back after {}", format::duration(away)),
+            _ if links.len() == 1 => "is back".to_owned(),
+            _ => "are back".to_owned(),
+        };
+        return format!("{} {predicate}", peers(links));
+    }
+
+    match links {
+        [link] if comeback == Comeback::None => format!("{} connected", pair(row, link)),
+        [link] => format!("{} connected again", pair(row, link)),
+        _ if let Some(hub) = hub(links) => format!("{hub} connected to {} peers", links.len()),
+        _ => format!("{} links came up", links.len()),
+    }
+}
+
+fn departure(setting: Setting<'_>, links: &[Ends], ended_by: EndedBy) -> String {
+    let verb = ended_by.verb();
+    if setting.is_single {
+        let peers = peers(links);
+        return if ended_by == EndedBy::Peer { format!("{peers} {verb}") } else { format!("{verb} {peers}") };
+    }
+
+    let mut actors = distinct(links.iter().map(|link| link.reporter.clone()).collect());
+    let mut others = distinct(links.iter().map(|link| link.peer.clone()).collect());
+    if ended_by == EndedBy::Peer {
+        std::mem::swap(&mut actors, &mut others);
+    }
+
+    let subject = enumerate(&actors, "nodes");
+    if actors.len() == 1 || others.len() == 1 {
+        return format!("{subject} {verb} {}", enumerate(&others, if actors.len() == 1 { "peers" } else { "nodes" }));
+    }
+    // Names on both sides would claim a link between each two.
+    let verb = if ended_by == EndedBy::Peer { "closed" } else { verb };
+    format!("{subject} {verb} {} links", links.len())
+}
+
+fn peers(links: &[Ends]) -> String {
+    let mut names: Vec<String> = links.iter().map(|link| link.peer.clone()).collect();
+    names.shared_sort();
+    enumerate(&names, "peers")
+}
+
+/// The ends of a row's only link, in the same order whichever has reported.
+fn pair(row: &Row, Ends { reporter, peer }: &Ends) -> String {
+    match row.items.first_key_value() {
+        Some((Subject::Link(lower, _), item)) if *lower != item.report.node => format!("{peer} and {reporter}"),
+        _ => format!("{reporter} and {peer}"),
+    }
+}
+
+/// The node that is an end of all links.
+fn hub(links: &[Ends]) -> Option<&String> {
+    let first = links.first()?;
+    [&first.reporter, &first.peer].into_iter().find(|name| links.iter().all(|link| link.has(name)))
+}
+
+fn distinct(mut names: Vec<String>) -> Vec<String> {
+    names.shared_sort();
+    names.dedup();
+    names
+}

@@ -1,0 +1,303 @@
+//! Decides which incidents share a row. Two steps keep the list short:
+//!
+//! 1. **Repeats are folded.** If the same happens to a node or a link again, its earlier [`Item`] is taken out of its row, and returns
+//!    with a higher count. From its second drop on, a link has one item for all its drops and returns.
+//! 2. **Items that are alike share a row**: those of the same [`Kind`] and count that happened at the same moment.
+
+use super::sentences;
+use crate::state::limits::{RECENT_EVENTS, REPEAT_GAP, RESTART_GAP, SAME_LOSS, SAME_MISBEHAVIOR, SAME_MOMENT};
+use crate::state::model::{EndedBy, RecentEvent, TxId};
+use crate::state::records::{Happening, Incident};
+use crate::state::topics::bounded::push_bounded;
+use crate::state::topics::journal::Comeback;
+use crate::state::wording::Setting;
+use rumormill_node::chain::NodeId;
+use rumormill_node::proto::Time;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// An incident of an observed node.
+#[derive(Clone)]
+pub(super) struct Report {
+    pub node: u32,
+    pub incident: Incident,
+    pub comeback: Comeback,
+}
+
+/// What incidents must have in common to be listed as one: all that a sentence about several of them says.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Kind {
+    Start,
+    Restart,
+    NewIdentity,
+    Down,
+    Frozen,
+    Slept,
+    /// One that has ended.
+    Silence,
+    Download,
+    Penalty(NodeId),
+    Ban {
+        peer: NodeId,
+        reason: String,
+    },
+    Unban(NodeId),
+    Reversal(TxId),
+    /// Only equal incidents are alike.
+    Exactly(Happening),
+
+    Arrival {
+        is_return: bool,
+    },
+    Departure(Option<EndedBy>),
+    /// A link that has dropped several times is up again.
+    Recovery(Option<EndedBy>),
+
+    /// Its row has no items.
+    Fault(String),
+}
+
+impl Kind {
+    fn of(setting: Setting<'_>, report: &Report) -> Self {
+        match &report.incident.what {
+            Happening::Started => match report.comeback {
+                Comeback::None => Self::Start,
+                Comeback::After(_) => Self::Restart,
+                Comeback::NewIdentity => Self::NewIdentity,
+            },
+            Happening::Down { .. } => Self::Down,
+            Happening::Frozen { .. } => Self::Frozen,
+            Happening::Slept { .. } => Self::Slept,
+            Happening::Silent { time: Some(_) } => Self::Silence,
+            Happening::Downloaded { .. } => Self::Download,
+            Happening::Penalized { peer, .. } => Self::Penalty(peer.id),
+            Happening::Banned { peer, reason, .. } => Self::Ban { peer: peer.id, reason: reason.clone() },
+            Happening::Unbanned { peer } => Self::Unban(peer.id),
+            Happening::Reversed { payment, .. } => Self::Reversal(*payment),
+            Happening::Joined { .. } => Self::Arrival { is_return: setting.is_single && report.comeback != Comeback::None },
+            Happening::Left { ended_by, .. } => Self::Departure(*ended_by),
+            other => Self::Exactly(other.clone()),
+        }
+    }
+
+    pub(super) const fn is_about_link(&self) -> bool {
+        matches!(self, Self::Arrival { .. } | Self::Departure(_) | Self::Recovery(_))
+    }
+
+    /// The position in [`Rows::lists`] and [`RECENT_EVENTS`].
+    const fn list(&self) -> usize {
+        if self.is_about_link() { 0 } else { 1 }
+    }
+
+    /// A journal has only some of a peer's penalties, and a payment is reversed once, so a count of their reports would mislead.
+    const fn is_counted(&self) -> bool {
+        !matches!(self, Self::Penalty(_) | Self::Reversal(_))
+    }
+}
+
+/// Whom an item is about.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Subject {
+    Node(u32),
+    /// Between two observed nodes, the lower index first.
+    Link(u32, u32),
+    /// Between an observed node and another one.
+    Connection(u32, NodeId),
+}
+
+impl Subject {
+    fn of(setting: Setting<'_>, Report { node, incident, .. }: &Report) -> Self {
+        let (Happening::Joined { peer } | Happening::Left { peer, .. }) = &incident.what else { return Self::Node(*node) };
+        match setting.fold.names.index_of(&peer.id) {
+            Some(other) => Self::Link(other.min(*node), other.max(*node)),
+            None => Self::Connection(*node, peer.id),
+        }
+    }
+}
+
+/// What has happened to one node or link, once or several times.
+#[derive(Clone)]
+pub(super) struct Item {
+    /// The latest report. For a [`Kind::Recovery`], it is that of the last drop.
+    pub report: Report,
+    pub count: u64,
+    pub first: Time,
+    pub last: Time,
+}
+
+#[derive(Clone)]
+pub(super) struct Row {
+    pub kind: Kind,
+    /// The time of the item that it began with.
+    pub began: Time,
+    pub items: BTreeMap<Subject, Item>,
+    /// Kept until the row changes, so that snapshots share it.
+    event: Option<Arc<RecentEvent>>,
+}
+
+impl Row {
+    fn is_for(&self, kind: &Kind, item: &Item) -> bool {
+        let Some(known) = self.items.values().next() else { return false };
+        let are_in_step = known.count == item.count && (item.count == 1 || distance(known.first, item.first) < SAME_MOMENT);
+        self.kind == *kind && are_in_step && distance(self.began, item.last) < self.moment(item)
+    }
+
+    /// How long it takes until all nodes have done what the row says.
+    fn moment(&self, item: &Item) -> Duration {
+        let peer = |item: &Item| item.report.incident.what.peer().map(|peer| peer.id);
+        match self.kind {
+            Kind::Penalty(_) | Kind::Ban { .. } => SAME_MISBEHAVIOR,
+            // Each node has its own timeout for a frozen peer.
+            Kind::Departure(_) if self.items.values().all(|known| peer(known) == peer(item)) => SAME_LOSS,
+            _ => SAME_MOMENT,
+        }
+    }
+}
+
+fn distance(one: Time, other: Time) -> Duration {
+    one.since(other).max(other.since(one))
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Rows {
+    /// The rows about links, and the others, each oldest first.
+    lists: [List; 2],
+}
+
+impl Rows {
+    pub(super) fn add_fault(&mut self, time: Time, text: &str) {
+        let kind = Kind::Fault(text.to_owned());
+        self.lists[kind.list()].push(Row { kind, began: time, items: BTreeMap::new(), event: None });
+    }
+
+    pub(super) fn add(&mut self, setting: Setting<'_>, report: Report) {
+        let kind = Kind::of(setting, &report);
+        let subject = Subject::of(setting, &report);
+        let time = report.incident.at;
+        let item = Item { report, count: 1, first: time, last: time };
+
+        let list = &mut self.lists[kind.list()];
+        match kind {
+            Kind::Arrival { .. } => list.add_arrival(kind, subject, item),
+            Kind::Departure(_) => list.add_departure(kind, subject, item),
+            Kind::Start => {
+                list.forget_short_outage(subject, time);
+                list.add_repeatable(kind, subject, item);
+            }
+            _ => list.add_repeatable(kind, subject, item),
+        }
+    }
+
+    /// A name has changed.
+    pub(super) fn forget_sentences(&mut self) {
+        for row in self.lists.iter_mut().flat_map(|list| &mut list.0) {
+            row.event = None;
+        }
+    }
+
+    /// List by list, with the links last: they come and go as a result of the other events.
+    pub(super) fn output(&mut self, setting: Setting<'_>) -> Vec<Arc<RecentEvent>> {
+        let mut events = Vec::new();
+        for row in self.lists.iter_mut().rev().flat_map(|list| &mut list.0) {
+            if row.event.is_none() {
+                row.event = sentences::event(setting, row).map(Arc::new);
+            }
+            events.extend(row.event.clone());
+        }
+        events
+    }
+}
+
+#[derive(Clone, Default)]
+struct List(Vec<Row>);
+
+impl List {
+    fn add_repeatable(&mut self, kind: Kind, subject: Subject, mut item: Item) {
+        if let Some(position) = self.find(subject, item.last, &|known| *known == kind)
+            && let Some(earlier) = self.take(position, subject)
+        {
+            item.first = earlier.first;
+            item.count = if kind.is_counted() { earlier.count + 1 } else { 1 };
+        }
+        self.place(kind, subject, item);
+    }
+
+    /// The first drop of a link and its return are two items, which tell the reason and the time away.
+    fn add_arrival(&mut self, kind: Kind, subject: Subject, item: Item) {
+        let Some(position) = self.find(subject, item.last, &|_| true) else { return self.place(kind, subject, item) };
+        let row = &self.0[position];
+        let count = row.items.get(&subject).map_or(0, |previous| previous.count);
+
+        if let Kind::Departure(ended_by) = row.kind
+            && count > 1
+            && let Some(drops) = self.take(position, subject)
+        {
+            self.place(Kind::Recovery(ended_by), subject, Item { last: item.last, ..drops });
+        } else if self.0[position].kind == kind {
+            // A node that restarts finds its peers again without having lost them.
+            self.add_repeatable(kind, subject, item);
+        } else {
+            self.place(kind, subject, item);
+        }
+    }
+
+    fn add_departure(&mut self, kind: Kind, subject: Subject, mut item: Item) {
+        let is_drop = |known: &Kind| matches!(known, Kind::Departure(_) | Kind::Recovery(_));
+        if let Some(previous) = self.find(subject, item.last, &is_drop) {
+            // The rows after the previous drop have the returns.
+            for position in (previous + 1..self.0.len()).rev() {
+                self.take(position, subject);
+            }
+            if let Some(earlier) = self.take(previous, subject) {
+                item.first = earlier.first;
+                item.count = earlier.count + 1;
+            }
+        }
+        self.place(kind, subject, item);
+    }
+
+    /// A node that starts right after its end was restarted, and the fault that did so has its own row.
+    fn forget_short_outage(&mut self, subject: Subject, now: Time) {
+        let Some(position) = self.find(subject, now, &|known| *known == Kind::Down) else { return };
+        if self.0[position].items.get(&subject).is_some_and(|down| down.count == 1 && now.since(down.last) < RESTART_GAP) {
+            self.take(position, subject);
+        }
+    }
+
+    /// The position of the newest row of some kinds that has an item about a subject, unless that is too old to be repeated.
+    fn find(&self, subject: Subject, now: Time, is_wanted: &dyn Fn(&Kind) -> bool) -> Option<usize> {
+        let is_recent = |item: &Item| now.since(item.last) < REPEAT_GAP;
+        self.0.iter().rposition(|row| is_wanted(&row.kind) && row.items.get(&subject).is_some_and(is_recent))
+    }
+
+    /// Takes an item out of the row at a position, and removes the row if that was its last one.
+    fn take(&mut self, position: usize, subject: Subject) -> Option<Item> {
+        let row = &mut self.0[position];
+        let item = row.items.remove(&subject)?;
+        row.event = None;
+        if row.items.is_empty() {
+            self.0.remove(position);
+        }
+        Some(item)
+    }
+
+    /// An item never moves before an earlier one about the same subject, which would tell its story in the wrong order.
+    fn place(&mut self, kind: Kind, subject: Subject, item: Item) {
+        let mut later_rows = self.0.iter_mut().rev().take_while(|row| !row.items.contains_key(&subject));
+        if let Some(row) = later_rows.find(|row| row.is_for(&kind, &item)) {
+            row.items.insert(subject, item);
+            row.event = None;
+            return;
+        }
+
+        let mut row = Row { kind, began: item.last, items: BTreeMap::new(), event: None };
+        row.items.insert(subject, item);
+        self.push(row);
+    }
+
+    fn push(&mut self, row: Row) {
+        let limit = RECENT_EVENTS[row.kind.list()];
+        push_bounded(&mut self.0, row, limit);
+    }
+}

@@ -1,0 +1,197 @@
+//! Puts a row into words. The sentences of a single node leave out its name.
+
+use super::links;
+use super::rows::{Item, Kind, Report, Row};
+use crate::state::limits::CLOCK_TOLERANCE;
+use crate::state::model::{RecentEvent, Reorg, Severity};
+use crate::state::records::{Happening, NamedPeer};
+use crate::state::topics::journal::Comeback;
+use crate::state::wording::Setting;
+use crate::values::format::{self, plural};
+use rumormill_node::proto::Time;
+use rumormill_node::util::sanitize;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// `None` for an incident of a later version.
+pub(super) fn event(setting: Setting<'_>, row: &Row) -> Option<RecentEvent> {
+    let fold = setting.fold;
+    if let Kind::Fault(text) = &row.kind {
+        let at = fold.run_time(row.began).output();
+        let severity = Some(Severity::Notice);
+        return Some(RecentEvent {
+            at,
+            time: row.began,
+            since: row.began,
+            severity,
+            text: text.clone(),
+            ..RecentEvent::default()
+        });
+    }
+
+    let lead = row.items.values().min_by_key(|item| item.last)?;
+    let since = row.items.values().map(|item| item.first).min()?;
+    let repeats = repeats(lead.count, since, lead.last);
+    let text = if row.kind.is_about_link() {
+        links::sentence(setting, row, repeats.as_deref())
+    } else {
+        sentence(setting, row, lead, repeats.as_deref())?
+    };
+
+    let mut nodes = BTreeSet::new();
+    for Item { report, .. } in row.items.values() {
+        nodes.insert(report.node);
+        nodes.extend(report.incident.what.peer().and_then(|peer| fold.names.index_of(&peer.id)));
+    }
+
+    let at = fold.run_time(lead.last).output();
+    Some(RecentEvent {
+        at,
+        time: lead.last,
+        since,
+        severity: severity(&lead.report),
+        nodes,
+        // A journal is a file, which can contain anything.
+        text: sanitize(&text),
+        reorg: find_reorg(setting, &lead.report, at),
+        reporter: Some(lead.report.node),
+    })
+}
+
+/// `20 times in 4m 10s`. Journals and lists are bounded, so a count is only true together with its period.
+pub(super) fn repeats(count: u64, first: Time, last: Time) -> Option<String> {
+    (count > 1).then(|| format!("{count} times in {}", format::duration(last.since(first))))
+}
+
+const fn severity(report: &Report) -> Option<Severity> {
+    use Happening::{
+        AddressBanned, Attacked, Banned, Crashed, Down, Failed, Frozen, Penalized, Reorg, Reversed, Silent, Slept, Started,
+        Stopped,
+    };
+    match report.incident.what {
+        Started if !matches!(report.comeback, Comeback::None) => Some(Severity::Notice),
+        Stopped | Banned { is_by_user: true, .. } | AddressBanned { is_by_user: true, .. } => Some(Severity::Notice),
+        Frozen { .. } | Slept { .. } | Silent { .. } | Penalized { .. } | Reorg { .. } => Some(Severity::Warning),
+        Crashed | Failed { .. } | Down { .. } | Banned { .. } | AddressBanned { .. } => Some(Severity::Critical),
+        Reversed { .. } | Attacked { .. } => Some(Severity::Critical),
+        _ => None,
+    }
+}
+
+/// The sentence of a row that isn't about links: who did what, how often, and why.
+fn sentence(setting: Setting<'_>, row: &Row, lead: &Item, repeats: Option<&str>) -> Option<String> {
+    let names: Vec<String> = row.items.values().map(|item| setting.fold.names.node(item.report.node).into_owned()).collect();
+    let who = enumerate(&names, "nodes");
+    let by = if setting.is_single { String::new() } else { format!(" by {who}") };
+    let what = &lead.report.incident.what;
+
+    let statement = match what {
+        Happening::Penalized { peer, .. } => format!("{} loses reputation", called(setting, peer)),
+        Happening::Banned { peer, .. } => format!("{} was banned{by}", called(setting, peer)),
+        Happening::AddressBanned { address, .. } => format!("{address} was banned{by}"),
+        Happening::Unbanned { peer } => format!("the ban of {}{by} ended", called(setting, peer)),
+        Happening::Reversed { text, .. } => format!("{text} was reversed"),
+        Happening::Attacked { text } => format!("{who} {text}"),
+        _ => {
+            let predicate = match (names.len(), repeats) {
+                (1, None) => with_details(&lead.report),
+                (1, Some(_)) => in_general(&lead.report, Number::Singular),
+                _ => in_general(&lead.report, Number::Plural),
+            }?;
+            // This isn't the node's own word, but that of its watcher.
+            let is_named = !setting.is_single || row.kind == Kind::Down;
+            if is_named { format!("{who} {predicate}") } else { predicate }
+        }
+    };
+
+    // Each fault that kills a node gives another reason.
+    let reason = if row.kind == Kind::Down && repeats.is_some() { None } else { common_reason(row) };
+    Some(match (repeats, reason) {
+        (Some(repeats), Some(reason)) => format!("{statement} ({repeats}): {reason}"),
+        (Some(repeats), None) => format!("{statement} ({repeats})"),
+        (None, Some(reason)) => format!("{statement}: {reason}"),
+        (None, None) => statement,
+    })
+}
+
+/// What one node did once.
+fn with_details(report: &Report) -> Option<String> {
+    Some(match (&report.incident.what, report.comeback) {
+        (Happening::Started, Comeback::After(away)) => format!("started again after {}", format::duration(away)),
+        (Happening::Down { .. }, _) => "is down".to_owned(),
+        (Happening::Frozen { time }, _) => format!("was frozen for {}", format::duration(*time)),
+        (Happening::Slept { time }, _) => format!("slept for {}, or its clock jumped", format::duration(*time)),
+        (Happening::Silent { time: Some(time) }, _) => format!("did not answer for {}", format::duration(*time)),
+        (Happening::Downloaded { blocks, time }, _) => {
+            format!("downloaded {} in {}", plural(*blocks, "block", "blocks"), format::millis(*time))
+        }
+        _ => return in_general(report, Number::Singular),
+    })
+}
+
+#[derive(Clone, Copy)]
+enum Number {
+    Singular,
+    Plural,
+}
+
+/// What is true of every incident of the same [`Kind`].
+fn in_general(report: &Report, number: Number) -> Option<String> {
+    let choose = |singular, plural| match number {
+        Number::Singular => singular,
+        Number::Plural => plural,
+    };
+    let predicate = match &report.incident.what {
+        Happening::Started => match report.comeback {
+            Comeback::None => "started",
+            Comeback::After(_) => "started again",
+            Comeback::NewIdentity => choose("started with a new identity", "started with new identities"),
+        },
+        Happening::Stopped => "stopped",
+        Happening::Crashed => choose("crashed or was killed", "crashed or were killed"),
+        Happening::Failed { .. } => "failed",
+        Happening::Down { .. } => "went down",
+        Happening::Frozen { .. } => choose("was frozen", "were frozen"),
+        Happening::Slept { .. } => choose("slept, or its clock jumped", "slept, or their clocks jumped"),
+        Happening::Silent { time: None } => "stopped answering",
+        Happening::Silent { time: Some(_) } => "did not answer for a while",
+        Happening::Downloaded { .. } => "finished downloading blocks",
+        Happening::Reorg { depth } => return Some(format!("dropped {depth} blocks in a reorg")),
+        _ => return None,
+    };
+    Some(predicate.to_owned())
+}
+
+/// The reason that all items of a row give.
+pub(super) fn common_reason(row: &Row) -> Option<&str> {
+    let mut reasons = row.items.values().map(|item| item.report.incident.what.reason());
+    let first = reasons.next()??;
+    // One example of what a peer does wrong says more than none.
+    (matches!(row.kind, Kind::Penalty(_)) || reasons.all(|reason| reason == Some(first))).then_some(first)
+}
+
+/// An observed node has its present name, and any other peer the one that it had at the time.
+pub(super) fn called(setting: Setting<'_>, peer: &NamedPeer) -> String {
+    let names = &setting.fold.names;
+    names.index_of(&peer.id).map_or_else(|| peer.name.clone(), |index| names.node(index).into_owned())
+}
+
+/// `alice, bob and carol`, or for more their number.
+pub(super) fn enumerate(names: &[String], plural: &str) -> String {
+    match names {
+        [name] => name.clone(),
+        [first @ .., last] if first.len() <= 2 => format!("{} and {last}", first.join(", ")),
+        _ => format!("{} {plural}", names.len()),
+    }
+}
+
+/// The reorg that a node has reported at a time, if its blocks are still known.
+fn find_reorg(setting: Setting<'_>, report: &Report, at: Duration) -> Option<Arc<Reorg>> {
+    let Happening::Reorg { depth } = report.incident.what else { return None };
+    setting.fold.reorgs.output().into_iter().find(|reorg| {
+        let (first, last) = reorg.at;
+        let is_then = at.clamp(first, last.max(first)).abs_diff(at) < CLOCK_TOLERANCE;
+        reorg.nodes.contains(&report.node) && reorg.deepest >= depth && is_then
+    })
+}
