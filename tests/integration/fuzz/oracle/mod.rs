@@ -10,12 +10,14 @@
 //! |---|---|
 //! | `situations` | The scenarios, and the claims that each must bring up |
 //! | `wiretap` | Records what goes into and out of each node |
+//! | `diary` | Tells from that when peers came and went, and who ended each connection |
 //! | `truth` | What is true now, and since when |
 //! | `views` | What users see |
 //! | `claims` | The comparisons, and their tolerances |
 //! | `run` | Runs a scenario, and calls the others |
 
 mod claims;
+mod diary;
 mod overheard;
 mod run;
 mod situations;

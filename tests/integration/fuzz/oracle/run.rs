@@ -119,6 +119,17 @@ fn adjust(scenario: &Scenario, node: u32, tape: Arc<Mutex<Tape>>, plan: &mut Nod
 }
 
 impl Oracle<'_> {
+    /// In a cluster, only one end of a link dials it by itself.
+    fn dial_neighbors(&mut self, node: u32) -> Result<(), String> {
+        for (one, other) in self.scenario.edges.iter().flat_map(|(a, b)| [(*a, *b), (*b, *a)]) {
+            if one == node {
+                let address = self.backend.simulation().address_of(other as usize);
+                self.backend.control(node, NodeAction::Command(Command::Connect(address)))?;
+            }
+        }
+        Ok(())
+    }
+
     fn check(&mut self) {
         for record in std::mem::take(&mut *self.inbox.0.lock().unwrap()) {
             self.views.update(record);
@@ -168,7 +179,16 @@ impl Backend for Oracle<'_> {
             }
             _ => {}
         }
-        self.backend.control(node, control)
+        if matches!(control, NodeAction::Kill) {
+            self.tapes[node as usize].lock().unwrap().diary.kills.push(self.backend.simulation().now());
+        }
+
+        let is_start = matches!(control, NodeAction::Start);
+        self.backend.control(node, control)?;
+        if is_start && self.scenario.situation == Situation::SimultaneousDials {
+            self.dial_neighbors(node)?;
+        }
+        Ok(())
     }
 
     fn kind(&self) -> EngineKind {

@@ -48,6 +48,8 @@ pub(in super::super) enum Situation {
     OldPeers,
     /// Every node but `n0` lies about its height.
     Liars,
+    /// Both ends of each link dial it, and they start again and again at nearly the same time.
+    SimultaneousDials,
 }
 
 impl Situation {
@@ -71,6 +73,7 @@ impl Situation {
             Self::PaymentFlood => &[Payment, NextBlock],
             Self::OldPeers => &[HeightBound],
             Self::Liars => &[Ready, UnprovenHeight],
+            Self::SimultaneousDials => &[Handover, Arrival, Departure, DepartureListed, StartsAndEnds, Repeats],
         };
         [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool], special].concat()
     }
@@ -156,7 +159,22 @@ pub(super) fn generate(seed: u64) -> Scenario {
             let links = LinkConditions::default();
             Scenario { transactions_per_second: 30, duration: 15 * SECOND, links, ..network(calm, 3, rng) }
         }
+        Situation::SimultaneousDials => staggered_restarts(network(calm, 3, rng), rng),
     }
+}
+
+/// All nodes die several times, and return within a few round trips of each other.
+fn staggered_restarts(scenario: Scenario, rng: &mut ChaCha8Rng) -> Scenario {
+    let latency = Duration::from_millis(rng.random_range(100..300));
+    let mut timeline = Vec::new();
+    for round in 1..=4 {
+        for node in 0..scenario.nodes {
+            let mut kill = entry(8 * round + node, Fault::Kill(Selection::of_nodes([node])), None);
+            kill.fault.duration = Some((4 - node) * SECOND + latency * rng.random_range(0..8) / 4);
+            timeline.push(kill);
+        }
+    }
+    Scenario { timeline, duration: 40 * SECOND, links: LinkConditions { latency, ..LinkConditions::default() }, ..scenario }
 }
 
 /// Replaces the network by one of honest nodes, of which the first two mine.

@@ -1,5 +1,6 @@
 //! Records what goes into and out of a node, and the tips that its ledger has had.
 
+use super::diary::Diary;
 use rumormill_node::chain::{BlockId, NodeId, Tip};
 use rumormill_node::proto::{Command, ConnectionId, Event, Input, NodeBehavior, Output, State, Time};
 use rumormill_node::wire::{Capabilities, Message, encoded_len};
@@ -20,6 +21,7 @@ pub(super) struct Tape {
     pub blocks: Vec<Time>,
     /// Each block and transaction, with the peers that delivered it.
     pub deliveries: BTreeSet<([u8; 32], NodeId)>,
+    pub diary: Diary,
     pub run: CurrentRun,
 }
 
@@ -75,6 +77,7 @@ impl NodeBehavior for Wiretap {
 
         let mut tape = self.tape.lock().unwrap();
         tape.starts.push(now);
+        tape.diary.note_start(now);
         tape.run = CurrentRun::default();
         tape.note_tip(now, self.node.state());
     }
@@ -85,11 +88,13 @@ impl NodeBehavior for Wiretap {
             self.disguise.hide_capabilities(message);
         }
         tape.note_input(now, &input);
+        let handshake = tape.diary.note_input(now, &input);
 
         let ledger = self.node.state().ledger();
         let is_message = matches!(input, Input::Received { .. });
         let new_block = delivered_block(&input).filter(|id| !ledger.has_body(id) && !ledger.is_valid(id));
         let headers = ledger.headers();
+        let old_tip = ledger.tip();
         let first_output = out.len();
         self.node.handle(now, input, out);
 
@@ -101,6 +106,8 @@ impl NodeBehavior for Wiretap {
             tape.run.last_progress = now;
         }
         tape.note_tip(now, self.node.state());
+        tape.diary.note_tip(now, old_tip, ledger);
+        tape.diary.note_outputs(now, &out[first_output..], handshake, self.node.state());
         for output in &mut out[first_output..] {
             if let Output::Send { to, message, .. } = output {
                 self.disguise.hide_capabilities(message);

@@ -3,6 +3,7 @@
 //! A claim is exact unless its check names one of the tolerances below. Never widen one to make a seed pass.
 
 mod chain;
+mod events;
 mod payments;
 mod peer_details;
 mod peers;
@@ -67,6 +68,16 @@ pub(super) enum Claim {
     Mempool,
     Payment,
     NextBlock,
+    EventOrder,
+    Arrival,
+    Departure,
+    DepartureListed,
+    /// A connection that is closed as a duplicate is no departure.
+    Handover,
+    StartsAndEnds,
+    ListedBan,
+    ListedReorg,
+    Repeats,
     ProblemCause,
     FaultShown,
 }
@@ -77,6 +88,7 @@ impl Claim {
         match self {
             Self::Agreement | Self::Fork | Self::Split | Self::Path | Self::Conversation => &[Viewer::Cluster],
             Self::Restarts => &[Viewer::Watcher],
+            Self::ListedBan => &[Viewer::Cluster, Viewer::Node],
             Self::Downloaded => &[Viewer::Node],
             // The watched node is the source of the downloads, and isn't always next to an adversary.
             Self::Speed | Self::Stalled | Self::Bans | Self::LowerPeerHeight => &[Viewer::Cluster, Viewer::Node],
@@ -172,6 +184,7 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
         }
     }
 
+    events::check(exam);
     payments::statuses(exam);
     problems::causes_exist(exam);
     if view.viewer == Viewer::Cluster {
