@@ -39,7 +39,7 @@ fn rows(peer: &Peer) -> Vec<Row<'_>> {
 
 pub(super) fn draw(ctx: &mut RenderContext<'_>, area: Rect, peer: &Peer, has_left: bool, scroll: &mut Scroll) {
     let theme = ctx.theme;
-    let inside = ctx.frame(area, "Traffic", if has_left { "until it left" } else { "since connected" });
+    let inside = ctx.frame(area, "Traffic", if has_left { "while connected" } else { "since connected" });
     let inside = layout::inset(inside);
     let room = usize::from(inside.width).saturating_sub(2 * NUMBER);
     let kind = if room > KIND + MIN_BAR { (room / 2).clamp(KIND, MAX_KIND) } else { room };
