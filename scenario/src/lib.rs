@@ -28,6 +28,7 @@
 //! |---|---|
 //! | [`limits`] | the limits of presets and runs |
 //! | [`values`] | durations, sizes, shares and selections of nodes, as people write and read them |
+//! | `catalogue` | the name, unit and formula of each measure |
 //! | [`topology`] | generated networks, and those in CSV, GraphML and GML |
 //! | [`preset`] | the file format with its reader and writer: settings, faults, the timeline, expectations |
 //! | [`state`] | the state of a run, its problems, and its log lines |
@@ -41,6 +42,7 @@
 
 #![forbid(unsafe_code)]
 
+mod catalogue;
 pub mod class;
 mod compat;
 pub mod limits;

@@ -12,10 +12,8 @@ use rumormill_scenario::measure::{Sample, may_be_chance, may_be_chance_in_pairs}
 use rumormill_scenario::preset::Figure;
 use rumormill_scenario::report::{RunReport, from_json_with, to_html};
 use rumormill_scenario::state::model::Verdict;
-use rumormill_scenario::values::format;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use strum::VariantArray;
 
 const ONE_RUN: &str = "
@@ -113,23 +111,6 @@ fn changes(run: &RunReport) -> String {
 /// Formats a figure for people.
 pub(crate) type Format = fn(f64) -> String;
 
-fn count(value: f64) -> String {
-    // The mean of a rare event.
-    if value < 1.0 && value.fract() != 0.0 { format!("{value:.1}") } else { format::exact(value.round() as u64) }
-}
-
-fn percent(share: f64) -> String {
-    format!("{:.1}%", share * 100.0)
-}
-
-fn time(micros: f64) -> String {
-    format::millis(Duration::from_micros(micros as u64))
-}
-
-fn bytes(value: f64) -> String {
-    format::bytes(value as u64)
-}
-
 /// Whether a figure's row belongs to the last one before it that does not, and is indented below it.
 const fn is_detail(figure: Figure) -> bool {
     use Figure::{
@@ -154,34 +135,39 @@ const fn is_detail(figure: Figure) -> bool {
 
 /// The title of a figure's row, and the format of its values.
 pub(crate) const fn style(figure: Figure) -> (&'static str, Format) {
+    (title(figure), figure.formatter())
+}
+
+/// A detail relies on the title of its group.
+const fn title(figure: Figure) -> &'static str {
     match figure {
-        Figure::Blocks => ("blocks", count),
-        Figure::ChainGrowth => ("  on the main chain", count),
-        Figure::AdversaryShare => ("    mined by adversaries", percent),
-        Figure::StaleBlocks => ("  stale", count),
-        Figure::StaleRate => ("  stale rate", percent),
-        Figure::BlockTimeToHalf => ("  reached 50% of nodes", time),
-        Figure::BlockTimeToMost => ("  reached 95% of nodes", time),
-        Figure::BlockTimeToAll => ("  reached all nodes", time),
-        Figure::Reorgs => ("reorgs (all nodes)", count),
-        Figure::ReorgDepth => ("  deepest, in blocks", count),
-        Figure::LowestHeight => ("lowest height of a node", count),
-        Figure::Transactions => ("transactions", count),
-        Figure::TransactionTimeToHalf => ("  reached 50% of nodes", time),
-        Figure::TransactionTimeToMost => ("  reached 95% of nodes", time),
-        Figure::TransactionTimeToAll => ("  reached all nodes", time),
-        Figure::HighFeeWait => ("  waited with a high fee", time),
-        Figure::LowFeeWait => ("  waited with a low fee", time),
-        Figure::DoubleSpendAttempts => ("double-spend attempts", count),
-        Figure::DoubleSpends => ("  successful", count),
-        Figure::DoubleSpendRate => ("  success rate", percent),
-        Figure::MessagesSent => ("messages sent", count),
-        Figure::BytesSent => ("bytes sent", bytes),
-        Figure::Deliveries => ("deliveries", count),
-        Figure::Duplicates => ("duplicates", count),
-        Figure::ReachableShare => ("reachable nodes", percent),
-        Figure::PunchAttempts => ("attempts at hole punching", count),
-        Figure::PunchRate => ("  success rate", percent),
+        Figure::Blocks => "blocks",
+        Figure::ChainGrowth => "  on the main chain",
+        Figure::AdversaryShare => "    mined by adversaries",
+        Figure::StaleBlocks => "  stale",
+        Figure::StaleRate => "  stale rate",
+        Figure::BlockTimeToHalf => "  reached 50% of nodes",
+        Figure::BlockTimeToMost => "  reached 95% of nodes",
+        Figure::BlockTimeToAll => "  reached all nodes",
+        Figure::Reorgs => "reorgs (all nodes)",
+        Figure::ReorgDepth => "  deepest, in blocks",
+        Figure::LowestHeight => "lowest height of a node",
+        Figure::Transactions => "transactions",
+        Figure::TransactionTimeToHalf => "  reached 50% of nodes",
+        Figure::TransactionTimeToMost => "  reached 95% of nodes",
+        Figure::TransactionTimeToAll => "  reached all nodes",
+        Figure::HighFeeWait => "  waited with a high fee",
+        Figure::LowFeeWait => "  waited with a low fee",
+        Figure::DoubleSpendAttempts => "double-spend attempts",
+        Figure::DoubleSpends => "  successful",
+        Figure::DoubleSpendRate => "  success rate",
+        Figure::MessagesSent => "messages sent",
+        Figure::BytesSent => "bytes sent",
+        Figure::Deliveries => "deliveries",
+        Figure::Duplicates => "duplicates",
+        Figure::ReachableShare => "reachable nodes",
+        Figure::PunchAttempts => "attempts at hole punching",
+        Figure::PunchRate => "  success rate",
     }
 }
 

@@ -1,9 +1,11 @@
 //! The measured value of one expectation.
 
 use super::TipStatus;
+use super::formulas::Scope;
 use super::propagation::Propagation;
 use super::protocol_values::ValueTotals;
 use super::run_facts::{NodeFacts, RunFacts, Traffic};
+use crate::catalogue::{Measure, Value};
 use crate::preset::Plan;
 use crate::preset::expectation::{Expectation, What, format_measured};
 use crate::state::ReorgCount;
@@ -61,7 +63,7 @@ pub(super) struct Measurement {
     tips: SortedValues<u32, (BlockId, u64)>,
     /// Values of the running nodes. Reputations are in hundredths, by observer and subject.
     numbers: SortedValues<(u32, NodeId), i64>,
-    /// A count or a maximum, which never falls.
+    /// The bans or events that it has counted.
     total: u64,
     reorgs: ReorgCount,
     traffic: Traffic,
@@ -175,12 +177,8 @@ impl Measurement {
             (What::Bans, Event::Banned { .. }) if is_member => self.total += 1,
             (What::BansOf, Event::Banned { .. }) if is_about_member => self.total += 1,
             (What::Events { kind }, event) if is_member && event.name() == kind => self.total += 1,
-            (What::ReorgDepth, Event::Reorg { .. }) if is_member => {
-                self.reorgs.apply(&event.event);
-                self.total = self.reorgs.deepest;
-            }
-            (What::DoubleSpends, Event::Payment { .. }) => self.total = facts.double_spends.successes,
-            (What::HighFeeWait | What::LowFeeWait, Event::Payment { .. }) => {}
+            (What::ReorgDepth, Event::Reorg { .. }) if is_member => self.reorgs.apply(&event.event),
+            (What::DoubleSpends | What::HighFeeWait | What::LowFeeWait, Event::Payment { .. }) => {}
             (what, Event::Value { name, .. }) => return is_member && what.value_name() == Some(name),
             (What::Reputation, Event::Reputation { peer, value, .. }) if is_about_member => {
                 return self.numbers.set((node, *peer), Some((*value).into()));
@@ -210,9 +208,7 @@ impl Measurement {
         let running = facts.nodes.get(index as usize).filter(|node| node.is_running && self.includes(index));
         let number = |node: &NodeFacts| match self.expectation.what {
             What::Synced => Some(if node.phase == SyncPhase::Synced { node.height as i64 } else { UNSYNCED }),
-            What::Height => Some(node.height as i64),
-            What::Connected => Some(node.peer_count() as i64),
-            What::HonestOutbound => Some(facts.honest_outbound(node) as i64),
+            ref what if what.is_per_node() => Some(Scope::new(facts).with_selected(index).whole(what.measure()?)? as i64),
             _ => None,
         };
         match self.expectation.what {
@@ -304,30 +300,36 @@ impl Measurement {
 
     /// The lowest and the highest value. They are equal where there is only one.
     fn range(&self, facts: &RunFacts) -> (Option<f64>, Option<f64>) {
-        let ratio = |sum: u64, count: u64| (count > 0).then(|| sum as f64 / count as f64);
-        let single = match &self.expectation.what {
-            _ if self.is_total() => Some(self.total as f64),
-            What::DuplicatesPerDelivery => ratio(self.traffic.duplicates, self.traffic.deliveries),
-            What::MessagesPerBlock => ratio(self.traffic.messages, facts.chain_growth()),
-            What::BytesPerBlock => ratio(self.traffic.bytes, facts.chain_growth()),
-            What::MainChainShare => facts.miners.share(|node| self.includes(node)).map(|share| share * f64::from(MILLION)),
-            What::StaleRate => facts.miners.stale_rate().map(|rate| rate * f64::from(MILLION)),
-            What::HighFeeWait => facts.fee_waits.of_high_fees().map(|time| time.as_secs_f64()),
-            What::LowFeeWait => facts.fee_waits.of_low_fees().map(|time| time.as_secs_f64()),
+        let what = &self.expectation.what;
+        if let Some(measure) = what.measure()
+            && !what.is_per_node()
+        {
+            let value = self.value(measure, facts);
+            return (value, value);
+        }
+
+        match what {
+            _ if self.is_total() => (Some(self.total as f64), Some(self.total as f64)),
             What::Value { .. } => {
                 let ValueTotals { min, max, .. } = ValueTotals::of(self.values(facts).flatten());
-                return (min, max);
+                (min, max)
             }
-            What::Memory => (facts.memory > 0).then_some(facts.memory as f64),
-            what => match self.propagation(facts) {
-                Some((times, _)) => times.median(what.percentile()).map(|time| time.as_secs_f64()),
-                None => {
-                    let unit = if *what == What::Reputation { 100.0 } else { 1.0 };
-                    return self.numbers.range().map(|(low, high)| (low as f64 / unit, high as f64 / unit)).unzip();
-                }
-            },
-        };
-        (single, single)
+            _ => {
+                let unit = if *what == What::Reputation { 100.0 } else { 1.0 };
+                self.numbers.range().map(|(low, high)| (low as f64 / unit, high as f64 / unit)).unzip()
+            }
+        }
+    }
+
+    /// A measure of the expectation's nodes, in the unit of its bounds.
+    fn value(&self, measure: Measure, facts: &RunFacts) -> Option<f64> {
+        let members = Some(self.members.as_slice());
+        let scope = Scope { members, traffic: self.traffic, reorg_depth: self.reorgs.deepest, ..Scope::new(facts) };
+        Some(match scope.value(measure)? {
+            Value::Time(time) => time.as_secs_f64(),
+            Value::Share(share) => share * f64::from(MILLION),
+            value => value.real(),
+        })
     }
 
     /// The measured times, and what they are times of.

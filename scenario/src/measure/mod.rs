@@ -1,12 +1,14 @@
 //! Measurements of a run, for reports and expectations.
 //!
 //! [`RunFacts`] are updated with each event at its exact time: the propagation of blocks and transactions, traffic, the block tree,
-//! and series for charts. Durations go into log-linear histograms of bounded size, as in HdrHistogram. The [`ExpectationChecker`]
-//! compares the facts with what the preset expects. Several runs are compared by Student's confidence interval and Welch's t-test.
+//! and series for charts. Durations go into log-linear histograms of bounded size, as in HdrHistogram. `formulas` computes the
+//! measures of the catalogue from them. The [`ExpectationChecker`] compares those with what the preset expects.
+//! Several runs are compared by Student's confidence interval and Welch's t-test.
 
 mod block_history;
 mod checker;
 mod final_blocks;
+mod formulas;
 mod histogram;
 mod measurement;
 mod miners;
@@ -26,6 +28,7 @@ mod traversal;
 
 pub use block_history::{Arrival, Block, BlockHistory, Branch, TreeRow};
 pub use checker::ExpectationChecker;
+pub(crate) use formulas::{PlanSettings, Scope, StoryFacts};
 pub use histogram::Histogram;
 pub(crate) use measurement::has_caught_up;
 pub use outcome::Outcome;

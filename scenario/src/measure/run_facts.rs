@@ -52,8 +52,8 @@ pub(super) struct NodeFacts {
     pub(super) height: u64,
     pub(super) phase: SyncPhase,
     /// The height of its best header, as of its last report.
-    headers: u64,
-    received_blocks: u64,
+    pub(super) headers: u64,
+    pub(super) received_blocks: u64,
     /// Hashes per second.
     tries: u64,
     payments: NodePayments,
@@ -61,14 +61,6 @@ pub(super) struct NodeFacts {
     duplicates: u64,
     /// The latest counts, in the order of the node's reports.
     messages: Vec<(Cow<'static, str>, KindTotals)>,
-}
-
-pub(crate) struct NodeSummary {
-    pub height: u64,
-    pub headers: u64,
-    pub received_blocks: u64,
-    pub peers: u64,
-    pub honest_peers: u64,
 }
 
 /// Traffic sent by one or more nodes, and what they received: a message without new content is a duplicate, otherwise a delivery.
@@ -327,18 +319,25 @@ impl RunFacts {
         tips.map(|(node, height, tip, _)| (node, height, tip)).max_by_key(|(_, height, _)| *height)
     }
 
-    /// What a story can say about a node; `None` unless it runs.
-    pub(crate) fn node_summary(&self, index: u32) -> Option<NodeSummary> {
-        let node = self.nodes.get(index as usize).filter(|node| node.is_running)?;
-        let peers: SmallSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
-        let honest = peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer)));
-        Some(NodeSummary {
-            height: node.height,
-            headers: node.headers.max(node.height),
-            received_blocks: node.received_blocks,
-            peers: peers.len() as u64,
-            honest_peers: honest.count() as u64,
-        })
+    /// Adversaries that are down don't count.
+    pub(super) fn running_adversaries(&self) -> impl Iterator<Item = u32> {
+        self.running_tips().map(|(node, ..)| node).filter(|node| !self.is_honest(*node))
+    }
+
+    /// The number of branches that honest nodes follow. A node that is merely behind adds none.
+    pub(super) fn branch_count(&self) -> usize {
+        let honest = self.running_tips().filter(|(node, ..)| self.is_honest(*node));
+        let tips: SmallSet<_> = honest.map(|(_, height, tip, _)| (height, tip)).collect();
+
+        let mut ends: Vec<(u64, BlockId)> = Vec::new();
+        for tip in tips.into_iter().rev() {
+            // The blocks that a chain starts with have no known ancestors, and all nodes share them.
+            let leads_to = |end: &(u64, BlockId)| self.miners.common_height(*end, tip).is_none_or(|common| common == tip.0);
+            if !ends.iter().any(leads_to) {
+                ends.push(tip);
+            }
+        }
+        ends.len()
     }
 
     /// The nodes that have run, and no longer do.
@@ -527,9 +526,21 @@ impl RunFacts {
         let running = || self.honest_nodes().map(|(_, node)| node).filter(|node| node.is_running);
         let tips: SmallSet<BlockId> = running().map(|node| node.tip).collect();
         let height = running().map(|node| node.height).max().unwrap_or_default();
+        let traffic = self.sent_since_start();
+        ChartPoint { at, height, tips: tips.len(), bytes: traffic.bytes, messages: traffic.messages }
+    }
+
+    /// The traffic of all nodes, including that before the measures began.
+    pub(crate) fn sent_since_start(&self) -> Traffic {
         let mut traffic = self.traffic;
         traffic.add(self.earlier_traffic);
-        ChartPoint { at, height, tips: tips.len(), bytes: traffic.bytes, messages: traffic.messages }
+        traffic
+    }
+
+    /// The number of a node's peers that are no adversaries.
+    pub(super) fn honest_peers(&self, node: &NodeFacts) -> u64 {
+        let peers: SmallSet<_> = node.ready_peers().map(|connection| connection.peer).collect();
+        peers.iter().filter(|peer| self.index(peer).is_none_or(|peer| self.is_honest(peer))).count() as u64
     }
 
     /// The number of honest peers to which a node has outbound connections.

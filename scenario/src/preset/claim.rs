@@ -1,8 +1,8 @@
 //! What a note claims about its run: a comparison such as `adversary_power > 50%`.
 
-use super::stage::FigureUnit;
 use super::variable::Variable;
-use crate::values::{parse_duration, parse_share};
+use crate::catalogue::Unit;
+use crate::values::{parse_bandwidth, parse_duration, parse_share, parse_size};
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 use std::str::FromStr;
 
@@ -28,18 +28,19 @@ pub(crate) struct Claim {
 #[derive(Clone, Copy, Debug)]
 enum Operand {
     Variable(Variable),
-    Number(u64, FigureUnit),
+    Number(f64, Unit),
 }
 
 /// What a variable stands for at one moment.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Value {
-    Number(u64),
+#[derive(Debug, PartialEq, PartialOrd)]
+pub(crate) enum Term {
+    /// Shares are in parts per million, and times in microseconds.
+    Number(f64),
     Text(String),
 }
 
 impl Claim {
-    pub(super) fn variables(&self) -> impl Iterator<Item = Variable> {
+    pub(crate) fn variables(&self) -> impl Iterator<Item = Variable> {
         self.operands.into_iter().filter_map(|operand| match operand {
             Operand::Variable(variable) => Some(variable),
             Operand::Number(..) => None,
@@ -47,12 +48,13 @@ impl Claim {
     }
 
     /// Nothing can be claimed about a value that isn't known.
-    pub(crate) fn holds(&self, value: impl Fn(Variable) -> Option<Value>) -> bool {
+    pub(crate) fn holds(&self, value: impl Fn(Variable) -> Option<Term>) -> bool {
         let [left, right] = self.operands.map(|operand| match operand {
             Operand::Variable(variable) => value(variable),
-            Operand::Number(number, _) => Some(Value::Number(number)),
+            Operand::Number(number, _) => Some(Term::Number(number)),
         });
-        left.zip(right).is_some_and(|(left, right)| self.accepted.contains(&left.cmp(&right)))
+        let order = left.zip(right).and_then(|(left, right)| left.partial_cmp(&right));
+        order.is_some_and(|order| self.accepted.contains(&order))
     }
 }
 
@@ -65,8 +67,10 @@ impl FromStr for Claim {
             return Err("compare two values with =, !=, <, <=, > or >=, as in \"stale > 0\"".to_owned());
         };
 
-        let left = Operand::parse(left.trim())?;
-        let right = Operand::parse(right.trim())?;
+        let sides = [left.trim(), right.trim()];
+        let has_ratio = sides.into_iter().filter_map(Variable::named).any(|variable| unit_of(variable) == Some(Unit::Ratio));
+        let left = Operand::parse(sides[0], has_ratio)?;
+        let right = Operand::parse(sides[1], has_ratio)?;
         if left.unit() != right.unit() {
             return Err("its two sides have different units".to_owned());
         }
@@ -78,25 +82,40 @@ impl FromStr for Claim {
 }
 
 impl Operand {
-    fn parse(text: &str) -> Result<Self, String> {
-        if let Ok(variable) = text.parse() {
+    /// Beside a ratio, a bare number is one too. Otherwise it is a count, or a share if it has a fraction.
+    fn parse(text: &str, is_beside_ratio: bool) -> Result<Self, String> {
+        if let Some(variable) = Variable::named(text) {
             Ok(Self::Variable(variable))
-        } else if let Ok(count) = text.parse() {
-            Ok(Self::Number(count, FigureUnit::Count))
+        } else if is_beside_ratio && let Some(ratio) = text.parse::<f64>().ok().filter(|ratio| ratio.is_finite()) {
+            Ok(Self::Number(ratio, Unit::Ratio))
+        } else if let Ok(count) = text.parse::<u64>() {
+            Ok(Self::Number(count as f64, Unit::Count))
         } else if let Some(share) = parse_share(text) {
-            Ok(Self::Number(share.into(), FigureUnit::PartsPerMillion))
-        } else if let Some(micros) = parse_duration(text).and_then(|time| u64::try_from(time.as_micros()).ok()) {
-            Ok(Self::Number(micros, FigureUnit::Microseconds))
+            Ok(Self::Number(share.into(), Unit::Share))
+        } else if let Some(time) = parse_duration(text) {
+            Ok(Self::Number(time.as_micros() as f64, Unit::Time))
+        } else if let Some(bytes) = parse_size(text) {
+            Ok(Self::Number(bytes as f64, Unit::Bytes))
+        } else if let Some(rate) = parse_bandwidth(text) {
+            Ok(Self::Number(rate as f64, Unit::ByteRate))
         } else {
-            Err(format!("{text:?} is neither a value of the run nor a number, a percentage or a duration"))
+            Err(format!("{text:?} is neither a value of the run nor a number, a percentage, a duration or a size"))
         }
     }
 
-    fn unit(self) -> Option<FigureUnit> {
+    fn unit(self) -> Option<Unit> {
         match self {
-            Self::Variable(variable) => variable.unit(),
+            Self::Variable(variable) => unit_of(variable),
             Self::Number(_, unit) => Some(unit),
         }
+    }
+}
+
+/// `None` for a text.
+fn unit_of(variable: Variable) -> Option<Unit> {
+    match variable {
+        Variable::Measure(measure) => Some(measure.unit()).filter(|unit| *unit != Unit::Node),
+        Variable::Event(_) => None,
     }
 }
 
@@ -105,11 +124,12 @@ mod tests {
     use super::*;
 
     fn holds(claim: &str) -> bool {
-        claim.parse::<Claim>().unwrap().holds(|variable| match variable {
-            Variable::Stale => Some(Value::Number(2)),
-            Variable::AdversaryPower => Some(Value::Number(500_000)),
-            Variable::Latency => Some(Value::Number(200_000)),
-            Variable::Winner | Variable::Attacker => Some(Value::Text("mallory".to_owned())),
+        claim.parse::<Claim>().unwrap().holds(|variable| match variable.name() {
+            "stale" => Some(Term::Number(2.0)),
+            "adversary_power" => Some(Term::Number(500_000.0)),
+            "latency" | "bytes" | "byte_rate" => Some(Term::Number(200_000.0)),
+            "duplicates_per_delivery" => Some(Term::Number(0.75)),
+            "winner" | "attacker" => Some(Term::Text("mallory".to_owned())),
             _ => None,
         })
     }
@@ -124,6 +144,14 @@ mod tests {
         for claim in ["stale < 2", "stale != 2", "adversary_power > 50%", "latency = 201ms", "winner != attacker", NEVER] {
             assert!(!holds(claim), "{claim}");
         }
+    }
+
+    #[test]
+    fn claims_compare_sizes_rates_and_ratios() {
+        for claim in ["bytes = 200kB", "byte_rate < 1MB/s", "duplicates_per_delivery > 0.5", "1 > duplicates_per_delivery"] {
+            assert!(holds(claim), "{claim}");
+        }
+        assert!(!holds("bytes > 1MB") && !holds("duplicates_per_delivery >= 0.8"));
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Expectations: what is measured, its bounds, and when it is evaluated.
 
+use crate::catalogue::{self, Measure};
 use crate::values::units::{Unit, duration};
 use crate::values::{Selection, exact, format_duration};
 use rumormill_node::proto::{Event, ProtocolValue};
@@ -82,27 +83,50 @@ pub enum What {
 }
 
 impl What {
+    /// Its entry in the catalogue; `None` for a condition, and for what an expectation tallies about nodes or names of its own choice.
+    pub(crate) const fn measure(&self) -> Option<Measure> {
+        Some(match self {
+            Self::Height => Measure::SelectedHeight,
+            Self::Connected => Measure::SelectedPeers,
+            Self::HonestOutbound => Measure::SelectedHonestOutbound,
+            Self::BlockPropagationP50 => Measure::BlockP50,
+            Self::BlockPropagationP95 => Measure::BlockP95,
+            Self::TransactionPropagationP50 => Measure::PaymentP50,
+            Self::TransactionPropagationP95 => Measure::PaymentP95,
+            Self::ReorgDepth => Measure::ReorgDepth,
+            Self::MainChainShare => Measure::MainChainShare,
+            Self::StaleRate => Measure::StaleRate,
+            Self::DoubleSpends => Measure::Successes,
+            Self::HighFeeWait => Measure::HighFeeWait,
+            Self::LowFeeWait => Measure::LowFeeWait,
+            Self::DuplicatesPerDelivery => Measure::DuplicatesPerDelivery,
+            Self::MessagesPerBlock => Measure::MessagesPerBlock,
+            Self::BytesPerBlock => Measure::BytesPerBlock,
+            Self::Memory => Measure::Memory,
+            Self::SameTip | Self::Synced | Self::TransactionsMined | Self::SameValue { .. } => return None,
+            Self::Bans | Self::BansOf | Self::Reputation | Self::Events { .. } | Self::Value { .. } => return None,
+        })
+    }
+
+    /// Whether its measure is taken of each node in turn.
+    pub(crate) const fn is_per_node(&self) -> bool {
+        matches!(self, Self::Height | Self::Connected | Self::HonestOutbound)
+    }
+
     /// The unit of the bounds; `None` where an expectation either holds or does not.
     pub fn unit(&self) -> Option<Unit> {
         match self {
-            Self::SameTip | Self::Synced | Self::TransactionsMined | Self::SameValue { .. } => None,
-            Self::Height
-            | Self::Connected
-            | Self::HonestOutbound
-            | Self::Bans
-            | Self::BansOf
-            | Self::ReorgDepth
-            | Self::DoubleSpends
-            | Self::Events { .. } => Some(Unit::Count),
-            Self::Reputation | Self::DuplicatesPerDelivery | Self::MessagesPerBlock | Self::Value { .. } => Some(Unit::Number),
-            Self::BlockPropagationP50
-            | Self::BlockPropagationP95
-            | Self::TransactionPropagationP50
-            | Self::TransactionPropagationP95
-            | Self::HighFeeWait
-            | Self::LowFeeWait => Some(Unit::Seconds),
-            Self::BytesPerBlock | Self::Memory => Some(Unit::Size),
-            Self::MainChainShare | Self::StaleRate => Some(Unit::Share),
+            Self::Bans | Self::BansOf | Self::Events { .. } => Some(Unit::Count),
+            Self::Reputation | Self::Value { .. } => Some(Unit::Number),
+            _ => Some(match self.measure()?.unit() {
+                catalogue::Unit::Count => Unit::Count,
+                catalogue::Unit::Ratio => Unit::Number,
+                catalogue::Unit::Share => Unit::Share,
+                catalogue::Unit::Time => Unit::Seconds,
+                catalogue::Unit::Bytes => Unit::Size,
+                catalogue::Unit::ByteRate => Unit::Bandwidth,
+                catalogue::Unit::Node => Unit::Node,
+            }),
         }
     }
 
@@ -120,9 +144,8 @@ impl What {
     /// Whether it depends on the counters of the nodes.
     pub fn counts_traffic(&self) -> bool {
         match self {
-            Self::DuplicatesPerDelivery | Self::MessagesPerBlock | Self::BytesPerBlock => true,
             Self::Events { kind } => Event::READINGS.contains(&kind.as_str()),
-            _ => false,
+            _ => self.measure().is_some_and(|measure| measure.entry().needs_readings),
         }
     }
 

@@ -1,5 +1,7 @@
 //! The figures by which lessons and `rumormill compare` compare runs.
 
+use crate::catalogue::Measure;
+
 /// A figure of a run, in the order of a table. [`Figures::get`](crate::report::Figures::get) returns its value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
 pub enum Figure {
@@ -57,4 +59,44 @@ pub enum Figure {
     PunchAttempts,
     /// The share of them that succeeded.
     PunchRate,
+}
+
+impl Figure {
+    /// Its entry in the catalogue.
+    pub(crate) const fn measure(self) -> Measure {
+        match self {
+            Self::Blocks => Measure::Mined,
+            Self::ChainGrowth => Measure::Blocks,
+            Self::AdversaryShare => Measure::AdversaryShareWithSecret,
+            Self::StaleBlocks => Measure::Stale,
+            Self::StaleRate => Measure::StaleRate,
+            Self::BlockTimeToHalf => Measure::BlockP50,
+            Self::BlockTimeToMost => Measure::BlockP95,
+            Self::BlockTimeToAll => Measure::Propagation,
+            Self::Reorgs => Measure::Reorgs,
+            Self::ReorgDepth => Measure::ReorgDepth,
+            Self::LowestHeight => Measure::LowestHeight,
+            Self::Transactions => Measure::Payments,
+            Self::TransactionTimeToHalf => Measure::PaymentP50,
+            Self::TransactionTimeToMost => Measure::PaymentP95,
+            Self::TransactionTimeToAll => Measure::PaymentPropagation,
+            Self::HighFeeWait => Measure::HighFeeWait,
+            Self::LowFeeWait => Measure::LowFeeWait,
+            Self::DoubleSpendAttempts => Measure::Attempts,
+            Self::DoubleSpends => Measure::Successes,
+            Self::DoubleSpendRate => Measure::SuccessRate,
+            Self::MessagesSent => Measure::Messages,
+            Self::BytesSent => Measure::Bytes,
+            Self::Deliveries => Measure::Deliveries,
+            Self::Duplicates => Measure::Duplicates,
+            Self::ReachableShare => Measure::Reachable,
+            Self::PunchAttempts => Measure::PunchAttempts,
+            Self::PunchRate => Measure::PunchRate,
+        }
+    }
+
+    /// The function that formats one of its values with the unit, or the mean of several.
+    pub const fn formatter(self) -> fn(f64) -> String {
+        self.measure().unit().real_format()
+    }
 }

@@ -1,7 +1,8 @@
 //! The stage of a preset: the few large panels that the dashboard opens with, and the figures that they can show.
 
+use super::variable::fill;
 use super::{Comparison, CopiedBlock, Fault, HolePunch, Preset};
-use crate::values::format;
+use crate::catalogue::{Measure, Unit};
 use crate::values::units::node;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -233,30 +234,6 @@ pub enum StageFigure {
     PaymentWaits,
 }
 
-/// What the values of a figure count.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FigureUnit {
-    Count,
-    PartsPerMillion,
-    Microseconds,
-    Bytes,
-    BytesPerSecond,
-}
-
-impl FigureUnit {
-    pub(super) fn format(self, value: u64) -> String {
-        match self {
-            Self::Count => format::exact(value),
-            // Small shares would all be 0% or 1%.
-            Self::PartsPerMillion if (1..99_500).contains(&value) => format!("{:.1}%", value as f64 / 1e4),
-            Self::PartsPerMillion => format!("{:.0}%", value as f64 / 1e4),
-            Self::Microseconds => format::millis(Duration::from_micros(value)),
-            Self::Bytes => format::bytes(value),
-            Self::BytesPerSecond => format::rate(value),
-        }
-    }
-}
-
 impl StagePanel {
     pub const fn kind(&self) -> PanelKind {
         match self {
@@ -285,42 +262,65 @@ impl StagePanel {
     }
 }
 
+/// What a figure shows.
+enum Content {
+    Number(Measure),
+    /// Several values, or a text. The catalogue has only single numbers, so this has the label and the unit.
+    Several(&'static str, Unit),
+}
+
 impl StageFigure {
+    const fn content(self) -> Content {
+        use Content::{Number, Several};
+        match self {
+            Self::Blocks => Number(Measure::Blocks),
+            Self::Mined => Number(Measure::Mined),
+            Self::ExpectedBlocks => Number(Measure::ExpectedBlocks),
+            Self::Stale => Number(Measure::Stale),
+            Self::StaleRate => Number(Measure::StaleRate),
+            Self::ReorgDepth => Number(Measure::ReorgDepth),
+            Self::Height => Number(Measure::Height),
+            Self::LowestHeight => Number(Measure::LowestHeight),
+            Self::NodeHeight => Number(Measure::SelectedHeight),
+            Self::Propagation => Number(Measure::Propagation),
+            Self::BlockP95 => Number(Measure::BlockP95),
+            Self::PaymentP95 => Number(Measure::PaymentP95),
+            Self::Messages => Number(Measure::Messages),
+            Self::Bytes => Number(Measure::Bytes),
+            Self::ByteRate => Number(Measure::ByteRate),
+            Self::Waiting => Number(Measure::Waiting),
+            Self::AdversaryPower => Number(Measure::AdversaryPower),
+            Self::AdversaryShare => Number(Measure::AdversaryShare),
+            Self::AdversaryLinks => Number(Measure::AdversaryLinks),
+            Self::SuccessRate => Number(Measure::SuccessRate),
+            Self::Reachable => Number(Measure::Reachable),
+            Self::Punched => Number(Measure::Punched),
+            Self::Difficulty => Number(Measure::Difficulty),
+            Self::Attempts => Several("finished attempts", Unit::Count),
+            Self::Waits => Several("median wait, by fee", Unit::Time),
+            Self::PaymentWaits => Several("wait for a block", Unit::Time),
+            Self::Hops => Several("nodes reached, by hops", Unit::Count),
+            Self::Streams => Several("recent blocks, by stream", Unit::Count),
+            Self::Sources => Several("blocks {selected} received, by peer", Unit::Count),
+            Self::Payment => Several("last payment to {selected}", Unit::Count),
+        }
+    }
+
+    /// Its entry in the catalogue, if it is a single number.
+    pub(crate) const fn measure(self) -> Option<Measure> {
+        match self.content() {
+            Content::Number(measure) => Some(measure),
+            Content::Several(..) => None,
+        }
+    }
+
     /// What the stage calls it. `node` is the name of the selected node.
     pub fn label(self, node: &str) -> String {
-        let text = match self {
-            Self::Blocks => "blocks on the main chain",
-            Self::Mined => "blocks found",
-            Self::ExpectedBlocks => "blocks expected",
-            Self::Stale => "stale blocks",
-            Self::StaleRate => "share of stale blocks",
-            Self::ReorgDepth => "blocks in the deepest reorg",
-            Self::Height => "height of the network",
-            Self::LowestHeight => "lowest height of a node",
-            Self::NodeHeight => return format!("height of {node}"),
-            Self::Propagation => "a block reaches all nodes in",
-            Self::BlockP95 => "a block reaches 95% in",
-            Self::PaymentP95 => "a payment reaches 95% in",
-            Self::Messages => "messages sent in total",
-            Self::Bytes => "bytes sent in total",
-            Self::Waiting => "pending payments",
-            Self::AdversaryPower => "share of the hash power",
-            Self::AdversaryShare => "share of the main chain",
-            Self::AdversaryLinks => "honest nodes' peers",
-            Self::SuccessRate => "success rate",
-            Self::Reachable => "reachable nodes",
-            Self::Punched => "links from hole punching",
-            Self::Attempts => "finished attempts",
-            Self::Waits => "median wait, by fee",
-            Self::Hops => "nodes reached, by hops",
-            Self::Streams => "recent blocks, by stream",
-            Self::Difficulty => "difficulty: tries per block",
-            Self::ByteRate => "traffic of all nodes",
-            Self::PaymentWaits => "wait for a block",
-            Self::Sources => return format!("blocks {node} received, by peer"),
-            Self::Payment => return format!("last payment to {node}"),
+        let label = match self.content() {
+            Content::Number(measure) => measure.entry().label,
+            Content::Several(label, _) => label,
         };
-        text.to_owned()
+        fill(label, |name| (name == "selected").then(|| node.to_owned()))
     }
 
     /// One of its values as text: `38%`, `661 ms`.
@@ -330,23 +330,18 @@ impl StageFigure {
 
     /// Whether its values are parts per million.
     pub fn is_share(self) -> bool {
-        self.unit() == FigureUnit::PartsPerMillion
+        self.unit() == Unit::Share
     }
 
     /// Whether it has a single value.
     pub fn is_number(self) -> bool {
-        use StageFigure::*;
-        !matches!(self, Attempts | Waits | Hops | Streams | Sources | Payment | PaymentWaits)
+        self.measure().is_some()
     }
 
-    pub(super) fn unit(self) -> FigureUnit {
-        use StageFigure::*;
-        match self {
-            StaleRate | AdversaryPower | AdversaryShare | AdversaryLinks | SuccessRate | Reachable => FigureUnit::PartsPerMillion,
-            Propagation | BlockP95 | PaymentP95 | Waits | PaymentWaits => FigureUnit::Microseconds,
-            ByteRate => FigureUnit::BytesPerSecond,
-            Bytes => FigureUnit::Bytes,
-            _ => FigureUnit::Count,
+    pub(super) const fn unit(self) -> Unit {
+        match self.content() {
+            Content::Number(measure) => measure.unit(),
+            Content::Several(_, unit) => unit,
         }
     }
 }

@@ -11,7 +11,6 @@ use crate::values::exact;
 use crate::values::toml_errors::{Diagnostic, Span, nearest};
 use rumormill_node::small_set::SmallSet;
 use std::collections::BTreeSet;
-use strum::VariantNames;
 
 impl Reader<'_, '_> {
     /// Checks the faults of all kinds of entries. `edges` are the links of the topology, if they are known.
@@ -102,8 +101,8 @@ impl Reader<'_, '_> {
                     continue;
                 }
             };
-            for variable in claim.variables().filter(|variable| !variable.is_general() && !when.variables().contains(variable)) {
-                let name: &str = variable.into();
+            for variable in claim.variables().filter(|variable| !variable.is_available(when.variables())) {
+                let name = variable.name();
                 self.mistake(written.span(), format!("there is no value `{name}` here"), "it belongs to another `when`");
             }
         }
@@ -112,8 +111,8 @@ impl Reader<'_, '_> {
     /// Checks the placeholders in a text. `when` is `None` for a note at a fixed time, where releases have accepted any braces.
     pub(super) fn check_variables(&self, text: &str, when: Option<When>, span: &Span) {
         let of_event = when.unwrap_or_default().variables();
-        let is_known = |name: &&str| name.parse().is_ok_and(|known: Variable| known.is_general() || of_event.contains(&known));
-        let known = Variable::VARIANTS.iter().copied().filter(is_known);
+        let is_known = |name: &&str| Variable::named(name).is_some_and(|known| known.is_available(of_event));
+        let known = Variable::names().filter(is_known);
         fill(text, |name| {
             let is_word = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
             if !is_known(&name) && (is_word || nearest(name.trim(), known.clone()).is_some()) {

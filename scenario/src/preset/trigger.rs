@@ -1,6 +1,6 @@
 //! Entries of a timeline that wait for something to happen.
 
-use super::variable::Variable;
+use super::variable::EventValue;
 use super::{Scene, TimedFault};
 use crate::values::Selection;
 use crate::values::units::duration;
@@ -99,8 +99,8 @@ pub enum When {
 
 impl When {
     /// The values that it adds to those of the whole run.
-    pub(crate) fn variables(self) -> &'static [Variable] {
-        use Variable::*;
+    pub(crate) fn variables(self) -> &'static [EventValue] {
+        use EventValue::*;
         match self {
             Self::Time | Self::Height | Self::Synced | Self::Agreement | Self::Healed | Self::Waiting => &[],
             Self::Punched => &[Node, Peer, Via],

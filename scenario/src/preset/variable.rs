@@ -1,61 +1,20 @@
 //! The values of a run that notes can name and make claims about.
 
-use super::stage::FigureUnit;
-use crate::values::format;
+use crate::catalogue::Measure;
 use strum::{EnumString, IntoStaticStr, VariantNames};
 
 /// What a note can name in braces, as in `{depth}`. `docs/reference/presets.md` describes them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Variable {
+    /// A value of the whole run, which every note can name.
+    Measure(Measure),
+    Event(EventValue),
+}
+
+/// A value of what an entry has waited for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantNames)]
 #[strum(serialize_all = "snake_case")]
-pub(crate) enum Variable {
-    Height,
-    Blocks,
-    Stale,
-    Propagation,
-    AdversaryPower,
-    AdversaryShare,
-    AdversaryLinks,
-    Eclipsed,
-    Attempts,
-    Successes,
-    HighFeeWait,
-    LowFeeWait,
-    Reachable,
-    Punched,
-    Mined,
-    StaleRate,
-    ReorgDepth,
-    LowestHeight,
-    BlockP95,
-    PaymentP95,
-    Hops,
-    Messages,
-    Bytes,
-    Waiting,
-    SuccessRate,
-    Difficulty,
-    Time,
-    Nodes,
-    Down,
-    Alone,
-    Sides,
-    Chains,
-    Faults,
-    Adversaries,
-    Attacker,
-    Regions,
-    Streams,
-    BlockSize,
-    BlockTime,
-    Latency,
-    Selected,
-    SelectedHeight,
-    SelectedHeaders,
-    SelectedDownloads,
-    SelectedLag,
-    SelectedPeers,
-    SelectedHonestPeers,
-    // These depend on what the entry has waited for.
+pub(crate) enum EventValue {
     Node,
     Peer,
     Via,
@@ -73,56 +32,38 @@ pub(crate) enum Variable {
 }
 
 impl Variable {
-    /// Whether it is a value of the whole run, which every note can name.
-    pub(crate) fn is_general(self) -> bool {
-        self < Self::Node
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        name.parse().map(Self::Measure).or_else(|_| name.parse().map(Self::Event)).ok()
     }
 
-    /// `None` for a text.
-    pub(crate) fn unit(self) -> Option<FigureUnit> {
-        use Variable::*;
-        Some(match self {
-            _ if !self.is_general() => return None,
-            Attacker | Selected => return None,
-            AdversaryPower | AdversaryShare | AdversaryLinks | Reachable | StaleRate | SuccessRate => FigureUnit::PartsPerMillion,
-            Propagation | BlockP95 | PaymentP95 | HighFeeWait | LowFeeWait => FigureUnit::Microseconds,
-            Time | BlockTime | Latency => FigureUnit::Microseconds,
-            Bytes => FigureUnit::Bytes,
-            _ => FigureUnit::Count,
-        })
+    pub(super) fn names() -> impl Iterator<Item = &'static str> + Clone {
+        Measure::VARIANTS.iter().chain(EventValue::VARIANTS).copied()
     }
 
-    /// One of its numbers as text. Most counts come with their noun, so that a sentence is right for one as for several.
-    pub(crate) fn format(self, value: u64) -> String {
-        use Variable::*;
-        let noun = match self {
-            Blocks | Mined | Stale | ReorgDepth | SelectedDownloads | SelectedLag => "block",
-            Nodes | Down | Alone | Adversaries => "node",
-            Waiting | BlockSize => "payment",
-            SelectedPeers | SelectedHonestPeers => "peer",
-            Punched => "link",
-            Messages => "message",
-            Hops => "hop",
-            Regions => "region",
-            Time | BlockTime | Latency => return spoken_time(value),
-            _ => return self.unit().unwrap_or(FigureUnit::Count).format(value),
-        };
-        format::plural(value, noun, &format!("{noun}s"))
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Measure(measure) => measure.into(),
+            Self::Event(value) => value.into(),
+        }
+    }
+
+    /// Whether an entry can name it, if its event has these values.
+    pub(super) fn is_available(self, of_event: &[EventValue]) -> bool {
+        match self {
+            Self::Measure(_) => true,
+            Self::Event(value) => of_event.contains(&value),
+        }
     }
 }
 
-/// A time that a preset has set, and that is usually round: `90 seconds`, `10 minutes`, `200 ms`.
-fn spoken_time(micros: u64) -> String {
-    const SECOND: u64 = 1_000_000;
-    const MINUTE: u64 = 60 * SECOND;
-
-    if micros > 0 && micros.is_multiple_of(MINUTE) {
-        format::plural(micros / MINUTE, "minute", "minutes")
-    } else if micros.is_multiple_of(SECOND) {
-        format::plural(micros / SECOND, "second", "seconds")
-    } else {
-        FigureUnit::Microseconds.format(micros)
-    }
+/// The variables that a text names in braces.
+pub(crate) fn named_in(text: &str) -> Vec<Variable> {
+    let mut variables = Vec::new();
+    fill(text, |name| {
+        variables.extend(Variable::named(name));
+        None
+    });
+    variables
 }
 
 /// In place of a value that is not known.
@@ -130,7 +71,7 @@ pub(crate) const UNKNOWN: &str = "--";
 
 /// The note of an entry that no longer waits for an event, and so lacks the values of that event.
 pub(super) fn without_event_values(note: &str) -> String {
-    fill(note, |name| name.parse().is_ok_and(|variable: Variable| !variable.is_general()).then(|| UNKNOWN.to_owned()))
+    fill(note, |name| name.parse::<EventValue>().is_ok().then(|| UNKNOWN.to_owned()))
 }
 
 /// Replaces each name in braces for which `value` returns a text. Other braces stay.
@@ -158,10 +99,9 @@ mod tests {
     }
 
     #[test]
-    fn numbers_come_with_their_noun_or_unit() {
-        assert_eq!([1, 1_200].map(|count| Variable::Blocks.format(count)), ["1 block", "1,200 blocks"]);
-        assert_eq!(Variable::AdversaryPower.format(350_000), "35%");
-        let times = [200_000, 1_000_000, 90_000_000, 600_000_000].map(|micros| Variable::Time.format(micros));
-        assert_eq!(times, ["200 ms", "1 second", "90 seconds", "10 minutes"]);
+    fn no_measure_hides_the_value_of_an_event() {
+        for name in EventValue::VARIANTS {
+            assert!(matches!(Variable::named(name), Some(Variable::Event(_))), "{name}");
+        }
     }
 }

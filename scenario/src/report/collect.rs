@@ -6,8 +6,9 @@ use super::{
     MessageTotals, MinerTotals, PropagationTimes, Report, RoundTripTimes, RunReport, TraversalTotals, VerdictCounts,
     WaitingTimes, load_limits,
 };
-use crate::measure::{DoubleSpends, FeeBand, FeeWaits, Histogram, Outcome, PastFault, Propagation, RunFacts};
-use crate::preset::{Moment, Plan, Preset};
+use crate::catalogue::{Measure, micros};
+use crate::measure::{FeeBand, FeeWaits, Histogram, Outcome, PastFault, Propagation, RunFacts, Scope};
+use crate::preset::{Figure, Moment, Plan, Preset};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::topology::Topology;
 use rumormill_node::chain::Hash256;
@@ -81,41 +82,70 @@ fn has_names(plan: &Plan) -> bool {
 
 fn figures(facts: &RunFacts) -> Figures {
     let (submitted, mined) = facts.measured_transfers();
-    let DoubleSpends { attempts, successes, .. } = facts.double_spends;
+    let scope = Scope::new(facts);
+    let whole = |figure: Figure| scope.whole(figure.measure());
+    let real = |figure: Figure| scope.real(figure.measure());
+
     // Readings are not counted, because their number depends on who reads them. Programs that read reports still expect their keys.
     let events = Event::READINGS.iter().filter(|kind| **kind != Event::TRACE).map(|kind| (*kind, 0)).chain(facts.event_counts());
     Figures {
-        blocks: propagation(&facts.blocks),
-        transactions: propagation(&facts.transactions),
-        published: propagation(&facts.published),
-        chain_growth: Some(facts.chain_growth()),
-        stale: Some(facts.blocks.created.saturating_sub(facts.chain_growth())),
-        stale_rate: facts.miners.stale_rate(),
-        reorg_depth: Some(facts.reorg_depth),
-        lowest_height: facts.lowest_height(),
-        adversary_share: facts.adversary_share(),
+        blocks: PropagationTimes {
+            count: whole(Figure::Blocks),
+            p50_us: whole(Figure::BlockTimeToHalf),
+            p95_us: whole(Figure::BlockTimeToMost),
+            all_us: whole(Figure::BlockTimeToAll),
+            ..propagation_details(&facts.blocks)
+        },
+        transactions: PropagationTimes {
+            count: whole(Figure::Transactions),
+            p50_us: whole(Figure::TransactionTimeToHalf),
+            p95_us: whole(Figure::TransactionTimeToMost),
+            all_us: whole(Figure::TransactionTimeToAll),
+            ..propagation_details(&facts.transactions)
+        },
+        published: PropagationTimes {
+            count: Some(facts.published.created),
+            p50_us: facts.published.median(50).map(micros),
+            p95_us: facts.published.median(95).map(micros),
+            all_us: facts.published.time_to_all().map(micros),
+            ..propagation_details(&facts.published)
+        },
+        chain_growth: whole(Figure::ChainGrowth),
+        stale: whole(Figure::StaleBlocks),
+        stale_rate: real(Figure::StaleRate),
+        reorg_depth: whole(Figure::ReorgDepth),
+        lowest_height: whole(Figure::LowestHeight),
+        adversary_share: real(Figure::AdversaryShare),
         transfers_planned: Some(facts.planned_transfers.count),
         transfers_submitted: Some(submitted),
         transfers_on_chain: Some(mined),
-        messages_sent: Some(facts.traffic.messages),
-        bytes_sent: Some(facts.traffic.bytes),
-        duplicates: Some(facts.traffic.duplicates),
-        deliveries: Some(facts.traffic.deliveries),
-        memory_bytes: Some(facts.memory),
-        double_spend: (attempts > 0).then(|| DoubleSpendTotals { attempts, successes, rate: facts.double_spends.rate() }),
-        wait: (!facts.fee_waits.bands.is_empty()).then(|| waiting_times(&facts.fee_waits)),
+        messages_sent: whole(Figure::MessagesSent),
+        bytes_sent: whole(Figure::BytesSent),
+        duplicates: whole(Figure::Duplicates),
+        deliveries: whole(Figure::Deliveries),
+        memory_bytes: Some(scope.whole(Measure::Memory).unwrap_or(0)),
+        double_spend: real(Figure::DoubleSpendRate).map(|rate| DoubleSpendTotals {
+            attempts: whole(Figure::DoubleSpendAttempts).unwrap_or(0),
+            successes: whole(Figure::DoubleSpends).unwrap_or(0),
+            rate: Some(rate),
+        }),
+        wait: (!facts.fee_waits.bands.is_empty()).then(|| WaitingTimes {
+            high_fee_us: whole(Figure::HighFeeWait),
+            low_fee_us: whole(Figure::LowFeeWait),
+            by_fee: waiting_times(&facts.fee_waits),
+        }),
         nat: facts.traversal.as_ref().map(|traversal| TraversalTotals {
-            reachable_share: traversal.reachable_share(),
-            punch_attempts: traversal.attempts,
+            reachable_share: real(Figure::ReachableShare),
+            punch_attempts: whole(Figure::PunchAttempts).unwrap_or(0),
             punch_successes: traversal.successes,
-            punch_rate: traversal.success_rate(),
+            punch_rate: real(Figure::PunchRate),
         }),
         values: facts.values.totals().map(|(name, totals, _)| (name.to_owned(), totals)).collect(),
         events: events.map(|(kind, count)| (kind.to_owned(), count)).collect(),
     }
 }
 
-fn waiting_times(waits: &FeeWaits) -> WaitingTimes {
+fn waiting_times(waits: &FeeWaits) -> Vec<FeeTimes> {
     let times = |(band, FeeBand { fees, waits: times, waiting }): (usize, &FeeBand)| FeeTimes {
         min_fee: fees.0,
         max_fee: fees.1,
@@ -123,21 +153,18 @@ fn waiting_times(waits: &FeeWaits) -> WaitingTimes {
         waiting: *waiting,
         median_us: waits.median(band).map(micros),
     };
-    let by_fee = waits.bands.iter().enumerate().map(times).collect();
-    WaitingTimes { high_fee_us: waits.of_high_fees().map(micros), low_fee_us: waits.of_low_fees().map(micros), by_fee }
+    waits.bands.iter().enumerate().map(times).collect()
 }
 
-fn propagation(items: &Propagation) -> PropagationTimes {
-    let [half, most, all] = &items.times;
+/// The fields that are no [`Figure`].
+fn propagation_details(items: &Propagation) -> PropagationTimes {
+    let [_, most, _] = &items.times;
     PropagationTimes {
-        count: Some(items.created),
         arrived: Some(items.reached_95_percent),
         timed: Some(most.count),
-        p50_us: half.median().map(micros),
-        p95_us: most.median().map(micros),
-        all_us: all.median().map(micros),
         worst_us: most.max().map(micros),
         hops: items.median_hops(),
+        ..PropagationTimes::default()
     }
 }
 
@@ -248,10 +275,6 @@ fn hash_without_seed(text: &str) -> String {
     let settings = text.lines().filter(|line| !line.starts_with("seed = "));
     let hash = settings.fold(Sha256::new(), |hash, line| hash.chain_update(line).chain_update("\n")).finalize();
     Hash256(hash.into()).to_string()
-}
-
-fn micros(duration: Duration) -> u64 {
-    u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
 }
 
 fn millis(time: Duration) -> u64 {

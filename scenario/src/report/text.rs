@@ -2,7 +2,8 @@
 
 use super::collect::{arrival_times, configured_round_trip};
 use super::{COMMIT, Report, load_limits};
-use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, Traffic, ValueTotals};
+use crate::catalogue::Measure;
+use crate::measure::{DoubleSpends, FeeBand, Histogram, Propagation, Scope, Traffic, ValueTotals};
 use crate::state::model::{ExpectationLine, Verdict};
 use crate::values::{format, format_duration};
 use rumormill_node::proto::ProtocolValue;
@@ -38,6 +39,7 @@ pub fn format_build(version: &str, commit: Option<&str>) -> String {
 impl Report<'_> {
     /// The expectations and the main figures, in several lines.
     pub fn text(&self) -> String {
+        let scope = Scope::new(self.facts);
         let mut text = String::new();
         // Writing to a string cannot fail.
         for line in &self.outcome.lines {
@@ -73,7 +75,7 @@ impl Report<'_> {
         if !self.is_chainless() {
             let _ = writeln!(text, "blocks: {}", format_propagation(&self.facts.blocks));
         }
-        if let Some(rate) = self.facts.miners.stale_rate() {
+        if let Some(rate) = scope.real(Measure::StaleRate) {
             let _ = writeln!(text, "stale blocks, which are not on the main chain: {:.1}%", rate * 100.0);
         }
         for (name, arrivals) in arrival_times(self.plan, self.facts).filter(|(_, arrivals)| arrivals.count > 0) {
@@ -92,7 +94,7 @@ impl Report<'_> {
             let _ = writeln!(text, "double spends: {successes} of {} succeeded", format::plural(attempts, "attempt", "attempts"));
         }
         if let Some(traversal) = &self.facts.traversal {
-            let reachable = traversal.reachable_share().unwrap_or_default() * 100.0;
+            let reachable = scope.real(Measure::Reachable).unwrap_or_default() * 100.0;
             let (successes, attempts) = (traversal.successes, format::plural(traversal.attempts, "attempt", "attempts"));
             let _ = writeln!(
                 text,

@@ -109,6 +109,8 @@ pub struct ScenarioRunner<'a> {
     /// When [`Counters::Traffic`] and [`Counters::Statistics`] are read.
     traffic: Option<Repeated>,
     statistics: Option<Repeated>,
+    /// Which readings of the traffic become points of the charts.
+    samples: Repeated,
     /// Number of nodes, running or not.
     pub(super) count: u32,
     /// Whether an expectation depends on traffic.
@@ -158,11 +160,9 @@ impl<'a> ScenarioRunner<'a> {
         // Real time passes slowly enough to read them always.
         let is_continuous = observers || plan.counts_traffic() || backend.kind() == EngineKind::Sockets;
         let chart_interval = settings.duration.unwrap_or_default() / CHART_SAMPLES;
-        let traffic = match (is_continuous, charts) {
-            (true, _) => Some(TRAFFIC_INTERVAL),
-            (false, true) => Some(TRAFFIC_INTERVAL.max(chart_interval)),
-            (false, false) => None,
-        };
+        let samples = if is_continuous { TRAFFIC_INTERVAL } else { TRAFFIC_INTERVAL.max(chart_interval) };
+        let story = Story::new(plan);
+        let traffic = if is_continuous || story.needs_readings() { Some(TRAFFIC_INTERVAL) } else { charts.then_some(samples) };
         let can_be_sparse = !observers && backend.kind() == EngineKind::Simulation;
         let sparse = settings.duration.unwrap_or_default() / (STATISTICS_LINES / plan.count.max(1)).clamp(1, CHART_SAMPLES);
         let statistics = if can_be_sparse { STATISTICS_INTERVAL.max(sparse) } else { STATISTICS_INTERVAL };
@@ -171,7 +171,7 @@ impl<'a> ScenarioRunner<'a> {
         Self {
             measures_memory: settings.reports_memory || expects_memory,
             faults: FaultScheduler::new(plan),
-            story: Story::new(plan),
+            story,
             presentation: Presentation::default(),
             checker,
             min_height: u64::from(plan.mines),
@@ -196,6 +196,7 @@ impl<'a> ScenarioRunner<'a> {
             next_report: REPORT_INTERVAL,
             traffic: traffic.map(Repeated::new),
             statistics: statistics.map(Repeated::new),
+            samples: Repeated::new(samples),
             count: plan.count,
             counts_traffic: plan.counts_traffic(),
             last_progress: now,
@@ -351,9 +352,9 @@ impl<'a> ScenarioRunner<'a> {
         self.next_report = now + REPORT_INTERVAL;
         if self.traffic.as_mut().is_some_and(|traffic| traffic.is_due(now)) {
             self.read(Counters::Traffic);
-            self.checker.sample(now);
-            if let Some(staging) = &mut self.story.staging {
-                staging.on_reading(view(&self.checker, &self.faults, now));
+            self.story.on_reading(view(&self.checker, &self.faults, now));
+            if self.samples.is_due(now) {
+                self.checker.sample(now);
             }
         }
         if self.statistics.as_mut().is_some_and(|statistics| statistics.is_due(now)) {

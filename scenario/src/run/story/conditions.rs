@@ -2,9 +2,10 @@
 
 use super::RunView;
 use super::values::Values;
-use crate::measure::has_caught_up;
-use crate::preset::variable::Variable;
-use crate::preset::{StageFigure, Trigger, When};
+use crate::catalogue::Measure;
+use crate::measure::{Scope, has_caught_up};
+use crate::preset::variable::EventValue;
+use crate::preset::{Trigger, When};
 use crate::values::{Selection, format};
 use rumormill_node::chain::{AccountId, BlockId, NodeId, PaymentStatus, TxId};
 use rumormill_node::proto::{DoubleSpendStage, Event, NodeEvent};
@@ -58,7 +59,7 @@ pub(super) fn take_event(trigger: &Trigger, occurrences: &mut VecDeque<Occurrenc
         let Some((_, receiver)) = payment else { return Some((position, values.clone())) };
         let (_, tip, ..) = run.facts.running_tips().find(|(node, ..)| node == receiver)?;
         let count = (tip + 1).checked_sub(*height).filter(|count| *count >= trigger.at_least)?;
-        Some((position, values.clone().with(Variable::Confirmations, format::plural(count, "confirmation", "confirmations"))))
+        Some((position, values.clone().with(EventValue::Confirmations, format::plural(count, "confirmation", "confirmations"))))
     };
     let (position, values) = occurrences.iter().enumerate().find_map(complete)?;
     occurrences.remove(position);
@@ -70,11 +71,11 @@ fn outweighed(Occurrence { values, number: depth, reorg, .. }: &Occurrence, at_l
     let (node, fork) = (*reorg)?;
     let (_, height, tip, _) = run.facts.running_tips().find(|(own, ..)| *own == node)?;
     let length = height.checked_sub(fork).filter(|length| length.saturating_add(at_least.max(1)) <= *depth)?;
-    (!run.facts.miners.has_child(height, tip)).then(|| values.clone().with(Variable::Branches, branches(length, *depth)))
+    (!run.facts.miners.has_child(height, tip)).then(|| values.clone().with(EventValue::Branches, branches(length, *depth)))
 }
 
 fn occurrence_of(trigger: &Trigger, &NodeEvent { node, ref event, .. }: &NodeEvent, run: RunView<'_>) -> Option<Occurrence> {
-    use Variable::*;
+    use EventValue::*;
     let (RunView { facts, names, .. }, at_least) = (run, trigger.at_least);
     let owner = |account: &AccountId| facts.index(&NodeId(account.0));
     // Only what honest nodes think of a peer counts.
@@ -139,7 +140,7 @@ pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
     let is_missing = |(node, is_expected)| includes(trigger, node, run) && (is_expected || trigger.nodes != Selection::All);
     let holds = match trigger.when {
         When::Height | When::Synced | When::Agreement if facts.absent_nodes().any(is_missing) => false,
-        When::Waiting => super::figures::number(StageFigure::Waiting, facts)? >= at_least,
+        When::Waiting => Scope::new(facts).whole(Measure::Waiting)? >= at_least,
         When::Time => true,
         When::Healed => !run.has_scripted_faults,
         When::Punched => return punched(at_least, run),
@@ -157,7 +158,7 @@ pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
             let (node, height, ..) = tips().max_by_key(|(_, height, ..)| *height)?;
             let others = facts.running_tips().filter(|(other, ..)| !includes(trigger, *other, run));
             let lead = height.checked_sub(others.map(|(_, height, ..)| height).max()?).filter(|lead| *lead >= at_least)?;
-            return Some(Values::default().with(Variable::Node, run.names.of(node)).with(Variable::Lead, blocks(lead)));
+            return Some(Values::default().with(EventValue::Node, run.names.of(node)).with(EventValue::Lead, blocks(lead)));
         }
         When::Confirmed | When::Reorg | When::Penalty | When::Ban | When::Reversed | When::DoubleSpend | When::GaveUp => false,
         When::Outweighed | When::Refused => false,
@@ -168,14 +169,14 @@ pub(super) fn check(trigger: &Trigger, run: RunView<'_>) -> Option<Values> {
 /// The nodes of the first hole punch, if there are enough punched links.
 fn punched(at_least: u64, RunView { facts, names, .. }: RunView<'_>) -> Option<Values> {
     let traversal = facts.traversal.as_ref()?;
-    if traversal.links() < at_least {
+    if Scope::new(facts).whole(Measure::Punched)? < at_least {
         return None;
     }
 
     let Some(punch) = traversal.first_punch else { return Some(Values::default()) };
     let name = |id| facts.index(id).map(|node| names.of(node));
-    let values = Values::default().with(Variable::Node, names.of(punch.initiator));
-    Some(values.with_optional(Variable::Peer, name(&punch.peer)).with_optional(Variable::Via, name(&punch.via)))
+    let values = Values::default().with(EventValue::Node, names.of(punch.initiator));
+    Some(values.with_optional(EventValue::Peer, name(&punch.peer)).with_optional(EventValue::Via, name(&punch.via)))
 }
 
 /// The fork between these tips whose shorter branch is the longest, if that has enough blocks.
@@ -188,5 +189,5 @@ fn fork(tips: &SmallSet<(u64, BlockId)>, at_least: u64, run: RunView<'_>) -> Opt
         Some((lower.0 - common, higher.0 - common, common))
     });
     let (shorter, longer, common) = forks.max().filter(|(shorter, ..)| *shorter >= at_least.max(1))?;
-    Some(Values::default().with(Variable::Fork, common).with(Variable::Branches, branches(shorter, longer)))
+    Some(Values::default().with(EventValue::Fork, common).with(EventValue::Branches, branches(shorter, longer)))
 }

@@ -6,20 +6,24 @@
 //!
 //! A note whose claims don't hold ends the story, because later notes build on it. The faults go on.
 
+mod bars;
 mod conditions;
-mod figures;
+mod observer;
 mod staging;
 mod values;
 
 use crate::measure::RunFacts;
+use crate::preset::claim::Claim;
+use crate::preset::variable::{Variable, named_in};
 use crate::preset::{Moment, Plan, Scene, Stage, TimedFault, Trigger, When};
 use crate::values::NameTable;
 use conditions::Occurrence;
+use observer::Observer;
 use rumormill_node::proto::{NodeEvent, Time};
 use staging::Staging;
 use std::collections::VecDeque;
 use std::time::Duration;
-use values::{Setting, Values};
+use values::Values;
 
 const CLAIM_FAILED: &str = "This run has left the script: what the next note says isn't true here. The panels stay live.";
 const OVERDUE: &str = "This run has left the script: what the story was waiting for hasn't happened. The panels stay live.";
@@ -87,7 +91,7 @@ pub(super) struct Story {
     /// The scenes that have occurred, but were not shown yet.
     queue: VecDeque<(Scene, Role)>,
     has_left_script: bool,
-    setting: Setting,
+    observer: Observer,
     pub staging: Option<Staging>,
 }
 
@@ -106,7 +110,7 @@ impl Story {
             scenes: Vec::new(),
             queue: VecDeque::new(),
             has_left_script: false,
-            setting: Setting::new(plan),
+            observer: Observer::new(plan),
             staging: Staging::new(plan),
         }
     }
@@ -124,9 +128,21 @@ impl Story {
         }
     }
 
+    /// Whether what it says or does depends on the counters of the nodes. They then have to be read even if nobody watches.
+    pub(super) fn needs_readings(&self) -> bool {
+        let triggers = self.entries.iter().map(|entry| &entry.trigger);
+        let mut scenes = triggers.clone().map(|trigger| &trigger.scene).chain(self.timed.iter().map(|moment| &moment.scene));
+        triggers.clone().any(|trigger| trigger.when == When::Waiting) || scenes.any(needs_readings)
+    }
+
+    /// The nodes have just reported their counters.
+    pub(super) fn on_reading(&mut self, run: RunView<'_>) {
+        self.observer.on_reading(run);
+    }
+
     /// The user has sent a command to a node.
     pub(super) const fn on_command(&mut self) {
-        self.setting.commands += 1;
+        self.observer.commands += 1;
     }
 
     /// The next entry that occurs now. The caller begins its fault and then [plays](Self::play) it before asking again, because its note
@@ -154,16 +170,17 @@ impl Story {
             return;
         }
 
-        self.setting.selected = scene.select.unwrap_or(self.setting.selected);
+        self.observer.selected = scene.select.unwrap_or(self.observer.selected);
+        let scope = self.observer.scope(run);
         let claims = std::mem::take(&mut scene.claims);
-        if !claims.iter().all(|claim| values.bear_out(claim, &self.setting, run)) {
+        if !claims.iter().all(|claim| values.bear_out(claim, &scope, run.names)) {
             return self.leave_script(CLAIM_FAILED, scene.select, run.elapsed);
         }
         if scene == Scene::default() {
             return;
         }
 
-        scene.note = scene.note.map(|note| values.fill(&note, &self.setting, run));
+        scene.note = scene.note.map(|note| values.fill(&note, &scope, run.names));
         if is_first {
             self.scenes.push(Moment { at: run.elapsed, scene: scene.clone() });
         }
@@ -210,18 +227,26 @@ impl Story {
     /// The stage with the figures of this moment, if anything on it has changed.
     pub(super) fn new_stage(&mut self, run: RunView<'_>) -> Option<Stage> {
         let steps_left = self.awaited_steps() + self.queue.iter().filter(|(_, role)| *role != Role::Aside).count();
-        self.staging.as_mut()?.update(steps_left as u32, &self.setting, run)
+        self.staging.as_mut()?.update(steps_left as u32, self.observer.scope(run), run)
     }
 
     /// The headline, if its values have changed.
     pub(super) fn new_headline(&mut self, run: RunView<'_>) -> Option<String> {
-        let text = Values::default().fill(self.headline.as_ref()?, &self.setting, run);
+        let text = Values::default().fill(self.headline.as_ref()?, &self.observer.scope(run), run.names);
         if text == self.shown {
             return None;
         }
         self.shown.clone_from(&text);
         Some(text)
     }
+}
+
+fn needs_readings(scene: &Scene) -> bool {
+    let mut variables = scene.note.as_deref().map(named_in).unwrap_or_default();
+    for claim in scene.claims.iter().filter_map(|claim| claim.parse::<Claim>().ok()) {
+        variables.extend(claim.variables());
+    }
+    variables.iter().any(|variable| matches!(variable, Variable::Measure(measure) if measure.entry().needs_readings))
 }
 
 impl Entry {

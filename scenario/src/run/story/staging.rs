@@ -1,8 +1,8 @@
 //! Keeps the stage in step with the scenes that were shown, and measures its figures.
 
 use super::RunView;
-use super::figures::{self, RateMeter};
-use super::values::Setting;
+use super::bars::bars;
+use crate::measure::Scope;
 use crate::preset::{PanelKind, Plan, Scene, Stage, StageFigure, StagePanel};
 use rumormill_node::small_set::SmallSet;
 
@@ -13,7 +13,6 @@ pub(in crate::run) struct Staging {
     /// Those of all scenes.
     panels: Vec<StagePanel>,
     figures: SmallSet<StageFigure>,
-    traffic: RateMeter,
 }
 
 impl Staging {
@@ -23,7 +22,7 @@ impl Staging {
         let scenes = plan.story.iter().map(|moment| &moment.scene).chain(plan.triggers.iter().map(|trigger| &trigger.scene));
         let panels: Vec<_> = scenes.flat_map(|scene| &scene.stage).chain(&stage.panels).cloned().collect();
         let figures = panels.iter().flat_map(StagePanel::figures).collect();
-        Some(Self { stage, published: None, panels, figures, traffic: RateMeter::default() })
+        Some(Self { stage, published: None, panels, figures })
     }
 
     /// The links whose messages any scene shows: a node and its peer.
@@ -53,13 +52,8 @@ impl Staging {
         }
     }
 
-    /// The nodes have just reported their traffic.
-    pub(in crate::run) fn on_reading(&mut self, run: RunView<'_>) {
-        self.traffic.read(run.elapsed, run.facts.traffic.bytes);
-    }
-
     /// The stage with the figures of this moment, if anything on it has changed.
-    pub(super) fn update(&mut self, steps_left: u32, setting: &Setting, run: RunView<'_>) -> Option<Stage> {
+    pub(super) fn update(&mut self, steps_left: u32, scope: Scope<'_>, run: RunView<'_>) -> Option<Stage> {
         let (told, _) = self.stage.steps;
         if !self.stage.is_off_script {
             self.stage.steps.1 = told.saturating_add(steps_left);
@@ -68,26 +62,16 @@ impl Staging {
             }
         }
 
-        let numbers = self.figures.iter().filter_map(|figure| Some((*figure, self.number(*figure, setting, run)?)));
+        // While a presenter holds scenes back, the story may have selected another node already.
+        let scope = scope.with_selected(self.stage.subject.unwrap_or(0));
+        let numbers = self.figures.iter().filter_map(|figure| Some((*figure, scope.whole(figure.measure()?)?)));
         self.stage.numbers = numbers.collect();
-        self.stage.bars = self.figures.iter().filter_map(|figure| Some((*figure, figures::bars(*figure, run)?))).collect();
+        self.stage.bars = self.figures.iter().filter_map(|figure| Some((*figure, bars(*figure, run)?))).collect();
 
         if self.published.as_ref() == Some(&self.stage) {
             return None;
         }
         self.published = Some(self.stage.clone());
         Some(self.stage.clone())
-    }
-
-    fn number(&self, figure: StageFigure, setting: &Setting, run: RunView<'_>) -> Option<u64> {
-        match figure {
-            StageFigure::ExpectedBlocks => {
-                u64::try_from(run.elapsed.as_micros().checked_div(setting.block_time.as_micros())?).ok()
-            }
-            StageFigure::NodeHeight => run.facts.heights().nth(self.stage.subject.unwrap_or(0) as usize),
-            StageFigure::Waiting => Some(run.facts.waiting_payments()),
-            StageFigure::ByteRate => self.traffic.rate,
-            _ => figures::number(figure, run.facts),
-        }
     }
 }

@@ -1,6 +1,8 @@
 //! Mistakes in entries with `when`, and in the faults that change a run for good.
 
 use super::*;
+use crate::catalogue::Measure;
+use strum::VariantNames;
 
 fn entries(entries: &str) -> String {
     format!("timeline = [{entries}]\n{GOOD}")
@@ -8,6 +10,7 @@ fn entries(entries: &str) -> String {
 
 #[test]
 fn mistakes_in_stories() {
+    let measures = Measure::VARIANTS.join(", ");
     check(&[
         (
             entries(r#"{ when = "frok", note = "N" }"#),
@@ -16,7 +19,7 @@ fn mistakes_in_stories() {
         (entries(r#"{ when = "fork" }"#), "nothing happens in this entry | { when = \"fork\" } | add a `fault` or a `note`"),
         (
             entries(r#"{ when = "fork", note = "{depth}" }"#),
-            "there is no value `depth` here | \"{depth}\" |  | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, mined, stale_rate, reorg_depth, lowest_height, block_p95, payment_p95, hops, messages, bytes, waiting, success_rate, difficulty, time, nodes, down, alone, sides, chains, faults, adversaries, attacker, regions, streams, block_size, block_time, latency, selected, selected_height, selected_headers, selected_downloads, selected_lag, selected_peers, selected_honest_peers, fork, branches",
+            &format!("there is no value `depth` here | \"{{depth}}\" |  | allowed: {measures}, fork, branches"),
         ),
         (
             entries(r#"{ when = "fork", name = "split" }, { when = "reorg", after = "spilt", note = "N" }"#),
@@ -57,7 +60,7 @@ fn mistakes_in_stories() {
         ),
         (
             format!("headline = \"{{node}}\"\n{GOOD}"),
-            "there is no value `node` here | \"{node}\" | did you mean `nodes`? | allowed: height, blocks, stale, propagation, adversary_power, adversary_share, adversary_links, eclipsed, attempts, successes, high_fee_wait, low_fee_wait, reachable, punched, mined, stale_rate, reorg_depth, lowest_height, block_p95, payment_p95, hops, messages, bytes, waiting, success_rate, difficulty, time, nodes, down, alone, sides, chains, faults, adversaries, attacker, regions, streams, block_size, block_time, latency, selected, selected_height, selected_headers, selected_downloads, selected_lag, selected_peers, selected_honest_peers",
+            &format!("there is no value `node` here | \"{{node}}\" | did you mean `nodes`? | allowed: {measures}"),
         ),
     ]);
 }

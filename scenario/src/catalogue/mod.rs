@@ -1,0 +1,110 @@
+//! The catalogue of measures: the name, the unit and the formula of each number that describes a run.
+//!
+//! Notes, claims, the stage, expectations and reports all read it, so they can't disagree. The public enums `StageFigure`, `What` and
+//! `Figure` only name its entries.
+//!
+//! The reader of presets needs the names and units before any run exists, while a formula needs the facts of a run. So the table in
+//! `entries` is a macro with two readers: this file takes all but the formulas, and `measure/formulas.rs` takes those.
+
+mod entries;
+mod unit;
+
+pub(crate) use entries::entries;
+pub(crate) use unit::{Unit, Value, micros};
+
+use crate::values::format;
+use std::time::Duration;
+
+/// What the catalogue says about a measure, apart from its name and its formula.
+pub(crate) struct Entry {
+    pub unit: Unit,
+    /// What it counts, in the singular. A note adds it to the number, so that the sentence is right for one as for several.
+    noun: &'static str,
+    /// What the stage calls it. `{selected}` stands for the name of the selected node.
+    pub label: &'static str,
+    /// It is usually a round time, which a note spells out.
+    is_spoken: bool,
+    /// It depends on the counters of the nodes, which are read only if somebody needs them.
+    pub needs_readings: bool,
+}
+
+impl Entry {
+    const WITHOUT_OPTIONS: Self = Self { unit: Unit::Count, noun: "", label: "", is_spoken: false, needs_readings: false };
+}
+
+macro_rules! define_measures {
+    ($($(#[$doc:meta])* $name:ident: $unit:ident $({ $($option:ident: $value:expr),* })? = $formula:expr;)*) => {
+        /// The name of an entry.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantNames)]
+        #[strum(serialize_all = "snake_case")]
+        pub(crate) enum Measure {
+            $($(#[$doc])* $name,)*
+        }
+
+        impl Measure {
+            pub(crate) const fn entry(self) -> Entry {
+                match self {
+                    $(Self::$name => Entry { unit: Unit::$unit, $($($option: $value,)*)? ..Entry::WITHOUT_OPTIONS },)*
+                }
+            }
+        }
+    };
+}
+
+entries!(define_measures);
+
+impl Measure {
+    pub(crate) const fn unit(self) -> Unit {
+        self.entry().unit
+    }
+
+    /// One of its values, as a part of a sentence.
+    pub(crate) fn describe(self, value: Value) -> String {
+        let Entry { unit, noun, is_spoken, .. } = self.entry();
+        match value {
+            Value::Count(count) if !noun.is_empty() => format::plural(count, noun, &format!("{noun}s")),
+            Value::Time(time) if is_spoken => spoken_time(time),
+            Value::Ratio(ratio) => format!("{ratio:.2}"),
+            _ => unit.format(value.whole()),
+        }
+    }
+}
+
+/// `90 seconds`, `10 minutes`, `200 ms`
+fn spoken_time(time: Duration) -> String {
+    let seconds = time.as_secs();
+    if time.subsec_micros() > 0 {
+        Unit::Time.format(micros(time))
+    } else if seconds > 0 && seconds.is_multiple_of(60) {
+        format::plural(seconds / 60, "minute", "minutes")
+    } else {
+        format::plural(seconds, "second", "seconds")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use strum::VariantNames;
+
+    #[test]
+    fn numbers_come_with_their_noun_or_unit() {
+        assert_eq!([1, 1_200].map(|count| Measure::Blocks.describe(Value::Count(count))), ["1 block", "1,200 blocks"]);
+        assert_eq!(Measure::AdversaryPower.describe(Value::Share(0.35)), "35%");
+        assert_eq!(Measure::MessagesPerBlock.describe(Value::Ratio(2.5)), "2.50");
+
+        let times =
+            [200, 1_000, 90_000, 600_000].map(|millis| Measure::Time.describe(Value::Time(Duration::from_millis(millis))));
+        assert_eq!(times, ["200 ms", "1 second", "90 seconds", "10 minutes"]);
+    }
+
+    #[test]
+    fn every_measure_is_documented() {
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/presets.md")).unwrap();
+        let (_, rest) = page.split_once("the values of the whole run:\n\n").unwrap();
+        let (table, _) = rest.split_once("\n\n").unwrap();
+        for name in Measure::VARIANTS {
+            assert!(table.contains(&format!("`{name}`")), "docs/reference/presets.md does not describe the value {name}");
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Compiles the formulas of the catalogue, and defines what they can read.
+
+use super::run_facts::{NodeFacts, RunFacts, Traffic};
+use crate::catalogue::{Measure, Value, entries};
+use crate::preset::Plan;
+use std::time::Duration;
+
+/// What a measure is taken of.
+#[derive(Clone, Copy)]
+pub(crate) struct Scope<'a> {
+    pub(super) facts: &'a RunFacts,
+    /// Whether each node is measured; `None` unless an expectation chooses them.
+    pub(super) members: Option<&'a [bool]>,
+    /// That of the members, or else of all nodes.
+    pub(super) traffic: Traffic,
+    /// That of the members, or else of the honest nodes.
+    pub(super) reorg_depth: u64,
+    /// The node that a story has selected, or the one at which an expectation looks.
+    pub(super) selected: u32,
+    pub(super) story: Option<StoryFacts<'a>>,
+}
+
+/// What only a story knows of its run.
+#[derive(Clone, Copy)]
+pub(crate) struct StoryFacts<'a> {
+    pub elapsed: Duration,
+    pub faults: usize,
+    pub byte_rate: Option<u64>,
+    pub settings: &'a PlanSettings,
+}
+
+/// The settings of a preset that its notes can name.
+pub(crate) struct PlanSettings {
+    block_time: Duration,
+    block_size: u32,
+    streams: usize,
+    regions: usize,
+    /// The highest of any link.
+    latency: Duration,
+}
+
+impl PlanSettings {
+    pub(crate) fn new(plan: &Plan) -> Self {
+        Self {
+            block_time: plan.block_time,
+            block_size: plan.block_size,
+            streams: plan.streams,
+            regions: plan.regions.len(),
+            latency: plan.links.values().map(|link| link.latency).max().unwrap_or_default(),
+        }
+    }
+}
+
+impl<'a> Scope<'a> {
+    /// The whole run.
+    pub(crate) const fn new(facts: &'a RunFacts) -> Self {
+        Self { facts, members: None, traffic: facts.traffic, reorg_depth: facts.reorg_depth, selected: 0, story: None }
+    }
+
+    pub(crate) const fn with_story(self, story: StoryFacts<'a>) -> Self {
+        Self { story: Some(story), ..self }
+    }
+
+    pub(crate) const fn with_selected(self, node: u32) -> Self {
+        Self { selected: node, ..self }
+    }
+
+    /// The value of a measure as an [integer](Value::whole).
+    pub(crate) fn whole(&self, measure: Measure) -> Option<u64> {
+        self.value(measure).map(Value::whole)
+    }
+
+    /// The value of a measure [with its fraction](Value::real).
+    pub(crate) fn real(&self, measure: Measure) -> Option<f64> {
+        self.value(measure).map(Value::real)
+    }
+
+    fn includes(&self, node: u32) -> bool {
+        match self.members {
+            Some(members) => members.get(node as usize) == Some(&true),
+            None => self.facts.is_honest(node),
+        }
+    }
+
+    fn selected_node(&self) -> Option<&'a NodeFacts> {
+        self.facts.nodes.get(self.selected as usize).filter(|node| node.is_running)
+    }
+}
+
+fn ratio(sum: u64, count: u64) -> Option<f64> {
+    (count > 0).then(|| sum as f64 / count as f64)
+}
+
+macro_rules! define_formulas {
+    ($($(#[$doc:meta])* $name:ident: $unit:ident $({ $($options:tt)* })? = $formula:expr;)*) => {
+        impl Scope<'_> {
+            /// The value of a measure; `None` while there is nothing to measure.
+            pub(crate) fn value(&self, measure: Measure) -> Option<Value> {
+                match measure {
+                    $(Measure::$name => {
+                        let formula: fn(&Scope<'_>) -> Option<_> = $formula;
+                        Some(Value::$unit(formula(self)?))
+                    })*
+                }
+            }
+        }
+    };
+}
+
+entries!(define_formulas);

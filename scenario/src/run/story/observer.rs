@@ -1,0 +1,43 @@
+//! What a story knows beside the facts of its run.
+
+use super::RunView;
+use crate::measure::{PlanSettings, Scope, StoryFacts};
+use crate::preset::Plan;
+use std::time::Duration;
+
+pub(super) struct Observer {
+    settings: PlanSettings,
+    /// The node that the story has selected last.
+    pub selected: u32,
+    /// The user's commands to single nodes, which count as faults.
+    pub commands: usize,
+    /// When the counters were read last, and the bytes that all nodes had sent by then.
+    last_reading: (Duration, u64),
+    /// Between that reading and the one before it.
+    byte_rate: Option<u64>,
+}
+
+impl Observer {
+    pub(super) fn new(plan: &Plan) -> Self {
+        Self { settings: PlanSettings::new(plan), selected: 0, commands: 0, last_reading: (Duration::ZERO, 0), byte_rate: None }
+    }
+
+    pub(super) fn on_reading(&mut self, run: RunView<'_>) {
+        let bytes = run.facts.sent_since_start().bytes;
+        let (then, before) = std::mem::replace(&mut self.last_reading, (run.elapsed, bytes));
+        if run.elapsed > then {
+            self.byte_rate = Some((bytes.saturating_sub(before) as f64 / (run.elapsed - then).as_secs_f64()) as u64);
+        }
+    }
+
+    /// What the measures of this moment are taken of.
+    pub(super) fn scope<'a>(&'a self, run: RunView<'a>) -> Scope<'a> {
+        let story = StoryFacts {
+            elapsed: run.elapsed,
+            faults: run.faults_so_far + self.commands,
+            byte_rate: self.byte_rate,
+            settings: &self.settings,
+        };
+        Scope::new(run.facts).with_story(story).with_selected(self.selected)
+    }
+}
