@@ -38,6 +38,11 @@ impl OwnPayments {
         let known = self.0.iter_mut().find(|payment| payment.id == *id);
         match (known, status) {
             (Some(payment), PaymentStatus::Confirmed { .. }) => payment.confirmed = payment.confirmed.or(Some(at)),
+            (Some(payment), PaymentStatus::Replaced { .. } | PaymentStatus::Conflict { .. })
+                if payment.payer == node && !payment.is_confirmed() =>
+            {
+                self.0.retain(|payment| payment.id != *id);
+            }
             (None, PaymentStatus::Pending) if *is_kept => {
                 if self.0.len() == KEPT {
                     self.0.pop_front();
@@ -60,7 +65,7 @@ impl OwnPayments {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_node::chain::{AccountId, BlockId, ChainId, Transfer};
+    use rumormill_node::chain::{AccountId, BlockId, ChainId, Rival, Transfer};
 
     fn event(number: u8, status: PaymentStatus, is_kept: bool) -> Event {
         let transfer =
@@ -81,6 +86,15 @@ mod tests {
             payments.on_event(Time(at), 1, &event(1, PaymentStatus::Confirmed { block: BlockId::default(), height: 1 }, false));
         }
         assert_eq!(waits(&payments), [29]);
+    }
+
+    #[test]
+    fn replaced_payment_no_longer_waits() {
+        let mut payments = OwnPayments::default();
+        let by = Rival { id: TxId([2; 32]), to: AccountId([2; 32]) };
+        payments.on_event(Time(1), 0, &event(1, PaymentStatus::Pending, true));
+        payments.on_event(Time(2), 0, &event(1, PaymentStatus::Replaced { by }, true));
+        assert_eq!(payments.iter().count(), 0);
     }
 
     #[test]

@@ -77,11 +77,13 @@ impl FeeWaits {
     }
 
     pub(super) fn on_event(&mut self, at: Time, node: u32, event: &Event) {
-        let Event::Payment { id, transfer, status, is_received: false, .. } = event else { return };
+        let Event::Payment { id, transfer, status, is_received: false, age, .. } = event else { return };
         let Some(band) = self.bands.iter().position(|band| (band.fees.0..=band.fees.1).contains(&transfer.fee)) else { return };
         match (status, self.waiting.get(id).copied()) {
             (PaymentStatus::Pending, None) => {
-                self.waiting.insert(*id, (at, node, band));
+                // A node repeats the payments that it has stored when it starts.
+                let since = Time(0) + at.since(Time(0) + *age);
+                self.waiting.insert(*id, (since, node, band));
                 self.bands[band].waiting += 1;
             }
             (status, Some((since, payer, band))) if payer == node && !status.is_waiting() => {
@@ -92,6 +94,13 @@ impl FeeWaits {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// Nobody will report what becomes of a payer's payments, unless it has stored them.
+    pub(super) fn on_node_down(&mut self, node: u32) {
+        for (_, (.., band)) in self.waiting.extract_if(.., |_, (_, payer, _)| *payer == node) {
+            self.bands[band].waiting -= 1;
         }
     }
 

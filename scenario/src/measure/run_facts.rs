@@ -392,15 +392,25 @@ impl RunFacts {
         self.traversal.iter_mut().for_each(|traversal| traversal.on_event(index, &event.event));
         let is_honest = self.is_honest(index);
         let Some(node) = self.nodes.get_mut(index as usize) else { return Traffic::default() };
-        node.payments.apply(&event.event);
-        self.payments.apply(&event.event);
+        // Statistics are read only for an audience.
+        if !matches!(event.event, Event::Statistics { .. }) {
+            self.payments.apply(&event.event, &mut node.payments);
+        }
         let mut traffic = Traffic::default();
         match &event.event {
             Event::Started { id, height, tip, mining, .. } => {
                 if !node.has_started {
                     self.first_height = self.first_height.max(Some(*height));
                 }
-                *node = NodeFacts { has_started: true, is_running: true, tip: *tip, height: *height, ..NodeFacts::default() };
+                let payments = std::mem::take(&mut node.payments);
+                *node = NodeFacts {
+                    payments,
+                    has_started: true,
+                    is_running: true,
+                    tip: *tip,
+                    height: *height,
+                    ..NodeFacts::default()
+                };
                 node.tries = mining.unwrap_or(0);
                 self.indices.insert(*id, index);
                 self.values.forget(index);
@@ -551,6 +561,8 @@ impl RunFacts {
     }
 
     pub(super) fn set_down(&mut self, node: u32) {
+        self.payments.recount();
+        self.fee_waits.on_node_down(node);
         self.values.forget(node);
         self.traversal.iter_mut().for_each(|traversal| traversal.on_node_down(node));
         if let Some(node) = self.nodes.get_mut(node as usize) {

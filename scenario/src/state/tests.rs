@@ -79,6 +79,16 @@ fn waiting_payments_are_counted_beyond_their_list() {
 }
 
 #[test]
+fn replaced_payment_stops_waiting_at_the_next_reading() {
+    let mut run = Run::new(2);
+    for number in 0..2 {
+        run.event(100, 0, Event::TransactionAccepted { id: transaction(number), from: None });
+    }
+    report_mempool(&mut run, 1);
+    assert_eq!(run.snapshot(100).waiting_payments, Some(1));
+}
+
+#[test]
 fn payments_of_others_wait_at_a_single_node() {
     let mut run = Run::of_kind(RunKind::Node, &["alice"], 1_700_000_000);
     run.started(0, 0, 0);

@@ -79,3 +79,47 @@ fn low_fees_wait_only_while_blocks_are_full() {
     let (full, empty) = (waits(4), waits(1_000));
     assert!(full > 2.0 && empty < 1.5, "{full}, {empty}");
 }
+
+/// n2 is cut off, and is killed with payments that only it has.
+const LOST_PAYMENTS: &str = r#"
+title = "Lost payments"
+about = "For tests."
+seed = 1
+duration = "90s"
+topology.kind = "mesh"
+traffic = { transactions_per_second = 3, min_fee = 0.01, max_fee = 1.00 }
+nodes = { count = 3, mining = { nodes = "n0", tries_per_second = 20, block_time = "1s" } }
+timeline = [
+    { at = "5s", fault = { partition = ["n0..n1"], for = "40s" } },
+    { at = "40s", fault = { kill = "n2", for = "10s" } },
+    { at = "39s", if = ["waiting > 20"], note = "{waiting}" },
+    { at = "80s", if = ["waiting < 15", "messages > 0"], note = "{waiting}, {bytes}, {byte_rate}" },
+]
+"#;
+
+fn lose_payments(observers: bool) -> ExpectationChecker {
+    let preset = Preset::parse("lost", LOST_PAYMENTS).unwrap_or_else(|error| panic!("{error}"));
+    let plan = Plan::new(&preset);
+    let mut backend = SimulationBackend::new(&NodeFactory::new(&preset, None));
+    let readers = crate::run::Readers { observers, ..Default::default() };
+    let settings = RunSettings { duration: plan.duration, readers, ..RunSettings::default() };
+    let runner = ScenarioRunner::new(&mut backend, &plan, settings, Vec::new(), Arc::new(()), Box::new(|_| String::new()));
+    let (_sender, commands) = channel::<UserCommand>();
+    runner.run(&commands, &AtomicBool::new(false)).1
+}
+
+#[test]
+fn story_forgets_lost_payments_with_and_without_an_audience() {
+    let [unwatched, watched] = [false, true].map(|observers| lose_payments(observers).facts().story.clone());
+    assert_eq!(unwatched, watched);
+
+    let notes: Vec<_> = watched.iter().filter_map(|moment| moment.scene.note.as_deref()).collect();
+    assert!(notes.len() == 2 && notes.iter().all(|note| note.contains(" payment")), "{notes:?}");
+}
+
+#[test]
+fn lost_payments_do_not_count_as_waiting_in_any_band_of_fees() {
+    let checker = lose_payments(false);
+    let waiting: u64 = checker.facts().fee_waits.bands.iter().map(|band| band.waiting).sum();
+    assert!(waiting <= checker.facts().waiting_payments() && waiting < 15, "{waiting}");
+}

@@ -22,7 +22,7 @@ impl Fold {
         node.bans.apply(context, event);
         node.chain.apply(context, event);
         node.sync.apply(context, event, &node.connections, &node.condition);
-        node.payments.apply(event);
+        self.payment_count.apply(event, &mut node.payments);
         node.values.apply(context, event, &mut self.sequence);
 
         self.sequence.apply(context, event);
@@ -36,7 +36,6 @@ impl Fold {
         if novelty == Novelty::Live {
             self.relays.apply(context, event, &node.connections, &node.sync, self.running);
         }
-        self.payment_count.apply(event);
         self.payments.apply(at, index, event, |other| self.nodes.get(&other).is_some_and(|node| node.lifecycle.is_running()));
 
         match event {

@@ -91,10 +91,6 @@ impl Fold {
                 node.lifecycle.set_role(role);
             }
         }
-        // Only a cluster has a seed, and only a cluster is the whole network.
-        if run.seed.is_none() {
-            fold.payment_count.set_incomplete();
-        }
         fold
     }
 
@@ -211,6 +207,7 @@ impl Fold {
         }
         self.log.keep_last_lines(index);
         self.tree.remove_tip(index);
+        self.payment_count.recount();
         self.count_running();
     }
 
@@ -240,7 +237,7 @@ impl Fold {
 
     /// The queue has dropped events.
     pub(crate) fn note_loss(&mut self, at: RunTime, warning: &str) {
-        self.payment_count.set_incomplete();
+        self.payment_count.recount();
         for node in self.nodes.values_mut() {
             node.condition.warn(at, warning);
         }

@@ -2,6 +2,7 @@
 
 use crate::state::model::{Node, PaymentStatus};
 use crate::state::topics::bounded::increase;
+use rumormill_node::chain::BlockId;
 use rumormill_node::proto::Event;
 use rumormill_node::util::RecentIds;
 use serde::{Deserialize, Serialize};
@@ -17,23 +18,38 @@ pub(crate) struct NodePayments {
     /// The payments that blocks have taken since the node reported its mempool.
     left_mempool: u64,
     next_block: Option<u64>,
+    /// The size of its mempool, if payments have come or gone since the node reported it.
+    #[serde(skip)]
+    changed_mempool: Option<u64>,
+    /// The block up to which `confirmed` counts.
+    #[serde(skip)]
+    tip: Option<BlockId>,
 }
 
 impl NodePayments {
-    pub(crate) fn apply(&mut self, event: &Event) {
+    fn apply(&mut self, event: &Event) {
         match event {
-            Event::Started { balance, .. } => *self = Self { balance: *balance, ..Self::default() },
+            Event::Started { balance, tip, .. } => {
+                // A node doesn't say how many payments its stored chain has, but that is usually the one with which it stopped.
+                let confirmed = if self.tip == Some(*tip) { self.confirmed } else { 0 };
+                *self = Self { balance: *balance, confirmed, tip: Some(*tip), ..Self::default() };
+            }
+            Event::TransactionAccepted { .. } => self.changed_mempool = Some(self.pending().saturating_add(1)),
             Event::TrafficStats { mempool, mempool_bytes, next_block, .. } => {
                 self.next_block = next_block.map(|count| count as u64);
                 self.mempool = *mempool as u64;
                 self.mempool_bytes = *mempool_bytes as u64;
                 self.left_mempool = 0;
+                self.changed_mempool = None;
             }
             Event::Statistics { transactions, balance, .. } => {
                 self.confirmed = *transactions;
                 self.balance = *balance;
             }
-            Event::TipChanged { transactions, balance, .. } => {
+            Event::TipChanged { id, transactions, balance, .. } => {
+                // Payments move from the mempool into blocks, and back in a reorg.
+                self.changed_mempool = Some(self.known().saturating_sub(*transactions));
+                self.tip = Some(*id);
                 increase(&mut self.left_mempool, transactions.saturating_sub(self.confirmed));
                 self.confirmed = *transactions;
                 self.balance = *balance;
@@ -52,8 +68,13 @@ impl NodePayments {
         self.confirmed
     }
 
-    const fn waiting(&self) -> u64 {
-        self.mempool.saturating_sub(self.left_mempool)
+    fn pending(&self) -> u64 {
+        self.changed_mempool.unwrap_or(self.mempool.saturating_sub(self.left_mempool))
+    }
+
+    /// The payments that it has, on its main chain or in its mempool.
+    fn known(&self) -> u64 {
+        self.confirmed.saturating_add(self.pending())
     }
 
     pub(crate) const fn fill(&self, node: &mut Node) {
@@ -66,45 +87,64 @@ impl NodePayments {
 }
 
 /// The payments of a whole run.
+///
+/// Nodes report how many payments they have, but not which, so the number that all of them have together is counted like this:
+///
+/// - Each submission adds one, although most nodes don't have that payment yet.
+/// - It is never less than what a single node has. That covers payments from a store or from other nodes, and events that were lost.
+/// - When payments may be gone, because a node has stopped, one has failed, or a mempool has shrunk without a block, nobody knows how many
+///   the other nodes still have. The count then starts again from the node that has the most.
 #[derive(Clone, Default)]
 pub(crate) struct PaymentCount {
     submitted: u64,
     /// The latest ones, because a payment that is submitted again counts once.
     submitted_ids: RecentIds,
-    /// Some payments were never counted as submitted, or will never be confirmed.
-    is_unbalanced: bool,
+    /// The payments that running nodes have, in blocks or not.
+    known: u64,
 }
 
 impl PaymentCount {
-    pub(crate) fn apply(&mut self, event: &Event) {
+    /// Applies an event to the run, and to the node that it is from.
+    pub(crate) fn apply(&mut self, event: &Event, node: &mut NodePayments) {
         match event {
-            Event::TransactionAccepted { id, from: None } => self.submitted += u64::from(self.submitted_ids.insert(&id.0)),
-            Event::TipChanged { transactions, .. } => self.is_unbalanced |= *transactions > self.submitted,
-            Event::Payment { status, .. } => {
-                self.is_unbalanced |= !status.is_waiting() && !matches!(status, PaymentStatus::Confirmed { .. });
+            Event::TransactionAccepted { id, from: None } if self.submitted_ids.insert(&id.0) => {
+                self.submitted += 1;
+                self.known = self.known.max(node.known()).saturating_add(1);
             }
+            Event::Started { .. } if node.known() > 0 => self.recount(),
+            Event::Payment { status, .. } if has_failed(status) => self.recount(),
+            Event::TrafficStats { mempool, .. } if (*mempool as u64) < node.pending() => self.recount(),
             _ => {}
+        }
+
+        node.apply(event);
+        // Other readings come only with an audience, and must not change what a story says.
+        if matches!(event, Event::TransactionAccepted { .. } | Event::TipChanged { .. } | Event::TrafficStats { .. }) {
+            self.known = self.known.max(node.known());
         }
     }
 
-    /// Not every submission is seen: the network has other nodes, or events were lost.
-    pub(crate) const fn set_incomplete(&mut self) {
-        self.is_unbalanced = true;
+    /// Payments may be gone, as when a node is down.
+    pub(crate) const fn recount(&mut self) {
+        self.known = 0;
     }
 
     pub(crate) const fn submitted(&self) -> u64 {
         self.submitted
     }
 
-    /// The payments that wait for a block.
-    ///
-    /// As long as every payment is seen when it is submitted, and ends in a block, the difference of the two counts is exact at any moment.
-    /// Otherwise the fullest mempool has the answer, which is up to a second old.
+    /// The payments that wait for a block: those that running nodes have, less those on the chain that has the most.
     pub(crate) fn waiting<'a>(&self, running: impl Iterator<Item = &'a NodePayments>) -> u64 {
-        if self.is_unbalanced {
-            running.map(NodePayments::waiting).max().unwrap_or(0)
-        } else {
-            running.map(NodePayments::confirmed).max().map_or(0, |confirmed| self.submitted.saturating_sub(confirmed))
+        let mut known = self.known;
+        let mut confirmed = 0;
+        for node in running {
+            known = known.max(node.known());
+            confirmed = confirmed.max(node.confirmed);
         }
+        known - confirmed
     }
+}
+
+fn has_failed(status: &PaymentStatus) -> bool {
+    !status.is_waiting() && !matches!(status, PaymentStatus::Confirmed { .. })
 }
