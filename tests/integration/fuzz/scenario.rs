@@ -14,7 +14,7 @@ use std::time::Duration;
 const TRIES_PER_SECOND: u64 = 40;
 
 /// Several latencies long, so that forks are exceptions.
-const BLOCK_TIME: Duration = Duration::from_secs(3);
+pub(super) const BLOCK_TIME: Duration = Duration::from_secs(3);
 
 /// How long after the last fault the honest nodes may take to agree: the longest pause between dials, two unanswered requests of
 /// 20 s, a ban caused by an adversary, and some blocks to decide a fork.

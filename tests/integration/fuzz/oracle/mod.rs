@@ -11,6 +11,7 @@
 //! | `situations` | The scenarios, and the claims that each must bring up |
 //! | `wiretap` | Records what goes into and out of each node |
 //! | `diary` | Tells from that when peers came and went, and who ended each connection |
+//! | `tally` | Adds up traffic, reorgs and blocks for each run of a node |
 //! | `truth` | What is true now, and since when |
 //! | `views` | What users see |
 //! | `claims` | The comparisons, and their tolerances |
@@ -21,6 +22,7 @@ mod diary;
 mod overheard;
 mod run;
 mod situations;
+mod tally;
 mod truth;
 mod views;
 mod wiretap;

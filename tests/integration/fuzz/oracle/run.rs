@@ -56,6 +56,7 @@ pub(super) fn examine(scenario: &Scenario) -> Findings {
     if scenario.situation == Situation::PaymentFlood {
         preset.stage = vec![StagePanel::Mempool];
     }
+    preset.stage.push(StagePanel::Figures { title: None, show: claims::FIGURES.to_vec() });
 
     let tapes: Vec<Arc<Mutex<Tape>>> = (0..scenario.nodes).map(|_| Arc::default()).collect();
     let mut factory = NodeFactory::new(&preset, None);

@@ -50,6 +50,8 @@ pub(in super::super) enum Situation {
     Liars,
     /// Both ends of each link dial it, and they start again and again at nearly the same time.
     SimultaneousDials,
+    /// The last node is cut off, and is killed with payments that only it has.
+    LostPayments,
 }
 
 impl Situation {
@@ -74,6 +76,7 @@ impl Situation {
             Self::OldPeers => &[HeightBound],
             Self::Liars => &[Ready, UnprovenHeight],
             Self::SimultaneousDials => &[Handover, Arrival, Departure, DepartureListed, StartsAndEnds, Repeats],
+            Self::LostPayments => &[Waiting, TrafficTotals, ReorgTotals, StageFigure, Curve],
         };
         [&[Tip, Lifecycle, Peers, Ping, Traffic, Mempool], special].concat()
     }
@@ -160,6 +163,13 @@ pub(super) fn generate(seed: u64) -> Scenario {
             Scenario { transactions_per_second: 30, duration: 15 * SECOND, links, ..network(calm, 3, rng) }
         }
         Situation::SimultaneousDials => staggered_restarts(network(calm, 3, rng), rng),
+        Situation::LostPayments => {
+            let scenario = network(calm, rng.random_range(3..=5), rng);
+            let last = Selection::of_nodes([scenario.nodes - 1]);
+            let cut = entry(5, Fault::Partition { groups: vec![last.clone()] }, Some(25));
+            let kill = entry(rng.random_range(20..30), Fault::Kill(last), Some(rng.random_range(1..15)));
+            Scenario { timeline: vec![cut, kill], transactions_per_second: 4, duration: 45 * SECOND, ..scenario }
+        }
     }
 }
 

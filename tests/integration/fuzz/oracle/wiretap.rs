@@ -1,6 +1,7 @@
 //! Records what goes into and out of a node, and the tips that its ledger has had.
 
 use super::diary::Diary;
+use super::tally::Tally;
 use rumormill_node::chain::{BlockId, NodeId, Tip};
 use rumormill_node::proto::{Command, ConnectionId, Event, Input, NodeBehavior, Output, State, Time};
 use rumormill_node::wire::{Capabilities, Message, encoded_len};
@@ -23,6 +24,8 @@ pub(super) struct Tape {
     pub deliveries: BTreeSet<([u8; 32], NodeId)>,
     pub diary: Diary,
     pub run: CurrentRun,
+    /// One for each start.
+    pub tallies: Vec<Tally>,
 }
 
 /// What a restart forgets.
@@ -78,6 +81,7 @@ impl NodeBehavior for Wiretap {
         let mut tape = self.tape.lock().unwrap();
         tape.starts.push(now);
         tape.diary.note_start(now);
+        tape.tally_start(self.node.state());
         tape.run = CurrentRun::default();
         tape.note_tip(now, self.node.state());
     }
@@ -87,6 +91,7 @@ impl NodeBehavior for Wiretap {
         if let Input::Received { message, .. } = &mut input {
             self.disguise.hide_capabilities(message);
         }
+        tape.tally_input(now, &input);
         tape.note_input(now, &input);
         let handshake = tape.diary.note_input(now, &input);
 
@@ -108,6 +113,7 @@ impl NodeBehavior for Wiretap {
         tape.note_tip(now, self.node.state());
         tape.diary.note_tip(now, old_tip, ledger);
         tape.diary.note_outputs(now, &out[first_output..], handshake, self.node.state());
+        tape.tally_tip(self.node.state());
         for output in &mut out[first_output..] {
             if let Output::Send { to, message, .. } = output {
                 self.disguise.hide_capabilities(message);

@@ -4,11 +4,15 @@
 
 mod chain;
 mod events;
+mod figures;
 mod payments;
 mod peer_details;
 mod peers;
 mod problems;
 mod sync;
+mod totals;
+
+pub(super) use figures::FIGURES;
 
 use super::truth::Truth;
 use super::views::{View, Viewer};
@@ -80,6 +84,11 @@ pub(super) enum Claim {
     Repeats,
     ProblemCause,
     FaultShown,
+    Waiting,
+    TrafficTotals,
+    ReorgTotals,
+    StageFigure,
+    Curve,
 }
 
 impl Claim {
@@ -87,6 +96,7 @@ impl Claim {
     pub(super) const fn viewers(self) -> &'static [Viewer] {
         match self {
             Self::Agreement | Self::Fork | Self::Split | Self::Path | Self::Conversation => &[Viewer::Cluster],
+            Self::StageFigure | Self::Curve => &[Viewer::Cluster],
             Self::Restarts => &[Viewer::Watcher],
             Self::ListedBan => &[Viewer::Cluster, Viewer::Node],
             Self::Downloaded => &[Viewer::Node],
@@ -186,6 +196,7 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
 
     events::check(exam);
     payments::statuses(exam);
+    totals::check(exam);
     problems::causes_exist(exam);
     if view.viewer == Viewer::Cluster {
         chain::agreement(exam);
@@ -193,5 +204,6 @@ pub(super) fn check<'a>(view: &'a View, truth: &'a Truth<'a>, elapsed: Duration,
         chain::split(exam);
         chain::paths(exam);
         payments::next_block(exam);
+        figures::check(exam);
     }
 }

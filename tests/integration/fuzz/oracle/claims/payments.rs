@@ -3,6 +3,7 @@
 use super::{Claim, Examination, SAMPLE, Subject};
 use rumormill_node::chain::{AccountId, Transfer, TxId};
 use rumormill_node::proto::State;
+use rumormill_scenario::preset::StagePanel;
 use rumormill_scenario::state::model::PaymentStatus;
 use std::collections::BTreeMap;
 
@@ -74,7 +75,7 @@ pub(super) fn statuses(exam: &mut Examination<'_>) {
 pub(super) fn next_block(exam: &mut Examination<'_>) {
     let snapshot = &exam.view.snapshot;
     let truth = exam.truth;
-    if snapshot.stage.is_none() {
+    if !snapshot.stage.as_ref().is_some_and(|stage| stage.panels.contains(&StagePanel::Mempool)) {
         return;
     }
 

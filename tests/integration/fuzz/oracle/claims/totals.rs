@@ -1,0 +1,112 @@
+//! Claims about the totals of a view: its pending payments, its traffic and its reorgs.
+
+use super::super::tally::Sums;
+use super::super::truth::Truth;
+use super::super::views::Viewer;
+use super::{Claim, Examination};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+/// The traffic of some runs of some nodes. The two differ only by what a node did after it could last be asked.
+#[derive(Default)]
+pub(super) struct Carried {
+    asked: Sums,
+    all: Sums,
+}
+
+impl Carried {
+    /// `runs` has a node and the number of its run.
+    pub(super) fn new(truth: &Truth<'_>, runs: &[(u32, usize)]) -> Self {
+        let mut carried = Self::default();
+        for &(node, run) in runs {
+            carried.asked.add(&truth.tape(node).tallies[run].asked);
+            carried.all.add(&truth.tape(node).carried(run));
+        }
+        carried
+    }
+
+    pub(super) fn range(&self, part: impl Fn(&Sums) -> u64) -> RangeInclusive<u64> {
+        part(&self.asked)..=part(&self.all)
+    }
+}
+
+pub(super) fn all_runs(truth: &Truth<'_>) -> Vec<(u32, usize)> {
+    (0..truth.scenario.nodes).flat_map(|node| (0..truth.tape(node).tallies.len()).map(move |run| (node, run))).collect()
+}
+
+/// The payments that running nodes have, less those on the chain that has the most.
+///
+/// No node reports which ones it has, so once some may have been lost, those outside the node that has the most may be left out.
+pub(super) fn waiting(truth: &Truth<'_>) -> RangeInclusive<u64> {
+    let mut nonces = BTreeMap::new();
+    for (account, state) in truth.running().flat_map(|(_, node)| node.ledger().state().iter()) {
+        let highest = nonces.entry(account).or_insert(0);
+        *highest = state.nonce.max(*highest);
+    }
+    let mut in_no_block = BTreeSet::new();
+    for (id, transaction) in truth.running().flat_map(|(_, node)| node.mempool().entries()) {
+        let transfer = &transaction.transfer;
+        if transfer.nonce >= nonces.get(&transfer.from).copied().unwrap_or(0) {
+            in_no_block.insert(id);
+        }
+    }
+
+    let confirmed = truth.running().map(|(_, node)| node.ledger().state().transfers()).max().unwrap_or(0);
+    let all = nonces.values().sum::<u64>() + in_no_block.len() as u64 - confirmed;
+    if truth.scenario.timeline.is_empty() && truth.scenario.adversaries.is_empty() {
+        return all..=all;
+    }
+
+    let awake = truth.running().filter(|(index, _)| !truth.applied.paused.contains(index));
+    let most = awake.map(|(_, node)| node.ledger().state().transfers() + node.mempool().len() as u64).max().unwrap_or(0);
+    most.saturating_sub(confirmed)..=all
+}
+
+pub(super) fn expect_within(exam: &mut Examination<'_>, claim: Claim, what: &str, shown: Option<u64>, real: RangeInclusive<u64>) {
+    exam.expect(claim, shown.is_some_and(|shown| real.contains(&shown)), || format!("{what} is {shown:?} instead of {real:?}"));
+}
+
+pub(super) fn check(exam: &mut Examination<'_>) {
+    let truth = exam.truth;
+    let shown = exam.view.snapshot.waiting_payments;
+    let Some(index) = exam.view.only else {
+        if truth.running().next().is_some() {
+            expect_within(exam, Claim::Waiting, "the number of pending payments", shown, waiting(truth));
+        }
+        // An adversary keeps its own node from learning what it sends and ignores.
+        if truth.scenario.adversaries.is_empty() {
+            sums(exam, &all_runs(truth));
+        }
+        return;
+    };
+
+    let Some(node) = truth.node(index) else { return };
+    let mempool = node.mempool().len() as u64;
+    expect_within(exam, Claim::Waiting, "the number of pending payments", shown, mempool..=mempool);
+
+    // A watcher adds up the runs that it has seen, and the oracle doesn't know which those are.
+    let run = truth.tape(index).tallies.len() - 1;
+    if exam.view.viewer == Viewer::Node || run == 0 {
+        sums(exam, &[(index, run)]);
+    }
+}
+
+fn sums(exam: &mut Examination<'_>, runs: &[(u32, usize)]) {
+    let truth = exam.truth;
+    let snapshot = &exam.view.snapshot;
+    let totals = snapshot.totals;
+
+    let carried = Carried::new(truth, runs);
+    expect_within(exam, Claim::TrafficTotals, "bytes_in", Some(totals.bytes_in), carried.range(|sums| sums.bytes_in));
+    expect_within(exam, Claim::TrafficTotals, "messages_in", Some(totals.messages_in), carried.range(|sums| sums.messages_in));
+    // Custom protocols have their own kinds.
+    for kind in carried.all.kinds.keys().filter(|kind| !["publish", "custom"].contains(kind)) {
+        let shown = snapshot.messages.iter().find(|row| row.kind == *kind).map_or(0, |row| row.count);
+        let real = carried.range(|sums| sums.kinds.get(kind).copied().unwrap_or(0));
+        expect_within(exam, Claim::TrafficTotals, kind, Some(shown), real);
+    }
+
+    let reorgs: u64 = runs.iter().map(|&(node, run)| truth.tape(node).tallies[run].reorgs.len() as u64).sum();
+    expect_within(exam, Claim::ReorgTotals, "reorgs", Some(totals.reorgs), reorgs..=reorgs);
+    expect_within(exam, Claim::ReorgTotals, "combined_reorgs", Some(totals.combined_reorgs), reorgs.min(1)..=reorgs);
+}
