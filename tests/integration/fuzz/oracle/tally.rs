@@ -1,7 +1,7 @@
 //! Adds up what the wiretap sees, for each run of a node.
 
 use super::wiretap::{CurrentRun, Tape, Wire};
-use rumormill_node::chain::{BlockId, Ledger};
+use rumormill_node::chain::{BlockId, Ledger, Transaction, TxId};
 use rumormill_node::proto::{Command, Counters, Input, State, Time};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +20,8 @@ pub(super) struct Tally {
     pub mined: BTreeMap<BlockId, u64>,
     /// Those that haven't yet.
     found: BTreeSet<BlockId>,
+    /// The payments in each block that has joined its main chain, by the height and the id of that block.
+    pub payments: BTreeMap<(u64, BlockId), Vec<TxId>>,
     tip: BlockId,
 }
 
@@ -77,6 +79,16 @@ impl Tally {
         }
         if dropped > 0 {
             self.reorgs.push(dropped);
+        }
+
+        let fork = ledger.header(&block).map_or(0, |header| header.height);
+        for height in fork + 1..=ledger.tip().height {
+            if let Some(id) = ledger.at_height(height)
+                && let Some(body) = ledger.body(&id)
+                && !body.transactions.is_empty()
+            {
+                self.payments.insert((height, id), body.transactions.iter().map(Transaction::id).collect());
+            }
         }
 
         for id in self.found.clone() {

@@ -38,21 +38,19 @@ pub(super) fn all_runs(truth: &Truth<'_>) -> Vec<(u32, usize)> {
 ///
 /// No node reports which ones it has, so once some may have been lost, those outside the node that has the most may be left out.
 pub(super) fn waiting(truth: &Truth<'_>) -> RangeInclusive<u64> {
-    let mut nonces = BTreeMap::new();
-    for (account, state) in truth.running().flat_map(|(_, node)| node.ledger().state().iter()) {
-        let highest = nonces.entry(account).or_insert(0);
-        *highest = state.nonce.max(*highest);
-    }
-    let mut in_no_block = BTreeSet::new();
-    for (id, transaction) in truth.running().flat_map(|(_, node)| node.mempool().entries()) {
-        let transfer = &transaction.transfer;
-        if transfer.nonce >= nonces.get(&transfer.from).copied().unwrap_or(0) {
-            in_no_block.insert(id);
+    let blocks: BTreeMap<_, _> = truth.tapes.iter().flat_map(|tape| &tape.tallies).flat_map(|tally| &tally.payments).collect();
+    let mut payments = BTreeSet::new();
+    for (&(height, id), in_block) in blocks {
+        if truth.running().any(|(_, node)| node.ledger().at_height(height) == Some(id)) {
+            payments.extend(in_block.iter().copied());
         }
+    }
+    for (_, node) in truth.running() {
+        payments.extend(node.mempool().entries().map(|(id, _)| id));
     }
 
     let confirmed = truth.running().map(|(_, node)| node.ledger().state().transfers()).max().unwrap_or(0);
-    let all = nonces.values().sum::<u64>() + in_no_block.len() as u64 - confirmed;
+    let all = payments.len() as u64 - confirmed;
     if truth.scenario.timeline.is_empty() && truth.scenario.adversaries.is_empty() {
         return all..=all;
     }
