@@ -1,8 +1,8 @@
 //! The measures. To add one, add its entry here, and describe it in `docs/reference/presets.md`.
 //!
 //! An entry is `Name: Unit { options } = formula;`. Notes and claims know it by its name in snake case. The unit is a variant of
-//! [`Unit`](super::Unit), and decides the type of the formula's result. The options are the fields of [`Entry`](super::Entry). The
-//! formula gets a `Scope` from `measure/formulas.rs`, and returns `None` for as long as there is nothing to measure.
+//! [`Unit`](super::Unit), and decides the type of the formula's result. The options are the fields of [`Entry`](super::Entry).
+//! The formula gets a `Scope` from `measure/formulas.rs`, and returns `None` for as long as there is nothing to measure.
 
 /// Passes the entries to another macro.
 macro_rules! entries {
@@ -162,7 +162,8 @@ macro_rules! entries {
             Reachable: Share { label: "reachable nodes" } = |run| run.facts.traversal.as_ref()?.reachable_share();
 
             /// The open links that hole punching has made.
-            Punched: Count { noun: "link", label: "links from hole punching" } = |run| Some(run.facts.traversal.as_ref()?.links());
+            Punched: Count { noun: "link", label: "links from hole punching" } =
+                |run| Some(run.facts.traversal.as_ref()?.links());
 
             PunchAttempts: Count = |run| Some(run.facts.traversal.as_ref()?.attempts);
 
@@ -218,7 +219,8 @@ macro_rules! entries {
             SelectedDownloads: Count { noun: "block" } = |run| Some(run.selected_node()?.received_blocks);
 
             /// How far it is behind the highest honest node.
-            SelectedLag: Count { noun: "block" } = |run| Some(run.facts.public_tip()?.1.saturating_sub(run.selected_node()?.height));
+            SelectedLag: Count { noun: "block" } =
+                |run| Some(run.facts.public_tip()?.1.saturating_sub(run.selected_node()?.height));
 
             SelectedPeers: Count { noun: "peer" } = |run| Some(run.selected_node()?.peer_count());
 

@@ -1,10 +1,10 @@
 //! The catalogue of measures: the name, the unit and the formula of each number that describes a run.
 //!
-//! Notes, claims, the stage, expectations and reports all read it, so they can't disagree. The public enums `StageFigure`, `What` and
-//! `Figure` only name its entries.
+//! Notes, claims, the stage, expectations and reports all read it, so they can't disagree. The public enums `StageFigure`, `What`
+//! and `Figure` only name its entries.
 //!
-//! The reader of presets needs the names and units before any run exists, while a formula needs the facts of a run. So the table in
-//! `entries` is a macro with two readers: this file takes all but the formulas, and `measure/formulas.rs` takes those.
+//! The reader of presets needs the names and units before any run exists, while a formula needs the facts of a run. So the table
+//! in `entries` is a macro with two readers: this file takes all but the formulas, and `measure/formulas.rs` takes those.
 
 mod entries;
 mod unit;

@@ -134,6 +134,7 @@ impl Fold {
         self.tree.restore(history.blocks);
         self.reorgs.restore(history.reorgs, index, is_single);
         self.nodes.insert(index, history.node);
+        self.payment_count.recount();
         self.count_running();
 
         let mut ids: Vec<NodeId> = self.nodes.values().filter_map(|node| node.lifecycle.id()).collect();
