@@ -1,17 +1,17 @@
 //! What the user has changed in a run, as the timeline of a preset.
 //!
-//! The fault scheduler knows the manual faults. The [`Journal`] adds the commands that went to single nodes, from the dashboard or by
-//! RPC, and names those that a preset cannot express.
+//! The fault scheduler knows the manual faults and all lasting changes. The [`Journal`] adds the payments and blocks that single nodes
+//! were asked for, from the dashboard or by RPC, and names the commands that a preset cannot express.
 
 use super::runner::ScenarioRunner;
-use crate::limits::{MAX_HASH_POWER, MAX_MINED_BLOCKS};
+use crate::limits::MAX_MINED_BLOCKS;
 use crate::preset::{Fault, Plan, TimedFault, TimelineEntry};
 use crate::values::format_duration;
 use rumormill_node::chain::{AccountId, PaymentStatus, Transfer};
-use rumormill_node::link::MILLION;
-use rumormill_node::proto::{Command, Event, NodeEvent};
+use rumormill_node::proto::{Command, Event, HostPeer, NodeEvent, canonical};
 use rumormill_node::shared_sort::SharedSort;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 /// The longest wait for the first change that is saved as it was. A simulation then repeats from its seed.
@@ -22,12 +22,10 @@ const SHORTENED_IDLE: Duration = Duration::from_secs(10);
 const SAME_REQUEST: Duration = Duration::from_secs(1);
 
 pub(super) struct Journal {
-    /// The commands to nodes that have the effect of a fault.
+    /// The payments and blocks on request.
     entries: Vec<TimelineEntry>,
     /// What a preset cannot contain, in words.
     pub omitted: BTreeSet<&'static str>,
-    /// The hashes per second that commands have set.
-    hash_rates: BTreeMap<u32, u64>,
     /// The first version of each waiting payment of a node, by node and nonce.
     waiting: BTreeMap<(u32, u64), Transfer>,
     /// The first version of each payment that was replaced, and the one that counts.
@@ -42,8 +40,11 @@ impl Journal {
         let random = plan.random_faults.iter().map(|fault| fault.until.unwrap_or(fault.at));
         let scenes = plan.story.iter().map(|moment| moment.at).chain(plan.triggers.iter().map(|trigger| trigger.delay));
         let script_end = faults.chain(random).chain(scenes).chain(plan.measure_from).max().unwrap_or_default();
-        let (entries, omitted, hash_rates, waiting, replaced) = Default::default();
-        Self { entries, omitted, hash_rates, waiting, replaced, script_end }
+        Self { entries: Vec::new(), omitted: BTreeSet::new(), waiting: BTreeMap::new(), replaced: BTreeMap::new(), script_end }
+    }
+
+    fn add(&mut self, at: Duration, kind: Fault) {
+        self.entries.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
     }
 
     /// Adds a block to the last entry, if that has just had the same node mine. Returns whether it has.
@@ -58,14 +59,6 @@ impl Journal {
             }
             _ => false,
         }
-    }
-
-    /// The links that commands to nodes have made, each with the node that dialed.
-    pub(super) fn links(&self) -> impl Iterator<Item = (u32, u32)> {
-        self.entries.iter().filter_map(|entry| match entry.fault.kind {
-            Fault::Connect { from, to } if from != to => Some((from, to)),
-            _ => None,
-        })
     }
 
     /// Follows the versions of the payments that users submit. `is_own` tells whether an account is that of the event's node.
@@ -92,52 +85,73 @@ impl Journal {
 impl ScenarioRunner<'_> {
     /// Notes a command that the user has sent to a node.
     pub(super) fn note_command(&mut self, node: u32, command: &Command) {
-        const PEERS: &str = "the commands to single peers";
         self.story.on_command();
-        let fault = match *command {
+        if let Err(what) = self.record_command(node, command) {
+            self.journal.omitted.insert(what);
+        }
+        self.store_network();
+    }
+
+    /// # Errors
+    /// What a preset cannot contain of the command, in words.
+    fn record_command(&mut self, node: u32, command: &Command) -> Result<(), &'static str> {
+        const PEERS: &str = "the commands to single peers";
+        let now = self.backend.elapsed();
+
+        match *command {
             Command::Transfer { to, amount, fee } => {
-                let pay = |to| Fault::Pay { amount, from: node, to, fee };
-                self.owner(to).map(pay).ok_or("the payments to accounts outside the cluster")
+                let to = self.owner(to).ok_or("the payments to accounts outside the cluster")?;
+                self.journal.add(now, Fault::Pay { amount, from: node, to, fee });
             }
             // The events of the payment tell which version counts.
-            Command::ReplaceTransfer { .. } => return,
-            Command::Connect(address) => {
-                let peer = (0..self.count).find(|peer| self.backend.address(*peer) == Some(address));
-                // Nothing gets through a removed link, whoever dials.
-                peer.filter(|peer| !self.faults.is_removed_link(node, *peer))
-                    .map(|to| Fault::Connect { from: node, to })
-                    .ok_or(PEERS)
+            Command::ReplaceTransfer { .. } => {}
+            Command::MineBlock => {
+                if !self.journal.extend_mining(node, now) {
+                    self.journal.add(now, Fault::Mine { blocks: 1, node });
+                }
             }
-            Command::Mine(mining) => self.hash_power(node, mining.map_or(0, |mining| mining.tries_per_second)),
-            Command::MineBlock if self.journal.extend_mining(node, self.backend.elapsed()) => return,
-            Command::MineBlock => Ok(Fault::Mine { blocks: 1, node }),
-            Command::Publish { .. } | Command::Send { .. } => Err("single messages"),
-            Command::PauseSync(_) => Err("the pauses of a synchronization"),
-            _ => Err(PEERS),
-        };
-        match fault {
-            Ok(kind) => self
-                .journal
-                .entries
-                .push(TimelineEntry { at: self.backend.elapsed(), fault: TimedFault { kind, duration: None } }),
-            Err(what) => drop(self.journal.omitted.insert(what)),
+            Command::Mine(mining) => {
+                let tries = mining.map_or(0, |mining| mining.tries_per_second);
+                if !self.faults.note_hash_rate(now, node, tries) {
+                    return Err("the speed of a miner that has nearly all hash power");
+                }
+            }
+            Command::Connect(_) | Command::ConnectHost(_) => {
+                let peer = self.addressed_node(command).ok_or(PEERS)?;
+                if !self.faults.note_link(now, node, peer) {
+                    return Err(PEERS);
+                }
+            }
+            Command::Forget(_) | Command::ForgetHost(_) => {
+                if let Some(peer) = self.addressed_node(command) {
+                    self.faults.forget_link(node, peer);
+                }
+                return Err(PEERS);
+            }
+            Command::Publish { .. } | Command::Send { .. } => return Err("single messages"),
+            Command::PauseSync(_) => return Err("the pauses of a synchronization"),
+            _ => return Err(PEERS),
         }
+        Ok(())
+    }
+
+    /// The node of this run that listens at the address in a command.
+    fn addressed_node(&self, command: &Command) -> Option<u32> {
+        let address = match command {
+            Command::Connect(address) | Command::Forget(address) => canonical(*address),
+            Command::ConnectHost(HostPeer { host, port, .. }) | Command::ForgetHost(HostPeer { host, port, .. })
+                if host == "localhost" =>
+            {
+                SocketAddr::from((Ipv4Addr::LOCALHOST, *port))
+            }
+            _ => return None,
+        };
+        (0..self.count).find(|node| self.backend.address(*node) == Some(address))
     }
 
     /// The node that has this account.
     fn owner(&self, account: AccountId) -> Option<u32> {
         (0..self.count).find(|node| self.backend.id(*node).is_some_and(|id| id.account() == account))
-    }
-
-    /// The fault that has a node mine with so many hashes per second.
-    fn hash_power(&mut self, node: u32, tries: u64) -> Result<Fault, &'static str> {
-        self.journal.hash_rates.insert(node, tries);
-        let rate = |other| self.journal.hash_rates.get(&other).copied().unwrap_or_else(|| self.faults.hash_rate(other));
-        let all: u64 = (0..self.count).filter(|other| self.faults.is_running(*other)).map(rate).sum();
-        let share = u32::try_from(u128::from(tries) * u128::from(MILLION) / u128::from(all.max(1))).ok();
-        let share =
-            share.filter(|share| *share <= MAX_HASH_POWER).ok_or("the speed of a miner that has nearly all hash power")?;
-        Ok(Fault::HashPower { share, node })
     }
 
     /// Everything that the user has changed and a preset can express, in order of time.

@@ -87,7 +87,6 @@ impl ScenarioRunner<'_> {
         let Some(keeper) = &mut self.keeper else { return };
 
         let mut network = self.faults.network();
-        network.added_links.extend(self.journal.links().filter(|(from, to)| !self.faults.is_removed_link(*from, *to)));
         for (index, node) in (0..).zip(&mut network.nodes) {
             let earlier = keeper.stored.as_ref().and_then(|stored| stored.nodes.get(index as usize)?.port);
             node.port = self.backend.address(index).map(|address| address.port()).or(earlier);

@@ -55,7 +55,7 @@ impl<P> Call<P> {
         Ok(())
     }
 
-    /// Tells a cluster what its node has done, so that `:save` knows of it.
+    /// Tells a cluster what its node has done, so that `:save`, a restart and a later run know of it.
     pub(super) fn note(&self, command: Command) {
         if let Some(run) = &self.server.commands
             && let Ok(node) = self.node.as_ref().map_or(Ok(0), |name| self.index(name))

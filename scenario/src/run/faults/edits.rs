@@ -1,9 +1,12 @@
 //! Faults that change a run for good: added and removed nodes and links, and the speed of miners. Single payments, blocks on
 //! request and double spends begin here too.
+//!
+//! [`Edits`] is the only record of these changes. A command that has gone straight to a node, from a key or by RPC, is added to it
+//! afterwards.
 
 use super::FaultScheduler;
-use crate::limits::{MAX_SIMULATED_NODES, MAX_TRIES};
-use crate::preset::{Fault, Payment, Plan};
+use crate::limits::{MAX_HASH_POWER, MAX_SIMULATED_NODES, MAX_TRIES};
+use crate::preset::{Fault, Payment, Plan, TimedFault, TimelineEntry};
 use crate::run::backend::{Action, NodeAction};
 use rumormill_node::link::{LinkConditions, MILLION};
 use rumormill_node::proto::{Command, Mining};
@@ -100,12 +103,37 @@ impl FaultScheduler {
         })
     }
 
-    pub(in crate::run) fn hash_rate(&self, node: u32) -> u64 {
-        self.edits.hash_rate(node)
+    /// A node was told to mine with so many hashes per second. Returns whether a preset can express that.
+    pub(in crate::run) fn note_hash_rate(&mut self, at: Duration, node: u32, tries: u64) -> bool {
+        self.edits.hash_rates.insert(node, tries);
+
+        let all = u128::from(self.other_hash_rate(node)) + u128::from(tries);
+        let share = (u128::from(tries) * u128::from(MILLION) / all.max(1)) as u32;
+        if share > MAX_HASH_POWER {
+            return false;
+        }
+        self.note_manual(at, Fault::HashPower { share, node });
+        true
     }
 
-    pub(in crate::run) fn is_removed_link(&self, from: u32, to: u32) -> bool {
-        self.edits.removed_links.contains(&(from, to))
+    /// A node was told to connect to another. Returns whether that makes a link: nothing gets through a removed one, whoever dials.
+    pub(in crate::run) fn note_link(&mut self, at: Duration, from: u32, to: u32) -> bool {
+        if from == to || self.edits.removed_links.contains(&(from, to)) {
+            return false;
+        }
+        // Faults apply to it once the nodes have connected; see `add_link`.
+        self.edits.links.insert((from, to));
+        self.note_manual(at, Fault::Connect { from, to });
+        true
+    }
+
+    /// A node was told to forget the address of another, so it isn't told again to dial it.
+    pub(in crate::run) fn forget_link(&mut self, from: u32, to: u32) {
+        self.edits.links.remove(&(from, to));
+    }
+
+    fn note_manual(&mut self, at: Duration, kind: Fault) {
+        self.manual.push(TimelineEntry { at, fault: TimedFault { kind, duration: None } });
     }
 
     /// The hashes per second of all other running nodes.

@@ -18,6 +18,7 @@ use std::time::Duration;
 
 mod conversations;
 mod edits;
+mod lasting;
 mod network;
 mod payments;
 mod save;

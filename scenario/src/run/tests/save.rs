@@ -25,7 +25,7 @@ fn saved(keys: &str, act: impl FnOnce(&mut ScenarioRunner<'_>)) -> (Vec<String>,
     (saved.timeline.iter().map(TimelineEntry::to_toml).collect(), listener.notices().pop().unwrap())
 }
 
-fn wait_until(runner: &mut ScenarioRunner<'_>, seconds: u64) {
+pub(super) fn wait_until(runner: &mut ScenarioRunner<'_>, seconds: u64) {
     while runner.backend.elapsed() < Duration::from_secs(seconds) {
         runner.turn();
     }
@@ -37,7 +37,7 @@ fn pay(runner: &mut ScenarioRunner<'_>, to: u32, amount: u64) {
 }
 
 /// Sends a command as the RPC server does.
-fn send(runner: &mut ScenarioRunner<'_>, node: u32, command: Command) {
+pub(super) fn send(runner: &mut ScenarioRunner<'_>, node: u32, command: Command) {
     runner.backend.control(node, NodeAction::Command(command.clone())).unwrap();
     runner.handle_command(CommandRequest::sent_to(node, command));
 }
@@ -55,10 +55,10 @@ fn commands_to_nodes_are_saved_as_faults_or_named() {
         send(runner, 3, Command::Transfer { to: node_keys(7, 0).account_id(), amount: 5, fee: 0 });
     });
     let expected = [
-        r#"{ at = "0s", fault = { pay = "12.50", from = "n0", to = "n1" } }"#,
         r#"{ at = "0s", fault = { link = "n0", to = "n2" } }"#,
         r#"{ at = "0s", fault = { hash_power = "0%", node = "n1" } }"#,
         r#"{ at = "0s", fault = { hash_power = "50%", node = "n2" } }"#,
+        r#"{ at = "0s", fault = { pay = "12.50", from = "n0", to = "n1" } }"#,
     ];
     assert_eq!(timeline, expected);
     assert!(message.contains("n3 pays n0 0.05, fee 0.00") && message.ends_with("to accounts outside the cluster"), "{message}");
