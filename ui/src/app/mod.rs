@@ -4,6 +4,7 @@ mod announcement;
 mod controls;
 mod draw;
 mod failures;
+mod footprint;
 mod mouse;
 pub(crate) mod options;
 pub(crate) mod playback;

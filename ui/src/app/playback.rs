@@ -1,5 +1,6 @@
 //! Run control: the next speed, the position in a replay, and the last moments of a live run.
 
+use super::footprint::Scale;
 use rumormill_scenario::state::model::{Clock, ClockMode, Recording, Snapshot, UserCommand};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -88,20 +89,29 @@ impl PlaybackControl {
     }
 }
 
-/// Nodes and peers in all snapshots that are kept. Each takes a few kilobytes.
-const ROWS: usize = 10_000;
+/// Bytes of all snapshots that are kept: a minute of twelve busy nodes, with a frame every few seconds.
+const BUDGET: usize = 16 << 20;
 /// How many snapshots back the history goes: a minute at four snapshots a second.
 const SPAN: usize = 240;
 /// How far one step goes back: five seconds at four snapshots a second, whatever the speed of the run is.
 const STEP: usize = 20;
-/// The fewest snapshots that are kept, however large they are.
-const MIN_SNAPSHOTS: usize = 3;
+/// The fewest snapshots that are kept, however large they are: enough for one whole step.
+const MIN_SNAPSHOTS: usize = 2;
 
-/// The last minute of a run. Of large snapshots, only some are kept, so the past has fewer frames.
+struct Kept {
+    number: usize,
+    /// What it adds to the one before.
+    bytes: usize,
+    snapshot: Arc<Snapshot>,
+}
+
+/// The last minute of a run, within [`BUDGET`]. The larger the snapshots, the fewer frames the past has, down to one for each step.
+/// Beyond that, it gets shorter.
 #[derive(Default)]
 pub(crate) struct History {
-    /// With their numbers, oldest first.
-    kept: VecDeque<(usize, Arc<Snapshot>)>,
+    /// Oldest first.
+    kept: VecDeque<Kept>,
+    scale: Scale,
     latest: Option<Arc<Snapshot>>,
     /// The number of the latest one.
     count: usize,
@@ -124,13 +134,11 @@ impl History {
         }
         self.count += 1;
 
-        let rows: usize = snapshot.networks().flat_map(|network| &network.nodes).map(|node| 1 + node.peers.len()).sum();
-        let most = (ROWS / rows.max(1)).clamp(MIN_SNAPSHOTS, SPAN);
-        let interval = SPAN.div_ceil(most).min(STEP);
-        if self.kept.back().is_none_or(|(number, _)| self.count - number >= interval) {
-            self.kept.push_back((self.count, Arc::clone(&snapshot)));
+        if self.is_next_due() {
+            let bytes = self.scale.weigh(&snapshot);
+            self.kept.push_back(Kept { number: self.count, bytes, snapshot: Arc::clone(&snapshot) });
         }
-        while self.kept.len() > most || self.kept.front().is_some_and(|(number, _)| self.count - number >= SPAN) {
+        while self.reach() >= SPAN || (self.bytes() > BUDGET && self.kept.len() > MIN_SNAPSHOTS) {
             self.kept.pop_front();
         }
 
@@ -138,16 +146,27 @@ impl History {
         self.shown().cloned().unwrap_or(snapshot)
     }
 
+    /// Each snapshot has to last for its share of the budget.
+    fn is_next_due(&self) -> bool {
+        let Some(last) = self.kept.back() else { return true };
+        let interval = last.bytes.div_ceil(BUDGET / SPAN).min(STEP);
+        self.count - last.number >= interval
+    }
+
+    fn bytes(&self) -> usize {
+        self.kept.iter().map(|kept| kept.bytes).sum()
+    }
+
     /// How many snapshots the oldest one is behind the latest.
     fn reach(&self) -> usize {
-        self.kept.front().map_or(0, |(oldest, _)| self.count - oldest)
+        self.kept.front().map_or(0, |oldest| self.count - oldest.number)
     }
 
     fn shown(&self) -> Option<&Arc<Snapshot>> {
         if self.behind == 0 {
             return self.latest.as_ref();
         }
-        self.kept.iter().rfind(|(number, _)| number + self.behind <= self.count).map(|(_, snapshot)| snapshot)
+        self.kept.iter().rfind(|kept| kept.number + self.behind <= self.count).map(|kept| &kept.snapshot)
     }
 
     /// Goes back or towards the present. Returns what to show then; `None` if it cannot go further.
@@ -175,7 +194,7 @@ impl History {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rumormill_scenario::state::model::{Clock, Node, Peer};
+    use rumormill_scenario::state::model::{Clock, LogLine};
     use rumormill_scenario::testing::snapshots;
 
     fn seek(seconds: u64) -> Option<UserCommand> {
@@ -249,18 +268,35 @@ mod tests {
         assert_eq!(history.age(), None);
     }
 
-    #[test]
-    fn large_snapshots_reach_as_far_back_with_fewer_frames() {
-        let node = Node { peers: vec![Peer::default(); 12], ..Node::default() };
+    /// Adds snapshots that each have a new text of this size. Returns the bytes that stay in memory, and how far back they reach.
+    fn keep_large_snapshots(bytes: usize) -> (usize, u64) {
         let mut history = History::default();
+        let mut lines = Vec::new();
         for now in 0..1_000 {
-            let snapshot = Snapshot { nodes: vec![node.clone(); 13], ..Snapshot::clone(&snapshot_at(now)) };
+            let line = Arc::new(LogLine { text: String::with_capacity(bytes), ..LogLine::default() });
+            lines.push(Arc::downgrade(&line));
+            let snapshot = Snapshot { logs: vec![line], ..Snapshot::clone(&snapshot_at(now)) };
             assert_eq!(history.add(Arc::new(snapshot)).generation, now);
         }
-        assert!(history.kept.len() * 13 * 13 <= ROWS);
 
+        let earlier = lines[..999].iter().filter(|line| line.strong_count() > 0).count();
         let oldest = std::iter::from_fn(|| history.step(true)).last().unwrap();
-        assert!((760..770).contains(&oldest.generation), "{}", oldest.generation);
+        (earlier * bytes, 999 - oldest.generation)
+    }
+
+    #[test]
+    fn large_snapshots_reach_as_far_back_with_fewer_frames() {
+        let (bytes, reach) = keep_large_snapshots(500_000);
+        assert!(bytes <= BUDGET && (230..240).contains(&reach), "{bytes} bytes reach {reach} snapshots back");
+    }
+
+    #[test]
+    fn huge_snapshots_reach_less_far_but_at_least_one_step() {
+        let (bytes, reach) = keep_large_snapshots(4_000_000);
+        assert!(bytes <= BUDGET && reach >= 60, "{bytes} bytes reach {reach} snapshots back");
+
+        let (bytes, reach) = keep_large_snapshots(2 * BUDGET);
+        assert!(bytes <= MIN_SNAPSHOTS * 2 * BUDGET && reach >= STEP as u64, "{bytes} bytes reach {reach} snapshots back");
     }
 
     #[test]

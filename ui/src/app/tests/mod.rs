@@ -487,7 +487,9 @@ fn last_moments_of_a_live_run_can_be_seen_again() {
     }
     press(&mut app, "[");
     let page = text(&drawn(&mut app, 100, 30));
-    assert!(page.contains("0:20 AGO") && page.contains(" 0:39 "), "{page}");
+    // Not every frame is kept.
+    let is_shown = |age: u32| page.contains(&format!("0:{age} AGO")) && page.contains(&format!(" 0:{} ", 59 - age));
+    assert!((20..25).any(is_shown), "{page}");
     assert!(page.contains("] forward") && !page.contains("▶ 1.0x"), "{page}");
     press(&mut app, "]");
     assert!(text(&drawn(&mut app, 100, 30)).contains(" 0:59\n"));
