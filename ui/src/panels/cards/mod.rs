@@ -189,9 +189,18 @@ fn payments(ctx: &RenderContext<'_>, count: u64) -> String {
     }
 }
 
-/// The mean time between the last blocks that all nodes have.
+/// For how long mining has gone on without a break, as far as the view can tell: the longest uptime of a miner, or else of any node.
+fn mining_time(snapshot: &Snapshot) -> Option<Duration> {
+    let running = snapshot.nodes.iter().filter(|node| node.is_running());
+    let first = running.min_by_key(|node| (node.mining.is_none(), node.started_at))?;
+    Some(snapshot.clock.elapsed.saturating_sub(first.started_at))
+}
+
+/// The mean time between the last blocks that all nodes have. Those from before a break in mining don't count.
 fn block_time(snapshot: &Snapshot) -> Option<Duration> {
-    let mut blocks = snapshot.chain.iter().rev().filter(|block| block.place == BlockPlace::Shared).take(AVERAGED_BLOCKS);
+    let mining_time = mining_time(snapshot)?;
+    let shared = snapshot.chain.iter().rev().filter(|block| block.place == BlockPlace::Shared);
+    let mut blocks = shared.take_while(|block| block.age_at(snapshot.clock.elapsed) <= mining_time).take(AVERAGED_BLOCKS);
     let (last, first) = (blocks.next()?, blocks.last()?);
     let [oldest, newest] = [first, last].map(|block| block.age_at(snapshot.clock.elapsed));
     let count = u32::try_from(last.height.saturating_sub(first.height)).ok().filter(|count| *count >= 4)?;
@@ -306,5 +315,33 @@ impl Joints {
             let (symbol, style) = (ctx.glyphs.set.choose(Self::SYMBOLS[sides], ascii), ctx.theme.border);
             ctx.line(Rect::new(x, y, 1, 1).intersection(area)).put(symbol, style);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rumormill_scenario::state::model::{Clock, Mining, NodeState};
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    fn node(started: u32, mines: bool) -> Node {
+        Node { state: NodeState::Ok, started_at: started * SECOND, mining: mines.then(Mining::default), ..Node::default() }
+    }
+
+    /// The block time at 1,000 s, after six blocks 2 s apart, a gap, and some blocks 4 s apart from 904 s on.
+    fn after_gap(later_blocks: u32, nodes: Vec<Node>) -> Option<Duration> {
+        let times = (1..=6).map(|block| 2 * block).chain((1..=later_blocks).map(|block| 900 + 4 * block));
+        let chain = (1..).zip(times).map(|(height, at)| ChainBlock { height, at: at * SECOND, ..ChainBlock::default() });
+        let clock = Clock { elapsed: 1_000 * SECOND, ..Clock::default() };
+        block_time(&Snapshot { chain: chain.collect(), nodes, clock, ..Snapshot::default() })
+    }
+
+    #[test]
+    fn block_time_leaves_out_the_time_without_a_miner() {
+        assert_eq!(after_gap(5, vec![node(900, true)]), Some(4 * SECOND));
+        assert_eq!(after_gap(5, vec![node(0, false), node(900, true), node(990, true)]), Some(4 * SECOND));
+        assert_eq!(after_gap(2, vec![node(900, true)]), None);
+        assert_eq!(after_gap(5, vec![node(0, true), node(900, true)]), Some(Duration::from_millis(91_800)));
     }
 }
